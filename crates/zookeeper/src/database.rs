@@ -155,7 +155,8 @@ impl Restored {
         let mut replay = Replay::new(logs, from).with_length_max(length_max);
         let lacks_acls = self.database.tree.without_acl().next().is_some();
         let is_ahead = self.complete_until > self.database.last_processed;
-        let mut ahead = is_ahead.then(|| Ahead { tree: self.database.tree.clone(), has_gap: false });
+        let mut ahead =
+            is_ahead.then(|| Ahead { tree: self.database.tree.clone(), has_gap: false });
         while let Some(Entry { logged, .. }) = replay.read().map_err(|end| {
             let file = replay.file().map_or_else(String::new, |log| log.file.path.clone());
             RestoreError::Log { file, end }
@@ -189,7 +190,9 @@ impl Restored {
     /// Checks the tree once replay leaves the transactions that the snapshot contains. With `is_early`, the log lacks
     /// the last of them.
     fn leave(&mut self, ahead: Option<Ahead>, is_early: bool) {
-        let Some(Ahead { tree, .. }) = ahead.filter(|ahead| ahead.has_gap || is_early) else { return };
+        let Some(Ahead { tree, .. }) = ahead.filter(|ahead| ahead.has_gap || is_early) else {
+            return;
+        };
         self.is_rolled_back = tree.digest() != self.database.tree.digest();
         if self.undoes_rollback {
             // The snapshot's digest is proven, so the logged digests apply from here on.

@@ -55,7 +55,8 @@ impl DataDir {
         // A snapshot may contain more than its name says, and a server must not reuse those zxids.
         let last = restored.last();
         restored.database.last_processed = last;
-        let (files, expected) = (vec![snapshot(&restored.database)], Summary::of(&restored.database));
+        let (files, expected) =
+            (vec![snapshot(&restored.database)], Summary::of(&restored.database));
         drop(restored);
         read_back(&files, expected).map_err(StateError::ReadBack)?;
         Ok(Exported { files, last, done, discarded, warnings })
@@ -74,7 +75,8 @@ impl DataDir {
     /// Lists what recovery loses silently. If damage is the cause, uses the tree of `repair`, which may lose less.
     fn with_losses(&self, mut source: Source) -> Source {
         let (plain, restored) = (self.plain(), &source.restored);
-        let mut lost: Vec<Phrase> = lost::besides_gaps(plain, restored).iter().map(lost::line).collect();
+        let mut lost: Vec<Phrase> =
+            lost::besides_gaps(plain, restored).iter().map(lost::line).collect();
         lost.extend(plain.lost_records(restored));
         let is_damaged = !lost.is_empty()
             || !restored.is_complete()

@@ -121,7 +121,11 @@ impl Tree {
     /// Returns a node's lifetime. Unlike [`Stat::owner`], this recognizes a session whose ID looks like a TTL.
     pub fn owner(&self, node: &Node) -> Owner {
         let field = node.stat.ephemeral_owner;
-        if self.ttl_like_sessions.contains(&field) { Owner::Session(field) } else { node.stat.owner() }
+        if self.ttl_like_sessions.contains(&field) {
+            Owner::Session(field)
+        } else {
+            node.stat.owner()
+        }
     }
 
     /// Like [`Node::client_stat`], with the owner from [`Tree::owner`].

@@ -110,7 +110,10 @@ fn a_copy_from_another_history_is_not_merged() {
     let directory = edited(&directory, &[], &[("version-2/log.1.bak", &other)]);
     has_the_last_tree(&directory);
     let warnings = repair(&directory).1.warnings;
-    assert!(warnings[0].contains("differs from version-2/log.1 at transaction 0x1"), "{warnings:?}");
+    assert!(
+        warnings[0].contains("differs from version-2/log.1 at transaction 0x1"),
+        "{warnings:?}"
+    );
 }
 
 #[test]
@@ -145,7 +148,9 @@ fn a_gzipped_log_is_unpacked() {
 fn a_log_that_cannot_be_unpacked_stops_repair_if_it_is_needed() {
     let Some(directory) = operated(GZIPPED) else { return };
     let packed = bytes(&directory, "log.f.gz");
-    for (name, bytes, packer) in [("log.f.xz", XZ_MAGIC, "xz"), ("log.f.gz", &packed[..300], "gzip")] {
+    for (name, bytes, packer) in
+        [("log.f.xz", XZ_MAGIC, "xz"), ("log.f.gz", &packed[..300], "gzip")]
+    {
         let directory = edited(&directory, &["log.f"], &[(&format!("version-2/{name}"), bytes)]);
         let error = directory.repair(None).unwrap_err().to_string();
         assert!(error.contains(&format!("{name} is compressed with {packer}")), "{error}");
@@ -160,7 +165,8 @@ fn a_log_that_cannot_be_unpacked_stops_repair_if_it_is_needed() {
 fn a_snapshot_that_is_gzipped_under_another_suffix_is_unpacked() {
     let Some(directory) = operated(GZIPPED) else { return };
     let packed = gzip(&bytes(&directory, "snapshot.e"));
-    let directory = edited(&directory, &["snapshot", "log.1"], &[("version-2/snapshot.e.gz.1", &packed)]);
+    let directory =
+        edited(&directory, &["snapshot", "log.1"], &[("version-2/snapshot.e.gz.1", &packed)]);
     let (result, repaired) = repair(&directory);
     assert_eq!((repaired.served, repaired.discarded), (Zxid(0x1c), Vec::new()));
     assert_eq!(result.database().snapshots[0].file.path, "version-2/snapshot.e");
@@ -185,7 +191,8 @@ fn toolkit_output_in_place_of_the_log_is_kept_with_a_warning_that_names_the_node
     let swapped = [("version-2/log.f", &fixed[..]), ("version-2/log.f.bak", &damaged)];
     for files in [&swapped[..], &swapped[..1], &[("version-2/log.f.fixed", &fixed)]] {
         let directory = edited(&directory, &["log.f"], files);
-        let outputs: [NewFiles; 2] = [repair(&directory).1.into(), directory.export(None).unwrap().into()];
+        let outputs: [NewFiles; 2] =
+            [repair(&directory).1.into(), directory.export(None).unwrap().into()];
         for NewFiles { served, warnings, .. } in outputs {
             assert_eq!(served, Some(Served::Transaction(Zxid(0x1c))));
             assert!(warnings.concat().contains("/app/n15"), "{warnings:?}");
@@ -201,7 +208,11 @@ fn toolkit_output_gives_way_to_an_intact_copy() {
     let mut intact = bytes(&directory, "log.f");
     let at = intact.windows(5).position(|bytes| bytes == b"valXX").unwrap();
     intact[at..][..5].copy_from_slice(b"value");
-    assert_eq!(txnlog::frame(&intact[start + 12..end - 1]), intact[start..end], "as it was written");
+    assert_eq!(
+        txnlog::frame(&intact[start + 12..end - 1]),
+        intact[start..end],
+        "as it was written"
+    );
     let (result, repaired) = repair(&edited(&directory, &[], &[("version-2/log.f.old", &intact)]));
     assert_eq!((repaired.served, repaired.discarded), (Zxid(0x1c), Vec::new()));
     assert_eq!(value(&result, "/app/n15").as_deref(), Some("value-1-5"));

@@ -148,7 +148,8 @@ impl<'a> Intact<'a> {
         let is_better =
             |older: &Restored| older.is_complete() && older.gaps.is_empty() && older.last() >= last;
         let mut older = attempt.clone();
-        let partial = newest.digest.map(|digest| digest.zxid).filter(|_| older.discarded.is_empty());
+        let partial =
+            newest.digest.map(|digest| digest.zxid).filter(|_| older.discarded.is_empty());
         older.discarded.extend(partial.map(|end| {
             say!("the transactions after {last}, up to {end}: a snapshot has only parts of them")
         }));

@@ -21,12 +21,12 @@ use phrase::{Phrase, Say, say};
 
 use self::attempt::{Attempt, Intact, lost_record};
 use self::parts::Parts;
-use super::verify::{is_out_of_order, lost};
 use super::verify::membership::{self, Removed};
+use super::verify::{is_out_of_order, lost};
 use super::{DataDir, Release, StateError, caveats, export, flipped_bits};
+use crate::Zxid;
 use crate::database::{Database, Restored};
 use crate::jute::LENGTH_MAX;
-use crate::Zxid;
 
 /// The repair strategies, in the order in which they are tried. A strategy succeeds if its files are undamaged and
 /// ZooKeeper starts from them and reaches their last transaction.

@@ -149,9 +149,9 @@ impl<'a> Parts<'a> {
         // An interrupted write stops before its end marker, and nothing is written after it.
         let is_torn = match kind {
             EndKind::Zeros => marker <= offset,
-            EndKind::Cut { .. } | EndKind::Partial { .. } => {
-                written.is_some_and(|written| written < end.max(offset + FRAME_BYTES) && written != marker)
-            }
+            EndKind::Cut { .. } | EndKind::Partial { .. } => written.is_some_and(|written| {
+                written < end.max(offset + FRAME_BYTES) && written != marker
+            }),
             EndKind::File
             | EndKind::Checksum { .. }
             | EndKind::Length(_)
@@ -185,6 +185,16 @@ impl<'a> Parts<'a> {
         let is_hole = !is_next && before == Predecessor::Nothing;
         let before = if is_hole { Predecessor::Hole } else { before };
         let (first, last, transactions) = (zxid, zxid, 1);
-        self.intact.push(Part { log, before, offset, end, first, last, transactions, is_too_long, has_digest });
+        self.intact.push(Part {
+            log,
+            before,
+            offset,
+            end,
+            first,
+            last,
+            transactions,
+            is_too_long,
+            has_digest,
+        });
     }
 }

@@ -205,7 +205,8 @@ impl<'a> Merge<'a> {
 
     /// Adds records. Each replaces any record at its offset.
     fn insert(&mut self, mut new: Vec<Held<'a>>) {
-        let is_replaced = |known: &Held<'_>| new.binary_search_by_key(&known.offset, |it| it.offset);
+        let is_replaced =
+            |known: &Held<'_>| new.binary_search_by_key(&known.offset, |it| it.offset);
         self.records.retain(|known| is_replaced(known).is_err());
         self.records.append(&mut new);
         ordered::sort_by_key(&mut self.records, |held| held.offset);

@@ -143,7 +143,11 @@ impl Strays {
     }
 
     /// Puts the stray files before `advice` for the plain directory. `repair` is the remedy that uses `repair`.
-    pub(in super::super) fn advice(&self, advice: Option<Advice>, repair: Phrase) -> Option<Advice> {
+    pub(in super::super) fn advice(
+        &self,
+        advice: Option<Advice>,
+        repair: Phrase,
+    ) -> Option<Advice> {
         if let Some(advice) = self.unpack_first() {
             return Some(advice);
         }

@@ -46,7 +46,8 @@ fn reason(error: ArchiveError) -> Phrase {
 /// Returns the single file that the archive with this number contains.
 fn only(unpacked: &[DataFile], number: usize, archive: &DataFile) -> Result<DataFile, Phrase> {
     let folder = format!("{number}/");
-    let inside: Vec<&DataFile> = unpacked.iter().filter(|it| it.path.starts_with(&folder)).collect();
+    let inside: Vec<&DataFile> =
+        unpacked.iter().filter(|it| it.path.starts_with(&folder)).collect();
     match inside[..] {
         [file] if packer(file).is_none() => Ok(file.at(archive.path.clone())),
         [_] => Err(say!("it contains another compressed file")),

@@ -96,7 +96,11 @@ pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Adv
 }
 
 /// Returns advice for damage or missing transactions that do not prevent startup.
-pub(super) fn of_damage(directory: &DataDir, restored: &Restored, found: &Verification) -> Option<Advice> {
+pub(super) fn of_damage(
+    directory: &DataDir,
+    restored: &Restored,
+    found: &Verification,
+) -> Option<Advice> {
     let newest = directory.database.logs.last();
     let empty = newest.filter(|log| log.file.is_empty()).map(|log| &log.file.path);
     // `repair` does not reorder transactions.

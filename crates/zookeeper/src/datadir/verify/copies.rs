@@ -9,7 +9,12 @@ use crate::txnlog::LogFile;
 
 /// The listing order decides which files a server reads, so it may exit because of the files as they are, or because of
 /// the plain directory. What it serves and loses is reported for the plain directory.
-pub(super) fn add(directory: &DataDir, strays: &Strays, release: Release, found: &mut Verification) {
+pub(super) fn add(
+    directory: &DataDir,
+    strays: &Strays,
+    release: Release,
+    found: &mut Verification,
+) {
     let plain = directory.plain();
     let refusal = directory.start(release).1;
     if found.verdict == Verdict::Refuses || refusal.is_some() || strays.damage().next().is_some() {
@@ -33,8 +38,7 @@ fn unmerged(directory: &DataDir) -> Vec<LogFile> {
     let as_found = |log: &LogFile| {
         let found = directory.database.logs.iter().find(|it| it.file.path == log.file.path);
         let is_damaged = |it: &&LogFile| {
-            packer(&it.file).is_none()
-                && Records::new(it).any(|record| record.what.is_err())
+            packer(&it.file).is_none() && Records::new(it).any(|record| record.what.is_err())
         };
         found.filter(is_damaged).unwrap_or(log).clone()
     };

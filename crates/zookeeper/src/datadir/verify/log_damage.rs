@@ -5,9 +5,9 @@ use phrase::{Say, say};
 
 use super::super::flipped_bits::Search;
 use super::super::{DataDir, Record, Records, scan};
-use crate::{FileKind, Zxid};
 use crate::txn::Logged;
 use crate::txnlog::{EndKind, FRAME_BYTES, LogFile};
+use crate::{FileKind, Zxid};
 
 pub(super) fn find(directory: &DataDir, logs: &[LogFile]) -> Vec<DamageAt> {
     let mut last = Zxid::default();

@@ -52,7 +52,8 @@ pub(in super::super) fn besides_gaps(directory: &DataDir, restored: &Restored) -
 /// Reports changes that only the snapshot has, and that replay overwrites with older ones.
 fn rolled_back(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     let mut snapshots = directory.database.snapshots.iter().rev();
-    let used = snapshots.find(|file| restored.is_rolled_back && restored.snapshot == Some(file.zxid))?;
+    let used =
+        snapshots.find(|file| restored.is_rolled_back && restored.snapshot == Some(file.zxid))?;
     let detail = say!(
         "it has the changes up to transaction {}, but the log has only some of them, and replaying those rolls \
          znodes back",
@@ -92,7 +93,8 @@ fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
 /// Returns the transactions after `last` that the name of a skipped snapshot or of a later log file proves.
 pub(in super::super) fn after_the_end(directory: &DataDir, last: Zxid) -> Option<Lost> {
     let Files { snapshots, logs } = &directory.database;
-    let range = |end: Zxid| Some(first_after(last, end)).filter(|first| last < end && *first <= end);
+    let range =
+        |end: Zxid| Some(first_after(last, end)).filter(|first| last < end && *first <= end);
     let in_snapshot = snapshots.iter().rev().find_map(|newest| {
         let first = range(newest.zxid)?;
         let detail = if newest.read(i32::MAX).is_ok() {

@@ -134,8 +134,8 @@ impl DataDir {
         } else if let Ok(restored) = &restored {
             found.served = Some(Served::Transaction(restored.database.last_processed));
             found.lost = lost::find(self, restored);
-            found.advice =
-                advice::of_losses(self, &found).or_else(|| advice::of_damage(self, restored, &found));
+            found.advice = advice::of_losses(self, &found)
+                .or_else(|| advice::of_damage(self, restored, &found));
             found.warnings = warnings::of(self, restored);
         }
         if release.is_unknown() {

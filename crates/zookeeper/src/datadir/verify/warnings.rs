@@ -60,7 +60,8 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
 /// Warns about TTL nodes. A server with ID 255 does not start with extended types, so it cannot keep them.
 fn ttl(directory: &DataDir, tree: &Tree) -> Option<Phrase> {
     const EXTENDED_ID: i64 = 255;
-    let ttl = tree.transient().filter(|(_, node)| matches!(tree.owner(node), Owner::Ttl(_))).count();
+    let ttl =
+        tree.transient().filter(|(_, node)| matches!(tree.owner(node), Owner::Ttl(_))).count();
     let warning = if directory.number_in("myid") == Some(EXTENDED_ID) {
         say!(
             "{ttl} znodes have a TTL or belong to a closed session; server 255 supports no TTL and deletes them at \

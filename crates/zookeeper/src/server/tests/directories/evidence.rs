@@ -35,7 +35,8 @@ impl fmt::Display for Evidence {
 
 impl Evidence {
     pub(super) fn of(history: &History, damaged: &Folder) -> Evidence {
-        let unpacked = damaged.iter().filter_map(|(path, bytes)| Some((path.clone(), plain(bytes)?)));
+        let unpacked =
+            damaged.iter().filter_map(|(path, bytes)| Some((path.clone(), plain(bytes)?)));
         let unpacked: Folder = unpacked.collect();
         let (intact, traces) = logged(history, &unpacked);
         let snapshots = snapshots(history, &unpacked);
@@ -79,7 +80,8 @@ fn logged(history: &History, damaged: &Folder) -> (BTreeSet<Zxid>, BTreeSet<Zxid
         let cut = records.iter().position(|(_, place)| Some(place.end) == len);
         for (zxid, place) in &records[..cut.map_or(records.len(), |last| last + 1)] {
             let has = |place: Range<usize>| {
-                versions(damaged, path).any(|it| it.get(place.clone()) == original.get(place.clone()))
+                versions(damaged, path)
+                    .any(|it| it.get(place.clone()) == original.get(place.clone()))
             };
             intact.extend(has(place.clone()).then_some(zxid));
             traces.extend(has(place.end - END_BYTES..place.end).then_some(zxid));
@@ -101,7 +103,8 @@ fn snapshots(history: &History, damaged: &Folder) -> BTreeSet<Zxid> {
 fn uncommitted(history: &History, damaged: &Folder) -> BTreeSet<Zxid> {
     let backups = history.backups.iter().flatten();
     let unproven = backups.filter(|(path, _)| {
-        let is_unchanged = damaged.get(*path).is_some_and(|it| history.folder.get(*path) == Some(it));
+        let is_unchanged =
+            damaged.get(*path).is_some_and(|it| history.folder.get(*path) == Some(it));
         !is_unchanged && versions(damaged, path).next().is_some()
     });
     let logs = history.folder.iter().chain(unproven).filter(|(path, _)| is_log(path));

@@ -61,7 +61,11 @@ impl History {
         let mut run = Run { dice, lab, subject, client: None, history: History::default() };
         run.observe();
         if run.dice.one_in(5) {
-            run.call(Request::Write(create("/m", vec![b'm'; BALLAST_BYTES], CreateMode::Persistent)));
+            run.call(Request::Write(create(
+                "/m",
+                vec![b'm'; BALLAST_BYTES],
+                CreateMode::Persistent,
+            )));
         }
         for _ in 0..10 + run.dice.below(60) {
             run.step();
@@ -123,7 +127,9 @@ impl Run<'_> {
         let exists = self.history.trees.values().last().is_some_and(|tree| tree.contains_key(path));
         match (exists, self.dice.below(4)) {
             (true, 0) => Write::Delete { path: path.into(), version: -1 },
-            (true, _) => Write::SetData { path: path.into(), data: Some(value.into()), version: -1 },
+            (true, _) => {
+                Write::SetData { path: path.into(), data: Some(value.into()), version: -1 }
+            }
             (false, 0) => create(path, value.into(), CreateMode::Ephemeral),
             (false, _) => create(path, value.into(), CreateMode::Persistent),
         }
@@ -169,9 +175,8 @@ impl Run<'_> {
 
     fn await_service(&mut self, servers: usize) {
         self.client = None;
-        let is_ready = |lab: &Lab| {
-            lab.serving().len() == servers && (servers < 2 || lab.leader().is_some())
-        };
+        let is_ready =
+            |lab: &Lab| lab.serving().len() == servers && (servers < 2 || lab.leader().is_some());
         let has_recovered = (0..200).any(|_| {
             self.lab.pass_ms(50);
             is_ready(&self.lab)
@@ -234,7 +239,8 @@ impl Run<'_> {
             let path = file.path[machine.config.data_dir.len() + 1..].to_owned();
             (path, file.range(0, file.len()).unwrap().to_vec())
         };
-        let myid = machine.config.ensemble.as_ref().map(|_| ("myid".into(), format!("{id}").into()));
+        let myid =
+            machine.config.ensemble.as_ref().map(|_| ("myid".into(), format!("{id}").into()));
         files.iter().map(entry).chain(myid).collect()
     }
 }

@@ -64,7 +64,11 @@ pub(super) fn undamaged(history: &History) -> Result<(), Violation> {
         let started = Started::from(&output.files).map(|started| started.nodes);
         require!(started.as_ref() == history.trees.get(&history.last), "undamaged: another tree");
         let is_quiet = output.discarded.is_empty() && output.warnings.is_empty();
-        require!(is_quiet && (output.done.is_empty() || lacks_acl), "undamaged: {:?}", output.notes());
+        require!(
+            is_quiet && (output.done.is_empty() || lacks_acl),
+            "undamaged: {:?}",
+            output.notes()
+        );
     }
     Ok(())
 }
@@ -141,7 +145,11 @@ impl Case<'_> {
         Ok(())
     }
 
-    fn has_only_written_values(&self, started: &Started, output: &NewFiles) -> Result<(), Violation> {
+    fn has_only_written_values(
+        &self,
+        started: &Started,
+        output: &NewFiles,
+    ) -> Result<(), Violation> {
         for (path, (data, stat)) in &started.nodes {
             let written = self.history.trees.get(&stat.mzxid).and_then(|tree| tree.get(path));
             let is_named = output.warnings.iter().any(|warning| names(warning, path));
@@ -220,7 +228,9 @@ impl Case<'_> {
 
 /// Whether a warning says that the tree may be wrong or incomplete.
 fn doubts_the_tree(warning: &str) -> bool {
-    ["digest", "partial changes", "are missing", "new checksum"].iter().any(|it| warning.contains(it))
+    ["digest", "partial changes", "are missing", "new checksum"]
+        .iter()
+        .any(|it| warning.contains(it))
 }
 
 fn has_corrupt_value(started: &Started) -> bool {
