@@ -53,7 +53,7 @@ enum Role {
     Renamed,
     /// Nothing: another file has all its usable transactions.
     Redundant,
-    /// Transactions that the original lacks, or only a damaged record after the original's end.
+    /// Transactions that the original lacks, or only a damaged record after the end of that file.
     Adds(Option<Run>),
     /// Nothing: it disagrees with the original at this transaction.
     Differs(Zxid),
