@@ -122,7 +122,8 @@ impl DataDir {
     }
 
     fn examine(&self, release: Release) -> (Verification, Result<Restored, RestoreError>) {
-        let (restored, refusal) = self.start(release);
+        let (mut restored, refusal) = self.start(release);
+        restored.iter_mut().for_each(|restored| self.compare_later_digests(restored));
         let mut found = Verification::new(release.to_string());
         found.damage = log_damage::find(self, &self.database.logs);
         found.damage.extend(snapshot_damage::find(self));
@@ -143,6 +144,15 @@ impl DataDir {
             found.not_checked.push(note);
         }
         (found, restored)
+    }
+
+    /// ZooKeeper compares no digests after a snapshot whose last transaction the log lacks. If that snapshot is
+    /// complete, the later digests still show what is missing.
+    fn compare_later_digests(&self, restored: &mut Restored) {
+        let is_passed = restored.database.last_processed > restored.complete_until;
+        if restored.digest.is_some() && restored.is_complete() && is_passed {
+            restored.mismatches.extend(self.state().into_iter().flat_map(|state| state.mismatches));
+        }
     }
 
     fn refuse(&self, found: &mut Verification, refusal: &Refusal) {
