@@ -80,6 +80,7 @@ impl DataDir {
         lost.extend(plain.lost_records(restored));
         let is_damaged = !lost.is_empty()
             || !restored.is_complete()
+            || restored.database.tree.without_acl().next().is_some()
             || (!restored.gaps.is_empty() && !restored.skipped.is_empty());
         if let Some(repaired) = is_damaged.then(|| self.repaired(restored)).flatten() {
             return repaired;

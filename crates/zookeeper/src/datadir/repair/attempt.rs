@@ -134,7 +134,8 @@ impl<'a> Intact<'a> {
             attempt.keep(file.file.clone());
         }
         self.add_first_snapshot(&mut attempt)?;
-        let contained = self.snapshots.iter().map(|(_, until)| *until).max();
+        // Without any other snapshot, the empty one precedes the first transaction.
+        let contained = self.snapshots.iter().map(|(_, until)| *until).max().or(Some(Zxid::ZERO));
         self.add_log(&mut attempt, contained, joins, |_| true)?;
         self.drop_unfinished(&mut attempt);
         Ok(attempt)

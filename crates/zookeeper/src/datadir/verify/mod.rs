@@ -123,7 +123,9 @@ impl DataDir {
 
     fn examine(&self, release: Release) -> (Verification, Result<Restored, RestoreError>) {
         let (mut restored, refusal) = self.start(release);
-        restored.iter_mut().for_each(|restored| self.compare_later_digests(restored));
+        if let Ok(restored) = &mut restored {
+            self.compare_later_digests(restored);
+        }
         let mut found = Verification::new(release.to_string());
         found.damage = log_damage::find(self, &self.database.logs);
         found.damage.extend(snapshot_damage::find(self));
