@@ -95,7 +95,9 @@ impl DataDir {
         let Repaired { files, discarded, .. } = self.repair(Some(Release::NEWEST_3_8)).ok()?;
         let repaired = DataDir::from_files(files).ok()?.state().ok()?;
         let is_further = restored.gaps.first().is_some_and(|(after, _)| repaired.last() > *after);
-        let is_as_good = is_further || repaired.last() >= restored.last();
+        // Only a digest shows a gap at the end of an epoch, and not where the gap starts.
+        let has_hidden_gap = restored.gaps.is_empty() && !restored.mismatches.is_empty();
+        let is_as_good = is_further || has_hidden_gap || repaired.last() >= restored.last();
         let mut source = Source { discarded, ..self.source(repaired) };
         source.done.push(say!("exported the tree that `repair` recovers"));
         is_as_good.then_some(source)
