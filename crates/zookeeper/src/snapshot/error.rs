@@ -44,13 +44,19 @@ impl Say for SnapshotErrorKind {
                 say!("bad magic number {magic:#010x}, expected {MAGIC:#010x} (\"ZKSN\")")
             }
             SnapshotErrorKind::Parent(error) => {
-                say!("znode {} appears before its parent {}", error.path, error.parent)
+                let [path, parent] = [&error.path, &error.parent].map(|path| without_data(path));
+                say!("znode {path} appears before its parent {parent}")
             }
             SnapshotErrorKind::Checksum { written, computed } => {
                 say!("checksum mismatch (stored {written:#x}, computed {computed:#x})")
             }
         }
     }
+}
+
+/// Cuts a path, or a message about it, at the first control character. A damaged length extends a path over the length and the data after it.
+fn without_data(path: &str) -> &str {
+    path.split(char::is_control).next().unwrap_or_default()
 }
 
 impl SnapshotError {
@@ -62,7 +68,9 @@ impl SnapshotError {
             SnapshotErrorKind::Magic(magic) => {
                 format!("java.io.IOException: mismatching magic headers {magic} !=  {MAGIC}")
             }
-            SnapshotErrorKind::Parent(error) => format!("java.io.IOException: {error}"),
+            SnapshotErrorKind::Parent(error) => {
+                format!("java.io.IOException: {}", without_data(&error.to_string()))
+            }
             SnapshotErrorKind::Checksum { .. } => "java.io.IOException: CRC corruption".into(),
         }
     }
