@@ -70,11 +70,17 @@ pub struct DataDir {
     log_folder: Option<String>,
     /// Paths of the input files outside the directory.
     ignored: Vec<String>,
+    cache: Arc<Cache>,
+}
+
+/// What is read from the files on first use. Clones of a directory share it.
+#[derive(Debug, Default)]
+struct Cache {
     /// See [`DataDir::chosen_history`].
     chosen: OnceLock<Option<ChosenHistory>>,
-    /// The WAL's entries without the data of writes, read on first use.
-    outline: OnceLock<Arc<(Vec<raft::Entry>, Unloaded)>>,
-    /// The database, opened on first use. Its values stay in the file.
+    /// The WAL's entries without the data of writes.
+    outline: OnceLock<(Vec<raft::Entry>, Unloaded)>,
+    /// The open database. Its values stay in the file.
     backend: OnceLock<Result<BackendFile, BackendError>>,
 }
 
@@ -124,7 +130,7 @@ impl DataDir {
 
     /// Which history to read if the database and the WAL have different histories.
     fn chosen_history(&self) -> Option<ChosenHistory> {
-        *self.chosen.get_or_init(|| two_histories::choose(self))
+        *self.cache.chosen.get_or_init(|| two_histories::choose(self))
     }
 
     /// The directory without its WAL and `.snap` files.
@@ -148,9 +154,7 @@ impl DataDir {
             folder,
             log_folder: None,
             ignored: Vec::new(),
-            chosen: OnceLock::new(),
-            outline: OnceLock::new(),
-            backend: OnceLock::new(),
+            cache: Arc::default(),
         }
     }
 
@@ -222,7 +226,7 @@ impl DataDir {
 
     /// Opens the backend.
     pub fn backend(&self) -> Result<BackendFile, BackendError> {
-        self.backend.get_or_init(|| BackendFile::of(self)).clone()
+        self.cache.backend.get_or_init(|| BackendFile::of(self)).clone()
     }
 
     /// The keys that a server would serve. If there are two histories, only one is read; see

@@ -1,7 +1,5 @@
 //! Reads the WAL as a server does, and as far back as its entries have no gap.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use phrase::{Phrase, text};
 use prost::Message;
@@ -216,8 +214,7 @@ pub(crate) fn whole_log(directory: &DataDir) -> Vec<raft::Entry> {
 
 /// Like `whole_log`, but the data of writes is loaded on demand through the returned `Unloaded`. It is read only once.
 pub(crate) fn unloaded_log(directory: &DataDir) -> (&[raft::Entry], &Unloaded) {
-    let (entries, unloaded) =
-        &**directory.outline.get_or_init(|| Arc::new(read_outline(directory)));
+    let (entries, unloaded) = directory.cache.outline.get_or_init(|| read_outline(directory));
     (entries, unloaded)
 }
 

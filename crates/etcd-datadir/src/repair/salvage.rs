@@ -205,7 +205,9 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
     });
     remove_compacted(backend, &mut regained);
     let mut found = vec![0_u64; lost.len()];
-    regained.into_values().for_each(|place| found[place] += 1);
+    for place in regained.into_values() {
+        found[place] += 1;
+    }
     for ((_, wrong), count) in lost.iter_mut().zip(found).filter(|(_, count)| *count > 0) {
         *wrong = say!(
             "{wrong}; salvaged {count} revisions from other pages. Others may be missing, and deleted and \

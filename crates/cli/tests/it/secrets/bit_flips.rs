@@ -70,7 +70,9 @@ fn flipped_bits_in_etcd_files_reveal_no_secret() {
 
 #[test]
 fn flipped_bits_in_the_length_of_a_znode_path_reveal_no_data() {
-    let sample = Sample::zookeeper();
+    let mut sample = Sample::zookeeper();
+    let source = zookeeper::datadir::DataDir::from_files(sample.files.clone()).unwrap();
+    sample.files = NewFiles::from(source.export(None).unwrap()).files;
     let snapshot = sample.files.iter().rfind(|file| file.path.contains("snapshot.")).unwrap();
     let bytes = sample::bytes(snapshot);
     let path = bytes.windows(6).position(|at| at == b"/vault").unwrap();
