@@ -71,8 +71,13 @@ impl Mismatches {
     pub(crate) fn warning(&self) -> Option<Phrase> {
         let ((first, _), (last, _)) = (self.suspect.first()?, self.suspect.last()?);
         let keys: ordered::Set<&Bytes> = self.suspect.iter().map(|(_, key)| key).collect();
+        let revisions = if first == last {
+            say!("revision {first}")
+        } else {
+            say!("revisions {first} to {last}")
+        };
         Some(say!(
-            "these keys may have damaged values in revisions {first} to {last}: {}. No WAL entry writes those values \
+            "these keys may have damaged values in {revisions}: {}. No WAL entry writes those values \
              there, but the files do not prove which entry wrote them, so `repair` keeps them. Compare with \
              `quorarium log`",
             named(&keys.iter().copied().collect::<Vec<_>>())

@@ -67,7 +67,7 @@ impl Numbering {
         numbering.anchor_unique_rows(log, later);
         numbering.anchor_repeated_rows(log, &puts, records);
         numbering.anchor_unique_rows(log, first);
-        numbering.anchor_comparisons(log, &puts);
+        numbering.anchor_comparisons(log, &puts, records);
         numbering.count_support(log);
         log.add_indirect_deletions();
         numbering.fill_between_anchors(log);
@@ -122,11 +122,16 @@ impl Numbering {
     }
 
     /// Anchors each put that is the only one that can have created a revision which a later comparison names.
-    fn anchor_comparisons(&mut self, log: &mut Log, puts: &Puts) {
+    fn anchor_comparisons(&mut self, log: &mut Log, puts: &Puts, records: &[Record]) {
         let is_trusted_from = self.anchors.keys().next().copied().unwrap_or(i64::MAX);
         for (revision, key, named_at) in named_revisions(log) {
+            let stored = records[records.partition_point(|one| one.revision < revision)..].first();
+            let is_update = stored
+                .is_some_and(|one| (one.revision, one.key) == (revision, key) && !one.is_first);
             let can_create = |position: &&usize| {
-                log.attempts[**position].guard.is_none_or(|(_, compared)| compared < revision)
+                let guard = log.attempts[**position].guard;
+                guard.is_none_or(|(_, compared)| compared < revision)
+                    && !(is_update && guard == Some((key, 0)))
             };
             let (start, end) = self.window(revision);
             let end = end.min(named_at);

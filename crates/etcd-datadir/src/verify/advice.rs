@@ -172,7 +172,7 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
 
 /// Advice for a server that starts.
 fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Advice> {
-    if boot.notes.contains(&Note::Joining) {
+    if boot.notes.contains(&Note::Joining) && found.lost.is_empty() {
         return Some(advice(
             text!("the member was stopped during its first startup and has no cluster data yet"),
             text!(

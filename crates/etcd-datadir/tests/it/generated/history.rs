@@ -75,7 +75,7 @@ struct Writer {
     compacted: i64,
     lease: i64,
     /// For each key, the revisions that clients have read.
-    seen: BTreeMap<Bytes, Vec<i64>>,
+    reads: BTreeMap<Bytes, Vec<i64>>,
 }
 
 impl Plan {
@@ -110,9 +110,9 @@ impl Truth {
             config.max_wals = if plan.is_purged { 5 } else { 0 };
         });
         let leader = lab.elect();
-        let (rows, seen) = (BTreeMap::new(), BTreeMap::new());
+        let (rows, reads) = (BTreeMap::new(), BTreeMap::new());
         let mut writer =
-            Writer { random, plan, lab, leader, rows, revision: 1, compacted: 0, lease: 0, seen };
+            Writer { random, plan, lab, leader, rows, revision: 1, compacted: 0, lease: 0, reads };
         (0..plan.steps).for_each(|step| writer.step(step));
         writer.stop()
     }
@@ -199,7 +199,7 @@ impl Writer {
         else {
             panic!("the leader does not serve reads");
         };
-        let seen = self.seen.entry(key.clone()).or_default();
+        let seen = self.reads.entry(key.clone()).or_default();
         seen.push(reply.kvs.first().map_or(0, |kv| kv.mod_revision));
         let age = if self.random.one_in(8) { 1 + self.random.below(2) } else { 0 };
         let target = CompareTarget::Mod(seen[seen.len().saturating_sub(1 + age)]);

@@ -57,7 +57,9 @@ impl<'a> Case<'a> {
         damage: &'a [Damage],
     ) -> Case<'a> {
         let mut files = truth.files.clone();
-        damage.iter().for_each(|one| one.apply(&mut files));
+        for one in damage {
+            one.apply(&mut files);
+        }
         super::keep(&files);
         let directory = directory(files);
         let found = directory.verify(None);
@@ -162,7 +164,9 @@ impl<'a> Case<'a> {
     fn losses_are_reported(&self, output: &Output) -> Violation {
         for revision in self.lost(output) {
             let is_tail = revision > output.revision;
-            let is_reported = output.mentions(revision)
+            // Nothing shows that a compacted revision is missing, unless its WAL entry is there to check.
+            let is_reported = output.reports_loss_of(revision)
+                || (revision <= self.truth.compacted && output.mentions(revision))
                 || (is_tail && output.says_entries_are_lost())
                 || (is_tail && self.has_invisible_end());
             ensure!(is_reported, "revision {revision} is lost without a word");
@@ -298,17 +302,17 @@ impl Output {
 
     /// Whether a message reports the revision as lost, damaged or not checked.
     fn mentions(&self, revision: i64) -> bool {
-        let everything = [
-            "not checked: whether the database matches the WAL",
-            "not checked: all revisions",
-            "the root page",
-            "data from before the first WAL entry",
-            "the source is damaged",
-        ];
-        self.messages().any(|message| {
-            everything.iter().any(|text| message.contains(text))
-                || revisions_in(message).iter().any(|range| range.contains(&revision))
-        })
+        let unchecked =
+            ["not checked: whether the database matches the WAL", "not checked: all revisions"];
+        self.reports_loss_of(revision)
+            || self.warnings.iter().any(|one| covers(one, &unchecked, revision))
+    }
+
+    fn reports_loss_of(&self, revision: i64) -> bool {
+        let everything = ["the root page", "data from before the first WAL entry"];
+        // `export` lists damaged pages instead of revisions.
+        self.discarded.iter().any(|one| covers(one, &everything, revision))
+            || self.warnings.iter().any(|warning| warning.starts_with("the source is damaged"))
     }
 
     fn says_entries_are_lost(&self) -> bool {
@@ -325,6 +329,12 @@ impl std::fmt::Display for Output {
         let Output { revision, compacted, discarded, warnings, .. } = self;
         write!(f, "revision {revision}, compacted {compacted}, {discarded:?}, {warnings:?}")
     }
+}
+
+/// Whether a message names a revision, or has one of the texts that stand for `everything`.
+fn covers(message: &str, everything: &[&str], revision: i64) -> bool {
+    everything.iter().any(|text| message.contains(text))
+        || revisions_in(message).iter().any(|range| range.contains(&revision))
 }
 
 /// The revisions that a message names, last first.
