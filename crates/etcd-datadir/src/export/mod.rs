@@ -189,7 +189,8 @@ pub(super) fn export(
     let damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
     exported.discarded.extend(damage.map(lost_to));
     exported.warnings.extend(directory.history_warning());
-    if found.damage.iter().any(|damage| is_harmful(damage.kind)) {
+    let lacks_revision = found.lost.iter().any(|lost| lost.what == LostKind::Revision);
+    if lacks_revision || found.damage.iter().any(|damage| is_harmful(damage.kind)) {
         exported.warnings.push(DAMAGED.into());
     }
     exported.warnings.extend(ignored::others(directory));

@@ -2,7 +2,7 @@
 //!
 //! Such a row is damaged only if intact rows confirm the numbering on both sides of the entry. The end of a WAL that
 //! reaches the consistent index confirms it too. The WAL's value replaces the row's only if both have the same key and
-//! length. In any other case the row is only suspect, because the matching may be wrong.
+//! length, and no other entry nearby can have written the row. In any other case the row is only suspect, because the matching may be wrong.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -11,7 +11,7 @@ use bytes::Bytes;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
-use super::attempts::{Attempt, Outcome};
+use super::attempts::Attempt;
 use super::numbering::{Anchor, Evidence};
 use super::{Applied, Matching, SURE};
 use crate::read::masking::key_of_row;
@@ -139,7 +139,7 @@ impl Matching {
             _ if !self.is_supported(revision) => RowCheck::Unchecked,
             Some(writer) if row.may_be_written_by(writer) => RowCheck::Unchecked,
             Some(_) => RowCheck::Differs,
-            None if self.has_no_writer(revision, row, CANDIDATES_MAX) => RowCheck::Differs,
+            None if self.has_no_writer(revision, row) => RowCheck::Differs,
             None => RowCheck::Unchecked,
         }
     }
@@ -151,11 +151,10 @@ impl Matching {
     }
 
     /// Whether no entry between the nearest confirmed rows can have written a row.
-    fn has_no_writer(&self, revision: i64, row: StoredRow, candidates_max: usize) -> bool {
+    fn has_no_writer(&self, revision: i64, row: StoredRow) -> bool {
         self.flanks(revision).is_some_and(|(before, after)| {
             let between = &self.log.attempts[before.position + 1..after.position];
-            between.len() <= candidates_max
-                && !between.iter().any(|attempt| row.may_be_written_by(attempt))
+            between.len() <= CANDIDATES_MAX && !between.iter().any(|one| row.may_be_written_by(one))
         })
     }
 
@@ -168,11 +167,18 @@ impl Matching {
 
     /// The nearest anchors before and after a revision that a row or the end confirms.
     fn flanks(&self, revision: i64) -> Option<(Anchor, Anchor)> {
-        let anchors = &self.numbering.anchors;
-        let before = anchors.range(..revision).rev().find(|(_, anchor)| anchor.is_stored())?;
-        let mut later = anchors.range((Bound::Excluded(revision), Bound::Unbounded));
-        let after = later.find(|(_, anchor)| anchor.evidence != Evidence::Comparison)?;
-        Some((*before.1, *after.1))
+        Some((*self.rows_before(revision).next()?.1, *self.rows_after(revision).next()?.1))
+    }
+
+    /// The anchors before a revision that a row confirms, nearest first.
+    fn rows_before(&self, revision: i64) -> impl Iterator<Item = (&i64, &Anchor)> {
+        self.numbering.anchors.range(..revision).rev().filter(|(_, anchor)| anchor.is_stored())
+    }
+
+    /// The anchors after a revision that a row or the end confirms.
+    fn rows_after(&self, revision: i64) -> impl Iterator<Item = (&i64, &Anchor)> {
+        let later = self.numbering.anchors.range((Bound::Excluded(revision), Bound::Unbounded));
+        later.filter(|(_, anchor)| anchor.evidence != Evidence::Comparison)
     }
 
     /// The row that an attempt wrote, if the stored row `name` is certainly a damaged copy of it.
@@ -189,34 +195,43 @@ impl Matching {
         let writes = Writes::of(*v3_request(&entry)?);
         let mut puts = writes.puts().filter(|put| put.key == kv.key);
         let put = puts.next().filter(|put| !put.ignore_value && puts.next().is_none())?;
-        let is_flipped = is_a_bit_away(&put.value, &kv.value);
-        let is_alone = attempt.cannot_fail
-            || self.has_no_writer(main_of(name), self.stored_row(&kv, false), usize::MAX);
-        (put.value.len() == kv.value.len()
-            && is_alone
-            && self.is_certain(attempt, is_flipped, differing))
-        .then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
-    }
-
-    /// Whether an attempt certainly created its revision. `differing` has the revisions of all rows that differ.
-    fn is_certain(&self, attempt: &Attempt, is_flipped: bool, differing: &[i64]) -> bool {
-        let Outcome::Applied(revision) = attempt.outcome else { return false };
-        let Some((before, after)) = self.flanks(revision) else { return false };
-        let anchors = &self.numbering.anchors;
-        // After a WAL was truncated, a server skips the first entries of its next term.
-        let is_in_term = |anchor: &Anchor| self.log.attempts[anchor.position].term == attempt.term;
-        let earlier = || anchors.range(..revision).rev().take(SURE);
-        let in_term = earlier().filter(|(_, anchor)| is_in_term(anchor)).count();
-        let is_term_applied = in_term == SURE
-            || (in_term > 0 && (is_flipped || attempt.term == self.log.attempts[0].term));
-        // Repeated values also match under a wrong numbering, but then other rows nearby differ.
-        let from = earlier().last().map_or(revision, |(from, _)| *from);
-        let to = anchors.range(revision..).take(SURE).last().map_or(revision, |(to, _)| *to);
-        let place = |bound: i64| differing.partition_point(|other| *other < bound);
-        let is_repeated = [before, after].iter().any(|one| one.evidence == Evidence::RepeatedRow);
-        is_term_applied
+        let (revision, is_flipped) = (main_of(name), is_a_bit_away(&put.value, &kv.value));
+        let (before, after) = self.flanks(revision)?;
+        let is_certain = put.value.len() == kv.value.len()
             && (after.evidence != Evidence::End || self.numbering.is_end_exact)
             && !self.numbering.has_gap(before.position, after.position)
-            && !(is_repeated && place(to) - place(from) > 1)
+            && self.is_term_applied(attempt, revision, is_flipped)
+            && self.is_only_explanation(revision, self.stored_row(&kv, false), differing)?;
+        is_certain.then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
+    }
+
+    /// Whether earlier anchors show that the database has applied an attempt's term. After a WAL was truncated, a server
+    /// skips the first entries of its next term.
+    fn is_term_applied(&self, attempt: &Attempt, revision: i64, is_flipped: bool) -> bool {
+        let earlier = self.numbering.anchors.range(..revision).rev().take(SURE);
+        let terms = earlier.map(|(_, anchor)| self.log.attempts[anchor.position].term);
+        let in_term = terms.filter(|term| *term == attempt.term).count();
+        in_term == SURE
+            || (in_term > 0 && (is_flipped || attempt.term == self.log.attempts[0].term))
+    }
+
+    /// Whether a row cannot instead be intact, with a damaged neighbor that has misled the numbering. `differing` has the
+    /// revisions of all rows that differ.
+    fn is_only_explanation(
+        &self,
+        revision: i64,
+        row: StoredRow,
+        differing: &[i64],
+    ) -> Option<bool> {
+        let (before, after) = self.flanks(revision)?;
+        let (first, from) = self.rows_before(revision).take(SURE).last()?;
+        let (last, to) = self.rows_after(revision).take(SURE).last()?;
+        let nearby = &self.log.attempts[from.position..to.position];
+        let is_repeated = [before, after].iter().any(|one| one.evidence == Evidence::RepeatedRow);
+        let is_rigid = nearby.iter().all(|one| one.least_revisions() == one.most_revisions());
+        // Repeated values can match under a wrong numbering, but then more rows differ.
+        let place = |bound: &i64| differing.partition_point(|other| other < bound);
+        let is_isolated = !is_repeated || place(last) - place(first) == 1;
+        Some(is_isolated && (is_rigid || !nearby.iter().any(|one| row.may_be_written_by(one))))
     }
 }

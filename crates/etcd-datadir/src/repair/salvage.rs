@@ -70,6 +70,7 @@ pub(super) fn salvage(
         );
     }
     regain(file, &mut backend, &mut lost);
+    note_cut_revisions(&backend, &mut lost);
     lost.extend(impossible(&mut backend).into_iter().map(|revision| {
         (LostData::PartOfRevision(revision), say!("it puts and deletes the same key"))
     }));
@@ -78,6 +79,19 @@ pub(super) fn salvage(
     let store = store.map_err(|error| BackendError::Restore { path: path(), error })?;
     let placed = |(held, wrong)| Loss { path: path(), held, wrong };
     Ok((store, lost.into_iter().map(placed).collect()))
+}
+
+/// Adds that a loss may have begun within the revision before it, if the store has revisions with several rows.
+fn note_cut_revisions(backend: &FileBackend, lost: &mut [(LostData, Phrase)]) {
+    let mut has_several_rows = false;
+    backend.each(Bucket::Key, &mut |key, _| {
+        has_several_rows |= Revision::from_bytes(key).is_some_and(|stored| stored.revision.sub > 0);
+    });
+    for (held, wrong) in lost.iter_mut().filter(|_| has_several_rows) {
+        if let LostData::Revisions(from @ 3.., _) = held {
+            *wrong = say!("{wrong}; the end of revision {} may be lost too", *from - 1);
+        }
+    }
 }
 
 /// Finds a bucket by name, or by a name that differs in one bit.

@@ -167,11 +167,19 @@ impl<'a> Case<'a> {
             // Nothing shows that a compacted revision is missing, unless its WAL entry is there to check.
             let is_reported = output.reports_loss_of(revision)
                 || (revision <= self.truth.compacted && output.mentions(revision))
+                || self.follows_from_damaged_row(revision, output)
                 || (is_tail && output.says_entries_are_lost())
                 || (is_tail && self.has_invisible_end());
             ensure!(is_reported, "revision {revision} is lost without a word");
         }
         Ok(())
+    }
+
+    /// Whether a revision is only in the WAL, which was applied to a database that the output warns about.
+    fn follows_from_damaged_row(&self, revision: i64, output: &Output) -> bool {
+        let is_unapplied = self.stored.last().is_none_or(|last| main_of(&last.name) < revision);
+        let mut damaged = self.stored.iter().filter(|row| !row.is_intact(self.damage));
+        is_unapplied && damaged.any(|row| output.mentions(main_of(&row.name)))
     }
 
     /// Whether the WAL may have lost its end in a way that a crash leaves too: its last records are zeros, or its last
@@ -195,8 +203,9 @@ impl<'a> Case<'a> {
             .filter(|name| output.rows.get(**name) != Some(&self.truth.rows[**name].row))
             .map(|name| main_of(name));
         let lost: Vec<i64> = self.lost(output).into_iter().chain(gone).collect();
-        let is_claim = |message: &&Phrase| !message.contains("may") && !message.contains("if any");
-        for message in output.discarded.iter().filter(is_claim) {
+        let is_claim = |message: &&str| !message.contains("may") && !message.contains("if any");
+        let messages = output.discarded.iter().filter_map(|one| one.split("; the end of").next());
+        for message in messages.filter(is_claim) {
             let Some(revisions) = revisions_in(message).pop() else { continue };
             // Such a line repeats a finding, which can be at a neighbor of the damaged row.
             let is_finding = message.contains("kept") || message.starts_with("the original data");
@@ -345,6 +354,7 @@ fn revisions_in(message: &str) -> Vec<RangeInclusive<i64>> {
         Some(match words[at..] {
             ["up", "to", "revision", last, ..] => 0..=number(last)?,
             ["after" | "from", "revision", first, ..]
+            | ["revisions", "from", first, ..]
             | ["revisions", first, "and", "later", ..] => number(first)?..=i64::MAX,
             ["revisions", first, "to", last, ..] => number(first)?..=number(last)?,
             ["revision", one, ..] => number(one)?..=number(one)?,
