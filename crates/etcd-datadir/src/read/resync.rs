@@ -6,8 +6,7 @@
 use files::checksum::crc32c_append;
 use prost::Message as _;
 
-use etcd::proto::strict;
-use etcd::proto::walpb;
+use etcd::proto::{strict, walpb};
 use etcd::wal::{Frame, RECORD_BYTES_MAX, RecordKind, RecordLimit, Segment, frame_within};
 
 /// A decoded record whose checksum is not verified yet.

@@ -1,11 +1,12 @@
 //! The copy strategy, which repairs a directory as etcd itself would.
 
+use phrase::say;
+
 use super::{Repaired, unchecked, was_record};
 use crate::read::kind::WAL_DIRECTORY;
 use crate::read::{etcd_2, snap};
 use crate::verify::{self, Scan};
-use crate::{DataDir, DataFile, Release, Verdict};
-use phrase::say;
+use crate::{DamageAt, DamageKind, DataDir, DataFile, Release, Verdict};
 
 /// Copies the files, with the WAL cut at its damage. Returns `None` if readable entries follow the damage, except for etcd 2, whose keys a rebuilt
 /// store would not contain.
@@ -74,7 +75,15 @@ pub(super) fn if_clean(
 ) -> Option<Repaired> {
     let directory = DataDir::from_files(copy.files.clone()).ok()?;
     let found = verify::verify(&directory, Some(release), is_patch_known);
-    let is_clean = found.verdict == Verdict::Boots && found.is_clean();
+    // A rebuild would get rid of the finding, but also of the v2 keys that only the WAL has.
+    let is_tolerated = |damage: &DamageAt| {
+        damage.kind == DamageKind::MissingFile
+            && !damage.file.ends_with("/db")
+            && !directory.v2_keys().is_empty()
+    };
+    let is_clean = found.verdict == Verdict::Boots
+        && found.lost.is_empty()
+        && found.damage.iter().all(is_tolerated);
     copy.warnings.extend(unchecked(found.not_checked));
     is_clean.then_some(copy)
 }

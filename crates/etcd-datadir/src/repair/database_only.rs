@@ -1,5 +1,7 @@
 //! Repairs a database that has no usable WAL: a snapshot file, a bare database, or a directory that has lost its WAL.
 
+use phrase::{Phrase, Say, Text, say, text};
+
 use super::salvage::{salvage, scan_leaves};
 use super::{OWN_LOG, RepairError, Repaired, unchecked, with_known_flaws};
 use crate::export::{self, Export};
@@ -9,7 +11,6 @@ use crate::state::loss::Loss;
 use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError};
 use bolt::PageStore;
 use etcd::mvcc::{Bucket, Rules};
-use phrase::{Phrase, Say, Text, say, text};
 
 /// For a member that has lost its WAL and therefore starts a new cluster.
 const APART: Text = text!(

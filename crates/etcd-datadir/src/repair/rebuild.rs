@@ -1,13 +1,18 @@
 //! The rebuild strategy, which writes new files from all intact data in the database and the WAL.
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use phrase::{Phrase, say};
+
 use super::database_only::without_foreign_log;
+use super::raft_log::{self, RaftLog};
 use super::recovered_store::{Base, base, consecutive};
-use super::{RepairError, Repaired, raft_log, unchecked, was_record, with_known_flaws};
+use super::{RepairError, Repaired, unchecked, was_record, with_known_flaws};
 use crate::export::{self, Identity, Written, bumped};
 use crate::read::request::v3_request;
 use crate::read::snap;
-use crate::read::wal::Contents;
-use crate::read::wal::until;
+use crate::read::wal::{Contents, until};
 use crate::read::writes::{Write, Writes, named};
 use crate::state::replaced_keys;
 use crate::state::replay::Booting;
@@ -15,11 +20,6 @@ use crate::verify::{Scan, api_2};
 use crate::{DamageAt, DataDir, ExportAs, Release, State};
 use bolt::PageStore;
 use etcd::mvcc::{Backend as _, Bucket, Compaction};
-use std::collections::BTreeSet;
-
-use bytes::Bytes;
-use ordered::Map;
-use phrase::{Phrase, say};
 
 /// Recovers the state, and writes it with all members.
 pub(super) fn rebuilt(
@@ -30,13 +30,7 @@ pub(super) fn rebuilt(
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
-    let log = Contents::of(directory);
-    let mut entries = raft_log::read(directory, scan, true);
-    let identity = Identity::of_member(directory, &log, &entries);
-    let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&entries));
-    if !is_lone {
-        entries = raft_log::read(directory, scan, false);
-    }
+    let (entries, identity, is_lone) = read_log(directory, scan);
     let Some(base) = base(directory, &entries, release)? else {
         return without_foreign_log(directory, bump_revision, store);
     };
@@ -60,12 +54,10 @@ pub(super) fn rebuilt(
     if bump_revision != 0 && !is_lone && identity.is_ok() {
         return Err(RepairError::BumpOfOne);
     }
-    // The hard state is not synced when only the commit index changes, so the database may know of more.
-    let in_database = directory.backend().and_then(|backend| backend.consistent_index()).ok();
     let in_database =
-        in_database.filter(|index| !is_database_foreign && entries.contains_key(index));
-    let end =
-        if is_lone { u64::MAX } else { scan.commit.max(in_database.unwrap_or(0)).max(in_pages) };
+        if is_database_foreign { 0 } else { applied_by_database(directory, &entries) };
+    // The hard state is not synced when only the commit index changes, so the database may know of more.
+    let end = if is_lone { u64::MAX } else { scan.commit.max(in_database).max(in_pages) };
     let following: Vec<raft::Entry> = consecutive(&entries, from).cloned().collect();
     let committed = until(&following, end);
     let doubtful = doubtful_writes(committed, base.revision()).filter(|_| is_incomplete);
@@ -118,6 +110,21 @@ pub(super) fn rebuilt(
     })
 }
 
+/// Returns the entries, the member's identity before them, and whether it is the only voter after them.
+fn read_log(directory: &DataDir, scan: &Scan) -> (RaftLog, Result<Identity, Phrase>, bool) {
+    let all = raft_log::read(directory, scan, true);
+    let identity = Identity::of_member(directory, &Contents::of(directory), &all);
+    let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&all));
+    let entries = if is_lone { all } else { raft_log::read(directory, scan, false) };
+    (entries, identity, is_lone)
+}
+
+/// The consistent index if the WAL has that entry, and otherwise 0.
+fn applied_by_database(directory: &DataDir, entries: &RaftLog) -> u64 {
+    let index = directory.backend().and_then(|backend| backend.consistent_index());
+    index.ok().filter(|index| entries.contains_key(index)).unwrap_or(0)
+}
+
 /// Names the keys of the entries that are applied to an incomplete store at `revision`. Their comparisons may fail or
 /// succeed where they did not before.
 fn doubtful_writes(entries: &[raft::Entry], revision: i64) -> Option<Phrase> {
@@ -148,11 +155,7 @@ fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
         .collect()
 }
 
-fn lost_entries(
-    entries: &Map<u64, raft::Entry>,
-    applied: u64,
-    following: &[raft::Entry],
-) -> Option<Phrase> {
+fn lost_entries(entries: &RaftLog, applied: u64, following: &[raft::Entry]) -> Option<Phrase> {
     let kept = following.last().map_or(applied, |entry| entry.index).max(applied);
     let mut gone = entries.range(kept.saturating_add(1)..).map(|(index, _)| index);
     let first = gone.next()?;

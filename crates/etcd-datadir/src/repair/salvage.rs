@@ -8,8 +8,7 @@ use phrase::{Phrase, say};
 use prost::Message as _;
 
 use crate::read::backend::check_pair;
-use crate::read::rows::mark;
-use crate::read::rows::{is_a_bit_away, main_of};
+use crate::read::rows::{is_a_bit_away, main_of, mark};
 use crate::state::loss::{Loss, LostData};
 use crate::{BackendError, BackendFile};
 use bolt::{self, Problem, Salvaged};
@@ -127,7 +126,7 @@ pub(super) fn scan_leaves(
     Some((store, vec![loss]))
 }
 
-/// Visits the pairs of all leaf pages in any order, and those of a `key` bucket that is too small to have a page.
+/// Visits the pairs of all leaf pages in any order. A `key` bucket that is too small to have a page counts as a leaf.
 fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
     file.file().each_strewn(visit);
     let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok().flatten();

@@ -3,7 +3,7 @@
 //! The [`Matching`] says where to start. A replay also checks what the matching cannot: versions, leases, deletions and
 //! missing rows. But it starts from rows that may be damaged themselves. So it is accepted only if it gives the entries
 //! the same revisions as the matching does, and differs from the store only where the matching has an entry
-//! that determines the row by itself.
+//! whose request alone determines the row.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;

@@ -24,10 +24,6 @@ use bytes::Bytes;
 use ordered::SharedSet;
 use phrase::{Phrase, Say, say};
 
-use etcd::apply::{Applier, ApplyError};
-use etcd::mvcc::{FileBackend, HashKv, MvccError, Rules, Store};
-use etcd::request::{Range, RangeReply, RequestError};
-
 use self::replay::{Booting, Remaining, Witness};
 use self::users::{Checks, Passwords, Users};
 use crate::matching::two_histories::ChosenHistory;
@@ -35,11 +31,13 @@ use crate::read::backend::check_digest;
 use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::release::release_of;
 use crate::read::request::v3_request;
-use crate::read::wal::until;
-use crate::read::wal::{Contents, End, whole_log};
+use crate::read::wal::{Contents, End, until, whole_log};
 use crate::read::writes::{Writes, named};
 use crate::{BackendError, BackendFile, DataDir, Kind, Uncommitted};
+use etcd::apply::{Applier, ApplyError};
+use etcd::mvcc::{FileBackend, HashKv, MvccError, Rules, Store};
 use etcd::release::Rule;
+use etcd::request::{Range, RangeReply, RequestError};
 
 /// The number of revisions in one compaction step.
 const COMPACTION_BATCH: usize = 1000;

@@ -5,15 +5,13 @@ use phrase::{Phrase, Text, say, text};
 
 use super::boot::{Boot, Note};
 use super::{Release, Rule, api_2};
-use crate::DataFile;
 use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::release::release_of;
 use crate::read::rows::newest_revision;
-use crate::read::snap;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
-use crate::read::{etcd_2, members};
-use crate::{DataDir, Kind};
+use crate::read::{etcd_2, members, snap};
+use crate::{DataDir, DataFile, Kind};
 use etcd::membership::Cluster;
 
 /// The cause of a failed startup, if more is known than the server's message says.

@@ -1,18 +1,20 @@
 //! Compares the rows of a database with those of one replay, and describes each difference.
 
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use files::report::{DamageAt, DamageKind};
+use phrase::{Phrase, say, text};
+use prost::Message as _;
+
 use super::mapped::Pair;
 use super::pages::Contents;
 use crate::State;
 use crate::read::masking::key_of_row;
 use crate::read::rows::{excerpt, number_excerpt};
 use crate::state::divergence::{Divergence, RowMatch};
-use bytes::Bytes;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
-use files::report::{DamageAt, DamageKind};
-use phrase::{Phrase, say, text};
-use prost::Message as _;
-use std::ops::RangeInclusive;
 
 /// Maximum number of differences to list.
 pub(super) const SHOWN: usize = 100;

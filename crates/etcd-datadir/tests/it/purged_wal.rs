@@ -116,7 +116,7 @@ fn purged_wal_of_transactions_restores_a_value_below_the_compact_revision() {
 #[test]
 fn purged_wal_only_names_a_key_if_the_evidence_is_ambiguous() {
     let files = guarded_writes(Some(1201));
-    // No earlier row confirms the first entry. The second value becomes that of an earlier entry.
+    // No earlier row confirms the first entry. The second value turns into an earlier entry's value.
     for (value, at, named) in [(b"value-1097", 0, "1099: k2"), (b"value-1198", 9, "1200: k0")] {
         let damaged = directory(with_db_changed(files.clone(), value, |value| value[at] ^= 8));
         let found = damaged.verify(None);

@@ -1,5 +1,7 @@
 //! Finds out which entries a salvaged store has applied, when its consistent index is lost or may be too low.
 
+use phrase::{Phrase, say};
+
 use super::{Sources, consecutive};
 use crate::State;
 use crate::matching::{Applied, Matching};
@@ -7,7 +9,6 @@ use crate::read::rows::main_of;
 use crate::read::unloaded::{Unloaded, is_write};
 use crate::state::loss::Loss;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
-use phrase::{Phrase, say};
 
 impl Sources<'_> {
     /// Replays the WAL up to its first gap, without regard to the store's consistent index.

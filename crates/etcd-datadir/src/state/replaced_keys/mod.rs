@@ -23,8 +23,7 @@ use prost::Message as _;
 
 use crate::DataDir;
 use crate::read::rows::{mark, scheduled};
-use crate::read::wal::unloaded_log;
-use crate::read::wal::until;
+use crate::read::wal::{unloaded_log, until};
 use crate::read::whole_history;
 use crate::read::writes::named;
 use etcd::mvcc::store::FINISHED_COMPACT_REVISION;

@@ -15,8 +15,7 @@ use super::grammar::Grammar;
 use crate::read::kind::WAL_DIRECTORY;
 use crate::read::resync::{Candidate, candidate, is_rest_zero, length_of, resync, resync_budget};
 use crate::read::unloaded::entry_at;
-use etcd::proto::strict;
-use etcd::proto::{raftpb, walpb};
+use etcd::proto::{raftpb, strict, walpb};
 use etcd::wal::{
     FRAME_HEADER_BYTES, Frame, Position, RECORD_BYTES_MAX, RecordKind, Segment, flipped_padding,
     frame_after, frames_but_for_a_bit,
