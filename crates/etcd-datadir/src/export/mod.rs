@@ -461,7 +461,7 @@ impl Identity {
         log: &Contents,
         entries: &Map<u64, raft::Entry>,
     ) -> Result<Identity, Phrase> {
-        let metadata = directory.log().find_map(|record| {
+        let metadata = directory.log().filter(|record| record.crc_ok).find_map(|record| {
             Some(Metadata { node_id: record.member_id?, cluster_id: record.cluster_id? })
         });
         let Metadata { node_id: id, cluster_id } =

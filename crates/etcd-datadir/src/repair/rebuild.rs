@@ -74,7 +74,9 @@ pub(super) fn rebuilt(
     let gone = known_of(directory, scan, applied, is_database_foreign);
     let mut warnings = unchecked(not_checked);
     warnings.extend(suspect.into_iter().chain(doubtful).chain(state.permission_warning()));
-    let lacks_entries = gone.is_some();
+    let early_end = early_end(&entries, scan, applied);
+    let lacks_entries = gone.is_some() || early_end.is_some();
+    warnings.extend(early_end);
     discarded.extend(gone);
     let damaged = scan.damage.iter().filter(|damage| was_record(damage));
     discarded.extend(damaged.filter_map(|damage| unread(damage, applied)));
@@ -123,6 +125,14 @@ fn read_log(directory: &DataDir, scan: &Scan) -> (RaftLog, Result<Identity, Phra
 fn applied_by_database(directory: &DataDir, entries: &RaftLog) -> u64 {
     let index = directory.backend().and_then(|backend| backend.consistent_index());
     index.ok().filter(|index| entries.contains_key(index)).unwrap_or(0)
+}
+
+/// Warns if the WAL ends before the database. It has then lost its end, which may have had more entries.
+fn early_end(entries: &RaftLog, scan: &Scan, applied: u64) -> Option<Phrase> {
+    let last = entries.keys().next_back().copied().unwrap_or(0).max(scan.commit);
+    (last < applied).then(|| {
+        say!("the WAL ends before the database, so acknowledged writes after entry {applied} may be missing")
+    })
 }
 
 /// Names the keys of the entries that are applied to an incomplete store at `revision`. Their comparisons may fail or

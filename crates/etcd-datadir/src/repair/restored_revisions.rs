@@ -54,7 +54,8 @@ pub(super) fn correct(
     let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact));
     there.each(Bucket::Key, &mut |key, value| {
         let revision = main_of(key);
-        if revision > last {
+        // A replay that starts later only copies the earlier rows, and may compact them differently if one is damaged.
+        if revision > last || (2..=made.begins_after()).contains(&revision) {
             return;
         }
         let right = log.backend().get(Bucket::Key, key);

@@ -22,7 +22,6 @@ use crate::read::wal::until;
 use crate::read::writes::{Write, Writes};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Revision, Row, Store};
 use etcd::proto::leasepb::Lease;
-use etcd::proto::mvccpb::KeyValue;
 
 /// Maximum number of starting positions to try.
 const TRIED: usize = 4;
@@ -44,8 +43,12 @@ pub(crate) fn join(
     for _ in 0..TRIED {
         let mut starts = matching.starts(indexes).filter(is_whole);
         let (index, revision) = starts.find(|(_, revision)| *revision > wrong)?;
-        let entries = &run[run.partition_point(|entry| entry.index < index)..];
-        let earlier = before(store.backend(), entries, unloaded, revision - 1, !lost.is_empty());
+        let (passed, entries) = run.split_at(run.partition_point(|entry| entry.index < index));
+        let leases = Leases::of(store.backend(), (passed, entries), unloaded, revision - 1);
+        if !lost.is_empty() && leases.has_unknown() {
+            return None;
+        }
+        let earlier = before(store.backend(), index, revision - 1, &leases);
         let earlier = Store::restore(earlier, store.rules()).ok()?;
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
         let made = State::witnessed(earlier, unloaded.load_each(entries), &witness).ok()?;
@@ -111,42 +114,79 @@ fn depends_on_store(entry: &raft::Entry) -> bool {
         || writes.paths().filter(|path| !path.is_empty()).count() > 1
 }
 
-/// Rolls the backend back to revision `after` and recreates all leases used since, because some have ended. The rows
-/// show which leases had keys, so a put with any other lease was rejected. If rows `are_lost`, the leases of all puts
-/// count.
-fn before(
-    backend: &FileBackend,
-    entries: &[raft::Entry],
-    unloaded: &Unloaded,
-    after: i64,
-    are_lost: bool,
-) -> FileBackend {
+/// What the files show about the leases at the start of a replay. The database no longer has those that have ended since.
+#[derive(Default)]
+struct Leases {
+    /// The leases that a replay starts with, in addition to the database's.
+    recreated: BTreeSet<i64>,
+    /// The leases that the database has, or that a row or an entry shows to be alive or ended.
+    known: BTreeSet<i64>,
+    /// The leases of the puts that are replayed.
+    used: BTreeSet<i64>,
+}
+
+impl Leases {
+    /// The replay of `entries` starts after revision `after` and after the entries `passed`.
+    fn of(
+        backend: &FileBackend,
+        (passed, entries): (&[raft::Entry], &[raft::Entry]),
+        unloaded: &Unloaded,
+        after: i64,
+    ) -> Leases {
+        let (mut leases, mut ended) = (Leases::default(), BTreeSet::new());
+        for request in passed.iter().filter_map(v3_request) {
+            if let Some(grant) = request.lease_grant {
+                leases.known.insert(grant.id);
+                leases.recreated.insert(grant.id);
+                ended.remove(&grant.id);
+            }
+            ended.extend(request.lease_revoke.map(|revoke| revoke.id));
+        }
+        for request in unloaded.load_each(entries).filter_map(|entry| v3_request(&entry)) {
+            leases.known.extend(request.lease_grant.as_ref().map(|grant| grant.id));
+            leases.recreated.extend(request.lease_revoke.as_ref().map(|revoke| revoke.id));
+            leases.used.extend(Writes::of(*request).puts().map(|put| put.lease));
+        }
+        leases.recreated.retain(|id| !ended.contains(id));
+        leases.known.extend(ended);
+        backend.scan(Bucket::Key, &Revision::new(after + 1, 0).to_bytes(), None, &mut |_, row| {
+            let lease = Row::read(row).map(|row| row.lease).filter(|id| *id != 0);
+            leases.recreated.extend(lease);
+            leases.known.extend(lease);
+            ControlFlow::Continue(())
+        });
+        let is_stored = |id: &&i64| backend.get(Bucket::Lease, &id.to_be_bytes()).is_some();
+        leases.known.extend(leases.used.iter().filter(is_stored).chain([&0]));
+        leases
+    }
+
+    /// Whether only its row would show that a put had a valid lease.
+    fn has_unknown(&self) -> bool {
+        !self.used.is_subset(&self.known)
+    }
+}
+
+/// Rolls the backend back to revision `after`, before entry `index`.
+fn before(backend: &FileBackend, index: u64, after: i64, leases: &Leases) -> FileBackend {
     let mut earlier = backend.clone();
-    let mut leases: Vec<i64> =
-        unloaded.load_each(entries).filter_map(|entry| lease_of(&entry, are_lost)).collect();
-    backend.each(Bucket::Key, &mut |key, row| {
+    backend.each(Bucket::Key, &mut |key, _| {
         if main_of(key) > after {
             earlier.delete(Bucket::Key, key);
-            leases.extend(KeyValue::decode(row).map(|kv| kv.lease));
         }
     });
-    for id in leases.into_iter().filter(|id| *id != 0) {
+    for &id in leases.recreated.iter().filter(|id| **id != 0) {
         let lease = Lease { id, ttl: i64::from(u32::MAX), remaining_ttl: 0 };
         earlier.put(Bucket::Lease, &id.to_be_bytes(), lease.encode_to_vec().into());
     }
     for compaction in REVISIONS_OF_META {
         earlier.delete(Bucket::Meta, compaction);
     }
-    let index = entries.first().map_or(0, |first| first.index - 1);
-    earlier.put(Bucket::Meta, b"consistent_index", index.to_be_bytes().to_vec().into());
+    earlier.put(
+        Bucket::Meta,
+        b"consistent_index",
+        index.saturating_sub(1).to_be_bytes().to_vec().into(),
+    );
     earlier
-}
-
-/// The lease that an entry revokes or, if `is_put_counted`, attaches a key to.
-fn lease_of(entry: &raft::Entry, is_put_counted: bool) -> Option<i64> {
-    let request = v3_request(entry)?;
-    let revoked = request.lease_revoke.map(|revoke| revoke.id);
-    request.put.filter(|_| is_put_counted).map(|put| put.lease).or(revoked)
 }
 
 #[cfg(test)]

@@ -67,8 +67,9 @@ impl Grammar {
             RecordKind::State => self.state(&raftpb::HardState::decode(data).ok()?),
             RecordKind::Snapshot => {
                 let mark = walpb::Snapshot::decode(data).ok()?;
-                let last = self.last_index.unwrap_or(mark.index);
-                self.last_index = Some(last.max(mark.index));
+                // A local snapshot may be behind the last entry, so it does not tell an unknown last index.
+                let last = self.last_index.or((mark.index == 0).then_some(0));
+                self.last_index = last.map(|last| last.max(mark.index));
                 None
             }
             RecordKind::Crc | RecordKind::Metadata => None,

@@ -153,7 +153,9 @@ impl<'a> Case<'a> {
             let is_named = names(&key) || written.is_some_and(|(key, _)| names(&key));
             // Pages have no checksums, so nothing reveals a damaged value that no WAL entry confirms.
             ensure!(
-                is_named || output.mentions(main_of(name)),
+                is_named
+                    || output.mentions(main_of(name))
+                    || self.follows_from_damaged_row(main_of(name), output),
                 "revision {} has {key:?} = {value:?} without a warning",
                 main_of(name)
             );
@@ -186,7 +188,13 @@ impl<'a> Case<'a> {
     /// segment is missing.
     fn has_invisible_end(&self) -> bool {
         let last = self.truth.files.iter().rfind(|file| file.path.ends_with(".wal")).unwrap();
-        let used = last.kept().unwrap().iter().rposition(|byte| *byte != 0).unwrap_or(0);
+        let len = self
+            .directory
+            .files()
+            .iter()
+            .find(|file| file.path == last.path)
+            .map_or(0, DataFile::len);
+        let used = last.until(len).kept().unwrap().iter().rposition(|byte| *byte != 0).unwrap_or(0);
         self.damage.iter().filter(|one| one.path == last.path).any(|one| match &one.change {
             Change::Fill(bytes, 0) => bytes.end > used,
             Change::Remove => true,
@@ -224,12 +232,16 @@ impl<'a> Case<'a> {
         let name = &self.stored[flipped].name;
         let written = &self.truth.rows[name];
         // Earlier rows must show that the database has applied the entry's term. See `truncated_log.rs`.
-        let earlier = self.stored[..flipped].iter().map(|row| &self.truth.rows[&row.name]);
+        let earlier = self.stored[..flipped]
+            .iter()
+            .filter(|row| !is_tombstone(&row.name))
+            .map(|row| &self.truth.rows[&row.name]);
         let context = earlier.filter(|one| one.index >= first && one.term == written.term).count();
         let plan = self.truth.plan;
         let is_simple = plan.values == Values::Unique && plan.requests != Requests::Mixed;
         let is_complete = first == 1 && main_of(name) > self.truth.compacted;
-        let is_due = (is_complete && context > 0) || (is_simple && context >= CONTEXT);
+        let is_due = self.needed(self.served).contains(name)
+            && ((is_complete && context > 0) || (is_simple && context >= CONTEXT));
         let is_found = self.found.damage.iter().any(|one| one.revision == Some(main_of(name)));
         let is_right = output.rows.get(name).is_none_or(|row| *row == written.row);
         ensure!(!is_due || is_found, "the flip in revision {} is not found", main_of(name));
@@ -312,9 +324,15 @@ impl Output {
     /// Whether a message reports the revision as lost, damaged or not checked.
     fn mentions(&self, revision: i64) -> bool {
         let unchecked =
-            ["not checked: whether the database matches the WAL", "not checked: all revisions"];
-        self.reports_loss_of(revision)
-            || self.warnings.iter().any(|one| covers(one, &unchecked, revision))
+            ["not checked: whether the database matches the WAL", "not checked: all revisions:"];
+        let is_unchecked =
+            |warning: &Phrase| match warning.strip_prefix("not checked: all revisions except ") {
+                Some(checked) => !checked
+                    .split(", ")
+                    .any(|range| covers(&format!("revisions {range}"), &[], revision)),
+                None => covers(warning, &unchecked, revision),
+            };
+        self.reports_loss_of(revision) || self.warnings.iter().any(is_unchecked)
     }
 
     fn reports_loss_of(&self, revision: i64) -> bool {
@@ -329,7 +347,9 @@ impl Output {
             ["entry", "entries", "the WAL", ".wal"].iter().any(|text| message.contains(text))
         };
         self.discarded.iter().any(is_of_wal)
-            || self.warnings.iter().any(|warning| warning.contains("are missing"))
+            || self.warnings.iter().any(|warning| {
+                ["are missing", "may be missing"].iter().any(|text| warning.contains(text))
+            })
     }
 }
 
