@@ -18,7 +18,6 @@ use crate::read::writes::{Writes, may_have_refused};
 use etcd::mvcc::FileBackend;
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::PutRequest;
-use etcd::wal::SnapshotMark;
 
 /// If a purged WAL has this many conditional puts, assume that some of them took effect.
 const CONDITIONAL_PUTS: usize = 64;
@@ -88,11 +87,8 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
         true
     } else if count == 0 {
         let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
-        // A restored database starts in term 1, so a database at a later snapshot is the one that the WAL continues.
-        let is_start = |mark: SnapshotMark| mark.index == index && mark.term > 1;
-        let is_own = || Contents::of(directory).snapshot.is_some_and(is_start);
-        return (has_writes(later) && !has_writes(applied) && !is_own())
-            .then_some(ChosenHistory::Both);
+        let is_doubtful = has_writes(later) && !has_writes(applied) && !is_unused(directory, index);
+        return is_doubtful.then_some(ChosenHistory::Both);
     } else {
         // The WAL's last put must be the last row, unless a deletion followed or the put was rejected.
         (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))
@@ -102,6 +98,13 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
     };
     // `etcdctl migrate` writes revisions that have no entry.
     (is_foreign && !unloaded.has_failed() && directory.v2_keys().is_empty()).then_some(chosen)
+}
+
+/// Whether the WAL starts at `index` and has committed nothing since, as `repair` leaves it.
+fn is_unused(directory: &DataDir, index: u64) -> bool {
+    let Contents { snapshot, replay, .. } = Contents::of(directory);
+    snapshot.is_some_and(|mark| mark.index == index)
+        && replay.is_some_and(|replay| replay.hard_state.commit == index)
 }
 
 /// A warning if the database and the WAL are used together but may have different histories.
