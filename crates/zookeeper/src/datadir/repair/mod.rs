@@ -120,7 +120,11 @@ impl DataDir {
     /// Describes the damaged records that may have held a transaction that `restored` lacks.
     pub(super) fn lost_records(&self, restored: &Restored) -> Vec<Phrase> {
         let (contained, reached) = (Some(restored.complete_until), Some(restored.last()));
-        let unreadable = Parts::of(self).unreadable;
+        let mut unreadable = Parts::of(self).unreadable;
+        // A flipped bit in a record's length can make a complete record look torn.
+        for torn in unreadable.iter_mut().filter(|it| it.is_torn) {
+            torn.is_torn = flipped_bits::Search::new(self, torn.log).find(torn.offset).is_empty();
+        }
         unreadable.iter().filter(|it| it.may_be_lost(contained, reached)).map(lost_record).collect()
     }
 
