@@ -51,7 +51,7 @@ fn export_keeps_a_record_whose_flipped_length_makes_it_look_torn() {
     let offsets: Vec<u64> = whole.records().map(|record| record.offset).collect();
     let [fourth, last] = [3, 4].map(|at| usize::try_from(offsets[at]).unwrap());
     for bit in 1..8 {
-        let mut damaged = [&bytes[..last + 20], &[0; 1 << 16]].concat();
+        let mut damaged = [&bytes[..last + 20], &vec![0; 1 << 16]].concat();
         // The length is the last four bytes of the record's head.
         damaged[fourth + 10] ^= 1 << bit;
         let exported = with_log(&whole, damaged).export(None).unwrap();
