@@ -76,7 +76,9 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
     let (newest, backend) = (Newest::of(&file)?, FileBackend::new(file.file().clone()).ok()?);
     let (mut count, mut certain, mut conditional) = (0, 0, 0);
     for writes in unloaded.load_each(applied).rev().filter_map(|entry| with_puts(&entry)) {
-        if writes.puts().any(|put| newest.may_come_from(put, count == 0)) {
+        // The conditional puts after this one may all have failed.
+        let is_flipped = |put| certain == 0 && newest.is_flipped_from(put);
+        if writes.puts().any(|put| newest.may_come_from(put, count == 0) || is_flipped(put)) {
             return None;
         }
         count += 1;
@@ -118,6 +120,11 @@ fn with_puts(entry: &raft::Entry) -> Option<Writes> {
 }
 
 impl Newest {
+    /// Whether this row has the put's key, and its value except for one bit.
+    fn is_flipped_from(&self, put: &PutRequest) -> bool {
+        put.key == self.kv.key && is_a_bit_away(&put.value, &self.kv.value)
+    }
+
     /// Whether a put may have written this row, or the key that it deletes. Pages have no checksums, so one flipped bit
     /// is tolerated. For the last put, any value of the same length is tolerated.
     fn may_come_from(&self, put: &PutRequest, is_last: bool) -> bool {

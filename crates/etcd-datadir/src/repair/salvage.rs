@@ -40,6 +40,10 @@ pub(super) fn salvage(
             Salvaged::Lost(problem) => {
                 losses.note(say!("page {}: {}", problem.page, problem.fault));
             }
+            // Its revision is wrong, so it must not bound a loss.
+            Salvaged::Pair(key, _) if bucket == Bucket::Key && is_moved_tombstone(&backend, key) => {
+                losses.note(say!("a deletion has the same revision as a put"));
+            }
             Salvaged::Pair(key, value) => {
                 let value = Bytes::copy_from_slice(value);
                 match check_pair(bucket, key, &value) {
@@ -71,7 +75,7 @@ pub(super) fn salvage(
     regain(file, &mut backend, &mut lost);
     note_cut_revisions(&backend, &mut lost);
     lost.extend(impossible(&mut backend).into_iter().map(|revision| {
-        (LostData::PartOfRevision(revision), say!("it puts and deletes the same key"))
+        (LostData::PartOfRevision(revision), say!("a deletion has the same revision as a put"))
     }));
     let path = || file.path().to_owned();
     let store = Store::restore(backend, rules);
@@ -135,6 +139,11 @@ fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
     while let Ok(Some(item)) = cursor.next() {
         visit(&item.key, &item.value);
     }
+}
+
+fn is_moved_tombstone(backend: &FileBackend, key: &[u8]) -> bool {
+    let tombstone = Revision::from_bytes(key).filter(|stored| stored.tombstone);
+    tombstone.is_some_and(|stored| backend.get(Bucket::Key, &stored.revision.to_bytes()).is_some())
 }
 
 /// Removes tombstones that have the same revision as a put. A tombstone's value does not contain its revision, so a

@@ -11,8 +11,9 @@ use crate::read::rows::newest_revision;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
 use crate::read::{etcd_2, members, snap};
-use crate::{DataDir, DataFile, Kind};
+use crate::{BackendFile, DataDir, DataFile, Kind};
 use etcd::membership::Cluster;
+use etcd::mvcc::Revision;
 
 /// The cause of a failed startup, if more is known than the server's message says.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -322,7 +323,7 @@ fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
 
 /// Whether no file has anything that a client wrote. A WAL without entries may also have lost them.
 fn stores_nothing(directory: &DataDir) -> bool {
-    let has_keys = directory.backend().is_ok_and(|backend| newest_revision(&backend).is_some());
+    let has_keys = directory.backend().is_ok_and(|backend| has_rows(&backend));
     let has_entries = directory.log().any(|record| record.kind == "entry" && record.term > Some(1));
     let is_large = |file: &DataFile| {
         file.path.starts_with(SNAP_DIRECTORY) && file.len() > FIRST_DATABASE_BYTES
@@ -331,6 +332,13 @@ fn stores_nothing(directory: &DataDir) -> bool {
         && !has_entries
         && snap::files(directory).next().is_none()
         && !directory.files().iter().any(is_large)
+}
+
+/// Whether a database has a revision. If its tree is damaged, any leaf page can have one.
+fn has_rows(backend: &BackendFile) -> bool {
+    let mut found = newest_revision(backend).is_some();
+    backend.file().each_strewn(&mut |key, _| found |= Revision::from_bytes(key).is_some());
+    found
 }
 
 /// Advice for a snapshot file or bare database that is damaged or has no digest.
