@@ -137,6 +137,9 @@ pub enum ExportError {
         /// The requested bump.
         by: i64,
     },
+    /// Damage hides all revisions of the database.
+    #[say("the database has lost its `key` bucket. Run `quorarium repair`, then export the result")]
+    NoKeys,
     /// The members of the source cannot be read.
     #[say("members: {0}")]
     Members(Phrase),
@@ -169,6 +172,9 @@ pub(super) fn export(
     export: Export,
     store: impl PageStore + 'static,
 ) -> Result<Exported, ExportError> {
+    if state.backend_index() > 0 && directory.backend().is_ok_and(|file| file.lacks_keys()) {
+        return Err(ExportError::NoKeys);
+    }
     let without_log = (directory.chosen_history() == Some(ChosenHistory::Database))
         .then(|| directory.database_only());
     let (source, applied) = (without_log.as_ref().unwrap_or(directory), state.applied_index());

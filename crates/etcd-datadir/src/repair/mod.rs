@@ -39,8 +39,8 @@ use crate::read::{etcd_2, ignored};
 use crate::verify::sequence::{self, KNOWN_FLAWS};
 use crate::verify::{self, Scan};
 use crate::{
-    BackendFile, DamageAt, DamageKind, DataDir, DataDirError, DataFile, Kind, Release, State,
-    StateError, Verdict,
+    DamageAt, DamageKind, DataDir, DataDirError, DataFile, Kind, Release, State, StateError,
+    Verdict,
 };
 use bolt::PageStore;
 use etcd::mvcc::{Backend as _, Bucket};
@@ -185,10 +185,7 @@ fn missing_end(scan: &Scan) -> Phrase {
 
 /// Whether the file is a readable bbolt database without a `key` bucket, and so belongs to another program.
 fn is_of_others(directory: &DataDir) -> bool {
-    let has_none = |file: BackendFile| {
-        file.file().root().bucket(Bucket::Key.name().as_bytes()).is_ok_and(|found| found.is_none())
-    };
-    directory.kind() == Kind::Bbolt && directory.backend().is_ok_and(has_none)
+    directory.kind() == Kind::Bbolt && directory.backend().is_ok_and(|file| file.lacks_keys())
 }
 
 /// Verifies the result, and fails unless a server starts from it without loss.

@@ -41,7 +41,9 @@ pub(super) fn salvage(
                 losses.note(say!("page {}: {}", problem.page, problem.fault));
             }
             // Its revision is wrong, so it must not bound a loss.
-            Salvaged::Pair(key, _) if bucket == Bucket::Key && is_moved_tombstone(&backend, key) => {
+            Salvaged::Pair(key, _)
+                if bucket == Bucket::Key && is_moved_tombstone(&backend, key) =>
+            {
                 losses.note(say!("a deletion has the same revision as a put"));
             }
             Salvaged::Pair(key, value) => {

@@ -131,6 +131,11 @@ impl BackendFile {
         result.map_err(|error| BackendError::Restore { path: self.path.clone(), error })
     }
 
+    /// Whether the root bucket is readable and has no `key` bucket, which every etcd creates at startup.
+    pub(crate) fn lacks_keys(&self) -> bool {
+        self.file.root().bucket(Bucket::Key.name().as_bytes()).is_ok_and(|found| found.is_none())
+    }
+
     /// The hash that `etcdctl snapshot status` prints.
     pub fn snapshot_hash(&self) -> Result<u32, BackendError> {
         self.status().map(|status| status.hash)

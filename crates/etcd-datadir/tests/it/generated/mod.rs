@@ -86,11 +86,11 @@ fn generated_damage_never_makes_a_command_lose_or_invent_data() {
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
 }
 
-/// Seeds with rare damage: a truncated database without a WAL, a flipped bit in the newest value before failed
-/// transactions, and a tombstone that a flipped bit moves to another revision.
+/// Seeds with rare damage: a lost `key` bucket, a truncated database without a WAL, a flipped bit in the newest value
+/// before failed transactions, and a tombstone that a flipped bit moves to another revision.
 #[test]
 fn generated_rare_cases_lose_nothing() {
-    for seed in [52_403, 57_024, 58_659, 63_106, 64_685, 66_053] {
+    for seed in [51_775, 52_403, 52_919, 57_024, 58_659, 63_106, 64_685, 66_053] {
         assert_eq!(failures(seed / CASES_PER_HISTORY, &(seed..seed + 1)), Vec::<String>::new());
     }
 }
