@@ -8,9 +8,9 @@ use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
 use crate::state::loss::Loss;
-use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError};
+use crate::{BackendFile, DataDir, DataFile, ExportAs, Kind, State, StateError};
 use bolt::PageStore;
-use etcd::mvcc::{Bucket, Rules};
+use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
 
 /// For a member that has lost its WAL and therefore starts a new cluster.
 const APART: Text = text!(
@@ -28,6 +28,9 @@ fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
 
 /// Reads the state of a backend without its WAL, salvaging it if necessary, and returns the losses.
 fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
+    if let Some((store, lost)) = hidden_keys(directory) {
+        return Ok((State::uncompacted(store, &[])?, lost));
+    }
     let error = match State::despite_digest(directory) {
         Ok(state) => return Ok((state, Vec::new())),
         Err(error) => error,
@@ -40,6 +43,13 @@ fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
     let read = salvage(&file, Rules::CURRENT).ok().or_else(|| scan_leaves(&file, Rules::CURRENT));
     let (store, lost) = read.ok_or(error)?;
     Ok((State::uncompacted(store, &[])?, lost))
+}
+
+/// Salvages the revisions of a database that has lost its `key` bucket. Such a database opens, and looks empty.
+fn hidden_keys(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
+    let file = directory.backend().ok().filter(BackendFile::lacks_keys)?;
+    let renamed = salvage(&file, Rules::CURRENT).ok().filter(|(store, _)| store.revision() > 1);
+    renamed.or_else(|| scan_leaves(&file, Rules::CURRENT))
 }
 
 /// Writes the contents of a snapshot file or bare backend to a new snapshot file with a correct digest.
@@ -88,7 +98,8 @@ pub(super) fn without_log(
     state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
     let export = Export { bump_revision, ..ExportAs::Directory.into() };
     let state = with_known_flaws(state);
-    let exported = if lost.is_empty() {
+    let is_whole = lost.is_empty() && !directory.backend().is_ok_and(|file| file.lacks_keys());
+    let exported = if is_whole {
         export::export(directory, state, export, store)?
     } else {
         export::export_state(directory, state, export, store)?

@@ -1,6 +1,6 @@
 //! Tests that following the advice of `verify` loses nothing that `repair` keeps, and that one repair is enough.
 
-use etcd_datadir::{DataDir, DataFile, Verdict};
+use etcd_datadir::{DataDir, DataFile, ExportAs, Verdict};
 
 use crate::corpus;
 use crate::fixtures::{DB, WAL, after_a_restore, listed, without_pages};
@@ -73,4 +73,24 @@ fn repair_leaves_a_gap_that_stays_a_warning_while_a_server_continues() {
     }
     let damaged = directory(without_pages(server.files(), b"value-05"));
     assert!(!damaged.verify(None).is_clean(), "new damage is still found");
+}
+
+#[test]
+fn repair_recovers_the_keys_of_a_renamed_bucket_without_a_wal() {
+    let mut machine = Machine::boot(&[]);
+    (0..40).for_each(|number| machine.put(&format!("name-{number}"), &"value".repeat(20)));
+    let source = directory(machine.files());
+    for form in [ExportAs::Snapshot, ExportAs::Directory] {
+        let files = source.export(form, Vec::new()).unwrap().files;
+        let db = files.iter().find(|file| form == ExportAs::Snapshot || file.path == DB).unwrap();
+        // One bit still identifies the bucket, and two bits do not.
+        for bits in [0b1, 0b11] {
+            let mut bytes = db.range(0, db.len()).unwrap().to_vec();
+            let at = bytes.windows(3).position(|name| name == b"key").unwrap();
+            bytes[at + 2] ^= bits;
+            let damaged = directory(vec![DataFile::new(&db.path, bytes, db.len())]);
+            assert!(damaged.export(form, Vec::new()).is_err(), "{form:?}, {bits}");
+            assert_eq!(listed(&repaired(&damaged), 0), listed(&source, 0), "{form:?}, {bits}");
+        }
+    }
 }
