@@ -10,7 +10,7 @@
 //! | [`opened`] | queries on an etcd directory |
 //! | [`zookeeper`] | queries on a ZooKeeper directory |
 //! | [`records`] | the index of log records |
-//! | [`pieces`] | non-log files, piece by piece |
+//! | `pieces` | non-log files, piece by piece |
 //! | [`boot`] | turns directories into simulated servers |
 //! | `ensemble` | maps ZooKeeper directories to simulated servers |
 //! | [`rewrite`] | repair and export |
