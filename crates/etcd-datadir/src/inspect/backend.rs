@@ -8,7 +8,7 @@ use crate::read::backend::{BackendError, BackendFile, check_digest};
 use crate::read::members;
 use crate::{DataDir, Kind, Space};
 use bolt::Check;
-use etcd::mvcc::{Bucket, Rules};
+use etcd::mvcc::Rules;
 use etcd::proto::leasepb::Lease;
 use etcd::proto::rpc::{AlarmMember, AlarmType};
 
@@ -34,7 +34,7 @@ pub(crate) fn inspect(directory: &DataDir, inspection: &mut Inspection) {
         Ok(contents) => inspection.snapshot_hash = Some(contents.hash),
         Err(error) => not_read(inspection, &["snapshot_hash"], &error),
     }
-    if matches!(backend.file().root().bucket(Bucket::Key.name().as_bytes()), Ok(None)) {
+    if backend.lacks_keys() {
         let (fields, reason) = (KEY_FIELDS.to_vec(), say!("no `key` bucket: not an etcd database"));
         return inspection.not_read.push(NotRead { fields, reason });
     }

@@ -11,9 +11,10 @@ use crate::read::rows::newest_revision;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
 use crate::read::{etcd_2, members, snap};
-use crate::{BackendFile, DataDir, DataFile, Kind};
+use crate::{BackendFile, DataDir, DataFile, Kind, LogRecord};
 use etcd::membership::Cluster;
 use etcd::mvcc::Revision;
+use etcd::wal::RecordKind;
 
 /// The cause of a failed startup, if more is known than the server's message says.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -323,15 +324,15 @@ fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
 
 /// Whether no file has anything that a client wrote. A WAL without entries may also have lost them.
 fn stores_nothing(directory: &DataDir) -> bool {
-    let has_keys = directory.backend().is_ok_and(|backend| has_rows(&backend));
-    let has_entries = directory.log().any(|record| record.kind == "entry" && record.term > Some(1));
+    let is_later_entry =
+        |record: LogRecord| record.kind == RecordKind::Entry.as_str() && record.term > Some(1);
     let is_large = |file: &DataFile| {
         file.path.starts_with(SNAP_DIRECTORY) && file.len() > FIRST_DATABASE_BYTES
     };
-    !has_keys
-        && !has_entries
+    !directory.files().iter().any(is_large)
         && snap::files(directory).next().is_none()
-        && !directory.files().iter().any(is_large)
+        && !directory.log().any(is_later_entry)
+        && !directory.backend().is_ok_and(|backend| has_rows(&backend))
 }
 
 /// Whether a database has a revision. If its tree is damaged, any leaf page can have one.
