@@ -14,6 +14,9 @@ use crate::txnlog::{End, Entry, LogFile, Replay};
 /// Receives the state after the snapshot, and then the state after each replayed transaction with that transaction.
 pub(crate) type RestoreObserver<'a> = dyn FnMut(&Restored, Option<Logged>) + 'a;
 
+/// Decides whether the record at an offset of a log is a copy of an earlier record, which replay then skips.
+pub(crate) type IsRepeat<'a> = dyn Fn(&LogFile, u64) -> bool + 'a;
+
 /// A server's in-memory state.
 #[derive(Debug, Clone, Default)]
 pub struct Database {
@@ -86,6 +89,10 @@ pub struct Restored {
     pub is_rolled_back: bool,
     /// Whether replay then returns to the snapshot's tree. ZooKeeper does not.
     pub(crate) undoes_rollback: bool,
+    /// The first transaction whose repeated record was skipped. ZooKeeper skips none.
+    pub(crate) repeated: Option<Zxid>,
+    /// The first transaction that was replayed although its zxid does not increase.
+    pub(crate) out_of_order: Option<Zxid>,
 }
 
 /// The tree of a snapshot that contains transactions after its name, while those transactions are replayed.
@@ -111,6 +118,8 @@ impl Default for Restored {
             mismatches: Vec::new(),
             is_rolled_back: false,
             undoes_rollback: false,
+            repeated: None,
+            out_of_order: None,
         }
     }
 }
@@ -138,7 +147,17 @@ impl Restored {
         until: Option<Zxid>,
         length_max: i32,
     ) -> Result<(), RestoreError> {
-        self.replay_observed(logs, until, length_max, &mut |_, _| {})
+        self.replay_observed(logs, until, length_max, &|_, _| false, &mut |_, _| {})
+    }
+
+    /// Like [`Restored::replay`], but without a length limit, and applies a repeated transaction only once.
+    pub(crate) fn replay_once(
+        &mut self,
+        logs: &[LogFile],
+        until: Option<Zxid>,
+        is_repeat: &IsRepeat<'_>,
+    ) -> Result<(), RestoreError> {
+        self.replay_observed(logs, until, i32::MAX, is_repeat, &mut |_, _| {})
     }
 
     fn replay_observed(
@@ -146,6 +165,7 @@ impl Restored {
         logs: &[LogFile],
         until: Option<Zxid>,
         length_max: i32,
+        is_repeat: &IsRepeat<'_>,
         observer: &mut RestoreObserver<'_>,
     ) -> Result<(), RestoreError> {
         if until.is_some_and(|until| until <= self.database.last_processed) {
@@ -157,13 +177,16 @@ impl Restored {
         let is_ahead = self.complete_until > self.database.last_processed;
         let mut ahead =
             is_ahead.then(|| Ahead { tree: self.database.tree.clone(), has_gap: false });
-        while let Some(Entry { logged, .. }) = replay.read().map_err(|end| {
+        while let Some(Entry { logged, offset, .. }) = replay.read().map_err(|end| {
             let file = replay.file().map_or_else(String::new, |log| log.file.path.clone());
             RestoreError::Log { file, end }
         })? {
             let next = logged.header.zxid;
             if until.is_some_and(|until| next > until) {
                 break;
+            }
+            if self.skips(next, || replay.file().is_some_and(|log| is_repeat(log, offset))) {
+                continue;
             }
             if let Some(Ahead { has_gap, .. }) = &mut ahead {
                 *has_gap |= !self.database.last_processed.is_followed_by(next);
@@ -185,6 +208,17 @@ impl Restored {
         }
         self.leave(ahead, true);
         Ok(())
+    }
+
+    /// Notes a zxid that does not increase, and returns whether its record is a repeat.
+    fn skips(&mut self, next: Zxid, is_repeat: impl FnOnce() -> bool) -> bool {
+        if next > self.database.last_processed {
+            return false;
+        }
+        let is_repeat = is_repeat();
+        let first = if is_repeat { &mut self.repeated } else { &mut self.out_of_order };
+        first.get_or_insert(next);
+        is_repeat
     }
 
     /// Checks the tree once replay leaves the transactions that the snapshot contains. With `is_early`, the log lacks
@@ -319,7 +353,7 @@ impl Files {
         let mut restored = self.newest_snapshot(LENGTH_MAX)?;
         restored.database.tree.forgets_acls = forgets_acls;
         observer(&restored, None);
-        restored.replay_observed(&self.logs, None, LENGTH_MAX, observer)?;
+        restored.replay_observed(&self.logs, None, LENGTH_MAX, &|_, _| false, observer)?;
         restored.database.tree.forgets_acls = false;
         Ok(restored)
     }

@@ -14,8 +14,19 @@ impl DataDir {
         let gaps = restored.gaps.iter().map(|(after, next)| {
             say!("the transactions between {after} and {next} are missing; run `verify`")
         });
-        strays.chain(gaps).chain(of_tree(self.plain(), restored)).collect()
+        let repeated = restored.repeated.map(|zxid| {
+            say!("the log repeats transaction {zxid}. A server may start with another tree; run `verify`")
+        });
+        let of_log = strays.chain(gaps).chain(repeated).chain(of_order(restored));
+        of_log.chain(of_tree(self.plain(), restored)).collect()
     }
+}
+
+/// Warns about a tree that depends on the order in which ambiguous records are replayed.
+pub(super) fn of_order(restored: &Restored) -> Option<Phrase> {
+    restored.out_of_order.map(|zxid| {
+        say!("transaction {zxid} is out of order in the log, so the tree may be inconsistent; run `verify`")
+    })
 }
 
 /// Warns about a tree that contradicts a digest, or that has only parts of some transactions.

@@ -66,8 +66,12 @@ impl DataDir {
         let missing =
             |(after, next): &(Zxid, Zxid)| say!("the transactions between {after} and {next}");
         let discarded = restored.gaps.iter().map(missing).collect();
-        let done = self.strays.iter().flat_map(|strays| strays.done()).collect();
+        let repeated = restored
+            .repeated
+            .map(|zxid| say!("applied each repeated transaction once, starting with {zxid}"));
+        let done = self.strays.iter().flat_map(|strays| strays.done()).chain(repeated).collect();
         let mut warnings = caveats::of_tree(self.plain(), &restored);
+        warnings.extend(caveats::of_order(&restored));
         warnings.extend(self.strays.iter().flat_map(|strays| strays.doubts()));
         Source { restored, done, discarded, warnings }
     }

@@ -16,6 +16,7 @@ mod inspect;
 mod layout;
 mod listing;
 mod log_record;
+mod order;
 mod overview;
 mod purge;
 mod read_back;

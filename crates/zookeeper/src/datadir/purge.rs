@@ -6,7 +6,7 @@
 
 use ordered::Set;
 
-use super::DataDir;
+use super::{DataDir, order};
 use crate::Zxid;
 use crate::database::{Files, Restored};
 use crate::jute::LENGTH_MAX;
@@ -15,12 +15,15 @@ use crate::jute::LENGTH_MAX;
 const SNAPSHOTS_KEPT: usize = 3;
 
 /// Returns the files older than the third-newest readable snapshot. Returns none if the tree cannot be restored
-/// completely, because any file may be needed for a repair.
+/// completely or the log repeats a record, because any file may be needed for a repair.
 pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec<String> {
     let is_whole = |restored: &&Restored| restored.is_complete() && restored.gaps.is_empty();
     let Some(restored) = restored.filter(is_whole) else { return Vec::new() };
     let files = &directory.database;
-    if third(files, |_| true).is_none() {
+    // Only the earlier record proves that a later record is a repeat.
+    let has_repeats =
+        || order::misplaced(&directory.plain().database.logs).any(|it| it.is_repeat());
+    if third(files, |_| true).is_none() || has_repeats() {
         return Vec::new();
     }
     let skipped: Set<&str> = restored.skipped.iter().map(|one| one.file.as_str()).collect();

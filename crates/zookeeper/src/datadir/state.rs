@@ -2,11 +2,14 @@
 //!
 //! Unlike ZooKeeper, this module accepts nodes and transactions that exceed `jute.maxbuffer`, and log files that were
 //! created but never written. Neither is damage. It also reads each transaction once, whatever copies of a log exist
-//! ([`super::strays`]), and never lets an incomplete log roll a snapshot back.
+//! ([`super::strays`]) and however often a log repeats it ([`super::order`]). It never lets an incomplete log roll a
+//! snapshot back.
+
+use std::cell::LazyCell;
 
 use phrase::{Phrase, Say, say};
 
-use super::{DataDir, scan};
+use super::{DataDir, order, scan};
 use crate::Zxid;
 use crate::database::{Files, RestoreError, Restored, Unreadable};
 use crate::txnlog::{End, EndKind, Entries, HEADER_BYTES, LogFile};
@@ -192,7 +195,10 @@ fn replayed(
     until: Option<Zxid>,
 ) -> Result<Restored, StateError> {
     restored.undoes_rollback = true;
-    match restored.replay(&files.logs, until, i32::MAX) {
+    // The search reads the whole log, and most logs are in order.
+    let repeats = LazyCell::new(|| order::repeats(&files.logs));
+    let is_repeat = |log: &LogFile, offset| repeats.contains(&(&*log.file.path, offset));
+    match restored.replay_once(&files.logs, until, &is_repeat) {
         Ok(()) => Ok(restored),
         Err(RestoreError::Log { file, end }) => {
             Err(StateError::Log { file, end, last: restored.last() })

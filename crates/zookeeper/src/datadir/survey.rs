@@ -3,6 +3,7 @@
 use phrase::{Phrase, say};
 use serde::Serialize;
 
+use super::order::Order;
 use super::{DataDir, Record};
 use crate::Zxid;
 use crate::txnlog::LogFile;
@@ -67,18 +68,19 @@ pub struct SnapshotSummary {
     pub damage: Option<Phrase>,
 }
 
-/// Summarizes the log files, and returns the ranges of transactions that ZooKeeper can read from them. A copy of
-/// a log does not repeat its range.
+/// Summarizes the log files, and returns the ranges of transactions that ZooKeeper can read from them. Copies of
+/// a log or of a record do not repeat a range.
 pub(super) fn logs(directory: &DataDir) -> (Vec<LogSummary>, Vec<Run>) {
-    let mut zxids = Vec::new();
-    let files = directory.database.logs.iter().map(|log| summary(log, &mut zxids)).collect();
+    let (mut zxids, mut order) = (Vec::new(), Order::default());
+    let files = directory.database.logs.iter().map(|log| summary(log, &mut order, &mut zxids));
+    let files = files.collect();
     if directory.strays.is_some() {
         return (files, logs(directory.plain()).1);
     }
     (files, runs(zxids))
 }
 
-fn summary(log: &LogFile, zxids: &mut Vec<Zxid>) -> LogSummary {
+fn summary<'a>(log: &'a LogFile, order: &mut Order<'a>, zxids: &mut Vec<Zxid>) -> LogSummary {
     let mut summary = LogSummary {
         file: log.file.path.clone(),
         first: None,
@@ -87,8 +89,11 @@ fn summary(log: &LogFile, zxids: &mut Vec<Zxid>) -> LogSummary {
         bytes_used: 0,
         damage: None,
     };
-    for Record { offset, length, what, .. } in super::Records::new(log) {
+    for record in super::Records::new(log) {
+        let is_repeat = order.check(&record).is_some_and(|it| it.is_repeat());
+        let Record { offset, length, what, .. } = record;
         match what {
+            Ok(_) if is_repeat => summary.bytes_used = offset + length,
             Ok(logged) => {
                 let zxid = logged.header.zxid;
                 summary.first = summary.first.or(Some(zxid));

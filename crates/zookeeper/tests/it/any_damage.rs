@@ -34,6 +34,46 @@ fn kept(whole: &DataDir, damaged: &DataDir) -> i64 {
     repaired.served.counter()
 }
 
+/// The end of each record.
+fn ends(whole: &DataDir) -> Vec<usize> {
+    whole.records().map(|it| usize::try_from(it.offset + it.length).unwrap()).collect()
+}
+
+#[test]
+fn a_repeat_takes_the_place_of_a_damaged_record() {
+    let Some((whole, bytes)) = whole() else { return };
+    let ends = ends(&whole);
+    let mut repeated = [&bytes[..ends[1]], &bytes[ends[0]..]].concat();
+    repeated[ends[0] + 20..][..8].fill(0xee);
+    assert_eq!(kept(&whole, &with_log(&whole, repeated)), 5);
+}
+
+#[test]
+fn a_repeat_does_not_hide_the_record_that_it_overwrote() {
+    let Some((whole, bytes)) = whole() else { return };
+    let ends = ends(&whole);
+    let overwritten = [&bytes[..ends[2]], &bytes[ends[0]..ends[1]], &bytes[ends[3]..]].concat();
+    let repaired = with_log(&whole, overwritten).repair(None).unwrap();
+    assert_eq!(repaired.discarded, ["transaction 0x100000004: missing from every file"]);
+}
+
+#[test]
+fn logs_that_overlap_are_read_and_repaired_with_each_transaction_once() {
+    let Some((whole, bytes)) = whole() else { return };
+    let ends = ends(&whole);
+    let second = [&bytes[..16], &bytes[ends[0]..]].concat();
+    for end in [ends[3], ends[4]] {
+        let files = [(LOG, &bytes[..end]), ("version-2/log.100000002", &second)];
+        let directory = crate::corpus::edited(&whole, &[], &files);
+        assert_eq!(kept(&whole, &directory), 5);
+        let repaired = DataDir::from_files(directory.repair(None).unwrap().files).unwrap();
+        assert_eq!((repaired.records().count(), repaired.verify(None).damage), (5, Vec::new()));
+        let state = directory.state().unwrap();
+        assert_eq!(state.replayed, 5);
+        assert!(directory.caveats(&state)[0].contains("repeats transaction 0x100000002"));
+    }
+}
+
 #[test]
 fn a_single_flipped_bit_loses_nothing() {
     let Some((whole, bytes)) = whole() else { return };

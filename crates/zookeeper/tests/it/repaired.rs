@@ -56,6 +56,7 @@ fn a_repaired_directory_starts_with_every_state_that_is_left() {
         let directory = DataDir::from_files(repaired.files).unwrap();
         let found = directory.verify(None);
         assert_eq!(found.verdict, Verdict::Boots, "{name}");
+        assert!(found.is_clean(), "{name}: {found:#?}");
         assert_eq!(found.served, Some(Served::Transaction(Zxid(served))), "{name}");
         // The tree must equal the undamaged tree at the same zxid.
         if name != "c14-missing-middle-log" {

@@ -111,6 +111,20 @@ fn a_damaged_directory_is_restored_or_refused_as_the_real_server_does() {
 }
 
 #[test]
+fn a_repeated_transaction_is_removed_and_the_tree_is_that_of_the_real_server() {
+    let Some(folder) = corpus::folder() else { return };
+    let cases = corpus::cases(&folder.join("d30-corrupt"));
+    let mut case = cases.into_iter().find(|case| case.name == "c28-duplicate-last-txn").unwrap();
+    let damaged = DataDir::from_files(case.files.clone()).unwrap();
+    assert!(damaged.verify(None).advice.unwrap().remedy.starts_with("`repair`"));
+    let repaired = damaged.repair(None).unwrap();
+    assert_eq!(repaired.done, ["removed an exact copy of transaction 0x117 from version-2/log.e6"]);
+    // The real server replayed the copy too.
+    case.truth["txnsReplayed"] = json!(case.truth["txnsReplayed"].as_u64().unwrap() - 1);
+    compare(&case, &Files::of(&repaired.files).restore().unwrap());
+}
+
+#[test]
 fn the_tree_at_any_transaction_has_the_digest_that_was_logged_with_it() {
     let Some(folder) = corpus::folder() else { return };
     let case = corpus::cases(&folder).into_iter().find(|case| case.name == "d01-basic-3.8");

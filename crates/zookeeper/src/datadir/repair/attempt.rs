@@ -11,6 +11,7 @@ use super::parts::{Damage, Part, Parts, Predecessor, Unreadable};
 use crate::database::{Database, Restored};
 use crate::jute::LENGTH_MAX;
 use crate::snapshot::SnapshotFile;
+use crate::txnlog::{self, HEADER_BYTES, LogFile};
 use crate::{FileKind, Zxid};
 
 const DAMAGE: Text = text!("break in a log" => "the damage");
@@ -273,53 +274,68 @@ impl<'a> Intact<'a> {
         attempt.discarded.extend(lost.map(lost_record));
         self.log.damage.iter().for_each(|damage| attempt.done.push(cut(damage, &kept)));
         attempt.transactions = Some(transactions(&kept));
-        self.write_log(attempt, &kept)
+        self.directory.database.logs.iter().try_for_each(|log| self.write_log(attempt, log, &kept))
     }
 
-    /// Copies fully intact files unchanged. Other files are truncated, and each range kept after a gap becomes a new
-    /// file.
-    fn write_log(&self, attempt: &mut Attempt, kept: &[Part<'a>]) -> Result<(), RepairError> {
-        for log in &self.directory.database.logs {
-            let is_of = |part: &&Part<'_>| std::ptr::eq(part.log, log);
-            let parts: Vec<&Part<'_>> = kept.iter().filter(is_of).collect();
-            let damage = self.log.damage.iter().find(|damage| std::ptr::eq(damage.log, log));
-            let all = self.log.intact.iter().filter(is_of).count();
-            if damage.is_none() && parts.len() == all {
-                attempt.keep(log.file.at(self.home(&log.file.path)));
-                continue;
-            }
-            let end = self.log.intact.iter().rfind(is_of).map(|part| part.end);
-            let cut = parts.last().filter(|last| damage.is_none() && Some(last.end) < end);
-            if let Some(Part { last, end, .. }) = cut {
-                let path = &log.file.path;
-                attempt
-                    .done
-                    .push(say!("truncated {path} at offset {end}, after transaction {last}"));
-            }
-            for piece in parts.chunk_by(|a, b| a.end == b.offset) {
-                let (first, last) = (piece[0], piece[piece.len() - 1]);
-                let is_beginning = first.offset == crate::txnlog::HEADER_BYTES
-                    && damage.is_none_or(|damage| damage.offset > 0);
-                attempt.keep(if is_beginning {
-                    log.file.until(last.end).at(self.home(&log.file.path))
-                } else {
-                    self.own_file(first, last.end)?
-                });
-            }
+    /// Copies a fully intact file unchanged. Any other file is truncated and loses its repeats, and each range kept
+    /// after a gap becomes a new file.
+    fn write_log(
+        &self,
+        attempt: &mut Attempt,
+        log: &LogFile,
+        kept: &[Part<'a>],
+    ) -> Result<(), RepairError> {
+        let is_of = |part: &&Part<'_>| std::ptr::eq(part.log, log);
+        let parts: Vec<&Part<'_>> = kept.iter().filter(is_of).collect();
+        let damage = self.log.damage.iter().find(|damage| std::ptr::eq(damage.log, log));
+        let (all, repeats) = (self.log.intact.iter().filter(is_of).count(), self.repeats(log));
+        if damage.is_none() && parts.len() == all && repeats.is_none() {
+            attempt.keep(log.file.at(self.home(&log.file.path)));
+            return Ok(());
+        }
+        attempt.done.extend(repeats);
+        let end = self.log.intact.iter().rfind(is_of).map(|part| part.end);
+        let cut = parts.last().filter(|last| damage.is_none() && Some(last.end) < end);
+        if let Some(Part { last, end, .. }) = cut {
+            let path = &log.file.path;
+            attempt.done.push(say!("truncated {path} at offset {end}, after transaction {last}"));
+        }
+        let has_header = damage.is_none_or(|damage| damage.offset > 0);
+        for piece in parts.chunk_by(|a, b| a.end == b.offset) {
+            attempt.keep(self.piece(piece[0], piece[piece.len() - 1].end, has_header)?);
         }
         Ok(())
     }
 
-    /// Copies a range of records into a new log file.
-    fn own_file(&self, first: &Part<'_>, end: u64) -> Result<DataFile, RepairError> {
-        let file = &first.log.file;
+    /// Describes the repeats that are removed from a file.
+    fn repeats(&self, log: &LogFile) -> Option<Phrase> {
+        let (first, path) = (self.log.repeats_in(log).next()?.zxid, &log.file.path);
+        Some(match self.log.repeats_in(log).count() {
+            1 => say!("removed an exact copy of transaction {first} from {path}"),
+            count => say!(
+                "removed {count} exact copies of earlier transactions from {path}, starting with {first}"
+            ),
+        })
+    }
+
+    /// Returns a log file with the records from `first` up to the offset `end`, without repeats.
+    fn piece(&self, first: &Part<'_>, end: u64, has_header: bool) -> Result<DataFile, RepairError> {
+        let (file, mut from) = (&first.log.file, first.offset);
+        let is_beginning = has_header && from == HEADER_BYTES;
+        let repeats = self.log.repeats_in(first.log).map(|it| (it.offset, it.length));
+        let repeats: Vec<_> = repeats.filter(|(offset, _)| (from..end).contains(offset)).collect();
+        if is_beginning && repeats.is_empty() {
+            return Ok(file.until(end).at(self.home(&file.path)));
+        }
         let read = |error| RepairError::Read { file: file.path.clone(), error };
-        let mut bytes = crate::txnlog::header();
-        bytes.extend(file.range(first.offset, end - first.offset).map_err(read)?);
+        let mut bytes = txnlog::header();
+        for (offset, length) in repeats.into_iter().chain([(end, 0)]) {
+            bytes.extend(file.range(from, offset - from).map_err(read)?);
+            from = offset + length;
+        }
         let folder = file.path.rfind('/').map_or("", |slash| &file.path[..=slash]);
-        let path = self.home(&format!("{folder}{}", FileKind::Log.name(first.first)));
-        let len = bytes.len() as u64;
-        Ok(DataFile::new(path, bytes, len))
+        let own = format!("{folder}{}", FileKind::Log.name(first.first));
+        Ok(DataFile::new(self.home(if is_beginning { &file.path } else { &own }), bytes, 0))
     }
 
     /// Returns the destination of a log file. With a separate log directory, ZooKeeper rejects logs in the snapshot

@@ -7,7 +7,8 @@
 //! Intact transactions are copied unchanged, and no checksum is ever computed for damaged bytes. Transactions after
 //! damage are kept only if an intact snapshot covers everything before them, because skipping transactions would
 //! produce a tree that never existed. The report lists every loss. A corrupt record counts as a loss because it may
-//! have been acknowledged; a torn tail does not.
+//! have been acknowledged; a torn tail does not. An exact copy of an earlier record is removed, and any other record
+//! that is out of order is kept with a warning ([`super::order`]).
 
 mod attempt;
 mod epochs;
@@ -23,7 +24,7 @@ use self::attempt::{Attempt, Intact, lost_record};
 use self::parts::Parts;
 use super::verify::membership::{self, Removed};
 use super::verify::{is_out_of_order, lost};
-use super::{DataDir, Release, StateError, caveats, export, flipped_bits};
+use super::{DataDir, Release, StateError, caveats, export, flipped_bits, order};
 use crate::Zxid;
 use crate::database::{Database, Restored};
 use crate::jute::LENGTH_MAX;
@@ -168,7 +169,11 @@ impl Attempt {
             return Err(RepairError::Refused(Phrase::list(caveats::of_tree(damaged, &restored))));
         }
         self.write_epochs(damaged, last);
-        let found = self.directory().map_err(RepairError::Refused)?.verify_files(release);
+        let directory = self.directory().map_err(RepairError::Refused)?;
+        let found = directory.verify_files(release);
+        if found.damage.iter().any(is_out_of_order) {
+            self.warnings.extend(order_warning(&directory, source)?);
+        }
         // Only a higher `jute.maxbuffer` lets ZooKeeper read such a node.
         let longest = restored.database.tree.nodes().map(|(_, node)| node.data_len()).max();
         let is_too_long = longest > usize::try_from(LENGTH_MAX).ok();
@@ -233,6 +238,23 @@ fn unlogged(damaged: &DataDir, restored: &Restored) -> Option<Lost> {
     lost::after_the_end(damaged, restored.last())?;
     let logged = damaged.records().filter_map(|record| Some(record.what.ok()?.header.zxid));
     lost::after_the_end(damaged, logged.fold(restored.last(), Zxid::max))
+}
+
+/// Warns about the first record that stays out of order. Rejects an unchanged copy of a log that has repeats.
+fn order_warning(directory: &DataDir, source: Source) -> Result<Option<Phrase>, RepairError> {
+    let misplaced = || order::misplaced(&directory.database.logs);
+    if source == Source::Directory
+        && let Some(repeat) = misplaced().find(order::Misplaced::is_repeat)
+    {
+        return Err(RepairError::Refused(repeat.cause()));
+    }
+    Ok(misplaced().next().map(|first| {
+        say!(
+            "{}. `repair` cannot tell which record is right and keeps them all, so the tree may be inconsistent and \
+             `verify` still reports the log",
+            first.cause()
+        )
+    }))
 }
 
 /// Checks that ZooKeeper starts from these files and reaches `last`.

@@ -1,5 +1,6 @@
 //! Splits the log into parts: ranges of consecutive, intact transactions within one file.
 
+use super::super::order::{Misplaced, Order};
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Record, Records, scan};
 use crate::Zxid;
@@ -19,7 +20,7 @@ pub(super) enum Predecessor {
     Damage,
 }
 
-/// Consecutive transactions in one file.
+/// Consecutive transactions in one file. Repeats between them lie in its range, but do not count.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Part<'a> {
     pub(super) log: &'a LogFile,
@@ -84,6 +85,8 @@ pub(super) struct Parts<'a> {
     pub(super) intact: Vec<Part<'a>>,
     pub(super) damage: Vec<Damage<'a>>,
     pub(super) unreadable: Vec<Unreadable<'a>>,
+    /// Exact copies of earlier records.
+    pub(super) repeats: Vec<Misplaced<'a>>,
     /// What comes before the next record.
     before: Option<Predecessor>,
     /// The last end marker and the end of the data in the current file, once damage needs them.
@@ -92,15 +95,24 @@ pub(super) struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     pub(super) fn of(directory: &'a DataDir) -> Parts<'a> {
-        let mut parts = Parts::default();
+        let (mut parts, mut order) = (Parts::default(), Order::default());
         for log in &directory.database.logs {
             let is_unwritten = is_unwritten(log);
             parts.ends = None;
-            for (number, record) in Records::new(log).enumerate() {
-                parts.add(&record, number == 0, is_unwritten);
+            let mut is_first = true;
+            for record in Records::new(log) {
+                match order.check(&record).filter(Misplaced::is_repeat) {
+                    Some(repeat) => parts.repeats.push(repeat),
+                    None => parts.add(&record, std::mem::take(&mut is_first), is_unwritten),
+                }
             }
         }
         parts
+    }
+
+    /// Returns the repeats in one file.
+    pub(super) fn repeats_in(&self, log: &LogFile) -> impl Iterator<Item = &Misplaced<'a>> {
+        self.repeats.iter().filter(move |repeat| std::ptr::eq(repeat.log, log))
     }
 
     fn add(&mut self, record: &Record<'a>, is_first: bool, is_unwritten: bool) {
@@ -140,8 +152,9 @@ impl<'a> Parts<'a> {
 
     fn add_unreadable(&mut self, record: &Record<'a>, kind: &EndKind) {
         let Record { log, offset, .. } = *record;
-        let previous = self.intact.last().filter(|part| std::ptr::eq(part.log, log));
-        // A log file is named after its first transaction.
+        let has_repeat = self.repeats.last().is_some_and(|repeat| std::ptr::eq(repeat.log, log));
+        let previous = self.intact.last().filter(|part| has_repeat || std::ptr::eq(part.log, log));
+        // A log file is named after its first record.
         let zxid = previous.map_or(log.zxid, |part| part.last.next());
         let end = offset + kind.length().unwrap_or_default();
         let ends = || (scan::last_marker(&log.file), scan::written_end(&log.file));
@@ -178,7 +191,7 @@ impl<'a> Parts<'a> {
             && !part.is_too_long
         {
             part.end = end;
-            part.transactions += u64::from(zxid != part.last);
+            part.transactions += 1;
             part.last = part.last.max(zxid);
             return;
         }

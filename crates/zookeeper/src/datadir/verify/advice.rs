@@ -4,6 +4,7 @@
 use files::report::{Advice, LostKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
+use super::super::order::{self, Misplaced};
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Records, flipped_bits};
 use super::Refusal;
@@ -103,7 +104,6 @@ pub(super) fn of_damage(
 ) -> Option<Advice> {
     let newest = directory.database.logs.last();
     let empty = newest.filter(|log| log.file.is_empty()).map(|log| &log.file.path);
-    // `repair` does not reorder transactions.
     let mut damage = found.damage.iter().filter(|damage| !is_out_of_order(damage));
     if let Some(first) = damage.find(|damage| Some(&damage.file) != empty) {
         let is_whole = found.lost.is_empty() && has_tree(directory);
@@ -120,7 +120,24 @@ pub(super) fn of_damage(
         cause: never_written(path),
         remedy: say!("start the server, which deletes the file. On releases before 3.9.3, delete {path} first"),
     });
-    of_partial(directory, restored).or(empty)
+    of_partial(directory, restored).or(empty).or_else(|| of_order(directory, found))
+}
+
+/// Returns advice for records that are out of order. `repair` removes only repeats.
+fn of_order(directory: &DataDir, found: &Verification) -> Option<Advice> {
+    found.damage.iter().find(|damage| is_out_of_order(damage))?;
+    let first = order::misplaced(&directory.database.logs).min_by_key(|it| !it.is_repeat())?;
+    let Misplaced { zxid, .. } = first;
+    let compare = say!(
+        "check the znodes of the records that `log --from {zxid} --to {zxid}` lists. ZooKeeper replays every record, \
+         and no repair can tell which is right"
+    );
+    let remedy = match (first.is_repeat(), directory.is_member()) {
+        (true, _) => say!("`repair` writes a copy without the repeated records"),
+        (false, true) => say!("{COPY}. Otherwise {compare}"),
+        (false, false) => compare,
+    };
+    Some(Advice { cause: first.cause(), remedy })
 }
 
 fn never_written(path: &str) -> Phrase {

@@ -4,18 +4,19 @@ use files::report::{DamageAt, DamageKind, Follows};
 use phrase::{Say, say};
 
 use super::super::flipped_bits::Search;
+use super::super::order::{Disorder, Misplaced, Order};
 use super::super::{DataDir, Record, Records, scan};
 use crate::txn::Logged;
 use crate::txnlog::{EndKind, FRAME_BYTES, LogFile};
 use crate::{FileKind, Zxid};
 
 pub(super) fn find(directory: &DataDir, logs: &[LogFile]) -> Vec<DamageAt> {
-    let mut last = Zxid::default();
-    logs.iter().flat_map(|log| of_file(directory, log, &mut last)).collect()
+    let mut order = Order::default();
+    logs.iter().flat_map(|log| of_file(directory, log, &mut order)).collect()
 }
 
-/// `last` is the zxid that precedes the file on entry, and the file's last zxid on return.
-fn of_file(directory: &DataDir, log: &LogFile, last: &mut Zxid) -> Vec<DamageAt> {
+/// `order` has seen the earlier files.
+fn of_file<'a>(directory: &DataDir, log: &'a LogFile, order: &mut Order<'a>) -> Vec<DamageAt> {
     let mut damage: Vec<DamageAt> = Vec::new();
     let mut search = Search::new(directory, log);
     for (number, record) in Records::new(log).enumerate() {
@@ -26,13 +27,14 @@ fn of_file(directory: &DataDir, log: &LogFile, last: &mut Zxid) -> Vec<DamageAt>
             }
             Ok(logged) => logged.header.zxid,
         };
-        if let Some(damage) = damage.last_mut().filter(|_| !record.is_reached) {
+        let misplaced = order.check(&record);
+        if !record.is_reached
+            && !misplaced.is_some_and(|it| it.is_repeat())
+            && let Some(damage) = damage.iter_mut().rfind(|it| it.kind != DamageKind::Order)
+        {
             follows(damage, record.offset, zxid);
         }
-        if zxid <= *last {
-            damage.push(out_of_order(&record, zxid, *last, number));
-        }
-        *last = zxid;
+        damage.extend(misplaced.map(|misplaced| out_of_order(&misplaced, number)));
     }
     damage
 }
@@ -65,10 +67,16 @@ fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>)
 }
 
 /// ZooKeeper replays an out-of-order transaction, and warns about the order only when it writes one.
-fn out_of_order(record: &Record<'_>, zxid: Zxid, last: Zxid, number: usize) -> DamageAt {
-    let place = (record.offset, record.length);
+fn out_of_order(record: &Misplaced<'_>, number: usize) -> DamageAt {
+    let (place, zxid) = ((record.offset, record.length), record.zxid);
     let name = format!("#{}, zxid {zxid}", number + 1);
-    let detail = say!("it follows {last}, but zxids must increase");
+    let detail = match record.disorder {
+        Disorder::Repeat => {
+            say!("it is an exact copy of an earlier record; replaying it can roll znodes back")
+        }
+        Disorder::Conflict => say!("an earlier record has the same zxid and different contents"),
+        Disorder::After(last) => say!("it follows {last}, but zxids must increase"),
+    };
     let mut damage = DamageAt::new(&record.log.file.path, place, DamageKind::Order, name, detail);
     damage.zxid = Some(zxid);
     damage

@@ -3,10 +3,12 @@
 //! This covers transactions after damage that it treats as the end of a file, transactions missing from every file,
 //! transactions in a skipped or rolled back snapshot, and nodes that it deletes by mistake.
 
+use std::cell::LazyCell;
+
 use files::report::{Lost, LostKind};
 use phrase::{Phrase, Say, say, text};
 
-use super::super::{DataDir, Records};
+use super::super::{DataDir, Record, Records, order};
 use super::doomed;
 use crate::Zxid;
 use crate::database::{Files, Restored};
@@ -77,8 +79,10 @@ fn before_epoch(directory: &DataDir, restored: &Restored) -> Option<Lost> {
 /// Returns the intact transactions that follow the point where ZooKeeper stops reading a file.
 fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     let from = restored.complete_until.next();
+    let repeats = LazyCell::new(|| order::repeats(&directory.database.logs));
+    let is_repeat = |it: &Record<'_>| repeats.contains(&(&*it.log.file.path, it.offset));
     let of_file = |log| {
-        let beyond = Records::new(log).filter(|record| !record.is_reached);
+        let beyond = Records::new(log).filter(|record| !record.is_reached && !is_repeat(record));
         let mut beyond = beyond.filter_map(|record| Some((record.offset, record.what.ok()?)));
         let (offset, first) = beyond.find(|(_, logged)| logged.header.zxid >= from)?;
         let first = first.header.zxid;

@@ -11,7 +11,7 @@ use crate::txnlog;
 
 const SECTOR_BYTES: usize = 512;
 /// Checksum and length.
-const HEAD_BYTES: usize = 12;
+pub(super) const HEAD_BYTES: usize = 12;
 /// ZooKeeper reads a file with any of these suffixes.
 const SUFFIXES: [&str; 5] = [".bak", ".0", ".2024-01-01", ".orig", ".tmp"];
 /// What a corrupt value starts with instead of [`VALUE`].

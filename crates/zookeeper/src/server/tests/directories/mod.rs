@@ -2,12 +2,13 @@
 //!
 //! Servers on simulated disks write a directory ([`history`]), and the test damages it ([`damage`]). The test then
 //! derives from the original bytes what is still recoverable ([`evidence`]), and checks the commands ([`rules`],
-//! [`advice`]). Only these last two modules use [`crate::datadir`].
+//! [`advice`]). [`repeats`] writes transactions twice. Only these last three modules use [`crate::datadir`].
 
 mod advice;
 mod damage;
 mod evidence;
 mod history;
+mod repeats;
 mod rules;
 
 use std::collections::BTreeMap;
@@ -67,8 +68,12 @@ fn run(seed: u64) -> (Vec<Violation>, usize) {
     let mut violations = Vec::from_iter(undamaged.map(|what| format!("seed {seed}: {what}")));
     let mut lossy = 0;
     for case in 0..CASES_PER_SEED {
-        let damaged = damage::apply(&history, &mut dice);
+        let mut damaged = damage::apply(&history, &mut dice);
         let evidence = Evidence::of(&history, &damaged.folder);
+        // A repeat adds no evidence and removes none.
+        if dice.one_in(4) {
+            repeats::add(&history, &mut damaged, &mut dice);
+        }
         lossy += usize::from(evidence.reach < Some(history.last));
         if let Err(what) = rules::damaged(&history, &damaged.folder, &evidence, &mut dice) {
             let (steps, paths, last) = (&damaged.steps, damaged.folder.keys(), history.last);
@@ -77,6 +82,8 @@ fn run(seed: u64) -> (Vec<Violation>, usize) {
             ));
         }
     }
+    let repeated = repeats::check(&history, &mut dice).err();
+    violations.extend(repeated.map(|what| format!("seed {seed}: {what}")));
     (violations, lossy)
 }
 
