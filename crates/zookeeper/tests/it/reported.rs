@@ -102,8 +102,11 @@ fn a_snapshot_with_a_node_that_is_too_long_is_not_replaced_by_an_empty_tree() {
     let repaired = directory.repair(None).unwrap();
     assert_eq!(repaired.served, Zxid(8));
     assert!(repaired.warnings[0].contains("-Djute.maxbuffer=2640000"), "{repaired:#?}");
+    assert!(repaired.warnings[0].contains("No repair can fix this"), "{repaired:#?}");
+    assert!(repaired.done.concat().contains("omitted version-2/snapshot.0"), "{repaired:#?}");
     let result = DataDir::from_files(repaired.files).unwrap();
     assert_eq!(result.verify(None).verdict, Verdict::Refuses, "rather than to begin empty");
+    assert!(!remedy(&found).contains("repair") && !remedy(&result.verify(None)).contains("repair"));
     assert_eq!(result.state().unwrap().database.last_processed, Zxid(8));
 }
 
@@ -278,6 +281,7 @@ fn a_member_that_the_ensemble_removed_does_not_start() {
     assert!(cause.contains("transaction 0x100000003 removed member 1"), "{cause}");
     let warnings = directory.repair(None).expect("its files are intact").warnings.concat();
     assert!(warnings.contains(cause) && warnings.contains(remedy(&found)), "{warnings}");
+    assert!(warnings.contains("No repair can fix this") && !remedy(&found).contains("repair"));
     let inspection = directory.inspect();
     assert_eq!(inspection.removed_zxid.map(|zxid| zxid.0), Some(0x1_0000_0003));
     assert!(inspection.overview().to_string().contains(cause));
@@ -502,6 +506,21 @@ fn every_log_that_was_never_written_is_to_be_deleted() {
     let Some(one) = report("empty-newest-log-nothing-can-be-read") else { return };
     let two = edited(&one, &[], &[("version-2/log.b3", b"")]);
     assert_eq!(remedy(&verify(&two, "3.8.0")), "delete version-2/log.b2, version-2/log.b3");
+}
+
+#[test]
+fn repair_is_not_advised_for_a_long_transaction_whose_node_still_exists() {
+    let Some(whole) = report("long-end-of-a-session-nothing-can-be-read") else { return };
+    assert!(remedy(&whole.verify(None)).contains("`repair`"), "its nodes are small");
+    let records = whole.records().filter_map(|record| record.what.ok());
+    let mut logged: Vec<_> = records.take(2).collect();
+    let zookeeper::txn::Txn::Create(create) = &mut logged[1].txn else { panic!("{logged:?}") };
+    create.data = Some(vec![b'x'; 2_500_000].into());
+    let mut log = zookeeper::txnlog::header();
+    log.extend(logged.iter().flat_map(|logged| zookeeper::txnlog::frame(&logged.encode())));
+    let directory = edited(&whole, &["log"], &[("version-2/log.1", &log)]);
+    let found = directory.verify(None);
+    assert!(remedy(&found).ends_with("on the server and its clients"), "{found:#?}");
 }
 
 #[test]

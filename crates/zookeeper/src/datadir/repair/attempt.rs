@@ -190,8 +190,15 @@ impl<'a> Intact<'a> {
         }));
         let is_read = SnapshotFile::of(&snapshot).is_some_and(|file| file.read(LENGTH_MAX).is_ok());
         // If the new snapshot is unreadable, keep no older snapshot: ZooKeeper would silently fall back to it.
-        for (file, _) in self.snapshots.iter().filter(|_| is_read) {
-            attempt.keep(file.file.clone());
+        for (SnapshotFile { file, zxid }, _) in &self.snapshots {
+            if is_read {
+                attempt.keep(file.clone());
+            } else if *zxid != last {
+                let why = say!(
+                    "without a higher jute.maxbuffer, ZooKeeper could fall back to its older tree"
+                );
+                attempt.done.push(say!("omitted {}: {why}", file.path));
+            }
         }
         let discarded = attempt.discarded.len();
         let joins = Joins { ends_at_holes: true, crosses_epochs: false };

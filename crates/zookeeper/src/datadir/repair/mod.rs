@@ -23,11 +23,10 @@ use phrase::{Phrase, Say, say};
 use self::attempt::{Attempt, Intact, lost_record};
 use self::parts::Parts;
 use super::verify::membership::{self, Removed};
-use super::verify::{is_out_of_order, lost};
+use super::verify::{is_out_of_order, lost, oversized};
 use super::{DataDir, Release, StateError, caveats, export, flipped_bits, order};
 use crate::Zxid;
 use crate::database::{Database, Restored};
-use crate::jute::LENGTH_MAX;
 
 /// The repair strategies, in the order in which they are tried. A strategy succeeds if its files are undamaged and
 /// ZooKeeper starts from them and reaches their last transaction.
@@ -175,14 +174,13 @@ impl Attempt {
             self.warnings.extend(order_warning(&directory, source)?);
         }
         // Only a higher `jute.maxbuffer` lets ZooKeeper read such a node.
-        let longest = restored.database.tree.nodes().map(|(_, node)| node.data_len()).max();
-        let is_too_long = longest > usize::try_from(LENGTH_MAX).ok();
-        if source == Source::Tree && is_too_long {
-            let longest = longest.unwrap_or_default();
-            self.warnings.push(say!(
+        if source == Source::Tree
+            && let Some(longest) = oversized(&restored.database.tree)
+        {
+            self.warnings.push(beyond_repair(say!(
                 "a znode has {longest} bytes: set -Djute.maxbuffer={longest} on the server and its clients, or the \
                  server will not start"
-            ));
+            )));
         } else {
             check(&found, last, source).map_err(RepairError::Refused)?;
         }
@@ -196,9 +194,10 @@ impl Attempt {
             (restored.last(), self.settle(damaged, &restored, release)?)
         };
         self.warnings.extend(warnings);
-        self.warnings.extend(membership::id_warning(damaged));
+        self.warnings.extend(membership::id_warning(damaged).map(beyond_repair));
         self.warnings.extend(membership::missing_id(damaged));
-        self.warnings.extend(membership::removed(damaged, &restored).map(Removed::warning));
+        let removed = membership::removed(damaged, &restored);
+        self.warnings.extend(removed.map(Removed::warning).map(beyond_repair));
         let Attempt { files, done, discarded, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
         Ok(Repaired { files, served, done, discarded, warnings })
@@ -238,6 +237,11 @@ fn unlogged(damaged: &DataDir, restored: &Restored) -> Option<Lost> {
     lost::after_the_end(damaged, restored.last())?;
     let logged = damaged.records().filter_map(|record| Some(record.what.ok()?.header.zxid));
     lost::after_the_end(damaged, logged.fold(restored.last(), Zxid::max))
+}
+
+/// Extends a warning about a startup failure that only the operator can prevent.
+fn beyond_repair(warning: Phrase) -> Phrase {
+    say!("{warning}. No repair can fix this, so `verify` also rejects the new directory")
 }
 
 /// Warns about the first record that stays out of order. Rejects an unchanged copy of a log that has repeats.

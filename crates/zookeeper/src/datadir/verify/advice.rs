@@ -6,12 +6,13 @@ use phrase::{Phrase, Text, say, text};
 
 use super::super::order::{self, Misplaced};
 use super::super::state::is_unwritten;
-use super::super::{DataDir, Records, flipped_bits};
+use super::super::{DataDir, flipped_bits};
 use super::Refusal;
 use super::log_damage::is_out_of_order;
 use super::membership::{NO_ID, WRITE_ID};
 use crate::database::{RestoreError, Restored};
 use crate::jute::LENGTH_MAX;
+use crate::tree::Tree;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
 /// The remedy for an ensemble member, whatever the damage.
@@ -218,13 +219,36 @@ fn without_snapshot(directory: &DataDir) -> Advice {
 fn long_node(directory: &DataDir) -> Option<Advice> {
     let mut snapshots = directory.database.snapshots.iter().rev();
     let (newest, snapshot) = snapshots.find_map(|file| Some((file, file.read(i32::MAX).ok()?)))?;
-    let longest = snapshot.tree.nodes().map(|(_, node)| node.data_len()).max();
-    let longest = longest.filter(|longest| Some(*longest) > usize::try_from(LENGTH_MAX).ok())?;
+    let longest = oversized(&snapshot.tree)?;
     let path = &newest.file.path;
     Some(Advice {
         cause: say!("{path} is intact, but a znode of {longest} bytes exceeds jute.maxbuffer"),
         remedy: say!("set -Djute.maxbuffer={longest} on the server and its clients"),
     })
+}
+
+/// Returns the size of the largest znode if it exceeds the default `jute.maxbuffer`.
+pub(in super::super) fn oversized(tree: &Tree) -> Option<usize> {
+    let longest = tree.nodes().map(|(_, node)| node.data_len()).max();
+    longest.filter(|longest| Some(*longest) > usize::try_from(LENGTH_MAX).ok())
+}
+
+/// Returns the remedy for an intact transaction that exceeds `jute.maxbuffer`.
+fn long_transaction(directory: &DataDir) -> Phrase {
+    // Use the longest record in the whole log, so that one setting is enough.
+    let lengths = directory.records().filter(|it| it.what.is_ok()).map(|it| it.length);
+    let longest = lengths.max().unwrap_or_default().saturating_sub(FRAME_BYTES);
+    // A new snapshot does not help while the tree has an oversized znode.
+    match directory.state().ok().and_then(|restored| oversized(&restored.database.tree)) {
+        Some(node) => {
+            let longest = longest.max(node as u64);
+            say!("set -Djute.maxbuffer={longest} on the server and its clients")
+        }
+        None => say!(
+            "set -Djute.maxbuffer={longest} on the server and its clients until this log is purged, or use \
+             `repair` to write a new snapshot"
+        ),
+    }
 }
 
 fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
@@ -243,18 +267,11 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();
     if is_long {
-        // Use the longest record in the whole log, so that one setting is enough.
-        let records = directory.database.logs.iter().flat_map(Records::new);
-        let lengths = records.filter(|record| record.what.is_ok()).map(|record| record.length);
-        let longest = lengths.max().unwrap_or_default().saturating_sub(FRAME_BYTES);
         return Advice {
             cause: say!(
                 "the transaction in {path} at offset {offset} is intact but exceeds jute.maxbuffer"
             ),
-            remedy: say!(
-                "set -Djute.maxbuffer={longest} on the server and its clients until this log is purged, or use \
-                 `repair` to write a new snapshot"
-            ),
+            remedy: long_transaction(directory),
         };
     }
     if *offset > 0 && flipped_bits::Search::new(directory, log).find(*offset).len() == 1 {

@@ -15,6 +15,7 @@ mod release;
 mod snapshot_damage;
 mod warnings;
 
+pub(super) use advice::oversized;
 pub(super) use epochs::{ACCEPTED, CURRENT, epoch};
 pub(super) use log_damage::is_out_of_order;
 pub use release::{Release, UnknownRelease};
