@@ -180,6 +180,8 @@ fn toolkit_output_changes_nothing_beside_the_damaged_log() {
     assert_eq!((repaired.served, &repaired.discarded), (Zxid(0x15), &alone.discarded));
     assert!(repaired.discarded[0].starts_with("6 intact transactions, 0x17 to 0x1c"));
     assert!(repaired.done[0].starts_with("omitted version-2/log.f.fixed"), "{:?}", repaired.done);
+    let choice = "log.f.fixed continues to 0x1c, but its transaction 0x16 (create /app/n15)";
+    assert!(repaired.warnings.concat().contains(choice), "{:?}", repaired.warnings);
     assert_ne!(value(&result, "/app/n15").as_deref(), Some("valXX-1-5"));
     assert!(directory.export(None).is_err(), "the damaged value is not exported");
 }

@@ -114,6 +114,7 @@ impl DataDir {
         let mut repaired = repaired?;
         repaired.done.splice(0..0, strays.done());
         repaired.warnings.extend(strays.doubts());
+        repaired.warnings.extend(strays.toolkit_choice(self, repaired.served));
         Ok(repaired)
     }
 

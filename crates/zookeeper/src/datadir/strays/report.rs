@@ -3,10 +3,10 @@
 use files::report::{Advice, DamageAt, DamageKind};
 use phrase::{Phrase, say, text};
 
-use super::super::Run;
+use super::super::{DataDir, Records, Run};
 use super::merge::is_toolkit_output;
 use super::{Role, Stray, Strays};
-use crate::FileKind;
+use crate::{FileKind, Zxid};
 
 impl Stray {
     /// Says what the file is.
@@ -106,6 +106,30 @@ impl Strays {
     /// Returns the warnings of `repair` and `export`.
     pub(in super::super) fn doubts(&self) -> Vec<Phrase> {
         self.files.iter().filter_map(Stray::doubt).chain(self.doubts.clone()).collect()
+    }
+
+    /// Explains how to keep the transactions after `served` that the toolkit's output has. `repair` does not make that
+    /// choice, because the first of them has damaged data.
+    pub(in super::super) fn toolkit_choice(
+        &self,
+        directory: &DataDir,
+        served: Zxid,
+    ) -> Option<Phrase> {
+        let mut outputs = self
+            .files
+            .iter()
+            .filter(|it| it.role == Role::Redundant && is_toolkit_output(&it.path));
+        outputs.find_map(|Stray { path, original, .. }| {
+            let log = directory.database.logs.iter().find(|log| log.file.path == *path)?;
+            let mut later = Records::new(log).map_while(|record| record.what.ok());
+            let damaged = later.find(|logged| logged.header.zxid == served.next())?;
+            let (zxid, what, last) = (served.next(), damaged.txn.subject(), later.last()?.header.zxid);
+            Some(say!(
+                "{path} continues to {last}, but its transaction {zxid} ({what}) may have damaged data. To accept that \
+                 data and keep the later transactions, add the suffix .bak to {original}, give its name to {path}, and \
+                 run `repair` again"
+            ))
+        })
     }
 
     /// Says what `repair` and `export` did with each file.
