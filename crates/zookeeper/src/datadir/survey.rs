@@ -93,14 +93,13 @@ fn summary<'a>(log: &'a LogFile, order: &mut Order<'a>, zxids: &mut Vec<Zxid>) -
         let is_repeat = order.check(&record).is_some_and(|it| it.is_repeat());
         let Record { offset, length, what, .. } = record;
         match what {
-            Ok(_) if is_repeat => summary.bytes_used = offset + length,
             Ok(logged) => {
                 let zxid = logged.header.zxid;
                 summary.first = summary.first.or(Some(zxid));
                 summary.last = Some(zxid);
                 summary.transactions += 1;
                 summary.bytes_used = offset + length;
-                zxids.push(zxid);
+                zxids.extend((!is_repeat).then_some(zxid));
             }
             Err(damage) => {
                 summary.damage = Some(say!("{damage} (offset {offset})"));

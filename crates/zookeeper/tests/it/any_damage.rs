@@ -68,6 +68,8 @@ fn logs_that_overlap_are_read_and_repaired_with_each_transaction_once() {
         assert_eq!(kept(&whole, &directory), 5);
         let repaired = DataDir::from_files(directory.repair(None).unwrap().files).unwrap();
         assert_eq!((repaired.records().count(), repaired.verify(None).damage), (5, Vec::new()));
+        let inspection = directory.inspect();
+        assert_eq!((inspection.transactions.len(), inspection.logs[1].transactions), (1, 4));
         let state = directory.state().unwrap();
         assert_eq!(state.replayed, 5);
         assert!(directory.caveats(&state)[0].contains("repeats transaction 0x100000002"));
