@@ -147,8 +147,10 @@ impl<'a> Intact<'a> {
     fn drop_unfinished(&self, attempt: &mut Attempt) {
         let Some(newest) = attempt.state().filter(|newest| !newest.is_complete()) else { return };
         let last = newest.last();
+        // Only a digest shows that an older snapshot needs lost transactions from the end of an epoch.
+        let is_whole = |older: &Restored| older.gaps.is_empty() && older.mismatches.is_empty();
         let is_better =
-            |older: &Restored| older.is_complete() && older.gaps.is_empty() && older.last() >= last;
+            |older: &Restored| older.is_complete() && is_whole(older) && older.last() >= last;
         let mut older = attempt.clone();
         let partial =
             newest.digest.map(|digest| digest.zxid).filter(|_| older.discarded.is_empty());
