@@ -128,6 +128,15 @@ impl DataDir {
         Ok(restored)
     }
 
+    /// Replays the log over the state from a snapshot, up to `zxid`.
+    pub(super) fn replay_over(
+        &self,
+        snapshot: Restored,
+        zxid: Zxid,
+    ) -> Result<Restored, StateError> {
+        replayed(snapshot, &self.written(), Some(zxid))
+    }
+
     fn base_for(&self, zxid: Zxid) -> Result<Restored, StateError> {
         let older = self.database.snapshots.iter().rev().filter(|file| file.zxid <= zxid);
         let mut skipped = Vec::new();

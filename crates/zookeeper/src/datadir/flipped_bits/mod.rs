@@ -69,7 +69,7 @@ pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<Phrase>) {
     let (mut restored, mut done) = (directory.clone(), Vec::new());
     for _ in 0..ROUNDS {
         let snapshots = restored.database.snapshots.iter().filter_map(|snapshot| {
-            let [flip] = *in_snapshot(snapshot) else { return None };
+            let [flip] = *in_snapshot(&restored, snapshot) else { return None };
             Some((snapshot.file.path.clone(), flip))
         });
         let logs = restored.database.logs.iter().flat_map(|log| in_log(&restored, log));

@@ -1,12 +1,14 @@
 //! Finds a flipped bit in a snapshot.
 //!
 //! The final checksum covers everything before it. If it yields several candidate bits, the tree digest selects among
-//! them.
+//! them. Two flipped bits can look like one, so a candidate must not contradict the digest either.
 
 use files::DataFile;
 
+use super::super::DataDir;
 use super::{Flip, candidates};
 use crate::Zxid;
+use crate::database::Restored;
 use crate::snapshot::{Compression, Snapshot, SnapshotFile};
 
 /// A checksum and the string "/".
@@ -15,7 +17,7 @@ const SEAL_BYTES: usize = 8 + 4 + 1;
 const TRIED_BYTES_MAX: usize = 64 << 20;
 
 /// Returns the single bits that would each make a damaged snapshot intact.
-pub(in super::super) fn find(snapshot: &SnapshotFile) -> Vec<Flip> {
+pub(in super::super) fn find(directory: &DataDir, snapshot: &SnapshotFile) -> Vec<Flip> {
     let file = &snapshot.file;
     let is_long = file.len() > TRIED_BYTES_MAX as u64;
     let is_readable = snapshot.compression() == Compression::None && snapshot.is_candidate();
@@ -38,17 +40,23 @@ pub(in super::super) fn find(snapshot: &SnapshotFile) -> Vec<Flip> {
         let flip = Flip { byte: at as u64, bit };
         match (SnapshotFile { file: restored, ..snapshot.clone() }).read(i32::MAX) {
             Ok(read) if has_its_digest(&read) => return vec![flip],
-            Ok(read) if !contradicts_its_digest(&read, snapshot.zxid) => found.push(flip),
-            Ok(_) | Err(_) => {}
+            Ok(read) => {
+                found.extend(
+                    (!contradicts_its_digest(directory, read, snapshot.zxid)).then_some(flip),
+                );
+            }
+            Err(_) => {}
         }
     }
     found
 }
 
-/// Whether the snapshot's digest proves its tree wrong. A fuzzy snapshot has the digest of a later tree, and a server
-/// with no transactions writes 0, so neither proves anything.
-fn contradicts_its_digest(snapshot: &Snapshot, zxid: Zxid) -> bool {
-    snapshot.digest.is_some_and(|digest| digest.zxid == zxid && digest.zxid > Zxid::ZERO)
+/// Whether the snapshot's digest proves its tree wrong. A fuzzy snapshot has the digest of a later tree, which proves
+/// nothing unless the log reaches that tree without a gap.
+fn contradicts_its_digest(directory: &DataDir, snapshot: Snapshot, zxid: Zxid) -> bool {
+    let Some(end) = snapshot.digest.map(|digest| digest.zxid) else { return false };
+    let restored = directory.replay_over(Restored::from(zxid, snapshot), end);
+    restored.is_ok_and(|restored| restored.gaps.is_empty() && restored.mismatches.contains(&end))
 }
 
 /// Whether the stored digest matches the snapshot's tree.

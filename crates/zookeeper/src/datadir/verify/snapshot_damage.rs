@@ -11,10 +11,10 @@ use crate::snapshot::{Compression, SnapshotError, SnapshotErrorKind, SnapshotFil
 
 /// Checks every snapshot, including snapshots that recovery does not need.
 pub(super) fn find(directory: &DataDir) -> Vec<DamageAt> {
-    directory.database.snapshots.iter().filter_map(of_file).collect()
+    directory.database.snapshots.iter().filter_map(|file| of_file(directory, file)).collect()
 }
 
-fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
+fn of_file(directory: &DataDir, file: &SnapshotFile) -> Option<DamageAt> {
     let SnapshotError { offset, kind } = file.read(i32::MAX).err()?;
     let path = &file.file.path;
     if file.file.is_empty() {
@@ -61,7 +61,7 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     let detail = SnapshotError { offset, kind }.say();
     let mut damage = DamageAt::new(path, (offset, 0), damage, record, detail);
     damage.zxid = Some(file.zxid);
-    if let [flip] = *flipped_bits::in_snapshot(file) {
+    if let [flip] = *flipped_bits::in_snapshot(directory, file) {
         (damage.byte, damage.bit) = (Some(flip.byte), u8::try_from(flip.bit).ok());
         damage.detail = say!("{}; {flip}", damage.detail);
     }

@@ -88,6 +88,16 @@ fn run(seed: u64) -> (Vec<Violation>, usize) {
 }
 
 #[test]
+fn two_flipped_bits_in_a_fuzzy_snapshot_are_not_restored_as_one() {
+    assert_eq!(run(63_795).0, Vec::<Violation>::new());
+}
+
+#[test]
+fn an_older_snapshot_is_not_preferred_if_the_end_of_its_epoch_is_lost() {
+    assert_eq!(run(64_755).0, Vec::<Violation>::new());
+}
+
+#[test]
 fn generated_directories_lose_nothing_intact_and_report_every_loss() {
     let seeds = reference::range("SEEDS", 0..reference::by_tier(80, 1500));
     let (violations, lossy): (Vec<Vec<Violation>>, Vec<usize>) = seeds.clone().map(run).unzip();
