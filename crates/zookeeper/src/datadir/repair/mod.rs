@@ -178,7 +178,7 @@ impl Attempt {
         if source == Source::Tree
             && let Some(longest) = oversized(&restored.database.tree)
         {
-            self.warnings.push(beyond_repair(say!(
+            self.warnings.push(beyond_repair(&say!(
                 "a znode has {longest} bytes: set -Djute.maxbuffer={longest} on the server and its clients, or the \
                  server will not start"
             )));
@@ -195,10 +195,10 @@ impl Attempt {
             (restored.last(), self.settle(damaged, &restored, release)?)
         };
         self.warnings.extend(warnings);
-        self.warnings.extend(membership::id_warning(damaged).map(beyond_repair));
+        self.warnings.extend(membership::id_warning(damaged).as_ref().map(beyond_repair));
         self.warnings.extend(membership::missing_id(damaged));
         let removed = membership::removed(damaged, &restored);
-        self.warnings.extend(removed.map(Removed::warning).map(beyond_repair));
+        self.warnings.extend(removed.map(Removed::warning).as_ref().map(beyond_repair));
         let Attempt { files, done, discarded, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
         Ok(Repaired { files, served, done, discarded, warnings })
@@ -241,7 +241,7 @@ fn unlogged(damaged: &DataDir, restored: &Restored) -> Option<Lost> {
 }
 
 /// Extends a warning about a startup failure that only the operator can prevent.
-fn beyond_repair(warning: Phrase) -> Phrase {
+fn beyond_repair(warning: &Phrase) -> Phrase {
     say!("{warning}. No repair can fix this, so `verify` also rejects the new directory")
 }
 
