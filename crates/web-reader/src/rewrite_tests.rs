@@ -80,16 +80,12 @@ fn every_damaged_directory_of_a_real_server_boots_after_the_repair_and_loses_not
 }
 
 #[test]
-fn a_repair_lists_what_a_missing_segment_took() {
+fn repair_loses_nothing_if_the_database_has_what_a_missing_segment_had() {
     let Some(folder) = reference::data("corpus/etcd") else { return };
     let name = "E20_wal_missing_middle_segment.tar.gz";
     let made = repaired(&open(name, fs::read(folder.join(name)).expect("it is there")));
     let notes = made.expect("the database has what the segment had").notes;
-    let lost = lines(&notes, NoteKind::NotKept);
-    assert!(
-        lost.len() == 1 && lost[0].contains("0000000000000002-00000000000000c0.wal"),
-        "{lost:?}"
-    );
+    assert_eq!(lines(&notes, NoteKind::NotKept), [""; 0]);
     assert_eq!(lines(&notes, NoteKind::Served), ["revision 272"]);
 }
 

@@ -35,6 +35,7 @@ use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::contents::REVISION_END;
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use crate::read::masking::masked_text;
+use crate::read::rows::{mark, newest_revision, scheduled};
 use crate::read::wal::Contents;
 use crate::read::{ignored, members};
 use crate::state::listing::Pages;
@@ -44,7 +45,8 @@ use crate::{
 };
 use bolt::{BuildError, PIECE_BYTES, PageStore, Paged};
 use etcd::membership::{self, Cluster, Member, join_context, promote_context};
-use etcd::mvcc::{Backend as _, Bucket, MvccError};
+use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, MvccError};
 use etcd::proto::etcdserverpb::Metadata;
 use etcd::request::Range;
 use etcd::snap::{SnapName, encode};
@@ -140,6 +142,11 @@ pub enum ExportError {
     /// Damage hides all revisions of the database.
     #[say("the database has lost its `key` bucket. Run `quorarium repair`, then export the result")]
     NoKeys,
+    /// A damaged compaction marker or consistent index would make the export omit intact revisions.
+    #[say(
+        "the database's `meta` bucket is damaged. Run `quorarium repair`, then export the result"
+    )]
+    Meta,
     /// The members of the source cannot be read.
     #[say("members: {0}")]
     Members(Phrase),
@@ -179,9 +186,18 @@ pub(super) fn export(
         .then(|| directory.database_only());
     let (source, applied) = (without_log.as_ref().unwrap_or(directory), state.applied_index());
     let disputed = state.permission_warning();
+    let (interrupted, revision) = (interrupted_compaction(source), state.store().revision());
     let mut exported = export_state(source, state, export, store)?;
+    exported.warnings.extend(interrupted.map(finished));
     exported.warnings.extend(disputed);
     let (mut found, suspect) = verify_with_suspect(source, None, false);
+    let has = |kind| found.damage.iter().any(|damage| damage.kind == kind);
+    let newest = source.backend().ok().and_then(|file| newest_revision(&file));
+    if (has(DamageKind::CompactRevision) && interrupted.is_some())
+        || (has(DamageKind::ConsistentIndex) && newest > Some(revision))
+    {
+        return Err(ExportError::Meta);
+    }
     exported.warnings.extend(suspect);
     // The state includes entries that only the WAL has lost, and keys that a server would lose.
     let is_lost = |lost: &&Lost| {
@@ -194,6 +210,8 @@ pub(super) fn export(
     exported.discarded.extend(lost.map(|lost| say!("{}: {}", lost.file, lost.detail)));
     let damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
     exported.discarded.extend(damage.map(lost_to));
+    let is_ahead = |lost: &Lost| lost.what == LostKind::Entries && lost.last_index == Some(applied);
+    exported.warnings.extend(found.lost.iter().any(is_ahead).then(|| early_end(applied)));
     exported.warnings.extend(directory.history_warning());
     let lacks_revision = found.lost.iter().any(|lost| lost.what == LostKind::Revision);
     if lacks_revision || found.damage.iter().any(|damage| is_harmful(damage.kind)) {
@@ -201,6 +219,23 @@ pub(super) fn export(
     }
     exported.warnings.extend(ignored::others(directory));
     Ok(exported)
+}
+
+/// The warning for a WAL that ends before entry `applied`. It has lost its end, which may have had more entries.
+pub(super) fn early_end(applied: u64) -> Phrase {
+    say!(
+        "the WAL ends before the database, so acknowledged writes after entry {applied} may be missing"
+    )
+}
+
+/// The revision of a compaction that the database has scheduled and not finished.
+fn interrupted_compaction(directory: &DataDir) -> Option<i64> {
+    let backend = FileBackend::new(directory.backend().ok()?.file().clone()).ok()?;
+    Some(scheduled(&backend)).filter(|at| *at > mark(&backend, FINISHED_COMPACT_REVISION))
+}
+
+pub(super) fn finished(compaction: i64) -> Phrase {
+    say!("finished an interrupted compaction: history up to revision {compaction} is gone")
 }
 
 /// What the new files lack because of damage.

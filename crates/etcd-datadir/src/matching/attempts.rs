@@ -39,6 +39,8 @@ pub(crate) struct Attempt {
     pub(crate) writes: Vec<Write>,
     /// The key and revision of `mod_revision(key) == revision`, if that comparison alone decides about the writes.
     pub(crate) guard: Option<(usize, i64)>,
+    /// Whether it puts the key of its guard if that key does not exist. The key then exists in either case.
+    creates_key: bool,
     pub(crate) outcome: Outcome,
     /// Deletions whose keys the request does not name.
     indirect: Vec<Indirect>,
@@ -127,6 +129,7 @@ impl Log {
         }
         log.add_gap(before, last);
         log.reject_failed_comparisons(may_refuse);
+        log.reject_failed_absences();
         log
     }
 
@@ -144,6 +147,13 @@ impl Log {
 
     pub(crate) fn key_id(&self, key: &[u8]) -> Option<usize> {
         self.ids.get(key).copied()
+    }
+
+    /// The number of puts of a value, to any key.
+    pub(super) fn puts_of(&self, value: &[u8]) -> usize {
+        let writes = self.attempts.iter().flat_map(|attempt| &attempt.writes);
+        let value = Some(digest(value));
+        writes.filter(|write| write.digest == value).count()
     }
 
     pub(crate) fn key_count(&self) -> usize {
@@ -177,11 +187,14 @@ impl Log {
         let guard = guard.map(|(key, revision)| (self.intern(key, is_wanted), revision));
         let may_refuse = may_refuse || request.txn.as_ref().is_some_and(reads_the_past);
         let requested = Writes::of(request);
+        let creates_key = matches!(requested.all(), [writes::Write::Put(put)]
+            if self.key_id(&put.key).is_some_and(|key| guard == Some((key, 0))));
         let mut attempt = Attempt {
             index: entry.index,
             term: entry.term,
             cannot_fail: !may_refuse && requested.always_puts(),
             guard,
+            creates_key: creates_key && !may_refuse && requested.is_plain_branch(),
             indirect: indirect.into_iter().collect(),
             ..Attempt::default()
         };
@@ -238,6 +251,27 @@ impl Log {
             let changes_key = attempt.writes.iter().any(|write| write.key == key)
                 && attempt.writes.iter().all(|write| write.lease == 0);
             lowest[key] = revision.saturating_add((changes_key && !may_refuse).into());
+        }
+    }
+
+    /// Rejects each attempt that requires a key to be absent while it exists, or in order to delete it.
+    fn reject_failed_absences(&mut self) {
+        let mut existing = BTreeSet::new();
+        for attempt in self.attempts.iter_mut().filter(|one| one.outcome != Outcome::Rejected) {
+            let absent = attempt.guard.filter(|(_, revision)| *revision == 0).map(|(key, _)| key);
+            let deleted = || attempt.writes.iter().filter(|one| one.digest.is_none());
+            let is_futile = |key: usize| {
+                attempt.indirect.is_empty()
+                    && attempt.writes.iter().all(|one| one.key == key && one.digest.is_none())
+            };
+            if absent.is_some_and(|key| existing.contains(&key) || is_futile(key)) {
+                attempt.outcome = Outcome::Rejected;
+            } else if attempt.is_gap() || !attempt.indirect.is_empty() {
+                existing.clear();
+            } else {
+                deleted().for_each(|write| _ = existing.remove(&write.key));
+                existing.extend(absent.filter(|_| attempt.creates_key));
+            }
         }
     }
 

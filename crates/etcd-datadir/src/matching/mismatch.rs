@@ -198,10 +198,12 @@ impl Matching {
         let (revision, is_flipped) = (main_of(name), is_a_bit_away(&put.value, &kv.value));
         let (before, after) = self.flanks(revision)?;
         let is_certain = put.value.len() == kv.value.len()
+            && !self.may_be_intact(&kv.value, &put.value)
             && (after.evidence != Evidence::End || self.numbering.is_end_exact)
             && !self.numbering.has_gap(before.position, after.position)
             && self.is_term_applied(attempt, revision, is_flipped)
-            && self.is_only_explanation(revision, self.stored_row(&kv, false), differing)?;
+            && self.is_counted_within_term(attempt, before, after)
+            && self.is_only_explanation(attempt, revision, self.stored_row(&kv, false), differing)?;
         is_certain.then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
     }
 
@@ -211,14 +213,23 @@ impl Matching {
         let earlier = self.numbering.anchors.range(..revision).rev().take(SURE);
         let terms = earlier.map(|(_, anchor)| self.log.attempts[anchor.position].term);
         let in_term = terms.filter(|term| *term == attempt.term).count();
-        in_term == SURE
-            || (in_term > 0 && (is_flipped || attempt.term == self.log.attempts[0].term))
+        in_term == SURE || (in_term > 0 && (is_flipped || self.is_first_term(attempt.term)))
+    }
+
+    /// Whether an attempt's revision does not depend on a later term, whose first entries a server may have skipped.
+    fn is_counted_within_term(&self, attempt: &Attempt, before: Anchor, after: Anchor) -> bool {
+        let attempts = &self.log.attempts;
+        let last = &attempts[after.position.min(attempts.len() - 1)];
+        let mut earlier =
+            attempts[before.position + 1..].iter().take_while(|one| one.index < attempt.index);
+        last.term == attempt.term || earlier.all(|one| one.least_revisions() == 1)
     }
 
     /// Whether a row cannot instead be intact, with a damaged neighbor that has misled the numbering. `differing` has the
     /// revisions of all rows that differ.
     fn is_only_explanation(
         &self,
+        writer: &Attempt,
         revision: i64,
         row: StoredRow,
         differing: &[i64],
@@ -232,6 +243,14 @@ impl Matching {
         // Repeated values can match under a wrong numbering, but then more rows differ.
         let place = |bound: &i64| differing.partition_point(|other| other < bound);
         let is_isolated = !is_repeated || place(last) - place(first) == 1;
-        Some(is_isolated && (is_rigid || !nearby.iter().any(|one| row.may_be_written_by(one))))
+        // The writer's comparison names a later version, so a comparison with an earlier one fails at this revision.
+        let is_outdated = |other: &Attempt| match (other.guard, writer.guard) {
+            (Some((key, older)), Some((own, newer))) => {
+                key == own && (1..newer).contains(&older) && newer < revision
+            }
+            _ => false,
+        };
+        let is_rival = |other: &Attempt| row.may_be_written_by(other) && !is_outdated(other);
+        Some(is_isolated && (is_rigid || !nearby.iter().any(is_rival)))
     }
 }

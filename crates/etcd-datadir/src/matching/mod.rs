@@ -9,6 +9,7 @@
 //! 2. Rows. A row gives the revision of a put with the same key and value, if counting leaves no other writer.
 //! 3. Comparisons. `mod_revision(key) == R` shows that an earlier put of that key created revision R. Kubernetes guards
 //!    every write in this way. It also shows that later comparisons with R, or with less than R, failed.
+//!    A comparison with 0 fails while the key exists.
 //!
 //! An entry that the evidence does not decide stays undecided. [`mismatch`] has the stricter rule for calling a row
 //! damaged.
@@ -25,12 +26,11 @@ use self::attempts::{Attempt, Log};
 use self::numbering::{Anchor, Numbering};
 use self::puts::Record;
 use crate::read::backend::contents::REVISION_END;
-use crate::read::rows::{digest, mark};
+use crate::read::rows::{compacted, digest, is_a_bit_away};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::read::writes::may_have_refused;
 use etcd::mvcc::revision::StoredRevision;
-use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 
 /// This many matches are no coincidence. One or two can be: a transaction that failed at the start of the WAL may repeat
 /// a put from before the WAL.
@@ -73,8 +73,7 @@ impl Matching {
         let may_refuse = may_have_refused(backend, entries);
         let loaded = applied.unloaded.load_each(entries);
         let mut log = Log::read(loaded, applied.index, may_refuse, is_wanted);
-        let marks = [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION];
-        let compacted = marks.map(|name| mark(backend, name)).into_iter().fold(0, i64::max);
+        let compacted = compacted(backend);
         let Rows { records, last, is_last_known } = Rows::of(&log, backend, compacted);
         let is_end_known = applied.is_end_known && is_last_known;
         let numbering = Numbering::of(&mut log, &records, last, is_end_known);
@@ -97,6 +96,35 @@ impl Matching {
             *revision > self.compacted && anchor.support >= SURE
         };
         self.anchors_in(run).filter(is_start).map(|(revision, _, one)| (one.index, revision))
+    }
+
+    /// Whether a row confirms the consistent index, from which the numbering counts back. Writes that repeat fit a wrong
+    /// index just as well.
+    pub(crate) fn confirms_index(&self) -> bool {
+        self.numbering.has_distinct_row
+    }
+
+    /// Whether a `stored` value may be intact, although the numbering expects the `written` one there. The numbering is
+    /// wrong if the consistent index is, or if a server has skipped entries after its WAL was truncated.
+    pub(crate) fn may_be_intact(&self, stored: &[u8], written: &[u8]) -> bool {
+        let (log, attempts) = (&self.log, &self.log.attempts);
+        if !self.confirms_index() && (!is_a_bit_away(stored, written) || log.puts_of(stored) > 0) {
+            return true;
+        }
+        let has_later_term = attempts.last().is_some_and(|last| !self.is_first_term(last.term));
+        let is_repeated = |value| log.puts_of(value) > 1;
+        has_later_term
+            && stored != written
+            && (is_repeated(stored) || (self.numbering.has_misplaced_row && is_repeated(written)))
+    }
+
+    /// Whether the WAL has no write from an earlier term.
+    pub(crate) fn is_first_term(&self, term: u64) -> bool {
+        self.log.attempts.first().is_none_or(|first| first.term == term)
+    }
+
+    pub(crate) fn is_last_attempt_applied(&self) -> bool {
+        self.log.attempts.last().is_some_and(|last| last.outcome.revision().is_some())
     }
 
     /// The revision that an entry certainly created.

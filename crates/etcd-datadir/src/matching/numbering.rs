@@ -3,6 +3,7 @@
 //! Each anchor fits the next one: the attempts between them can have created exactly the revisions between them. The
 //! search starts at the end of the log, so that a put which was repeated is never taken for its repetition.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use super::SURE;
@@ -39,6 +40,10 @@ pub(super) struct Numbering {
     pub(super) anchors: BTreeMap<i64, Anchor>,
     /// Whether the attempts created no revision beyond the database's last one.
     pub(super) is_end_exact: bool,
+    /// Whether the row of an anchor cannot come from a repetition of that write.
+    pub(super) has_distinct_row: bool,
+    /// Whether the only row of an unconditional put does not fit the anchors.
+    pub(super) has_misplaced_row: bool,
     /// For each position, the least and the most revisions that the earlier attempts created.
     least: Vec<i64>,
     most: Vec<i64>,
@@ -69,6 +74,11 @@ impl Numbering {
         numbering.anchor_unique_rows(log, first);
         numbering.anchor_comparisons(log, &puts, records);
         numbering.count_support(log);
+        numbering.has_distinct_row = numbering.has_distinct_row(log, records);
+        numbering.has_misplaced_row = unique.iter().any(|(revision, position)| {
+            let attempt = &log.attempts[*position];
+            attempt.is_unconditional() && attempt.outcome != Outcome::Applied(*revision)
+        });
         log.add_indirect_deletions();
         numbering.fill_between_anchors(log);
         numbering
@@ -86,6 +96,8 @@ impl Numbering {
         Numbering {
             anchors: [(end + 1, Anchor { position, evidence: Evidence::End, support: 0 })].into(),
             is_end_exact,
+            has_distinct_row: false,
+            has_misplaced_row: false,
             least: sums(Attempt::least_revisions),
             most: sums(Attempt::most_revisions),
             gaps: (0..position).filter(|at| log.attempts[*at].is_gap()).collect(),
@@ -161,6 +173,26 @@ impl Numbering {
             };
             fitted += usize::from(self.anchors.first_key_value().is_some_and(fits));
         }
+    }
+
+    /// A row is distinct if it creates its key, if its put names a revision, or if no other row has its value.
+    fn has_distinct_row(&self, log: &Log, records: &[Record]) -> bool {
+        let writer = |record: &Record| {
+            let anchor = self.anchors.get(&record.revision)?;
+            (anchor.evidence == Evidence::UniqueRow).then(|| &log.attempts[anchor.position])
+        };
+        let rows = LazyCell::new(|| {
+            let mut rows: BTreeMap<u128, usize> = BTreeMap::new();
+            records.iter().for_each(|record| *rows.entry(record.value).or_default() += 1);
+            rows
+        });
+        records.iter().rev().any(|record| {
+            writer(record).is_some_and(|attempt| {
+                record.is_first
+                    || attempt.guard.is_some_and(|(_, revision)| revision > 0)
+                    || rows[&record.value] == 1
+            })
+        })
     }
 
     fn count_support(&mut self, log: &Log) {

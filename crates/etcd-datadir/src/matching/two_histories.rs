@@ -9,6 +9,7 @@
 use phrase::{Phrase, Text, text};
 
 use crate::DataDir;
+use crate::read::members;
 use crate::read::request::v3_request;
 use crate::read::rows::{Newest, is_a_bit_away, scheduled};
 use crate::read::unloaded::is_write;
@@ -86,7 +87,7 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
         conditional += usize::from(writes.has_plain_puts() && writes.is_conditional());
     }
     let is_foreign = if chosen == ChosenHistory::Log {
-        true
+        !may_be_continued(directory, applied, newest.revision)
     } else if count == 0 {
         let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
         let is_doubtful = has_writes(later) && !has_writes(applied) && !is_unused(directory, index);
@@ -100,6 +101,16 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
     };
     // `etcdctl migrate` writes revisions that have no entry.
     (is_foreign && !unloaded.has_failed() && directory.v2_keys().is_empty()).then_some(chosen)
+}
+
+/// Whether a complete WAL may have been truncated and continued in a new term. Its own database then lists its member, and
+/// has fewer revisions than applied entries.
+fn may_be_continued(directory: &DataDir, applied: &[raft::Entry], revision: i64) -> bool {
+    let Some(last) = applied.last() else { return false };
+    // Members bootstrap in term 1.
+    applied.iter().any(|entry| (2..last.term).contains(&entry.term))
+        && revision.unsigned_abs() < last.index
+        && members::is_listed(directory)
 }
 
 /// Whether the WAL starts at `index` and has committed nothing since, as `repair` leaves it.

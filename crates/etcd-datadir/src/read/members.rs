@@ -147,6 +147,15 @@ fn apply_conf_change(data: &Bytes, cluster: &mut Cluster) -> Result<(), Phrase> 
     result.map_err(|error| say!("{error}"))
 }
 
+/// Whether the database lists the WAL's member.
+pub(crate) fn is_listed(directory: &DataDir) -> bool {
+    let (Some(id), Ok(file)) = (directory.log().find_map(|record| record.member_id), directory.backend())
+    else {
+        return false;
+    };
+    file.value("members", &format!("{id:x}")).is_ok_and(|member| member.is_some())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,11 +1,14 @@
 //! Reads, compares and names the rows of a database's `key` bucket.
 
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
 use prost::Message as _;
 
 use super::masking::{HIDDEN, masked_number, without_value};
 use crate::BackendFile;
 use etcd::hex::hex;
-use etcd::mvcc::store::SCHEDULED_COMPACT_REVISION;
+use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
 
@@ -19,8 +22,24 @@ pub(crate) fn scheduled(backend: &FileBackend) -> i64 {
     mark(backend, SCHEDULED_COMPACT_REVISION)
 }
 
+/// The revision up to which a compaction may have removed rows, or 0.
+pub(crate) fn compacted(backend: &FileBackend) -> i64 {
+    scheduled(backend).max(mark(backend, FINISHED_COMPACT_REVISION))
+}
+
 pub(crate) fn mark(backend: &FileBackend, name: &[u8]) -> i64 {
     backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value))
+}
+
+/// The keys and values of the rows with a main revision.
+pub(crate) fn rows_at(backend: &FileBackend, revision: i64) -> Vec<(Bytes, Bytes)> {
+    let [from, to] = [revision, revision + 1].map(|main| Revision::new(main, 0).to_bytes());
+    let mut rows = Vec::new();
+    backend.scan(Bucket::Key, &from, Some(&to), &mut |name, row| {
+        rows.push((Bytes::copy_from_slice(name), Bytes::copy_from_slice(row)));
+        ControlFlow::Continue(())
+    });
+    rows
 }
 
 /// The last row of a database.

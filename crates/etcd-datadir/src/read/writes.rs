@@ -124,6 +124,11 @@ impl Writes {
         self.has_plain_puts() && self.paths.len() < PATHS_MAX && self.paths().all(has_put)
     }
 
+    /// Whether it has plain puts, and only one comparison list decides about them.
+    pub(crate) fn is_plain_branch(&self) -> bool {
+        self.has_plain_puts() && self.paths.len() == 2
+    }
+
     /// Whether some branch deletes a key.
     pub(crate) fn may_delete(&self, key: &[u8]) -> bool {
         self.all.iter().any(|write| matches!(write, Write::Delete(range, _) if range.contains(key)))

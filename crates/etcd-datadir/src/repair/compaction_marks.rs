@@ -8,8 +8,9 @@ use crate::read::backend::contents::REVISIONS_OF_META;
 use crate::read::rows::main_of;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 
-/// Returns the backend with both markers set to the revision that was actually compacted.
-pub(super) fn agreed(store: &Store<FileBackend>) -> FileBackend {
+/// Returns the backend with both markers set to the revision that was actually compacted. A compaction beyond the last
+/// revision counts only if a WAL entry `is_requested` it; the last revisions are then lost.
+pub(super) fn agreed(store: &Store<FileBackend>, is_requested: &dyn Fn(i64) -> bool) -> FileBackend {
     let mut backend = store.backend().clone();
     let [began, completed] = REVISIONS_OF_META
         .map(|name| backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value)));
@@ -20,7 +21,9 @@ pub(super) fn agreed(store: &Store<FileBackend>) -> FileBackend {
         let between = revisions.iter().filter(|revision| (began + 1..=end).contains(revision));
         i64::try_from(between.count()) == Ok(end - began)
     };
-    let right = if began < completed && is_all_there() { began } else { completed };
+    let is_beyond_rows = began > store.revision() && is_requested(began);
+    let is_began = is_beyond_rows || (began < completed && is_all_there());
+    let right = if is_began { began } else { completed };
     for name in REVISIONS_OF_META {
         if right == 0 {
             backend.delete(Bucket::Meta, name);

@@ -17,7 +17,7 @@ use crate::read::writes::{Write, Writes, named};
 use crate::state::replaced_keys;
 use crate::state::replay::Booting;
 use crate::verify::{Scan, api_2};
-use crate::{DamageAt, DataDir, ExportAs, Release, State};
+use crate::{DamageAt, DamageKind, DataDir, ExportAs, Release, State};
 use bolt::PageStore;
 use etcd::mvcc::{Backend as _, Bucket, Compaction};
 
@@ -47,10 +47,7 @@ pub(super) fn rebuilt(
         is_database_foreign,
         ..
     } = base;
-    done.extend(base.compactions().last().map(|compaction| {
-        let revision = compaction.revision();
-        say!("finished an interrupted compaction: history up to revision {revision} is gone")
-    }));
+    done.extend(base.compactions().last().map(|last| export::finished(last.revision())));
     if bump_revision != 0 && !is_lone && identity.is_ok() {
         return Err(RepairError::BumpOfOne);
     }
@@ -127,12 +124,10 @@ fn applied_by_database(directory: &DataDir, entries: &RaftLog) -> u64 {
     index.ok().filter(|index| entries.contains_key(index)).unwrap_or(0)
 }
 
-/// Warns if the WAL ends before the database. It has then lost its end, which may have had more entries.
+/// Warns if the WAL ends before the database.
 fn early_end(entries: &RaftLog, scan: &Scan, applied: u64) -> Option<Phrase> {
     let last = entries.keys().next_back().copied().unwrap_or(0).max(scan.commit);
-    (last < applied).then(|| {
-        say!("the WAL ends before the database, so acknowledged writes after entry {applied} may be missing")
-    })
+    (last < applied).then(|| export::early_end(applied))
 }
 
 /// Names the keys of the entries that are applied to an incomplete store at `revision`. Their comparisons may fail or
@@ -190,9 +185,9 @@ fn known_of(
     (last > applied).then(message)
 }
 
-/// Describes an unreadable record, unless the state already includes its entry.
+/// Describes an unreadable record, unless the state already includes its entry. A broken checksum chain is not a record.
 fn unread(damage: &DamageAt, applied: u64) -> Option<Phrase> {
-    if damage.index.is_some_and(|index| index <= applied) {
+    if damage.kind == DamageKind::Chain || damage.index.is_some_and(|index| index <= applied) {
         return None;
     }
     Some(say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind))

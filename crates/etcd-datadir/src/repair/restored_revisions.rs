@@ -5,13 +5,12 @@
 //! different history.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use prost::Message as _;
 
 use crate::State;
-use crate::read::rows::main_of;
+use crate::read::rows::{main_of, rows_at};
 use crate::state::divergence::{Divergence, RowMatch};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 use etcd::proto::mvccpb::KeyValue;
@@ -43,7 +42,10 @@ pub(super) fn correct(
     let is_compacted_alike = log.compact_revision() == store.compact_revision() && compact <= last;
     // Compacted revisions may remain until the compaction finishes.
     let is_complete = store.compactions().next().is_none();
-    let is_exact = is_compacted_alike && (are_pages_lost || is_complete);
+    let end = (last == i64::MAX).then(|| store.revision());
+    // In a later term, a write that the WAL has lost may have replaced or deleted a compacted row.
+    let is_one_history = made.is_of_first_term(compact) || end == Some(log.revision());
+    let is_exact = is_compacted_alike && (are_pages_lost || (is_complete && is_one_history));
     let first = if is_exact { 0 } else { compact + 1 };
     // Whether the last tombstone remains depends on the release that compacted.
     let is_left = |key: &[u8]| {
@@ -51,7 +53,7 @@ pub(super) fn correct(
         is_deletion && main_of(key) <= compact && !are_pages_lost
     };
     let (mut backend, mut changed, mut kept) = (there.clone(), Vec::new(), BTreeMap::new());
-    let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact));
+    let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact), end);
     there.each(Bucket::Key, &mut |key, value| {
         let revision = main_of(key);
         // A replay that starts later only copies the earlier rows, and may compact them differently if one is damaged.
@@ -59,17 +61,20 @@ pub(super) fn correct(
             return;
         }
         let right = log.backend().get(Bucket::Key, key);
-        if right.is_none() && (revision < first || is_left(key)) {
+        let is_compacting = !is_complete && revision <= compact;
+        if right.is_none() && (revision < first || is_left(key) || is_compacting) {
             return;
         }
         match (divergence.take(key, value, right.as_ref()), right) {
             (RowMatch::Same, _) => {}
-            (RowMatch::Another, Some(right)) => _ = kept.insert(revision, key_of(&right)),
+            (RowMatch::Another, right) => {
+                kept.insert(revision, key_of(right.as_deref().unwrap_or(value)));
+            }
             (RowMatch::Damaged, Some(right)) => {
                 backend.put(Bucket::Key, key, right);
                 changed.push(revision);
             }
-            (RowMatch::Another | RowMatch::Damaged, None) => {
+            (RowMatch::Damaged, None) => {
                 backend.delete(Bucket::Key, key);
                 changed.push(revision);
             }
@@ -79,11 +84,11 @@ pub(super) fn correct(
     log.backend().each(Bucket::Key, &mut |key, value| {
         let revision = main_of(key);
         let is_covered = (first..=last).contains(&revision);
-        let is_lost = are_pages_lost || divergence.is_applied(revision, has(&corrected, revision));
         if !is_covered || is_left(key) || there.get(Bucket::Key, key).is_some() {
             return;
         }
-        if is_lost {
+        let is_part_there = || !rows_at(&corrected, revision).is_empty();
+        if are_pages_lost || divergence.is_applied(revision, is_part_there()) {
             backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
             changed.push(revision);
         } else if revision <= store.revision() {
@@ -97,15 +102,4 @@ pub(super) fn correct(
 
 fn key_of(row: &[u8]) -> Bytes {
     KeyValue::decode(row).unwrap_or_default().key
-}
-
-/// Whether the backend has any row of a revision.
-fn has(backend: &FileBackend, revision: i64) -> bool {
-    let mut found = false;
-    let [from, to] = [revision, revision + 1].map(|main| Revision::new(main, 0).to_bytes());
-    backend.scan(Bucket::Key, &from, Some(&to), &mut |_, _| {
-        found = true;
-        ControlFlow::Break(())
-    });
-    found
 }

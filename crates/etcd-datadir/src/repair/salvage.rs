@@ -8,7 +8,7 @@ use phrase::{Phrase, say};
 use prost::Message as _;
 
 use crate::read::backend::check_pair;
-use crate::read::rows::{is_a_bit_away, main_of, mark};
+use crate::read::rows::{compacted, is_a_bit_away, main_of, mark};
 use crate::state::loss::{Loss, LostData};
 use crate::{BackendError, BackendFile};
 use bolt::{self, Problem, Salvaged};
@@ -76,6 +76,7 @@ pub(super) fn salvage(
     }
     regain(file, &mut backend, &mut lost);
     note_cut_revisions(&backend, &mut lost);
+    note_gaps(&backend, &mut lost);
     lost.extend(impossible(&mut backend).into_iter().map(|revision| {
         (LostData::PartOfRevision(revision), say!("a deletion has the same revision as a put"))
     }));
@@ -96,6 +97,40 @@ fn note_cut_revisions(backend: &FileBackend, lost: &mut [(LostData, Phrase)]) {
         if let LostData::Revisions(from @ 3.., _) = held {
             *wrong = say!("{wrong}; the end of revision {} may be lost too", *from - 1);
         }
+    }
+}
+
+/// Adds the gaps in the history that no unreadable page or element explains. A flipped bit in a row's key leaves one.
+fn note_gaps(backend: &FileBackend, lost: &mut Vec<(LostData, Phrase)>) {
+    let known: Vec<_> = lost.iter().filter_map(|(held, _)| held.revisions()).collect();
+    let wrong = if lost.iter().any(|(held, _)| *held == LostData::Keys(Bucket::Meta)) {
+        say!("the database has no such rows, but a compaction may have removed them")
+    } else {
+        say!("the database has no such rows")
+    };
+    let (mut before, mut gaps) = (Revision::new(compacted(backend).max(1), i64::MAX), Vec::new());
+    backend.each(Bucket::Key, &mut |key, _| {
+        let next = Revision::from_bytes(key).map(|stored| stored.revision);
+        let Some(next) = next.filter(|next| *next > before) else { return };
+        let is_known = |gap: &LostData| {
+            let Some(gap) = gap.revisions() else { return false };
+            known.iter().any(|one| one.contains(gap.start()) && one.contains(gap.end()))
+        };
+        gaps.extend(gap(before, next).filter(|gap| !is_known(gap)).map(|gap| (gap, wrong.clone())));
+        before = next;
+    });
+    let more = gaps.len().saturating_sub(SHOWN) as u64;
+    lost.extend(gaps.into_iter().take(SHOWN));
+    lost.extend((more > 0).then(|| (LostData::More(more, Bucket::Key), Phrase::new())));
+}
+
+/// What is missing between two rows.
+fn gap(before: Revision, next: Revision) -> Option<LostData> {
+    let (from, to) = (before.main + 1, next.main - i64::from(next.sub == 0));
+    if next.main == before.main {
+        (next.sub - 1 > before.sub).then_some(LostData::PartOfRevision(next.main))
+    } else {
+        (from <= to).then_some(LostData::Revisions(from, Some(to)))
     }
 }
 
@@ -217,8 +252,13 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
         let moved = || revision_but_for_a_bit(key, value).filter(|_| is_moved());
         let named = revision_of(key, value).or_else(moved);
         let Some(main) = named else { return };
+        // A loss can begin within the revision before its range.
+        let is_later_row = Revision::from_bytes(key).is_some_and(|stored| stored.revision.sub > 0);
         let holds = |range: &Option<RangeInclusive<i64>>| {
-            range.as_ref().is_some_and(|range| range.contains(&main))
+            let begins_within = |range: &RangeInclusive<i64>| *range.start() - 1 == main;
+            range
+                .as_ref()
+                .is_some_and(|it| it.contains(&main) || (is_later_row && begins_within(it)))
         };
         let Some(place) = ranges.iter().position(holds) else { return };
         let key = renamed(key, main);

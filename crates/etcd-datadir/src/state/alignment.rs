@@ -16,7 +16,7 @@ use super::loss::Loss;
 use crate::matching::{Matching, SURE};
 use crate::read::backend::contents::REVISIONS_OF_META;
 use crate::read::request::v3_request;
-use crate::read::rows::main_of;
+use crate::read::rows::{main_of, rows_at};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::read::writes::{Write, Writes};
@@ -52,6 +52,8 @@ pub(crate) fn join(
         let earlier = Store::restore(earlier, store.rules()).ok()?;
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
         let made = State::witnessed(earlier, unloaded.load_each(entries), &witness).ok()?;
+        let made =
+            if matching.is_first_term(entries[0].term) { made } else { made.in_later_term() };
         let disagrees = |(index, revision): &(u64, i64)| made.entry_of(*revision) != Some(*index);
         let renumbered = matching.confirmed((index, indexes.1)).find(disagrees).map(|(_, at)| at);
         // Revisions after the store's last one replace nothing.
@@ -60,7 +62,8 @@ pub(crate) fn join(
             entry.is_none_or(|entry| {
                 revision > store.revision()
                     || (matching.revision_of(entry.index) == Some(revision)
-                        && !depends_on_store(&unloaded.load(entry)))
+                        && !depends_on_store(&unloaded.load(entry))
+                        && !may_be_intact(store.backend(), &made, matching, revision))
             })
         };
         let derived = || {
@@ -94,6 +97,16 @@ fn differences(backend: &FileBackend, made: &State, is_whole: bool) -> BTreeSet<
         compare(replayed, backend);
     }
     found
+}
+
+/// Whether a valid put that differs from the replay's at a revision may be intact, with a wrong numbering.
+fn may_be_intact(backend: &FileBackend, made: &State, matching: &Matching, revision: i64) -> bool {
+    rows_at(backend, revision).iter().any(|(name, row)| {
+        let written = made.store().backend().get(Bucket::Key, name).unwrap_or_default();
+        let written = Row::read(&written).map_or(&[][..], |row| row.value);
+        let stored = Row::read(row).filter(|row| row.mod_revision == revision);
+        stored.is_some_and(|stored| matching.may_be_intact(stored.value, written))
+    })
 }
 
 fn content(row: &[u8]) -> Option<(&[u8], &[u8], i64)> {

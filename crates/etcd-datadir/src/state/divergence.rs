@@ -4,17 +4,25 @@
 //! first entries as already applied, so the store can hold valid revisions that differ from the replay, even by a
 //! single bit.
 //!
-//! One differing value of the same length could be damage or a different put, but a second one indicates divergence. In
-//! the first term, and in any term that the store has certainly applied, every difference is damage.
+//! In the first term, every difference is damage. In a later term, matching rows prove little, because clients repeat
+//! their writes. A valid row that differs is then damaged only if the difference looks like damage, and either both
+//! histories end at the same revision or no client would write such a value. Otherwise one differing value of the same
+//! length is doubtful, and a second one indicates divergence.
+
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use prost::Message as _;
 
 use crate::State;
 use crate::matching::SURE;
-use crate::read::rows::{is_a_bit_away, main_of};
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+use crate::read::rows::{digest, is_a_bit_away, main_of, rows_at};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row, Store};
 use etcd::proto::mvccpb::KeyValue;
+
+/// If clients may have written a differing row, this many rows of its term must match before it.
+const SURE_IF_PLAUSIBLE: usize = 4 * SURE;
 
 /// How a stored revision compares with the replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,6 +36,11 @@ pub(crate) enum RowMatch {
 /// Compares a store's revisions, in order, with the replay.
 pub(crate) struct Divergence<'a> {
     made: &'a State,
+    /// Whether the WAL has all applied entries, and they end at the store's last revision.
+    ends_alike: bool,
+    is_compacted: bool,
+    /// The digests of the replay's values, or none if clients never repeat a value.
+    values: OnceCell<BTreeSet<u128>>,
     /// The last matching revision.
     agreed: i64,
     /// The number of matching revisions in the term of `agreed`.
@@ -45,12 +58,16 @@ pub(crate) struct Divergence<'a> {
 }
 
 impl<'a> Divergence<'a> {
-    /// Pass the compact revision only if no page is lost, so that the revisions after it are consecutive.
-    pub(crate) fn new(made: &'a State, compact: Option<i64>) -> Divergence<'a> {
+    /// Pass the compact revision only if no page is lost, so that the revisions after it are consecutive. Pass the
+    /// store's `last` revision only if the WAL has all applied entries.
+    pub(crate) fn new(made: &'a State, compact: Option<i64>, last: Option<i64>) -> Divergence<'a> {
         // The first revision is 2.
         let before = compact.map(|compact| compact.max(1));
         Divergence {
             made,
+            ends_alike: last == Some(made.store().revision()),
+            is_compacted: compact.is_none_or(|compact| compact > 1),
+            values: OnceCell::new(),
             agreed: 0,
             agreed_in_term: 0,
             doubtful: None,
@@ -75,10 +92,9 @@ impl<'a> Divergence<'a> {
             return RowMatch::Same;
         }
         let is_flipped = made.is_some_and(|made| is_a_bit_away(value, made));
-        let enough = if is_flipped { 1 } else { SURE };
         // One history may be a prefix of the other.
         let is_covered = revision <= self.made.store().revision();
-        if !is_whole || (is_covered && self.has_agreed(revision, enough)) {
+        if !is_whole || (is_covered && self.is_damaged(revision, value, made)) {
             return RowMatch::Damaged;
         }
         let is_doubtful = is_flipped || made.is_some_and(|made| has_another_value(value, made));
@@ -88,6 +104,48 @@ impl<'a> Divergence<'a> {
             self.first.get_or_insert(revision);
         }
         RowMatch::Another
+    }
+
+    /// Whether a valid row that differs from the replay cannot be a different write.
+    fn is_damaged(&self, revision: i64, row: &[u8], made: Option<&Bytes>) -> bool {
+        if self.made.is_of_first_term(revision) {
+            return true;
+        }
+        let Some(made) = made else {
+            return self.has_agreed(revision, 1) && self.is_written_at(revision, row);
+        };
+        // Lost writes that a compaction has removed show only in the versions of later rows.
+        let is_plausible = self.has_repeated_value(row, made)
+            || (self.is_compacted && has_another_version(row, made));
+        let is_unnatural = !is_plausible && (is_a_bit_away(row, made) || is_zeroed(row, made));
+        let enough = match (self.ends_alike, is_unnatural) {
+            (true, true) => 1,
+            (false, true) => SURE,
+            (true, false) if is_other_put(row, made) => return false,
+            (true, false) if is_plausible => SURE_IF_PLAUSIBLE,
+            (true, false) => SURE,
+            (false, false) => return false,
+        };
+        self.has_agreed(revision, enough)
+    }
+
+    /// Whether the replay has this row under another sub revision.
+    fn is_written_at(&self, revision: i64, row: &[u8]) -> bool {
+        rows_at(self.made.store().backend(), revision).iter().any(|(_, made)| made == row)
+    }
+
+    /// Whether clients repeat their values, and a row has one of them in place of the value in `made`.
+    fn has_repeated_value(&self, row: &[u8], made: &[u8]) -> bool {
+        let value = |row: &[u8]| Row::read(row).map(|row| digest(row.value));
+        let values = self.values.get_or_init(|| {
+            let (mut values, mut repeats) = (BTreeSet::new(), false);
+            self.made.store().backend().each(Bucket::Key, &mut |name, row| {
+                let is_put = Revision::from_bytes(name).is_some_and(|stored| !stored.tombstone);
+                repeats |= value(row).is_some_and(|value| is_put && !values.insert(value));
+            });
+            if repeats { values } else { BTreeSet::new() }
+        });
+        value(row).is_some_and(|own| Some(own) != value(made) && values.contains(&own))
     }
 
     /// Checks the next revision for signs of a restored database that was copied here. Call it before
@@ -109,21 +167,17 @@ impl<'a> Divergence<'a> {
         if !(is_put
             && (is_beyond || made.is_some())
             && is_whole(key, value)
-            && self.has_agreed(revision, SURE))
+            && self.made.is_of_first_term(revision))
         {
             return;
         }
-        // A damaged length truncates or extends a row. Other damage preserves its length.
-        let is_other = |made: &Bytes| {
-            made.len() != value.len() && !made.starts_with(value) && !value.starts_with(made)
-        };
         let made = made.filter(|made| !self.is_of_older_key(value, made));
-        self.has_foreign_put |= is_beyond || made.is_some_and(is_other);
+        self.has_foreign_put |= is_beyond || made.is_some_and(|made| has_other_length(value, made));
         self.differing +=
             usize::from(made.is_some_and(|made| !is_all || !has_another_value(value, made)));
     }
 
-    /// Whether the WAL did not produce the store: the store has different puts in a term that it has certainly applied,
+    /// Whether the WAL did not produce the store: the store has different puts in the first term,
     /// or in place of the WAL's last puts. If the WAL has all applied entries, differences in values only count as
     /// damage.
     pub(crate) fn is_other_store(&self) -> bool {
@@ -159,7 +213,7 @@ impl<'a> Divergence<'a> {
     fn has_agreed(&self, revision: i64, enough: usize) -> bool {
         let before = self.made.term_of(revision).1;
         // The store has applied the first term, or the two would not have been aligned.
-        before <= self.made.begins_after()
+        self.made.is_of_first_term(revision)
             || (self.agreed > before && self.agreed_in_term >= enough)
     }
 
@@ -187,6 +241,33 @@ fn is_whole(key: &[u8], value: &[u8]) -> bool {
     })
 }
 
+/// A damaged length truncates or extends a row. Other damage preserves its length.
+fn has_other_length(row: &[u8], made: &[u8]) -> bool {
+    made.len() != row.len() && !made.starts_with(row) && !row.starts_with(made)
+}
+
+/// Whether two valid rows differ in a way that no run of damaged bytes explains. Such a run cannot cross `mod_revision`.
+fn is_other_put(row: &[u8], made: &[u8]) -> bool {
+    let (Ok(kv), Ok(other)) = (KeyValue::decode(row), KeyValue::decode(made)) else { return false };
+    has_other_length(row, made)
+        || ((&kv.key, kv.create_revision) != (&other.key, other.create_revision)
+            && (kv.version, &kv.value) != (other.version, &other.value))
+}
+
+/// Whether a row is `made` with zeros in place of several bytes, as at the edge of a zeroed sector.
+fn is_zeroed(row: &[u8], made: &[u8]) -> bool {
+    let differing = || row.iter().zip(made).filter(|(stored, made)| stored != made);
+    row.len() == made.len() && differing().count() >= 4 && differing().all(|(byte, _)| *byte == 0)
+}
+
+/// Whether two rows differ only in `create_revision` and `version`.
+fn has_another_version(one: &[u8], other: &[u8]) -> bool {
+    let (Ok(one), Ok(other)) = (KeyValue::decode(one), KeyValue::decode(other)) else {
+        return false;
+    };
+    KeyValue { create_revision: other.create_revision, version: other.version, ..one } == other
+}
+
 /// Whether two rows differ only in a value of the same length.
 fn has_another_value(one: &[u8], other: &[u8]) -> bool {
     let (Ok(one), Ok(other)) = (KeyValue::decode(one), KeyValue::decode(other)) else {
@@ -206,10 +287,15 @@ pub(crate) fn last_covered(
     let log = made.store();
     let last = if is_all { i64::MAX } else { log.revision() };
     let compact = log.compact_revision().max(store.compact_revision()).max(made.begins_after());
-    let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact));
+    let (consecutive, end) =
+        ((!are_pages_lost).then_some(compact), is_all.then(|| store.revision()));
+    let mut divergence = Divergence::new(made, consecutive, end);
     store.backend().each(Bucket::Key, &mut |key, value| {
-        if (compact + 1..=last).contains(&main_of(key)) {
-            divergence.take(key, value, log.backend().get(Bucket::Key, key).as_ref());
+        let (revision, written) = (main_of(key), log.backend().get(Bucket::Key, key));
+        // The histories can part below the compact revision too.
+        let is_kept = written.is_some() && revision > made.begins_after();
+        if is_kept || (compact + 1..=last).contains(&revision) {
+            divergence.take(key, value, written.as_ref());
         }
     });
     divergence.after().unwrap_or(i64::MAX)

@@ -55,6 +55,8 @@ pub struct State {
     uncommitted: Option<Uncommitted>,
     /// The terms of the entries that were applied, and the revision before each.
     terms: Vec<(u64, i64)>,
+    /// Whether the WAL has an earlier term than these entries.
+    is_of_later_term: bool,
     /// The index of each entry that wrote revisions, with its last revision.
     made: Vec<(u64, i64)>,
     /// The checks to use when no database shows an entry's outcome.
@@ -206,6 +208,7 @@ impl State {
             passwords: Passwords::default(),
             uncommitted: None,
             terms: Vec::new(),
+            is_of_later_term: false,
             made: Vec::new(),
             booting: Booting::BEFORE_3_7,
             disputed: SharedSet::new(),
@@ -322,6 +325,17 @@ impl State {
     pub(crate) fn term_of(&self, revision: i64) -> (u64, i64) {
         let earlier = self.terms.partition_point(|(_, before)| *before < revision);
         earlier.checked_sub(1).map_or((0, 0), |last| self.terms[last])
+    }
+
+    /// Whether a revision is from the first term that had a leader, or predates the entries. Members bootstrap in term 1.
+    pub(crate) fn is_of_first_term(&self, revision: i64) -> bool {
+        let first = self.terms.iter().map(|(term, _)| *term).find(|term| *term > 1);
+        !self.is_of_later_term && first.is_none_or(|first| self.term_of(revision).0 <= first)
+    }
+
+    /// Marks a replay that starts after the WAL's first term. A server may have skipped its first entries.
+    pub(crate) fn in_later_term(self) -> State {
+        State { is_of_later_term: true, ..self }
     }
 
     /// The entry that wrote a revision. Returns `None` if the revision predates the entries or does not exist yet.

@@ -7,13 +7,13 @@ use super::boot::{Boot, Note};
 use super::{Release, Rule, api_2};
 use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::release::release_of;
-use crate::read::rows::newest_revision;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
 use crate::read::{etcd_2, members, snap};
-use crate::{BackendFile, DataDir, DataFile, Kind, LogRecord};
+use crate::{DataDir, DataFile, Kind, LogRecord};
 use etcd::membership::Cluster;
 use etcd::mvcc::Revision;
+use etcd::mvcc::revision::REVISION_BYTES;
 use etcd::wal::RecordKind;
 
 /// The cause of a failed startup, if more is known than the server's message says.
@@ -326,20 +326,23 @@ fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
 fn stores_nothing(directory: &DataDir) -> bool {
     let is_later_entry =
         |record: LogRecord| record.kind == RecordKind::Entry.as_str() && record.term > Some(1);
-    let is_large = |file: &DataFile| {
-        file.path.starts_with(SNAP_DIRECTORY) && file.len() > FIRST_DATABASE_BYTES
-    };
-    !directory.files().iter().any(is_large)
+    let mut databases =
+        directory.files().iter().filter(|file| file.path.starts_with(SNAP_DIRECTORY));
+    !databases.any(may_have_rows)
         && snap::files(directory).next().is_none()
         && !directory.log().any(is_later_entry)
-        && !directory.backend().is_ok_and(|backend| has_rows(&backend))
 }
 
-/// Whether a database has a revision. If its tree is damaged, any leaf page can have one.
-fn has_rows(backend: &BackendFile) -> bool {
-    let mut found = newest_revision(backend).is_some();
-    backend.file().each_strewn(&mut |key, _| found |= Revision::from_bytes(key).is_some());
-    found
+/// Whether a database may have a revision. Its bytes are searched, because a damaged database may not open.
+fn may_have_rows(file: &DataFile) -> bool {
+    // Bucket names with an underscore also decode, to huge numbers.
+    let is_early = |Revision { main, sub }| main.max(sub) < 1 << 48;
+    let is_revision =
+        |key: &[u8]| Revision::from_bytes(key).is_some_and(|stored| is_early(stored.revision));
+    file.len() > FIRST_DATABASE_BYTES
+        || file
+            .range(0, file.len())
+            .map_or(true, |bytes| bytes.windows(REVISION_BYTES).any(is_revision))
 }
 
 /// Advice for a snapshot file or bare database that is damaged or has no digest.

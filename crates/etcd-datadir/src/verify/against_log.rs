@@ -17,9 +17,10 @@ use super::mapped::Pair;
 use super::pages::Contents;
 use super::{FatalExit, Release, buckets};
 use crate::matching::two_histories::ChosenHistory;
-use crate::matching::{Applied, Matching};
+use crate::matching::{Applied, Matching, SURE};
+use crate::read::members;
 use crate::read::request::v3_request;
-use crate::read::rows::main_of;
+use crate::read::rows::{compacted, main_of, newest_revision};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::{unloaded_log, until};
 use crate::read::whole_history;
@@ -29,6 +30,9 @@ use crate::state::made_next_to;
 use crate::{BackendFile, DataDir, State};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use etcd::proto::mvccpb::KeyValue;
+
+const UNCONFIRMED_INDEX: Text =
+    text!("the consistent index: the WAL does not confirm which entries the database has applied");
 
 /// What a comparison with the WAL found besides damage.
 #[derive(Debug, Default)]
@@ -123,6 +127,9 @@ fn other_store(path: &str, detail: Text) -> DamageAt {
     let record = text!("part of a directory" => "the database");
     DamageAt::new(path, (0, 0), DamageKind::OtherStore, record, detail)
 }
+
+/// A complete WAL is replayed, and needs no matching.
+type LazyMatching<'a> = LazyCell<Matching, Box<dyn FnOnce() -> Matching + 'a>>;
 
 /// The result of a comparison.
 #[derive(Default)]
@@ -221,7 +228,8 @@ impl StoreAndLog<'_> {
     /// Compares the store with the applied entries.
     fn entries(&self, applied: Applied<'_>) -> Result<Compared, Incomparable> {
         let (log, mut compared) = (applied.entries, Compared::default());
-        let matching = LazyCell::new(|| Matching::new(applied, &self.backend()));
+        let matching: LazyMatching =
+            LazyCell::new(Box::new(|| Matching::new(applied, &self.backend())));
         let run = until(log, applied.index);
         let made = match whole_history::check(self.directory, log.first().map(|first| first.index))
         {
@@ -236,12 +244,56 @@ impl StoreAndLog<'_> {
         if let Some((made, is_whole)) = made {
             self.ranges(made, is_whole, applied, &|run| self.join(run, &matching), &mut compared)?;
         }
+        let is_confirmed = self.confirms_index(&compared, applied, &matching);
+        compared.not_checked.extend((!is_confirmed).then(|| UNCONFIRMED_INDEX.into()));
         if !compared.covered.iter().any(CoveredRange::is_all) {
+            compared.differences.extend(self.unrequested_compaction(applied, &matching)?);
             let message =
                 text!("users, roles, leases and members: the WAL does not cover the full history");
             compared.not_checked.push(message.into());
         }
         Ok(compared)
+    }
+
+    /// Whether the database ends where the entries up to its consistent index do. A complete WAL that ends earlier raises no
+    /// doubt.
+    fn confirms_index(
+        &self,
+        compared: &Compared,
+        applied: Applied<'_>,
+        matching: &LazyMatching,
+    ) -> bool {
+        let is_whole = matches!(&compared.covered[..], [only] if only.is_from_the_first);
+        if is_whole && applied.entries.last().is_none_or(|last| last.index < applied.index) {
+            return true;
+        }
+        let has_end = if compared.covered.is_empty() {
+            // No replay can start below the compact revision.
+            matching.starts((0, u64::MAX)).next().is_none() && matching.is_last_attempt_applied()
+        } else {
+            compared.ends_with(Some(self.last_revision()))
+        };
+        has_end && compared.suspect.is_none() && (is_whole || matching.confirms_index())
+    }
+
+    /// Finds a scheduled compaction that no entry requests, although the WAL has all entries since its revision.
+    fn unrequested_compaction(
+        &self,
+        Applied { entries: log, index, .. }: Applied<'_>,
+        matching: &LazyMatching,
+    ) -> Result<Option<DamageAt>, Phrase> {
+        let compaction = Compaction::of(self.contents).map_err(|exit| exit.reason)?;
+        let Some(revision) = compaction.unrequested(log) else { return Ok(None) };
+        let last_run = log.chunk_by(|one, next| one.index + 1 == next.index).next_back();
+        let first =
+            last_run.filter(|run| run[run.len() - 1].index >= index).map(|run| run[0].index);
+        let sure = first.and_then(|first| matching.confirmed((first, index)).nth(SURE - 1));
+        Ok(sure.filter(|(_, created)| *created <= revision).map(|_| {
+            let detail = say!(
+                "a compaction is scheduled at revision {revision}, but no WAL entry requests it"
+            );
+            DamageAt::new(self.path, (0, 0), DamageKind::CompactRevision, "bucket meta", detail)
+        }))
     }
 
     fn replay_from_the_first(&self, run: &[raft::Entry]) -> Result<State, Phrase> {
@@ -314,7 +366,9 @@ impl StoreAndLog<'_> {
             let next = parted.and_then(|since| {
                 let (term, _) = made.term_of(since);
                 applied = &applied[applied.partition_point(|entry| entry.term < term)..];
-                join(applied).filter(|next| next.begins_after() + 1 >= since)
+                // A replay that differs in its first revision would be found again.
+                let earliest = (since - 1).max(made.begins_after() + 1);
+                join(applied).filter(|next| next.begins_after() >= earliest)
             });
             compared.not_checked.extend(not_covered(last, parted, next.as_ref()));
             let is_from_the_first = is_whole && compared.covered.is_empty();
@@ -343,6 +397,12 @@ impl StoreAndLog<'_> {
         file.ok().and_then(|file| FileBackend::new(file).ok()).unwrap_or_default()
     }
 
+    /// The database's last revision, or a lower one if its last row is damaged.
+    fn last_revision(&self) -> i64 {
+        let file = BackendFile::at(self.directory, self.path).ok();
+        file.and_then(|file| newest_revision(&file)).unwrap_or(1).max(compacted(&self.backend()))
+    }
+
     /// Opens the store on first use. Returns `None` if it is too damaged.
     fn store(&self) -> Option<&Store<FileBackend>> {
         let open = || BackendFile::at(self.directory, self.path).ok()?.store(self.rules).ok();
@@ -361,13 +421,14 @@ impl StoreAndLog<'_> {
         let before = compacted.max(made.store().compact_revision()).max(made.begins_after());
         // If the WAL has all applied entries, the store must have no revision beyond the replay.
         let last = if is_all { i64::MAX } else { made.store().revision() };
-        let mut comparison = Comparison::new(path, contents, made, before + 1..=last);
+        let mut comparison =
+            Comparison::new(path, contents, made, before + 1..=last, self.last_revision());
         let walk = contents.each("key", &mut |pair| {
             comparison.take(pair);
             Ok(())
         });
         walk.map_err(|exit| exit.reason)?;
-        let is_own = made.begins_after() > 1 || names_its_member(directory, contents);
+        let is_own = made.begins_after() > 1 || members::is_listed(directory);
         comparison.finish(is_own, found)
     }
 
@@ -388,7 +449,9 @@ impl StoreAndLog<'_> {
             let others =
                 buckets::check(self.path, self.contents, &covered.made, &loaded, not_checked)?;
             differences.extend(others);
-            if !compaction.is_made(made, log, later) {
+            // Damage does not change both markers alike, but a truncated WAL can lose the request.
+            let is_lost = compaction.is_complete() && !covered.made.is_of_first_term(i64::MAX);
+            if !is_lost && !compaction.is_made(made, log, later) {
                 let detail =
                     say!("compacted at revision {stored}, but at {made} according to the WAL");
                 let record = "bucket meta";
@@ -454,12 +517,4 @@ fn not_covered(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<P
         ),
     };
     Some(say!("{differ}, as after --force-new-cluster or a WAL truncation"))
-}
-
-/// Whether the database lists the WAL's member.
-fn names_its_member(directory: &DataDir, contents: &Contents) -> bool {
-    let own = directory.log().find_map(|record| record.member_id);
-    own.is_some_and(|id| {
-        contents.value("members", format!("{id:x}").as_bytes()).is_ok_and(|member| member.is_some())
-    })
 }

@@ -57,14 +57,17 @@ pub(super) struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
+    /// `last` is the database's last revision.
     pub(super) fn new(
         path: &'a str,
         contents: &'a Contents,
         state: &'a State,
         covered: RangeInclusive<i64>,
+        last: i64,
     ) -> Self {
         let made = state.store().backend();
-        let divergence = Divergence::new(state, Some(*covered.start() - 1));
+        let last = (*covered.end() == i64::MAX).then_some(last);
+        let divergence = Divergence::new(state, Some(*covered.start() - 1), last);
         Comparison {
             path,
             contents,

@@ -6,7 +6,7 @@ use phrase::{Phrase, say};
 use super::FatalExit;
 use super::pages::Contents;
 use crate::read::backend::contents::REVISION_END;
-use crate::read::request::v3_request;
+use crate::read::request::compacts_at;
 use etcd::mvcc::Revision;
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 
@@ -68,16 +68,18 @@ impl Compaction {
         })
     }
 
+    /// The revision of an interrupted compaction, if none of the entries requests it.
+    pub(super) fn unrequested(self, entries: &[raft::Entry]) -> Option<i64> {
+        let Compaction { scheduled, finished } = self;
+        (scheduled > finished && !compacts_at(entries, scheduled)).then_some(scheduled)
+    }
+
     /// Whether the WAL explains the markers. `last` is the compact revision after the applied entries, and `later`
     /// holds the unapplied entries.
     pub(super) fn is_made(self, last: i64, all: &[raft::Entry], later: &[raft::Entry]) -> bool {
-        let asks = |entries: &[raft::Entry], revision| {
-            let compactions = entries.iter().filter_map(|entry| v3_request(entry)?.compaction);
-            compactions.into_iter().any(|asked| asked.revision == revision)
-        };
         let Compaction { scheduled, finished } = self;
-        let is_last = scheduled == last || asks(later, scheduled);
-        let is_of_log = finished == scheduled || finished == 0 || asks(all, finished);
+        let is_last = scheduled == last || compacts_at(later, scheduled);
+        let is_of_log = finished == scheduled || finished == 0 || compacts_at(all, finished);
         is_last && finished <= scheduled && is_of_log
     }
 }

@@ -8,13 +8,13 @@ use super::against_log::CoveredRange;
 use super::boot::Boot;
 use super::log_damage::{IntactRecord, Scan};
 use super::mapped::Pair;
-use crate::DataDir;
 use crate::read::kind::WAL_DIRECTORY;
 use crate::read::request::masked_text_of;
-use crate::read::rows::{excerpt, number_excerpt};
+use crate::read::rows::{excerpt, main_of, number_excerpt};
 use crate::read::snap;
 use crate::read::wal::entries_after;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+use crate::{DataDir, State};
+use etcd::mvcc::{Backend as _, Bucket, Revision};
 use etcd::proto::raftpb::EntryType;
 
 /// Maximum number of revisions to list.
@@ -149,7 +149,7 @@ fn missing_revisions(
     if boot.hidden.count > boot.hidden.shown.len() {
         return;
     }
-    let lacking = |covered| lacking(covered, state.store(), |key| boot.hidden.has(key));
+    let lacking = |covered| lacking(covered, state, |key| boot.hidden.has(key));
     let missing: Vec<Revision> = covered.iter().flat_map(lacking).take(SHOWN).collect();
     if let Some(problem) = state.problem() {
         not_checked.push(say!("whether the revisions match the WAL: {problem}"));
@@ -159,18 +159,22 @@ fn missing_revisions(
     }
 }
 
-/// Lists up to [`SHOWN`] replayed revisions that the store lacks, except for those that are already reported.
+/// Lists up to [`SHOWN`] replayed revisions that the database lacks, except for those that are already reported.
 fn lacking(
     CoveredRange { made, last, .. }: &CoveredRange,
-    store: &Store<FileBackend>,
+    started: &State,
     is_known: impl Fn(&[u8]) -> bool,
 ) -> Vec<Revision> {
+    let store = started.store();
+    // If the database lacks its last revisions, startup gives their numbers to later entries.
+    let is_stored = |key: &[u8]| {
+        main_of(key) <= started.begins_after() && store.backend().get(Bucket::Key, key).is_some()
+    };
     let compact = made.store().compact_revision().max(store.compact_revision());
     let first = compact.max(made.begins_after()) + 1;
     let mut missing = Vec::new();
     made.store().backend().each(Bucket::Key, &mut |key, _| {
-        let is_missing = missing.len() < SHOWN && store.backend().get(Bucket::Key, key).is_none();
-        if is_missing && !is_known(key) {
+        if missing.len() < SHOWN && !is_stored(key) && !is_known(key) {
             let stored = Revision::from_bytes(key).map(|stored| stored.revision);
             missing.extend(stored.filter(|at| (first..=*last).contains(&at.main)));
         }

@@ -31,7 +31,6 @@ pub(crate) mod sequence;
 mod walk;
 
 use advice::Cause;
-use against_log::Coverage;
 use phrase::{Phrase, say, text};
 
 use crate::matching::two_histories;
@@ -42,7 +41,7 @@ use crate::{DamageAt, DamageKind, DataDir, Kind, Served, State, Verification};
 
 use crate::read::release::{Release, newest_among};
 pub(super) use advice::is_harmful;
-pub(super) use against_log::CoveredRange;
+pub(super) use against_log::Coverage;
 pub(super) use bucket_pair::InvalidRow;
 use etcd::release::Rule;
 pub(super) use files::{is_cut_short, is_stray};
@@ -224,12 +223,12 @@ fn newer(release: Release) -> Option<Phrase> {
     Some(say!("changes in etcd {release}: the rules of {judged_as} were used"))
 }
 
-/// Returns the findings for one backend, and the ranges that the WAL covers.
+/// Returns the findings for one backend, and what the WAL covers.
 pub(super) fn backend_damage(
     directory: &DataDir,
     path: &str,
     release: Release,
-) -> (Verification, Vec<CoveredRange>) {
+) -> (Verification, Coverage) {
     let mut found = Verification::new(release.to_string());
     let walked = PageCheck::over(directory, path);
     let contents =
@@ -238,7 +237,7 @@ pub(super) fn backend_damage(
         revisions::check(path, &contents, &mut found);
         against_log::check(directory, path, &contents, release, &mut found)
     });
-    (found, covered.unwrap_or_default().ranges)
+    (found, covered.unwrap_or_default())
 }
 
 /// Reports the location at which the server exits as damage, unless another finding covers it.

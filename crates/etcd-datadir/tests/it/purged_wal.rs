@@ -111,22 +111,22 @@ fn purged_wal_of_transactions_restores_a_value_below_the_compact_revision() {
     assert!(directory(files.clone()).verify(None).is_clean());
     assert_restored(&files, b"value-1198", |value| value[5] ^= 8);
     assert_restored(&files, b"value-1199", |value| value[0] ^= 1);
+    // It turns into the value of an earlier entry, whose comparison cannot have succeeded at this revision.
+    assert_restored(&files, b"value-1198", |value| value[9] ^= 8);
 }
 
 #[test]
 fn purged_wal_only_names_a_key_if_the_evidence_is_ambiguous() {
     let files = guarded_writes(Some(1201));
-    // No earlier row confirms the first entry. The second value turns into an earlier entry's value.
-    for (value, at, named) in [(b"value-1097", 0, "1099: k2"), (b"value-1198", 9, "1200: k0")] {
-        let damaged = directory(with_db_changed(files.clone(), value, |value| value[at] ^= 8));
-        let found = damaged.verify(None);
-        assert!(found.is_clean(), "{found:?}");
-        let repaired = damaged.repair(None, 0, Vec::new()).unwrap();
-        assert!(rows(&repaired.files) == rows(damaged.files()), "nothing changes");
-        let exported = damaged.export(ExportAs::Snapshot, Vec::new()).unwrap();
-        for warnings in [found.warnings, repaired.warnings, exported.warnings] {
-            assert!(warnings.concat().contains(named), "{warnings:?}");
-        }
+    // No earlier row confirms this entry.
+    let damaged = directory(with_db_changed(files, b"value-1097", |value| value[0] ^= 8));
+    let found = damaged.verify(None);
+    assert!(found.is_clean(), "{found:?}");
+    let repaired = damaged.repair(None, 0, Vec::new()).unwrap();
+    assert!(rows(&repaired.files) == rows(damaged.files()), "nothing changes");
+    let exported = damaged.export(ExportAs::Snapshot, Vec::new()).unwrap();
+    for warnings in [found.warnings, repaired.warnings, exported.warnings] {
+        assert!(warnings.concat().contains("1099: k2"), "{warnings:?}");
     }
 }
 

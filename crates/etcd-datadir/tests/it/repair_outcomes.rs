@@ -40,6 +40,22 @@ fn advice_never_removes_a_directory_whose_database_has_keys() {
 }
 
 #[test]
+fn advice_never_removes_a_database_that_has_keys_and_does_not_open() {
+    let mut machine = Machine::boot(&[]);
+    machine.put("only", "copy");
+    let files = directory(machine.files()).export(ExportAs::Directory, Vec::new()).unwrap().files;
+    let db = files.iter().find(|file| file.path == DB).unwrap();
+    let mut bytes = db.range(0, db.len()).unwrap().to_vec();
+    bytes[..2 * 4096].fill(0);
+    let end = bytes.windows(4).position(|value| value == b"copy").unwrap() + 4;
+    assert!(end <= 4 * 4096, "a new database has four pages");
+    for len in [end, bytes.len().min(4 * 4096)] {
+        let source = directory(vec![DataFile::new(DB, bytes[..len].to_vec(), len as u64)]);
+        assert!(!remedy(&source.verify(None)).contains("remove the directory"), "{len}");
+    }
+}
+
+#[test]
 fn repair_of_a_lost_page_of_a_kubernetes_member_is_accepted_by_verify() {
     let Some(folder) = reference::data("reports4") else { return };
     let source = corpus::open(&folder, "zeroed-page");

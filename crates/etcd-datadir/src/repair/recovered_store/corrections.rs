@@ -13,8 +13,9 @@ use prost::Message as _;
 use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
 use crate::matching::mismatch::Mismatches;
 use crate::matching::{Applied, Matching};
-use crate::read::request::v3_request;
-use crate::read::rows::{excerpt, main_of};
+use crate::read::backend::contents::REVISIONS_OF_META;
+use crate::read::request::{compacts_at, v3_request};
+use crate::read::rows::{compacted, excerpt, main_of, scheduled};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::repair::compaction_marks;
@@ -33,9 +34,7 @@ impl Sources<'_> {
         let applied = store.consistent_index();
         let mut base = Base::new(store, applied);
         if self.damage.iter().any(is_of_compaction) {
-            base.replace(compaction_marks::agreed(&base.store));
-            let revision = base.store.compact_revision().max(0);
-            base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
+            self.correct_compaction_marks(&mut base);
         }
         let (mut base, covered) =
             self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
@@ -74,6 +73,21 @@ impl Sources<'_> {
             if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
         }));
         base
+    }
+
+    /// Corrects the markers of a salvaged store, which can lack a marker or the revision that one names.
+    pub(super) fn correct_salvaged_marks(&self, base: &mut Base) {
+        let (backend, last) = (base.store.backend(), base.store.revision());
+        if !(compacted(backend)..=last).contains(&scheduled(backend)) {
+            self.correct_compaction_marks(base);
+        }
+    }
+
+    fn correct_compaction_marks(&self, base: &mut Base) {
+        let is_requested = |revision| compacts_at(self.entries.values(), revision);
+        base.replace(compaction_marks::agreed(&base.store, &is_requested));
+        let revision = base.store.compact_revision().max(0);
+        base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
     }
 
     /// Puts back the keys that a compaction has lost.
@@ -238,7 +252,9 @@ pub(super) fn leave_out_invalid_meta<'a>(
 ) -> Vec<&'a DamageAt> {
     let invalid: Vec<&DamageAt> =
         damage.iter().filter(|one| one.kind == DamageKind::Meta).collect();
-    for key in invalid.iter().filter_map(|one| one.key.as_ref()) {
+    // The compaction markers are corrected instead.
+    let keys = invalid.iter().filter_map(|one| one.key.as_deref());
+    for key in keys.filter(|key| !REVISIONS_OF_META.contains(key)) {
         base.store.backend_mut().delete(Bucket::Meta, key);
     }
     invalid

@@ -130,6 +130,8 @@ struct Sources<'a> {
     damage: Vec<DamageAt>,
     /// What could not be checked in the database.
     not_checked: Vec<Phrase>,
+    /// The warning of `verify` about values that differ from the WAL.
+    suspect: Option<Phrase>,
     /// The store, if the database opens and has a consistent index.
     store: Option<Store<FileBackend>>,
     /// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
@@ -171,7 +173,7 @@ impl<'a> Sources<'a> {
         release: Release,
     ) -> Sources<'a> {
         let (path, rules) = (newest_backend(directory), release.rules());
-        let (found, mut covered) = verify::backend_damage(directory, &path, release);
+        let (found, verify::Coverage { ranges: mut covered, suspect }) = verify::backend_damage(directory, &path, release);
         let Verification { mut damage, not_checked, .. } = found;
         let backend = BackendFile::at(directory, &path);
         let store = backend.as_ref().ok().and_then(|backend| backend.store(rules).ok());
@@ -206,6 +208,7 @@ impl<'a> Sources<'a> {
             backend,
             damage,
             not_checked,
+            suspect,
             store,
             log,
             complete,
@@ -226,7 +229,9 @@ impl Sources<'_> {
             }
             Source::OpenedStore => {
                 let base = self.as_it_is(self.store.clone()?);
-                Some(Base { not_checked: self.not_checked.clone(), ..base })
+                // A repair also reads the entries after a hole, so its matching can leave other rows undecided.
+                let suspect = base.suspect.clone().or(self.suspect.clone().filter(|_| base.done.is_empty()));
+                Some(Base { not_checked: self.not_checked.clone(), suspect, ..base })
             }
             Source::ReadablePages => self.salvaged(),
             Source::UncontradictedLog => self.uncontradicted_log(),
@@ -303,6 +308,7 @@ impl Sources<'_> {
         let done = vec![say!("{}: salvaged all readable data", self.path)];
         let (mut base, covered) =
             self.beside(Base { done, ..Base::new(store, applied) }, gone, is_index_known);
+        self.correct_salvaged_marks(&mut base);
         base.not_checked.extend(not_checked);
         base.not_checked.extend(beyond(&covered, base.store.revision()));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok()).into_iter();
@@ -365,8 +371,9 @@ impl Sources<'_> {
         let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
         let left = file.and_then(|file| salvage(file, self.rules).ok());
+        let committed = left.as_ref().and_then(|(store, _)| self.entry_of_last_row(store));
         let witness = left.map(|(store, _)| store.backend().clone());
-        Base { witness, done, ..Base::new(empty(self.rules), 0) }
+        Base { witness, done, committed: committed.unwrap_or(0), ..Base::new(empty(self.rules), 0) }
     }
 
     /// Salvages revisions from all leaf pages of a backend whose root is lost.

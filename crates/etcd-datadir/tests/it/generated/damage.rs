@@ -34,6 +34,8 @@ pub(super) struct Damage {
 pub(super) enum Change {
     /// A bit of a user's value.
     FlipValue(usize, u8),
+    /// A bit of the consistent index or of a compaction marker.
+    FlipMeta(usize, u8),
     Flip(usize, u8),
     Fill(Range<usize>, u8),
     Truncate(usize),
@@ -81,7 +83,7 @@ impl Stored {
 impl Change {
     fn bytes(&self) -> Range<usize> {
         match self {
-            Change::FlipValue(at, _) | Change::Flip(at, _) => *at..at + 1,
+            Change::FlipValue(at, _) | Change::FlipMeta(at, _) | Change::Flip(at, _) => *at..at + 1,
             Change::Fill(bytes, _) => bytes.clone(),
             Change::Truncate(len) => *len..usize::MAX,
             Change::Remove => 0..usize::MAX,
@@ -128,6 +130,25 @@ fn in_database(random: &mut Random, files: &[DataFile], rows: &[Stored]) -> Dama
     Damage { path: DB.into(), change }
 }
 
+/// Flips a bit in the consistent index or in a compaction marker. These few bytes decide what happens to all rows, and
+/// damage at a random place rarely hits them.
+pub(super) fn in_meta(random: &mut Random, files: &[DataFile], _: &[Stored]) -> Vec<Damage> {
+    let file = bolt::File::of(files.iter().find(|file| file.path == DB).unwrap()).unwrap();
+    let Some(bucket) = file.root().bucket(b"meta").unwrap() else { return Vec::new() };
+    let (mut cursor, mut numbers) = (bucket.cursor(), Vec::new());
+    while let Some(item) = cursor.next().unwrap() {
+        if &item.key[..] == b"consistent_index" || item.key.ends_with(b"CompactRev") {
+            numbers.push(usize::try_from(item.offset).unwrap());
+        }
+    }
+    if numbers.is_empty() {
+        return Vec::new();
+    }
+    // Byte 7 is the lowest of a number, and a negative byte is in its name.
+    let at = random.pick(&numbers).checked_add_signed(random.pick(&[7, 7, 7, 7, 6, 3, 0, 8, -1]));
+    vec![Damage { path: DB.into(), change: Change::FlipMeta(at.unwrap(), random.bit()) }]
+}
+
 fn in_wal(random: &mut Random, files: &[DataFile]) -> Damage {
     in_file(random, files, ".wal").unwrap()
 }
@@ -158,7 +179,7 @@ impl Damage {
         let file = files.remove(position);
         let (mut bytes, mut len) = (file.kept().unwrap().to_vec(), file.len());
         match self.change.clone() {
-            Change::FlipValue(at, bit) | Change::Flip(at, bit) => {
+            Change::FlipValue(at, bit) | Change::FlipMeta(at, bit) | Change::Flip(at, bit) => {
                 bytes.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 1 << bit);
             }
             Change::Fill(range, with) => {

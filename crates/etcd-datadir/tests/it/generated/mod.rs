@@ -2,6 +2,7 @@
 //!
 //! A seed is one case. Each [`CASES_PER_HISTORY`] seeds share a history, and the first of them leaves it undamaged.
 
+mod continued;
 mod damage;
 mod history;
 mod rules;
@@ -14,10 +15,13 @@ use etcd_datadir::DataFile;
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
+use self::damage::{Damage, Stored};
 use self::history::Truth;
 use self::rules::Case;
 
 const CASES_PER_HISTORY: u64 = 10;
+
+type Choose = fn(&mut Random, &[DataFile], &[Stored]) -> Vec<Damage>;
 
 struct Random(ChaCha8Rng);
 
@@ -58,7 +62,7 @@ fn keep(files: &[DataFile]) {
 }
 
 /// Runs the cases of one history, and describes those that violate a rule.
-fn failures(history: u64, seeds: &Range<u64>) -> Vec<String> {
+fn failures(history: u64, seeds: &Range<u64>, choose: Choose) -> Vec<String> {
     let truth = Truth::new(history);
     let stored = damage::stored_rows(&truth.files);
     let whole = crate::machine::directory(truth.files.clone());
@@ -67,7 +71,7 @@ fn failures(history: u64, seeds: &Range<u64>) -> Vec<String> {
         let damage = if seed == first {
             Vec::new()
         } else {
-            damage::choose(&mut Random::new(!seed), &truth.files, &stored)
+            choose(&mut Random::new(!seed), &truth.files, &stored)
         };
         let violation = Case::new(&truth, &stored, served, &damage).check().err()?;
         Some(format!("seed {seed}: {violation}\n  {:?}\n  {damage:?}", truth.plan))
@@ -78,19 +82,45 @@ fn failures(history: u64, seeds: &Range<u64>) -> Vec<String> {
         .collect()
 }
 
-#[test]
-fn generated_damage_never_makes_a_command_lose_or_invent_data() {
-    let seeds = reference::range("SEEDS", 0..reference::by_tier(400, 3000));
+fn check(seeds: Range<u64>, choose: Choose) {
+    let seeds = reference::range("SEEDS", seeds);
     let histories = seeds.start / CASES_PER_HISTORY..seeds.end.div_ceil(CASES_PER_HISTORY);
-    let failures: Vec<String> = histories.flat_map(|history| failures(history, &seeds)).collect();
+    let failures: Vec<String> =
+        histories.flat_map(|history| failures(history, &seeds, choose)).collect();
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
 }
 
+fn check_each(seeds: &[u64], choose: Choose) {
+    for &seed in seeds {
+        assert_eq!(failures(seed / CASES_PER_HISTORY, &(seed..seed + 1), choose), [""; 0]);
+    }
+}
+
+#[test]
+fn generated_damage_never_makes_a_command_lose_or_invent_data() {
+    check(0..reference::by_tier(400, 3000), damage::choose);
+}
+
+#[test]
+fn generated_flips_in_the_meta_bucket_lose_and_invent_no_data() {
+    check(0..reference::by_tier(50, 1000), damage::in_meta);
+}
+
 /// Seeds with rare damage: a lost `key` bucket, a truncated database without a WAL, a flipped bit in the newest value
-/// before failed transactions, and a tombstone that a flipped bit moves to another revision.
+/// before failed transactions, a flipped bit that moves a row or a compaction to another revision, and a flipped value
+/// next to failed creations or equal to its predecessor.
 #[test]
 fn generated_rare_cases_lose_nothing() {
-    for seed in [51_775, 52_403, 52_919, 57_024, 58_659, 63_106, 64_685, 66_053] {
-        assert_eq!(failures(seed / CASES_PER_HISTORY, &(seed..seed + 1)), Vec::<String>::new());
-    }
+    let seeds = [
+        51_775, 52_403, 52_588, 52_919, 55_105, 56_997, 57_024, 58_659, 58_979, 61_093, 63_106,
+        64_685, 66_053, 80_929, 81_152, 87_807, 91_869, 92_229, 100_696,
+    ];
+    check_each(&seeds, damage::choose);
+}
+
+/// Seeds with a rare flip in the `meta` bucket: an index that repeating values fit, an index that skips a put, an index
+/// without a name on a follower, and a compaction marker that is invalid or that no entry requests.
+#[test]
+fn generated_rare_flips_in_the_meta_bucket_lose_nothing() {
+    check_each(&[874, 5174, 12, 1148, 105, 266], damage::in_meta);
 }

@@ -18,6 +18,10 @@ use crate::machine::directory;
 /// A flipped value must be restored from a purged WAL if its term has this many earlier rows in both.
 const CONTEXT: usize = 5;
 
+/// A flip that turns one repeated value into another needs this many, except in the first term with a leader.
+const LONG_CONTEXT: usize = 16;
+const FIRST_TERM: u64 = 2;
+
 type Violation = Result<(), String>;
 
 pub(super) struct Case<'a> {
@@ -122,9 +126,30 @@ impl<'a> Case<'a> {
     }
 
     fn output_is_true(&self, output: &Output) -> Violation {
+        if self.has_plausible_compaction(output) {
+            return self.values_were_written(output);
+        }
         self.intact_rows_are_kept(output)?;
         self.values_were_written(output)?;
         self.losses_are_reported(output)
+    }
+
+    /// Whether a flipped bit has scheduled a compaction that an entry before the WAL may have requested, and the output
+    /// warns of it. etcd would run it too.
+    fn has_plausible_compaction(&self, output: &Output) -> bool {
+        if !self.is_meta_flipped() || output.compacted <= self.truth.compacted {
+            return false;
+        }
+        let first = self.directory.inspect().wal.unwrap().first_index.unwrap_or(u64::MAX);
+        let removal = format!("history up to revision {}", output.compacted);
+        let stored = self.stored.iter().filter(|row| !is_tombstone(&row.name));
+        let earlier = stored.take_while(|row| main_of(&row.name) <= output.compacted);
+        let context = earlier.filter(|row| self.truth.rows[&row.name].index >= first).count();
+        context < CONTEXT && output.warnings.iter().any(|warning| warning.contains(&removal))
+    }
+
+    fn is_meta_flipped(&self) -> bool {
+        matches!(self.damage, [Damage { change: Change::FlipMeta(..), .. }])
     }
 
     fn intact_rows_are_kept(&self, output: &Output) -> Violation {
@@ -181,7 +206,8 @@ impl<'a> Case<'a> {
     fn follows_from_damaged_row(&self, revision: i64, output: &Output) -> bool {
         let is_unapplied = self.stored.last().is_none_or(|last| main_of(&last.name) < revision);
         let mut damaged = self.stored.iter().filter(|row| !row.is_intact(self.damage));
-        is_unapplied && damaged.any(|row| output.mentions(main_of(&row.name)))
+        let is_index_doubted = self.is_meta_flipped() && output.doubts_index();
+        is_unapplied && (is_index_doubted || damaged.any(|row| output.mentions(main_of(&row.name))))
     }
 
     /// Whether the WAL may have lost its end in a way that a crash leaves too: its last records are zeros, or its last
@@ -245,7 +271,14 @@ impl<'a> Case<'a> {
         let is_found = self.found.damage.iter().any(|one| one.revision == Some(main_of(name)));
         let is_right = output.rows.get(name).is_none_or(|row| *row == written.row);
         ensure!(!is_due || is_found, "the flip in revision {} is not found", main_of(name));
-        ensure!(!is_due || is_right, "the flip in revision {} is not restored", main_of(name));
+        // Early in a later term, a value that clients also wrote may come from an entry that a truncated WAL has lost.
+        let kept = output.rows.get(name).map(|row| content(row).1);
+        let is_repeated = |one: &Written| Some(content(&one.row).1) == kept;
+        let is_ambiguous = plan.values == Values::Few
+            && written.term > FIRST_TERM
+            && context < LONG_CONTEXT
+            && self.truth.rows.values().any(is_repeated);
+        ensure!(!is_due || is_right || is_ambiguous, "the flip in revision {} is not restored", main_of(name));
         Ok(())
     }
 
@@ -342,6 +375,16 @@ impl Output {
             || self.warnings.iter().any(|warning| warning.starts_with("the source is damaged"))
     }
 
+    /// Whether a warning says that the WAL does not show which entries the database has applied.
+    fn doubts_index(&self) -> bool {
+        let texts = [
+            "not checked: the consistent index",
+            "not checked: whether the database matches the WAL",
+            "the WAL and the database have different histories",
+        ];
+        self.warnings.iter().any(|warning| texts.iter().any(|text| warning.starts_with(text)))
+    }
+
     fn says_entries_are_lost(&self) -> bool {
         let is_of_wal = |message: &Phrase| {
             ["entry", "entries", "the WAL", ".wal"].iter().any(|text| message.contains(text))
@@ -392,11 +435,11 @@ fn rows_of<'a, T>(rows: &'a BTreeMap<Bytes, T>, name: &Bytes) -> impl Iterator<I
         .map(|(_, row)| row)
 }
 
-fn is_tombstone(name: &[u8]) -> bool {
+pub(super) fn is_tombstone(name: &[u8]) -> bool {
     Revision::from_bytes(name).unwrap().tombstone
 }
 
-fn main_of(name: &[u8]) -> i64 {
+pub(super) fn main_of(name: &[u8]) -> i64 {
     Revision::from_bytes(name).unwrap().revision.main
 }
 

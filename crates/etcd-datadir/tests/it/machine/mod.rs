@@ -73,6 +73,10 @@ impl Machine {
         self.call(Request::put(key.to_owned(), value.to_owned())).unwrap();
     }
 
+    pub(crate) fn revision(&self) -> i64 {
+        self.server.view().store().unwrap().revision()
+    }
+
     /// The files once the backend has everything.
     pub(crate) fn files(&mut self) -> Vec<DataFile> {
         (0..5).for_each(|_| self.tick());

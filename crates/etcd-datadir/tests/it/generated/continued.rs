@@ -1,0 +1,136 @@
+//! Cuts the end off a WAL and lets the server continue, as etcd does after a zeroed sector.
+//!
+//! The server skips its next entries up to the consistent index, so the WAL then has writes that the database lacks, and
+//! the other way round. The database is intact, and `repair` and `export` must keep exactly its rows. Clients often repeat
+//! their writes, which hides where the two histories part.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use etcd::mvcc::Bucket;
+use etcd::request::{Compact, Request, RequestId};
+use etcd::server::Input;
+use etcd_datadir::{DataFile, ExportAs};
+
+use super::Random;
+use super::rules::{is_tombstone, main_of};
+use crate::fixtures::{DB, after_a_restore, cut};
+use crate::machine::{Machine, directory};
+
+#[derive(Debug, Clone, Copy)]
+enum Writes {
+    Unique,
+    /// Three values that are a bit or two apart.
+    Few,
+    /// One put that repeats, and now and then another write.
+    Heartbeat,
+    /// The same puts in the same order after each restart.
+    Deployment,
+}
+
+struct Client {
+    random: Random,
+    writes: Writes,
+    keys: usize,
+    /// One write in this many is unusual.
+    rarely: usize,
+    count: u64,
+}
+
+impl Client {
+    fn request(&mut self, step: usize) -> Request {
+        self.count += 1;
+        let (key, count) = (format!("key/{}", self.random.below(self.keys)), self.count);
+        match (self.writes, self.random.one_in(self.rarely)) {
+            (_, true) if self.random.one_in(2) => Request::delete(key),
+            (Writes::Unique, _) | (_, true) => Request::put(key, format!("value-{count}")),
+            (Writes::Few, _) => Request::put(key, format!("state-{}", self.random.below(3))),
+            (Writes::Heartbeat, _) => Request::put("lock", "held"),
+            (Writes::Deployment, _) => Request::put(format!("key/{step}"), format!("blue-{step}")),
+        }
+    }
+
+    /// Sends requests without waiting, because the server does not answer those that it skips.
+    fn run(&mut self, mut machine: Machine) -> Vec<DataFile> {
+        (0..40).for_each(|_| machine.tick());
+        for step in 0..self.random.pick(&[0, 1, 2, 3, 5, 8, 13, 21, 34]) {
+            let request = if self.random.one_in(25) {
+                let revision = machine.revision() - self.random.pick(&[0, 1, 5]);
+                Request::Compact(Compact { revision, physical: true })
+            } else {
+                self.request(step)
+            };
+            machine.input(Input::Request { id: RequestId(1000 + step as u64), request });
+        }
+        machine.files()
+    }
+}
+
+/// The last revision of a directory, and its rows without the tombstones that a compaction may leave.
+fn rows(files: Vec<DataFile>) -> (i64, BTreeMap<Bytes, Bytes>) {
+    let state = directory(files).state().unwrap();
+    let store = state.store();
+    let is_read = |name: &Bytes| !is_tombstone(name) || main_of(name) > store.compact_revision();
+    let rows = store.backend().bucket(Bucket::Key).into_iter().filter(|(name, _)| is_read(name));
+    (store.revision(), rows.collect())
+}
+
+fn continued(seed: u64) -> (Writes, Vec<DataFile>) {
+    let mut random = Random::new(seed);
+    let writes = random.pick(&[Writes::Unique, Writes::Few, Writes::Heartbeat, Writes::Deployment]);
+    let (keys, rarely) = (random.pick(&[1, 3, 20]), random.pick(&[4, 10, 30]));
+    let mut machine = if random.one_in(3) { after_a_restore() } else { Machine::boot(&[]) };
+    machine.put("first", "value");
+    let mut client = Client { random, writes, keys, rarely, count: 0 };
+    let mut files = client.run(machine);
+    let entries = |files: &[DataFile]| {
+        directory(files.to_vec()).log().filter(|record| record.kind == "entry").count()
+    };
+    let kept = entries(&files) / 2 + 3;
+    for _ in 0..client.random.below(3) {
+        files = client.run(Machine::boot(&files));
+    }
+    let lost = 1 + client.random.below(entries(&files).saturating_sub(kept).max(1));
+    (writes, client.run(Machine::boot(&cut(files, lost))))
+}
+
+fn check(seed: u64) -> Result<(), String> {
+    let (writes, files) = continued(seed);
+    super::keep(&files);
+    let (last, stored) = rows(files.iter().filter(|file| file.path == DB).cloned().collect());
+    let source = directory(files);
+    let failed = |what: String| format!("seed {seed}, {writes:?}: {what}");
+    let repaired = source.repair(None, 0, Vec::new()).map_err(|it| failed(it.to_string()))?;
+    let exported = source.export(ExportAs::Snapshot, Vec::new());
+    let exported = exported.map_err(|error| failed(error.to_string()))?;
+    let found = directory(repaired.files.clone()).verify(None);
+    if !found.is_clean() {
+        return Err(failed(format!("verify rejects the repair: {found:?}")));
+    }
+    for (command, files) in [("repair", repaired.files), ("export", exported.files)] {
+        // A later revision is a write that a client requested, and the server skipped.
+        let (_, mut kept) = rows(files);
+        kept.retain(|name, _| main_of(name) <= last);
+        let mut names = stored.keys().chain(kept.keys());
+        if let Some(name) = names.find(|name| stored.get(*name) != kept.get(*name)) {
+            let (revision, done) = (main_of(name), &repaired.done);
+            return Err(failed(format!("{command} changed revision {revision}: {done:?}")));
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn generated_continued_wal_never_changes_an_intact_database() {
+    let seeds = reference::range("SEEDS", 0..reference::by_tier(150, 3000));
+    let failures: Vec<String> = seeds.filter_map(|seed| check(seed).err()).collect();
+    assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
+}
+
+/// Seeds in which the two histories end at the same revision, or the server has applied nothing since it caught up.
+#[test]
+fn generated_rare_continued_wals_change_no_intact_database() {
+    for seed in [16, 133, 919, 1290, 1451, 1475, 3193, 4519, 6708] {
+        assert_eq!(check(seed), Ok(()));
+    }
+}
