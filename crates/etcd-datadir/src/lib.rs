@@ -38,6 +38,7 @@ pub use inspect::summary::{
 pub use read::backend::{BackendError, BackendFile};
 pub use read::error::DataDirError;
 pub use read::kind::{Kind, is_backup, is_database, may_be_database};
+pub use read::leftovers::{PATCH_SUFFIX, WRITE_MARKER};
 pub use read::log::{Damage, LogRecord, records_behind};
 pub use read::masking;
 pub use read::request::{Request, RequestValue};
@@ -53,7 +54,7 @@ pub use to_disk::disk_with;
 use self::matching::two_histories::{self, ChosenHistory};
 use self::read::kind::{self, DetectedInput};
 use self::read::unloaded::Unloaded;
-use self::read::{detached_log, ignored, log, v2_keys, whole_history};
+use self::read::{detached_log, ignored, leftovers, log, v2_keys, whole_history};
 use self::state::{compacted, listing};
 use bolt::PageStore;
 use etcd::request::{Range, ResponseHeader};
@@ -271,6 +272,9 @@ impl DataDir {
         export: impl Into<Export>,
         store: impl PageStore + 'static,
     ) -> Result<Exported, ExportError> {
+        if leftovers::has_unfinished_write(self) {
+            return Err(ExportError::UnfinishedWrite);
+        }
         export::export(self, State::before_compactions(self)?, export.into(), store)
     }
 

@@ -183,3 +183,16 @@ fn new_files_with_an_alarm_come_with_a_warning() {
         assert!(report["warnings"][0].as_str().unwrap().starts_with("alarm NOSPACE"), "{report}");
     }
 }
+
+#[test]
+fn secrets_stay_hidden_if_a_manifest_was_saved_as_a_snapshot() {
+    let file = scratch("manifest-as-backup").join("snapshot.db");
+    for manifest in [
+        "apiVersion: v1\ndata:\n  password: aHVudGVyMg==\nkind: Secret\n",
+        r#"{"apiVersion":"v1","data":{"pw":"aHVudGVyMg=="},"kind":"Secret"}"#,
+    ] {
+        fs::write(&file, manifest).unwrap();
+        let error = refusal(&quorarium(&["verify", file.to_str().unwrap()]));
+        assert!(error.contains("not an etcd database") && !error.contains("aHV"), "{error}");
+    }
+}

@@ -37,7 +37,7 @@ use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use crate::read::masking::masked_text;
 use crate::read::rows::{mark, newest_revision, scheduled};
 use crate::read::wal::Contents;
-use crate::read::{ignored, members};
+use crate::read::{ignored, leftovers, members};
 use crate::state::listing::Pages;
 use crate::verify::{alarm_warning, is_harmful, verify_with_suspect};
 use crate::{
@@ -147,6 +147,9 @@ pub enum ExportError {
         "the database's `meta` bucket is damaged. Run `quorarium repair`, then export the result"
     )]
     Meta,
+    /// The newest data is in the stand-in's journal.
+    #[say("{}: {}", leftovers::INTERRUPTED, leftovers::COMPLETE_WRITE)]
+    UnfinishedWrite,
     /// The members of the source cannot be read.
     #[say("members: {0}")]
     Members(Phrase),

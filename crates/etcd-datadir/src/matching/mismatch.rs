@@ -203,7 +203,12 @@ impl Matching {
             && !self.numbering.has_gap(before.position, after.position)
             && self.is_term_applied(attempt, revision, is_flipped)
             && self.is_counted_within_term(attempt, before, after)
-            && self.is_only_explanation(attempt, revision, self.stored_row(&kv, false), differing)?;
+            && self.is_only_explanation(
+                attempt,
+                revision,
+                self.stored_row(&kv, false),
+                differing,
+            )?;
         is_certain.then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
     }
 

@@ -4,6 +4,7 @@ use ordered::Set;
 use phrase::Say;
 use serde::Serialize;
 
+use super::masking::masked_name;
 use crate::{DataDir, DataDirError, DataFile};
 use bolt::PIECE_BYTES;
 use etcd::snap::SnapName;
@@ -120,7 +121,9 @@ fn nothing_in(files: &[DataFile]) -> DataDirError {
     let other = |file: &DataFile| {
         let head =
             file.head(HEAD_BYTES).ok().filter(|_| file.path.rsplit('.').next() == Some("db"))?;
-        let head = head.escape_ascii().to_string();
+        // In a Secret's manifest, the values follow `data:`.
+        let end = head.windows(5).position(|word| word == b"data:").unwrap_or(head.len());
+        let head = masked_name(&head[..end]).escape_ascii().to_string();
         Some(DataDirError::NoDatabase { path: file.path.clone(), len: file.len(), head })
     };
     let failed = files.iter().filter(is_meant).find_map(|file| empty(file).or_else(|| other(file)));

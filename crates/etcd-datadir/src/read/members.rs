@@ -149,7 +149,8 @@ fn apply_conf_change(data: &Bytes, cluster: &mut Cluster) -> Result<(), Phrase> 
 
 /// Whether the database lists the WAL's member.
 pub(crate) fn is_listed(directory: &DataDir) -> bool {
-    let (Some(id), Ok(file)) = (directory.log().find_map(|record| record.member_id), directory.backend())
+    let (Some(id), Ok(file)) =
+        (directory.log().find_map(|record| record.member_id), directory.backend())
     else {
         return false;
     };

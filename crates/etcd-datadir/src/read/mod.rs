@@ -7,6 +7,7 @@ pub(crate) mod error;
 pub(crate) mod etcd_2;
 pub(crate) mod ignored;
 pub(crate) mod kind;
+pub(crate) mod leftovers;
 pub(crate) mod log;
 pub mod masking;
 pub(crate) mod members;

@@ -46,7 +46,10 @@ pub(crate) fn v3_request(entry: &raft::Entry) -> Option<Box<InternalRaftRequest>
 }
 
 /// Whether one of the entries requests a compaction at `revision`.
-pub(crate) fn compacts_at<'a>(entries: impl IntoIterator<Item = &'a raft::Entry>, revision: i64) -> bool {
+pub(crate) fn compacts_at<'a>(
+    entries: impl IntoIterator<Item = &'a raft::Entry>,
+    revision: i64,
+) -> bool {
     let mut compactions = entries.into_iter().filter_map(|entry| v3_request(entry)?.compaction);
     compactions.any(|asked| asked.revision == revision)
 }

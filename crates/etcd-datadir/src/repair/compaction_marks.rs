@@ -10,7 +10,10 @@ use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 
 /// Returns the backend with both markers set to the revision that was actually compacted. A compaction beyond the last
 /// revision counts only if a WAL entry `is_requested` it; the last revisions are then lost.
-pub(super) fn agreed(store: &Store<FileBackend>, is_requested: &dyn Fn(i64) -> bool) -> FileBackend {
+pub(super) fn agreed(
+    store: &Store<FileBackend>,
+    is_requested: &dyn Fn(i64) -> bool,
+) -> FileBackend {
     let mut backend = store.backend().clone();
     let [began, completed] = REVISIONS_OF_META
         .map(|name| backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value)));

@@ -18,6 +18,7 @@ mod compaction_marks;
 mod copy;
 mod database_only;
 mod flipped_bits;
+mod misnamed_rows;
 mod raft_log;
 mod rebuild;
 mod recovered_store;
@@ -35,7 +36,7 @@ use crate::export::{self, ExportError};
 use crate::matching::two_histories::{self};
 use crate::read::release::release_of;
 use crate::read::whole_history::older_log;
-use crate::read::{etcd_2, ignored};
+use crate::read::{etcd_2, ignored, leftovers};
 use crate::verify::sequence::{self, KNOWN_FLAWS};
 use crate::verify::{self, Scan};
 use crate::{
@@ -123,11 +124,16 @@ pub(super) fn repair(
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
+    if leftovers::has_unfinished_write(directory) {
+        return Err(ExportError::UnfinishedWrite.into());
+    }
     let mut repaired = of_own_files(directory, release, bump_revision, store)?;
     repaired.discarded.extend(directory.deltas_warning());
-    // Copied files already have this warning from their verification.
-    let doubt = two_histories::doubt(directory).filter(|doubt| !repaired.warnings.contains(doubt));
-    repaired.warnings.extend(doubt);
+    let mut of_source = verify::cut_off_entries(directory);
+    of_source.extend(two_histories::doubt(directory));
+    // Copied files already have these warnings from their verification.
+    of_source.retain(|warning| !repaired.warnings.contains(warning));
+    repaired.warnings.extend(of_source);
     repaired.warnings.extend(ignored::others(directory));
     Ok(repaired)
 }

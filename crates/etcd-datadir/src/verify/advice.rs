@@ -9,7 +9,7 @@ use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::release::release_of;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
-use crate::read::{etcd_2, members, snap};
+use crate::read::{etcd_2, leftovers, members, snap};
 use crate::{DataDir, DataFile, Kind, LogRecord};
 use etcd::membership::Cluster;
 use etcd::mvcc::Revision;
@@ -64,6 +64,9 @@ pub(super) fn on_member(
     boot: &Boot,
     found: &Verification,
 ) -> Option<Advice> {
+    if leftovers::has_unfinished_write(directory) {
+        return Some(advice(leftovers::INTERRUPTED, leftovers::COMPLETE_WRITE));
+    }
     let is_foreign = found.damage.iter().any(|damage| damage.kind == DamageKind::OtherStore);
     let mut advice = match found.verdict {
         _ if is_foreign && older_log(directory) != Some(OlderLog::ToBeApplied) => advice(

@@ -6,9 +6,9 @@ use ordered::Map;
 use phrase::{Phrase, Text, say, text};
 use prost::Message as _;
 
-use super::log_damage::Scan;
+use super::log_damage::{Scan, scan};
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
-use crate::read::{etcd_2, members, snap};
+use crate::read::{etcd_2, leftovers, members, snap};
 use crate::{DataDir, DataFile};
 use etcd::proto::walpb;
 use etcd::snap::{DatabaseName, SnapName};
@@ -85,6 +85,24 @@ fn empty_databases(directory: &DataDir, found: &mut Vec<DamageAt>) {
     }
 }
 
+/// Warns about each `.broken` segment that has intact entries after its damage. The server has cut them off.
+pub(crate) fn cut_off_entries(directory: &DataDir) -> Vec<Phrase> {
+    let warning = |file: &DataFile| {
+        let segment = crate::segment(&file.at(leftovers::original_name(&file.path)?.to_owned()))?;
+        let follows = scan(&[segment]).damage.into_iter().filter_map(|damage| damage.follows);
+        let indexes: Vec<u64> =
+            follows.flat_map(|after| [after.first_index, after.last_index]).flatten().collect();
+        Some(say!(
+            "{} has intact entries {} to {}, which a server has cut off the WAL. They may be acknowledged writes. \
+             To list them, copy the file without its suffix and run `quorarium log` on the copy",
+            file.path,
+            indexes.iter().min()?,
+            indexes.iter().max()?
+        ))
+    };
+    directory.files().iter().filter_map(warning).collect()
+}
+
 /// Whether no server needs the file.
 pub(crate) fn is_stray(file: &DataFile) -> bool {
     stray_message(&file.path).is_some()
@@ -94,14 +112,14 @@ fn stray_message(path: &str) -> Option<Text> {
     if let Some(name) = path.strip_prefix(WAL_DIRECTORY) {
         let is_known = SegmentName::parse(name).is_some()
             || matches!(name, "0.tmp" | "1.tmp")
-            || name.ends_with(".broken");
+            || leftovers::original_name(name).is_some();
         return (!is_known).then_some(Text::of("ignored file in WAL directory"));
     }
     let name = path.strip_prefix(SNAP_DIRECTORY)?;
     let is_known = name == "db"
         || SnapName::parse(name).is_some()
         || DatabaseName::parse(name).is_some()
-        || name.ends_with(".broken");
+        || leftovers::original_name(name).is_some();
     if name.starts_with("db.tmp") {
         Some(Text::of("found orphaned defragmentation file; deleting"))
     } else if name.starts_with("tmp") {

@@ -44,7 +44,7 @@ pub(super) use advice::is_harmful;
 pub(super) use against_log::Coverage;
 pub(super) use bucket_pair::InvalidRow;
 use etcd::release::Rule;
-pub(super) use files::{is_cut_short, is_stray};
+pub(super) use files::{cut_off_entries, is_cut_short, is_stray};
 pub(super) use log_damage::{Break, Flip, Scan, scan};
 use pages::PageCheck;
 pub(super) use revisions::alarm_warning;
@@ -189,6 +189,7 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
     found.warnings.extend(suspect.clone());
     found.warnings.extend(membership::warnings(directory, release));
     found.warnings.extend(log_warning(directory));
+    found.warnings.extend(cut_off_entries(directory));
     found.warnings.extend(two_histories::doubt(directory));
     found.warnings.extend(boot.state.as_ref().and_then(State::permission_warning));
     found.warnings.extend(learner_warning(&boot));

@@ -44,6 +44,7 @@ mod replaced_keys;
 mod reported;
 mod restored;
 mod running_servers;
+mod small_buckets;
 mod truncated_log;
 mod two_histories;
 mod wal_on_disk;

@@ -1,6 +1,6 @@
 //! Tests that following the advice of `verify` loses nothing that `repair` keeps, and that one repair is enough.
 
-use etcd_datadir::{DataDir, DataFile, ExportAs, Verdict};
+use etcd_datadir::{DataDir, DataFile, ExportAs, ExportError, PATCH_SUFFIX, Verdict, WRITE_MARKER};
 
 use crate::corpus;
 use crate::fixtures::{DB, WAL, after_a_restore, listed, without_pages};
@@ -52,6 +52,43 @@ fn advice_never_removes_a_database_that_has_keys_and_does_not_open() {
     for len in [end, bytes.len().min(4 * 4096)] {
         let source = directory(vec![DataFile::new(DB, bytes[..len].to_vec(), len as u64)]);
         assert!(!remedy(&source.verify(None)).contains("remove the directory"), "{len}");
+    }
+}
+
+#[test]
+fn advice_for_an_unfinished_write_is_to_start_the_stand_in() {
+    let mut machine = Machine::boot(&[]);
+    machine.put("old", "value");
+    let mark = |bytes: &mut Vec<u8>| bytes[..WRITE_MARKER.len()].copy_from_slice(WRITE_MARKER);
+    let marked = |file: &DataFile| if file.path == DB { changed(file, mark) } else { file.clone() };
+    let mut files: Vec<DataFile> = machine.files().iter().map(marked).collect();
+    let without_journal = directory(files.clone());
+    assert_eq!(listed(&repaired(&without_journal), 0).len(), 1, "the old data is all there is");
+    files.push(DataFile::new(format!("{DB}{PATCH_SUFFIX}"), vec![1], 0));
+    let source = directory(files);
+    assert!(remedy(&source.verify(None)).starts_with("start the stand-in"));
+    let refused = source.repair(None, 0, Vec::new()).unwrap_err();
+    assert_eq!(refused, ExportError::UnfinishedWrite.into());
+    let refused = source.export(ExportAs::Snapshot, Vec::new()).unwrap_err();
+    assert_eq!(refused, ExportError::UnfinishedWrite);
+}
+
+#[test]
+fn broken_copy_with_entries_after_a_hole_is_named() {
+    let mut machine = Machine::boot(&[]);
+    (0..40).for_each(|number| machine.put(&format!("name-{number}"), "value"));
+    let files = machine.files();
+    let segment = files.iter().find(|file| file.path == WAL).unwrap();
+    let with_hole = changed(segment, |bytes| bytes[1024..1536].fill(0));
+    for suffix in [".broken", ".broken.1"] {
+        let copy = with_hole.at(format!("{WAL}{suffix}"));
+        let source = directory(files.iter().cloned().chain([copy]).collect());
+        let found = source.verify(None);
+        assert!(found.is_clean(), "{found:?}");
+        for warnings in [found.warnings, source.repair(None, 0, Vec::new()).unwrap().warnings] {
+            let is_it = |one: &&phrase::Phrase| one.contains(" to 44, which a server has cut off");
+            assert_eq!(warnings.iter().filter(is_it).count(), 1, "{warnings:?}");
+        }
     }
 }
 

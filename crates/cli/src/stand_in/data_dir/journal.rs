@@ -15,15 +15,11 @@
 use std::fs::{self, File};
 use std::io;
 
-use etcd_datadir::DataFile;
+use etcd_datadir::{DataFile, PATCH_SUFFIX, WRITE_MARKER};
 
 use super::file_io::{self, at, read_at, write_at};
 use super::member::{DATABASE, FOLDERS, Member, Role};
 use super::patch::{self, Patch};
-
-/// Starts the database while an update is being applied.
-const MARKER: &[u8] =
-    b"The Quorarium stand-in was interrupted while writing. Start it on this directory to complete the write.\n";
 
 /// The offsets at which a meta page can start, for page sizes from 4 KiB to 64 KiB.
 const META_OFFSETS: [u64; 6] = [0, 1 << 12, 1 << 13, 1 << 14, 1 << 15, 1 << 16];
@@ -41,7 +37,7 @@ impl Change {
     fn suffix(self) -> &'static str {
         match self {
             Change::Create => ".quorarium-create",
-            Change::Patch => ".quorarium-patch",
+            Change::Patch => PATCH_SUFFIX,
             Change::Remove => ".quorarium-remove",
         }
     }
@@ -67,9 +63,9 @@ pub(super) fn write(member: &Member, files: &[DataFile], removed: &[&str]) -> io
 
 /// Completes a committed update, and deletes any other journal. Returns whether it completed an update.
 pub(super) fn recover(member: &Member) -> io::Result<bool> {
-    let mut start = [0; MARKER.len()];
+    let mut start = [0; WRITE_MARKER.len()];
     read_at(&member.database, 0, &mut start)?;
-    let is_committed = start == MARKER;
+    let is_committed = start == WRITE_MARKER;
     if is_committed { apply(member) } else { discard(member) }?;
     Ok(is_committed)
 }
@@ -108,11 +104,11 @@ fn check_in_place(member: &Member, target: &str) -> io::Result<()> {
 fn commit(member: &Member) -> io::Result<()> {
     let database = &*member.database;
     let len = database.metadata()?.len();
-    write_at(database, 0, MARKER)?;
+    write_at(database, 0, WRITE_MARKER)?;
     // Without the first marker on disk, the others would be damage.
     database.sync_all()?;
     for offset in META_OFFSETS.into_iter().filter(|offset| (1..len).contains(offset)) {
-        write_at(database, offset, MARKER)?;
+        write_at(database, offset, WRITE_MARKER)?;
     }
     database.sync_all()
 }

@@ -18,8 +18,8 @@ use crate::read::request::{compacts_at, v3_request};
 use crate::read::rows::{compacted, excerpt, main_of, scheduled};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
-use crate::repair::compaction_marks;
 use crate::repair::restored_revisions::{Correction, correct};
+use crate::repair::{compaction_marks, misnamed_rows};
 use crate::state::alignment::join;
 use crate::state::divergence::last_covered;
 use crate::state::loss::Loss;
@@ -39,6 +39,7 @@ impl Sources<'_> {
         let (mut base, covered) =
             self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
+        let renamed = misnamed_rows::settle(base.store.backend_mut());
         let invalid_meta = leave_out_invalid_meta(&mut base, &self.damage);
         let (restored, (flawed, _)) = (base.restored.clone(), sequence::flaws(&base.store));
         let is_corrected = |damage: &&DamageAt| {
@@ -70,7 +71,13 @@ impl Sources<'_> {
                 |out: &InvalidRow| out.kind == damage.kind && Some(&out.key) == damage.key.as_ref();
             let is_out = unreadable.iter().any(is_it) || invalid_meta.contains(&damage);
             let what = self.message(damage);
-            if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
+            if is_out {
+                say!("{what} (left out)")
+            } else if renamed.iter().any(is_it) {
+                say!("{what} (kept under the name in use)")
+            } else {
+                say!("{what} (kept unchanged)")
+            }
         }));
         base
     }

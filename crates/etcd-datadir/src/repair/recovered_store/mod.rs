@@ -9,8 +9,8 @@ use ordered::Map;
 use phrase::{Phrase, Say, say};
 
 use self::corrections::{leave_out_invalid_meta, leave_out_unreadable};
-use super::RepairError;
 use super::salvage::{salvage, scan_leaves};
+use super::{RepairError, misnamed_rows};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::rows::main_of;
@@ -173,7 +173,8 @@ impl<'a> Sources<'a> {
         release: Release,
     ) -> Sources<'a> {
         let (path, rules) = (newest_backend(directory), release.rules());
-        let (found, verify::Coverage { ranges: mut covered, suspect }) = verify::backend_damage(directory, &path, release);
+        let (found, verify::Coverage { ranges: mut covered, suspect }) =
+            verify::backend_damage(directory, &path, release);
         let Verification { mut damage, not_checked, .. } = found;
         let backend = BackendFile::at(directory, &path);
         let store = backend.as_ref().ok().and_then(|backend| backend.store(rules).ok());
@@ -230,7 +231,8 @@ impl Sources<'_> {
             Source::OpenedStore => {
                 let base = self.as_it_is(self.store.clone()?);
                 // A repair also reads the entries after a hole, so its matching can leave other rows undecided.
-                let suspect = base.suspect.clone().or(self.suspect.clone().filter(|_| base.done.is_empty()));
+                let suspect =
+                    base.suspect.clone().or(self.suspect.clone().filter(|_| base.done.is_empty()));
                 Some(Base { not_checked: self.not_checked.clone(), suspect, ..base })
             }
             Source::ReadablePages => self.salvaged(),
@@ -315,6 +317,9 @@ impl Sources<'_> {
         base.discarded.extend(
             unreadable.map(|invalid| say!("{}: {}: unreadable", self.path, invalid.record)),
         );
+        let renamed = misnamed_rows::settle(base.store.backend_mut()).into_iter();
+        base.discarded
+            .extend(renamed.map(|row| say!("{} (kept under the name in use)", row.record)));
         let invalid = leave_out_invalid_meta(&mut base, &self.damage).into_iter();
         base.discarded.extend(invalid.map(|damage| say!("{} (left out)", self.message(damage))));
         if !are_revisions {

@@ -278,7 +278,11 @@ impl<'a> Case<'a> {
             && written.term > FIRST_TERM
             && context < LONG_CONTEXT
             && self.truth.rows.values().any(is_repeated);
-        ensure!(!is_due || is_right || is_ambiguous, "the flip in revision {} is not restored", main_of(name));
+        ensure!(
+            !is_due || is_right || is_ambiguous,
+            "the flip in revision {} is not restored",
+            main_of(name)
+        );
         Ok(())
     }
 
