@@ -34,12 +34,13 @@ use self::read_back::Expected;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::contents::REVISION_END;
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::leaves::has_detached_rows;
 use crate::read::masking::masked_text;
 use crate::read::rows::{mark, newest_revision, scheduled};
 use crate::read::wal::Contents;
 use crate::read::{ignored, leftovers, members};
 use crate::state::listing::Pages;
-use crate::verify::{alarm_warning, is_harmful, verify_with_suspect};
+use crate::verify::{alarm_warning, is_harmful, sequence, verify_with_suspect};
 use crate::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
 };
@@ -142,11 +143,11 @@ pub enum ExportError {
     /// Damage hides all revisions of the database.
     #[say("the database has lost its `key` bucket. Run `quorarium repair`, then export the result")]
     NoKeys,
-    /// A damaged compaction marker or consistent index would make the export omit intact revisions.
+    /// A damaged compaction marker, consistent index, key or page number would make the export omit intact revisions.
     #[say(
-        "the database's `meta` bucket is damaged. Run `quorarium repair`, then export the result"
+        "damage hides intact revisions of the database. Run `quorarium repair`, then export the result"
     )]
-    Meta,
+    Omission,
     /// The newest data is in the stand-in's journal.
     #[say("{}: {}", leftovers::INTERRUPTED, leftovers::COMPLETE_WRITE)]
     UnfinishedWrite,
@@ -189,18 +190,12 @@ pub(super) fn export(
         .then(|| directory.database_only());
     let (source, applied) = (without_log.as_ref().unwrap_or(directory), state.applied_index());
     let disputed = state.permission_warning();
-    let (interrupted, revision) = (interrupted_compaction(source), state.store().revision());
+    let (revision, compacts_flaw) = (state.store().revision(), compacts_flaw(&state));
     let mut exported = export_state(source, state, export, store)?;
-    exported.warnings.extend(interrupted.map(finished));
+    exported.warnings.extend(interrupted_compaction(source).map(finished));
     exported.warnings.extend(disputed);
     let (mut found, suspect) = verify_with_suspect(source, None, false);
-    let has = |kind| found.damage.iter().any(|damage| damage.kind == kind);
-    let newest = source.backend().ok().and_then(|file| newest_revision(&file));
-    if (has(DamageKind::CompactRevision) && interrupted.is_some())
-        || (has(DamageKind::ConsistentIndex) && newest > Some(revision))
-    {
-        return Err(ExportError::Meta);
-    }
+    check_omissions(source, &found.damage, revision, compacts_flaw)?;
     exported.warnings.extend(suspect);
     // The state includes entries that only the WAL has lost, and keys that a server would lose.
     let is_lost = |lost: &&Lost| {
@@ -222,6 +217,32 @@ pub(super) fn export(
     }
     exported.warnings.extend(ignored::others(directory));
     Ok(exported)
+}
+
+/// Whether a pending compaction covers a row that does not follow its key's previous version. If the row's key is damaged,
+/// the compaction removes the last version of another key.
+fn compacts_flaw(state: &State) -> bool {
+    let store = state.store();
+    let is_covered = |revision: &i64| *revision <= store.compact_revision();
+    store.compactions().next().is_some() && sequence::flaws(store).0.first().is_some_and(is_covered)
+}
+
+/// Fails if damage makes a state at `revision` omit intact revisions of the database.
+fn check_omissions(
+    source: &DataDir,
+    damage: &[DamageAt],
+    revision: i64,
+    compacts_flaw: bool,
+) -> Result<(), ExportError> {
+    let Ok(file) = source.backend() else { return Ok(()) };
+    let has = |kind| damage.iter().any(|damage| damage.kind == kind);
+    let lacks_pages =
+        || FileBackend::new(file.file().clone()).is_ok_and(|rows| has_detached_rows(&file, &rows));
+    let omits = (has(DamageKind::CompactRevision) && interrupted_compaction(source).is_some())
+        || (has(DamageKind::Value) && compacts_flaw)
+        || (has(DamageKind::ConsistentIndex) && newest_revision(&file) > Some(revision))
+        || (has(DamageKind::MissingRevision) && lacks_pages());
+    if omits { Err(ExportError::Omission) } else { Ok(()) }
 }
 
 /// The warning for a WAL that ends before entry `applied`. It has lost its end, which may have had more entries.

@@ -1,8 +1,9 @@
 //! Finds the rows that the WAL entry of their revision does not write.
 //!
 //! Such a row is damaged only if intact rows confirm the numbering on both sides of the entry. The end of a WAL that
-//! reaches the consistent index confirms it too. The WAL's value replaces the row's only if both have the same key and
-//! length, and no other entry nearby can have written the row. In any other case the row is only suspect, because the matching may be wrong.
+//! reaches the consistent index confirms it too. The WAL's put replaces the row only if both have the same key and length,
+//! or differ in one bit of the key, and no other entry nearby can have written the row. In any other case the row is only
+//! suspect, because the matching may be wrong.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -11,7 +12,7 @@ use bytes::Bytes;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
-use super::attempts::Attempt;
+use super::attempts::{Attempt, Outcome};
 use super::numbering::{Anchor, Evidence};
 use super::{Applied, Matching, SURE};
 use crate::read::masking::key_of_row;
@@ -21,6 +22,7 @@ use crate::read::wal::until;
 use crate::read::writes::{Writes, named};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
+use etcd::proto::rpc::PutRequest;
 
 /// Each differing row costs a search of the entries around it. More such rows are not checked.
 const DIFFERING_MAX: usize = 1000;
@@ -122,7 +124,7 @@ impl Matching {
         });
         let revisions: Vec<i64> = differing.iter().map(|(revision, ..)| *revision).collect();
         for (revision, name, key) in differing {
-            let attempt = writer(revision);
+            let attempt = writer(revision).or_else(|| self.only_put_of(&key, revision));
             match attempt.and_then(|one| self.original(one, applied, backend, &name, &revisions)) {
                 Some(original) => _ = found.damaged.insert(name, original),
                 None => found.suspect.push((revision, key)),
@@ -158,6 +160,16 @@ impl Matching {
         })
     }
 
+    /// The only attempt between the nearest confirmed rows that writes a key.
+    fn only_put_of(&self, key: &[u8], revision: i64) -> Option<&Attempt> {
+        let ((before, after), key) = (self.flanks(revision)?, self.log.key_id(key)?);
+        let between = self.log.attempts[before.position + 1..after.position].iter();
+        let mut puts = between.filter(|one| {
+            one.outcome == Outcome::Undecided && one.writes.iter().any(|write| write.key == key)
+        });
+        puts.next().filter(|_| puts.next().is_none())
+    }
+
     fn stored_row(&self, kv: &KeyValue, is_tombstone: bool) -> StoredRow {
         StoredRow {
             key: self.log.key_id(&kv.key),
@@ -190,15 +202,22 @@ impl Matching {
         name: &[u8],
         differing: &[i64],
     ) -> Option<Bytes> {
-        let kv = KeyValue::decode(backend.get(Bucket::Key, name)?).ok()?;
+        let stored = backend.get(Bucket::Key, name)?;
+        let kv = KeyValue::decode(stored.clone()).ok()?;
         let entry = applied.unloaded.load(until(applied.entries, attempt.index).last()?);
         let writes = Writes::of(*v3_request(&entry)?);
-        let mut puts = writes.puts().filter(|put| put.key == kv.key);
+        let has_flipped_key =
+            |put: &PutRequest| put.value == kv.value && is_a_bit_away(&put.key, &kv.key);
+        let mut puts = writes.puts().filter(|put| put.key == kv.key || has_flipped_key(put));
         let put = puts.next().filter(|put| !put.ignore_value && puts.next().is_none())?;
-        let (revision, is_flipped) = (main_of(name), is_a_bit_away(&put.value, &kv.value));
+        let (revision, is_flipped) =
+            (main_of(name), is_a_bit_away(&put.value, &kv.value) || has_flipped_key(put));
         let (before, after) = self.flanks(revision)?;
+        let (key, value) = (put.key.clone(), put.value.clone());
+        let written = KeyValue { key, value, ..kv.clone() }.encode_to_vec();
         let is_certain = put.value.len() == kv.value.len()
-            && !self.may_be_intact(&kv.value, &put.value)
+            && (is_flipped || attempt.outcome != Outcome::Undecided)
+            && !self.may_be_intact(&stored, &written)
             && (after.evidence != Evidence::End || self.numbering.is_end_exact)
             && !self.numbering.has_gap(before.position, after.position)
             && self.is_term_applied(attempt, revision, is_flipped)
@@ -209,7 +228,7 @@ impl Matching {
                 self.stored_row(&kv, false),
                 differing,
             )?;
-        is_certain.then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
+        is_certain.then(|| written.into())
     }
 
     /// Whether earlier anchors show that the database has applied an attempt's term. After a WAL was truncated, a server
@@ -224,10 +243,11 @@ impl Matching {
     /// Whether an attempt's revision does not depend on a later term, whose first entries a server may have skipped.
     fn is_counted_within_term(&self, attempt: &Attempt, before: Anchor, after: Anchor) -> bool {
         let attempts = &self.log.attempts;
-        let last = &attempts[after.position.min(attempts.len() - 1)];
+        let term = attempts.get(after.position).map_or(self.last_term, |next| next.term);
         let mut earlier =
             attempts[before.position + 1..].iter().take_while(|one| one.index < attempt.index);
-        last.term == attempt.term || earlier.all(|one| one.least_revisions() == 1)
+        let names_revision = attempt.guard.is_some_and(|(_, revision)| revision > 0);
+        term == attempt.term || names_revision || earlier.all(|one| one.least_revisions() == 1)
     }
 
     /// Whether a row cannot instead be intact, with a damaged neighbor that has misled the numbering. `differing` has the

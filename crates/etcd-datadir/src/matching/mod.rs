@@ -26,6 +26,7 @@ use self::attempts::{Attempt, Log};
 use self::numbering::{Anchor, Numbering};
 use self::puts::Record;
 use crate::read::backend::contents::REVISION_END;
+use crate::read::differences::has_other_digits;
 use crate::read::rows::{compacted, digest, is_a_bit_away};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
@@ -54,6 +55,8 @@ pub(crate) struct Applied<'a> {
 pub(crate) struct Matching {
     log: Log,
     numbering: Numbering,
+    /// The term of the WAL's last entry.
+    last_term: u64,
     /// The revision up to which the database may lack rows, or 0.
     compacted: i64,
 }
@@ -77,7 +80,8 @@ impl Matching {
         let Rows { records, last, is_last_known } = Rows::of(&log, backend, compacted);
         let is_end_known = applied.is_end_known && is_last_known;
         let numbering = Numbering::of(&mut log, &records, last, is_end_known);
-        Matching { log, numbering, compacted }
+        let last_term = applied.entries.last().map_or(0, |last| last.term);
+        Matching { log, numbering, last_term, compacted }
     }
 
     pub(crate) fn log(&self) -> &Log {
@@ -104,23 +108,28 @@ impl Matching {
         self.numbering.has_distinct_row
     }
 
-    /// Whether a `stored` value may be intact, although the numbering expects the `written` one there. The numbering is
+    /// Whether a `stored` row may be intact, although the numbering expects the `written` one there. The numbering is
     /// wrong if the consistent index is, or if a server has skipped entries after its WAL was truncated.
     pub(crate) fn may_be_intact(&self, stored: &[u8], written: &[u8]) -> bool {
-        let (log, attempts) = (&self.log, &self.log.attempts);
-        if !self.confirms_index() && (!is_a_bit_away(stored, written) || log.puts_of(stored) > 0) {
+        let [value, expected] =
+            [stored, written].map(|row| Row::read(row).map_or(&[][..], |row| row.value));
+        let is_flipped = || is_a_bit_away(value, expected) && self.log.puts_of(value) == 0;
+        if !self.confirms_index() && !is_flipped() {
             return true;
         }
-        let has_later_term = attempts.last().is_some_and(|last| !self.is_first_term(last.term));
-        let is_repeated = |value| log.puts_of(value) > 1;
-        has_later_term
-            && stored != written
-            && (is_repeated(stored) || (self.numbering.has_misplaced_row && is_repeated(written)))
+        let is_repeated = |one| value != expected && self.log.puts_of(one) > 1;
+        let is_plausible = || is_repeated(expected) || has_other_digits(stored, written);
+        self.has_later_term()
+            && (is_repeated(value) || (self.numbering.has_misplaced_row && is_plausible()))
     }
 
     /// Whether the WAL has no write from an earlier term.
     pub(crate) fn is_first_term(&self, term: u64) -> bool {
         self.log.attempts.first().is_none_or(|first| first.term == term)
+    }
+
+    pub(crate) fn has_later_term(&self) -> bool {
+        !self.is_first_term(self.last_term)
     }
 
     pub(crate) fn is_last_attempt_applied(&self) -> bool {

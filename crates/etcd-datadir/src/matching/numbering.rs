@@ -183,7 +183,9 @@ impl Numbering {
         };
         let rows = LazyCell::new(|| {
             let mut rows: BTreeMap<u128, usize> = BTreeMap::new();
-            records.iter().for_each(|record| *rows.entry(record.value).or_default() += 1);
+            for record in records {
+                *rows.entry(record.value).or_default() += 1;
+            }
             rows
         });
         records.iter().rev().any(|record| {

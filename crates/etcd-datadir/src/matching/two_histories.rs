@@ -9,11 +9,12 @@
 use phrase::{Phrase, Text, text};
 
 use crate::DataDir;
+use crate::read::differences::is_filled;
 use crate::read::members;
 use crate::read::request::v3_request;
 use crate::read::rows::{Newest, is_a_bit_away, scheduled};
 use crate::read::unloaded::is_write;
-use crate::read::wal::{Contents, unloaded_log, until};
+use crate::read::wal::{Contents, has_later_term, unloaded_log, until};
 use crate::read::whole_history::{self, OlderLog};
 use crate::read::writes::{Writes, may_have_refused};
 use etcd::mvcc::FileBackend;
@@ -78,8 +79,8 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
     let (mut count, mut certain, mut conditional) = (0, 0, 0);
     for writes in unloaded.load_each(applied).rev().filter_map(|entry| with_puts(&entry)) {
         // The conditional puts after this one may all have failed.
-        let is_flipped = |put| certain == 0 && newest.is_flipped_from(put);
-        if writes.puts().any(|put| newest.may_come_from(put, count == 0) || is_flipped(put)) {
+        let is_damaged = |put| certain == 0 && newest.is_damaged_from(put);
+        if writes.puts().any(|put| newest.may_come_from(put, count == 0) || is_damaged(put)) {
             return None;
         }
         count += 1;
@@ -87,7 +88,7 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
         conditional += usize::from(writes.has_plain_puts() && writes.is_conditional());
     }
     let is_foreign = if chosen == ChosenHistory::Log {
-        !may_be_continued(directory, applied, newest.revision)
+        !may_be_continued(directory, applied, index, newest.revision)
     } else if count == 0 {
         let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
         let is_doubtful = has_writes(later) && !has_writes(applied) && !is_unused(directory, index);
@@ -105,12 +106,8 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
 
 /// Whether a complete WAL may have been truncated and continued in a new term. Its own database then lists its member, and
 /// has fewer revisions than applied entries.
-fn may_be_continued(directory: &DataDir, applied: &[raft::Entry], revision: i64) -> bool {
-    let Some(last) = applied.last() else { return false };
-    // Members bootstrap in term 1.
-    applied.iter().any(|entry| (2..last.term).contains(&entry.term))
-        && revision.unsigned_abs() < last.index
-        && members::is_listed(directory)
+fn may_be_continued(directory: &DataDir, log: &[raft::Entry], index: u64, revision: i64) -> bool {
+    has_later_term(log) && revision.unsigned_abs() < index && members::is_listed(directory)
 }
 
 /// Whether the WAL starts at `index` and has committed nothing since, as `repair` leaves it.
@@ -131,9 +128,10 @@ fn with_puts(entry: &raft::Entry) -> Option<Writes> {
 }
 
 impl Newest {
-    /// Whether this row has the put's key, and its value except for one bit.
-    fn is_flipped_from(&self, put: &PutRequest) -> bool {
-        put.key == self.kv.key && is_a_bit_away(&put.value, &self.kv.value)
+    /// Whether this row has the put's key, and its value except for one bit or for bytes that are overwritten alike.
+    fn is_damaged_from(&self, put: &PutRequest) -> bool {
+        let KeyValue { key, value, .. } = &self.kv;
+        put.key == key && (is_a_bit_away(value, &put.value) || is_filled(value, &put.value))
     }
 
     /// Whether a put may have written this row, or the key that it deletes. Pages have no checksums, so one flipped bit

@@ -3,10 +3,12 @@
 
 pub(crate) mod backend;
 pub(crate) mod detached_log;
+pub(crate) mod differences;
 pub(crate) mod error;
 pub(crate) mod etcd_2;
 pub(crate) mod ignored;
 pub(crate) mod kind;
+pub(crate) mod leaves;
 pub(crate) mod leftovers;
 pub(crate) mod log;
 pub mod masking;

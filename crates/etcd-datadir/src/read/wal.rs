@@ -236,6 +236,12 @@ fn read_outline(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) {
     (entries, unloaded)
 }
 
+/// Whether the entries are from more than one term with a leader. Members bootstrap in term 1.
+pub(crate) fn has_later_term(entries: &[raft::Entry]) -> bool {
+    let last = entries.last().map_or(0, |last| last.term);
+    entries.iter().any(|entry| (2..last).contains(&entry.term))
+}
+
 /// Like `whole_log`, without the data of writes.
 pub(crate) fn log_outline(directory: &DataDir) -> &[raft::Entry] {
     unloaded_log(directory).0

@@ -24,7 +24,7 @@ pub(super) fn agreed(
         let between = revisions.iter().filter(|revision| (began + 1..=end).contains(revision));
         i64::try_from(between.count()) == Ok(end - began)
     };
-    let is_beyond_rows = began > store.revision() && is_requested(began);
+    let is_beyond_rows = is_requested(began) && revisions(&backend).last() < Some(&began);
     let is_began = is_beyond_rows || (began < completed && is_all_there());
     let right = if is_began { began } else { completed };
     for name in REVISIONS_OF_META {

@@ -18,12 +18,14 @@ mod compaction_marks;
 mod copy;
 mod database_only;
 mod flipped_bits;
+mod gaps;
 mod misnamed_rows;
 mod raft_log;
 mod rebuild;
 mod recovered_store;
 mod restored_revisions;
 mod salvage;
+mod twin_tombstones;
 
 use files::NewFiles;
 use files::report::Served;

@@ -170,7 +170,7 @@ fn lost_entries(entries: &RaftLog, applied: u64, following: &[raft::Entry]) -> O
     })
 }
 
-/// Reports missing entries whose existence a commit index, a snapshot or the backend proves.
+/// Reports missing entries whose existence a commit index, a snapshot, the backend or a segment's name proves.
 fn known_of(
     directory: &DataDir,
     scan: &Scan,
@@ -180,7 +180,10 @@ fn known_of(
     let snapshots = snap::files(directory).filter_map(snap::name).map(|name| name.index);
     let backend = directory.backend().and_then(|backend| backend.consistent_index());
     let backend = backend.ok().filter(|_| !is_database_foreign);
-    let last = snapshots.chain(backend).chain([scan.commit]).max()?;
+    let breaks = scan.damage.iter().filter(|damage| damage.kind == DamageKind::Chain);
+    let names = breaks.filter_map(|damage| directory.segment(damage.file.rsplit('/').next()?));
+    let before_segments = names.map(|segment| segment.name.first_index.saturating_sub(1));
+    let last = snapshots.chain(backend).chain(before_segments).chain([scan.commit]).max()?;
     let message = || say!("entries {} to {last}: missing from the WAL", applied + 1);
     (last > applied).then(message)
 }

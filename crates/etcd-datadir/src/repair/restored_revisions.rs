@@ -65,7 +65,14 @@ pub(super) fn correct(
         if right.is_none() && (revision < first || is_left(key) || is_compacting) {
             return;
         }
-        match (divergence.take(key, value, right.as_ref()), right) {
+        // Salvaging can bring compacted rows back from free pages.
+        let is_salvaged = are_pages_lost && right.is_none() && revision <= compact;
+        let found = if is_salvaged {
+            RowMatch::Damaged
+        } else {
+            divergence.take(key, value, right.as_ref())
+        };
+        match (found, right) {
             (RowMatch::Same, _) => {}
             (RowMatch::Another, right) => {
                 kept.insert(revision, key_of(right.as_deref().unwrap_or(value)));

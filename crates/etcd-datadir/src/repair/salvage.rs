@@ -7,17 +7,19 @@ use bytes::Bytes;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
+use super::{gaps, twin_tombstones};
 use crate::read::backend::check_pair;
-use crate::read::rows::{compacted, is_a_bit_away, main_of, mark};
+use crate::read::leaves::{each_row, revision_of};
+use crate::read::rows::{is_a_bit_away, main_of, mark};
 use crate::state::loss::{Loss, LostData};
 use crate::{BackendError, BackendFile};
-use bolt::{self, Problem, Salvaged};
+use bolt::{self, Fault, Problem, Salvaged};
 use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use etcd::proto::mvccpb::KeyValue;
 
 /// Maximum number of losses to list for each bucket.
-const SHOWN: usize = 100;
+pub(super) const SHOWN: usize = 100;
 
 /// Builds a store from the readable data and returns it with the losses. Fails if the root bucket or the consistent
 /// index is unreadable.
@@ -37,36 +39,8 @@ pub(super) fn salvage(
         };
         let mut losses = Losses { bucket, before: 0, open: Vec::new(), held: Vec::new(), more: 0 };
         found.salvage(&mut |next| match next {
-            Salvaged::Lost(problem) => {
-                losses.note(say!("page {}: {}", problem.page, problem.fault));
-            }
-            // Its revision is wrong, so it must not bound a loss.
-            Salvaged::Pair(key, _)
-                if bucket == Bucket::Key && is_moved_tombstone(&backend, key) =>
-            {
-                losses.note(say!("a deletion has the same revision as a put"));
-            }
-            Salvaged::Pair(key, value) => {
-                let value = Bytes::copy_from_slice(value);
-                match check_pair(bucket, key, &value) {
-                    Ok(()) => {
-                        losses.end_at(Some(key));
-                        backend.put(bucket, key, value);
-                    }
-                    Err(detail) => {
-                        let kept =
-                            with_possible_version(key, &value).filter(|_| bucket == Bucket::Key);
-                        losses.note(if kept.is_some() {
-                            say!("{detail}; kept with a lower version")
-                        } else {
-                            detail
-                        });
-                        if let Some(value) = kept {
-                            backend.put(bucket, key, value);
-                        }
-                    }
-                }
-            }
+            Salvaged::Lost(problem) => losses.note(described(&problem)),
+            Salvaged::Pair(key, value) => take_pair(&mut backend, &mut losses, key, value),
         });
         losses.end_at(None);
         lost.append(&mut losses.held);
@@ -74,9 +48,17 @@ pub(super) fn salvage(
             (losses.more > 0).then(|| (LostData::More(losses.more, bucket), Phrase::new())),
         );
     }
+    for twin in twin_tombstones::separate(file, &mut backend) {
+        let is_near = |range: RangeInclusive<i64>| {
+            twin.abs_diff(*range.start()).max(twin.abs_diff(*range.end())) <= 1
+        };
+        lost.retain(|(held, _)| !held.revisions().is_some_and(is_near));
+    }
     regain(file, &mut backend, &mut lost);
     note_cut_revisions(&backend, &mut lost);
-    note_gaps(&backend, &mut lost);
+    let mut gaps = gaps::find(file, &backend, &lost);
+    regain(file, &mut backend, &mut gaps);
+    lost.append(&mut gaps);
     lost.extend(impossible(&mut backend).into_iter().map(|revision| {
         (LostData::PartOfRevision(revision), say!("a deletion has the same revision as a put"))
     }));
@@ -85,6 +67,38 @@ pub(super) fn salvage(
     let store = store.map_err(|error| BackendError::Restore { path: path(), error })?;
     let placed = |(held, wrong)| Loss { path: path(), held, wrong };
     Ok((store, lost.into_iter().map(placed).collect()))
+}
+
+/// Stores a pair if it is valid, and otherwise notes its loss.
+fn take_pair(backend: &mut FileBackend, losses: &mut Losses, key: &[u8], value: &[u8]) {
+    let (bucket, value) = (losses.bucket, Bytes::copy_from_slice(value));
+    // A row with a wrong revision must not bound a loss.
+    if bucket == Bucket::Key && is_moved_tombstone(backend, key) {
+        return losses.note(say!("a deletion has the same revision as a put"));
+    }
+    // A flipped bit has moved it before its predecessor, which then seemed to be out of order.
+    if !losses.open.is_empty() && revision_but_for_a_bit(key, &value) > Some(main_of(key)) {
+        return;
+    }
+    let Err(detail) = check_pair(bucket, key, &value) else {
+        losses.end_at(Some(key));
+        return backend.put(bucket, key, value);
+    };
+    match with_possible_version(key, &value).filter(|_| bucket == Bucket::Key) {
+        Some(kept) => {
+            losses.note(say!("{detail}; kept with a lower version"));
+            backend.put(bucket, key, kept);
+        }
+        None => losses.note(detail),
+    }
+}
+
+fn described(Problem { page, fault, .. }: &Problem) -> Phrase {
+    let wrong = say!("page {page}: {fault}");
+    if matches!(fault, Fault::ElementOutOfPage { .. }) {
+        return say!("{wrong}; a damaged count may also list elements that never existed");
+    }
+    wrong
 }
 
 /// Adds that a loss may have begun within the revision before it, if the store has revisions with several rows.
@@ -97,40 +111,6 @@ fn note_cut_revisions(backend: &FileBackend, lost: &mut [(LostData, Phrase)]) {
         if let LostData::Revisions(from @ 3.., _) = held {
             *wrong = say!("{wrong}; the end of revision {} may be lost too", *from - 1);
         }
-    }
-}
-
-/// Adds the gaps in the history that no unreadable page or element explains. A flipped bit in a row's key leaves one.
-fn note_gaps(backend: &FileBackend, lost: &mut Vec<(LostData, Phrase)>) {
-    let known: Vec<_> = lost.iter().filter_map(|(held, _)| held.revisions()).collect();
-    let wrong = if lost.iter().any(|(held, _)| *held == LostData::Keys(Bucket::Meta)) {
-        say!("the database has no such rows, but a compaction may have removed them")
-    } else {
-        say!("the database has no such rows")
-    };
-    let (mut before, mut gaps) = (Revision::new(compacted(backend).max(1), i64::MAX), Vec::new());
-    backend.each(Bucket::Key, &mut |key, _| {
-        let next = Revision::from_bytes(key).map(|stored| stored.revision);
-        let Some(next) = next.filter(|next| *next > before) else { return };
-        let is_known = |gap: &LostData| {
-            let Some(gap) = gap.revisions() else { return false };
-            known.iter().any(|one| one.contains(gap.start()) && one.contains(gap.end()))
-        };
-        gaps.extend(gap(before, next).filter(|gap| !is_known(gap)).map(|gap| (gap, wrong.clone())));
-        before = next;
-    });
-    let more = gaps.len().saturating_sub(SHOWN) as u64;
-    lost.extend(gaps.into_iter().take(SHOWN));
-    lost.extend((more > 0).then(|| (LostData::More(more, Bucket::Key), Phrase::new())));
-}
-
-/// What is missing between two rows.
-fn gap(before: Revision, next: Revision) -> Option<LostData> {
-    let (from, to) = (before.main + 1, next.main - i64::from(next.sub == 0));
-    if next.main == before.main {
-        (next.sub - 1 > before.sub).then_some(LostData::PartOfRevision(next.main))
-    } else {
-        (from <= to).then_some(LostData::Revisions(from, Some(to)))
     }
 }
 
@@ -167,17 +147,6 @@ pub(super) fn scan_leaves(
     Some((store, vec![loss]))
 }
 
-/// Visits the pairs of all leaf pages in any order. A `key` bucket that is too small to have a page counts as a leaf.
-fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
-    file.file().each_strewn(visit);
-    let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok().flatten();
-    let Some(inline) = bucket.filter(|bucket| bucket.root_page().is_none()) else { return };
-    let mut cursor = inline.cursor();
-    while let Ok(Some(item)) = cursor.next() {
-        visit(&item.key, &item.value);
-    }
-}
-
 fn is_moved_tombstone(backend: &FileBackend, key: &[u8]) -> bool {
     let tombstone = Revision::from_bytes(key).filter(|stored| stored.tombstone);
     tombstone.is_some_and(|stored| backend.get(Bucket::Key, &stored.revision.to_bytes()).is_some())
@@ -197,16 +166,6 @@ fn impossible(backend: &mut FileBackend) -> Vec<i64> {
         backend.delete(Bucket::Key, key);
     }
     found.iter().map(|key| main_of(key)).collect()
-}
-
-/// Returns the revision of a row that passes all validity checks.
-fn revision_of(key: &[u8], value: &[u8]) -> Option<i64> {
-    let stored = Revision::from_bytes(key)?;
-    let main = stored.revision.main;
-    let names_itself =
-        |kv: KeyValue| !kv.key.is_empty() && (stored.tombstone || kv.mod_revision == main);
-    let is_sound = check_pair(Bucket::Key, key, &Bytes::copy_from_slice(value)).is_ok();
-    (is_sound && KeyValue::decode(value).is_ok_and(names_itself)).then_some(main)
 }
 
 /// Returns the revision in a row's value if the row's key differs from it in one bit.

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use bytes::Bytes;
 use prost::Message as _;
 
 use super::State;
@@ -15,6 +16,7 @@ use super::compacted::without_compactions;
 use super::loss::Loss;
 use crate::matching::{Matching, SURE};
 use crate::read::backend::contents::REVISIONS_OF_META;
+use crate::read::differences::has_other_digits;
 use crate::read::request::v3_request;
 use crate::read::rows::{main_of, rows_at};
 use crate::read::unloaded::Unloaded;
@@ -52,8 +54,7 @@ pub(crate) fn join(
         let earlier = Store::restore(earlier, store.rules()).ok()?;
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
         let made = State::witnessed(earlier, unloaded.load_each(entries), &witness).ok()?;
-        let made =
-            if matching.is_first_term(entries[0].term) { made } else { made.in_later_term() };
+        let made = placed_in_term(made, matching, passed, entries[0].term);
         let disagrees = |(index, revision): &(u64, i64)| made.entry_of(*revision) != Some(*index);
         let renumbered = matching.confirmed((index, indexes.1)).find(disagrees).map(|(_, at)| at);
         // Revisions after the store's last one replace nothing.
@@ -99,14 +100,28 @@ fn differences(backend: &FileBackend, made: &State, is_whole: bool) -> BTreeSet<
     found
 }
 
-/// Whether a valid put that differs from the replay's at a revision may be intact, with a wrong numbering.
+/// Whether a valid row that differs from the replay's at a revision may be intact, with a wrong numbering.
 fn may_be_intact(backend: &FileBackend, made: &State, matching: &Matching, revision: i64) -> bool {
     rows_at(backend, revision).iter().any(|(name, row)| {
-        let written = made.store().backend().get(Bucket::Key, name).unwrap_or_default();
-        let written = Row::read(&written).map_or(&[][..], |row| row.value);
-        let stored = Row::read(row).filter(|row| row.mod_revision == revision);
-        stored.is_some_and(|stored| matching.may_be_intact(stored.value, written))
+        let written = made.store().backend().get(Bucket::Key, name);
+        if Revision::from_bytes(name).is_some_and(|stored| stored.tombstone) {
+            let is_other = |written: Bytes| has_other_digits(row, &written);
+            return matching.has_later_term() && written.is_none_or(is_other);
+        }
+        Row::read(row).is_some_and(|row| row.mod_revision == revision)
+            && matching.may_be_intact(row, &written.unwrap_or_default())
     })
+}
+
+/// Tells a replay that starts in `term`, after the entries `passed`, whether that is a later term of the WAL.
+fn placed_in_term(made: State, matching: &Matching, passed: &[raft::Entry], term: u64) -> State {
+    if matching.is_first_term(term) {
+        return made;
+    }
+    let in_term = &passed[passed.partition_point(|entry| entry.term < term)..];
+    let indexes =
+        in_term.first().zip(in_term.last()).map(|(first, last)| (first.index, last.index));
+    made.in_later_term(indexes.map_or(0, |indexes| matching.confirmed(indexes).count()))
 }
 
 fn content(row: &[u8]) -> Option<(&[u8], &[u8], i64)> {

@@ -17,6 +17,10 @@ use prost::Message as _;
 
 use crate::State;
 use crate::matching::SURE;
+use crate::read::differences::{
+    has_another_value, has_another_version, has_other_digits, has_other_length, is_other_put,
+    is_zeroed,
+};
 use crate::read::rows::{digest, is_a_bit_away, main_of, rows_at};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row, Store};
 use etcd::proto::mvccpb::KeyValue;
@@ -31,6 +35,18 @@ pub(crate) enum RowMatch {
     Damaged,
     /// The row is valid but different, so the WAL may have a different history.
     Another,
+}
+
+/// How a valid row differs from the replay's row.
+enum Difference {
+    /// No client writes this.
+    Unnatural,
+    /// Damage explains it better than a different write.
+    Odd,
+    /// Either explains it.
+    Plausible,
+    /// No damage explains it.
+    OtherPut,
 }
 
 /// Compares a store's revisions, in order, with the replay.
@@ -114,19 +130,40 @@ impl<'a> Divergence<'a> {
         let Some(made) = made else {
             return self.has_agreed(revision, 1) && self.is_written_at(revision, row);
         };
-        // Lost writes that a compaction has removed show only in the versions of later rows.
-        let is_plausible = self.has_repeated_value(row, made)
-            || (self.is_compacted && has_another_version(row, made));
-        let is_unnatural = !is_plausible && (is_a_bit_away(row, made) || is_zeroed(row, made));
-        let enough = match (self.ends_alike, is_unnatural) {
-            (true, true) => 1,
-            (false, true) => SURE,
-            (true, false) if is_other_put(row, made) => return false,
-            (true, false) if is_plausible => SURE_IF_PLAUSIBLE,
-            (true, false) => SURE,
-            (false, false) => return false,
+        let enough = match (self.difference(row, made), self.ends_alike) {
+            (Difference::Unnatural, true) => 1,
+            (Difference::Unnatural, false) | (Difference::Odd, true) => SURE,
+            (Difference::Plausible, true) => SURE_IF_PLAUSIBLE,
+            (Difference::Odd | Difference::Plausible, false) | (Difference::OtherPut, _) => {
+                return false;
+            }
         };
         self.has_agreed(revision, enough)
+    }
+
+    fn difference(&self, row: &[u8], made: &[u8]) -> Difference {
+        let (is_flipped, is_number) = (is_a_bit_away(row, made), has_other_digits(row, made));
+        // Lost writes that a compaction has removed show only in the versions of later rows.
+        let is_plausible = self.has_repeated_value(row, made)
+            || (is_number && !is_flipped)
+            || (self.is_compacted && has_another_version(row, made));
+        if is_zeroed(row, made) || (is_flipped && !is_number && !is_plausible) {
+            Difference::Unnatural
+        } else if is_other_put(row, made) {
+            Difference::OtherPut
+        } else if is_plausible {
+            Difference::Plausible
+        } else {
+            Difference::Odd
+        }
+    }
+
+    /// Takes a row that a finished compaction has left in the store, and the same compaction has not left in the replay.
+    pub(crate) fn take_unwritten(&mut self, key: &[u8], row: &[u8], compact: i64) {
+        let is_put = Revision::from_bytes(key).is_some_and(|stored| !stored.tombstone);
+        if is_put && is_whole(key, row) && !self.made.is_of_first_term(compact) {
+            self.first.get_or_insert(main_of(key));
+        }
     }
 
     /// Whether the replay has this row under another sub revision.
@@ -212,9 +249,10 @@ impl<'a> Divergence<'a> {
     /// Like `is_applied`, with `enough` as the required number of matches.
     fn has_agreed(&self, revision: i64, enough: usize) -> bool {
         let before = self.made.term_of(revision).1;
-        // The store has applied the first term, or the two would not have been aligned.
+        let earlier =
+            if before == self.made.begins_after() { self.made.earlier_matches() } else { 0 };
         self.made.is_of_first_term(revision)
-            || (self.agreed > before && self.agreed_in_term >= enough)
+            || (self.agreed > before && earlier + self.agreed_in_term >= enough)
     }
 
     /// Whether a revision could be either damage or a different put.
@@ -241,41 +279,6 @@ fn is_whole(key: &[u8], value: &[u8]) -> bool {
     })
 }
 
-/// A damaged length truncates or extends a row. Other damage preserves its length.
-fn has_other_length(row: &[u8], made: &[u8]) -> bool {
-    made.len() != row.len() && !made.starts_with(row) && !row.starts_with(made)
-}
-
-/// Whether two valid rows differ in a way that no run of damaged bytes explains. Such a run cannot cross `mod_revision`.
-fn is_other_put(row: &[u8], made: &[u8]) -> bool {
-    let (Ok(kv), Ok(other)) = (KeyValue::decode(row), KeyValue::decode(made)) else { return false };
-    has_other_length(row, made)
-        || ((&kv.key, kv.create_revision) != (&other.key, other.create_revision)
-            && (kv.version, &kv.value) != (other.version, &other.value))
-}
-
-/// Whether a row is `made` with zeros in place of several bytes, as at the edge of a zeroed sector.
-fn is_zeroed(row: &[u8], made: &[u8]) -> bool {
-    let differing = || row.iter().zip(made).filter(|(stored, made)| stored != made);
-    row.len() == made.len() && differing().count() >= 4 && differing().all(|(byte, _)| *byte == 0)
-}
-
-/// Whether two rows differ only in `create_revision` and `version`.
-fn has_another_version(one: &[u8], other: &[u8]) -> bool {
-    let (Ok(one), Ok(other)) = (KeyValue::decode(one), KeyValue::decode(other)) else {
-        return false;
-    };
-    KeyValue { create_revision: other.create_revision, version: other.version, ..one } == other
-}
-
-/// Whether two rows differ only in a value of the same length.
-fn has_another_value(one: &[u8], other: &[u8]) -> bool {
-    let (Ok(one), Ok(other)) = (KeyValue::decode(one), KeyValue::decode(other)) else {
-        return false;
-    };
-    one.value.len() == other.value.len() && KeyValue { value: other.value.clone(), ..one } == other
-}
-
 /// The last revision that the store and the replay share, or `i64::MAX` if they have the same history. `is_all` means
 /// that the store has applied no entry beyond the WAL.
 pub(crate) fn last_covered(
@@ -290,12 +293,19 @@ pub(crate) fn last_covered(
     let (consecutive, end) =
         ((!are_pages_lost).then_some(compact), is_all.then(|| store.revision()));
     let mut divergence = Divergence::new(made, consecutive, end);
+    // Rows that are salvaged from free pages may be compacted ones.
+    let is_compacted_alike = !are_pages_lost
+        && made.begins_after() <= 1
+        && log.compact_revision() == store.compact_revision()
+        && store.compactions().next().is_none();
     store.backend().each(Bucket::Key, &mut |key, value| {
         let (revision, written) = (main_of(key), log.backend().get(Bucket::Key, key));
         // The histories can part below the compact revision too.
         let is_kept = written.is_some() && revision > made.begins_after();
         if is_kept || (compact + 1..=last).contains(&revision) {
             divergence.take(key, value, written.as_ref());
+        } else if is_compacted_alike && written.is_none() && revision <= compact {
+            divergence.take_unwritten(key, value, compact);
         }
     });
     divergence.after().unwrap_or(i64::MAX)

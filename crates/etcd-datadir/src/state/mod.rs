@@ -55,8 +55,8 @@ pub struct State {
     uncommitted: Option<Uncommitted>,
     /// The terms of the entries that were applied, and the revision before each.
     terms: Vec<(u64, i64)>,
-    /// Whether the WAL has an earlier term than these entries.
-    is_of_later_term: bool,
+    /// If the WAL has an earlier term than these entries: how many rows of their first term match before them.
+    earlier_matches: Option<usize>,
     /// The index of each entry that wrote revisions, with its last revision.
     made: Vec<(u64, i64)>,
     /// The checks to use when no database shows an entry's outcome.
@@ -208,7 +208,7 @@ impl State {
             passwords: Passwords::default(),
             uncommitted: None,
             terms: Vec::new(),
-            is_of_later_term: false,
+            earlier_matches: None,
             made: Vec::new(),
             booting: Booting::BEFORE_3_7,
             disputed: SharedSet::new(),
@@ -330,12 +330,17 @@ impl State {
     /// Whether a revision is from the first term that had a leader, or predates the entries. Members bootstrap in term 1.
     pub(crate) fn is_of_first_term(&self, revision: i64) -> bool {
         let first = self.terms.iter().map(|(term, _)| *term).find(|term| *term > 1);
-        !self.is_of_later_term && first.is_none_or(|first| self.term_of(revision).0 <= first)
+        self.earlier_matches.is_none()
+            && first.is_none_or(|first| self.term_of(revision).0 <= first)
     }
 
     /// Marks a replay that starts after the WAL's first term. A server may have skipped its first entries.
-    pub(crate) fn in_later_term(self) -> State {
-        State { is_of_later_term: true, ..self }
+    pub(crate) fn in_later_term(self, earlier_matches: usize) -> State {
+        State { earlier_matches: Some(earlier_matches), ..self }
+    }
+
+    pub(crate) fn earlier_matches(&self) -> usize {
+        self.earlier_matches.unwrap_or(0)
     }
 
     /// The entry that wrote a revision. Returns `None` if the revision predates the entries or does not exist yet.

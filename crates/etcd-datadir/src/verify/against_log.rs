@@ -22,7 +22,7 @@ use crate::read::members;
 use crate::read::request::v3_request;
 use crate::read::rows::{compacted, main_of, newest_revision};
 use crate::read::unloaded::Unloaded;
-use crate::read::wal::{unloaded_log, until};
+use crate::read::wal::{has_later_term, unloaded_log, until};
 use crate::read::whole_history;
 use crate::read::whole_history::OlderLog;
 use crate::state::alignment::join;
@@ -417,12 +417,9 @@ impl StoreAndLog<'_> {
         found: &mut Vec<DamageAt>,
     ) -> Result<CommonRange, Incomparable> {
         let StoreAndLog { directory, path, contents, .. } = self;
-        let compacted = Compaction::of(contents).map_err(|exit| exit.reason)?.revision();
-        let before = compacted.max(made.store().compact_revision()).max(made.begins_after());
-        // If the WAL has all applied entries, the store must have no revision beyond the replay.
-        let last = if is_all { i64::MAX } else { made.store().revision() };
+        let compaction = Compaction::of(contents).map_err(|exit| exit.reason)?;
         let mut comparison =
-            Comparison::new(path, contents, made, before + 1..=last, self.last_revision());
+            Comparison::new(path, contents, made, compaction, is_all, self.last_revision());
         let walk = contents.each("key", &mut |pair| {
             comparison.take(pair);
             Ok(())
@@ -450,7 +447,7 @@ impl StoreAndLog<'_> {
                 buckets::check(self.path, self.contents, &covered.made, &loaded, not_checked)?;
             differences.extend(others);
             // Damage does not change both markers alike, but a truncated WAL can lose the request.
-            let is_lost = compaction.is_complete() && !covered.made.is_of_first_term(i64::MAX);
+            let is_lost = compaction.is_complete() && has_later_term(log);
             if !is_lost && !compaction.is_made(made, log, later) {
                 let detail =
                     say!("compacted at revision {stored}, but at {made} according to the WAL");
@@ -513,7 +510,7 @@ fn not_covered(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<P
         None => say!("values from revision {since}: the WAL has a different history"),
         Some(next) => say!(
             "values in revisions {since} to {}: the WAL has a different history",
-            next.begins_after()
+            next.begins_after().max(since)
         ),
     };
     Some(say!("{differ}, as after --force-new-cluster or a WAL truncation"))

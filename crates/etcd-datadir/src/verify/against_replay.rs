@@ -7,6 +7,7 @@ use files::report::{DamageAt, DamageKind};
 use phrase::{Phrase, say, text};
 use prost::Message as _;
 
+use super::compaction::Compaction;
 use super::mapped::Pair;
 use super::pages::Contents;
 use crate::State;
@@ -49,6 +50,8 @@ pub(super) struct Comparison<'a> {
     made: &'a FileBackend,
     /// The revisions that the WAL covers.
     covered: RangeInclusive<i64>,
+    /// The revision of a finished compaction that a replay from the first entry has run too.
+    compacted_alike: Option<i64>,
     /// The numbers of matching and differing revisions.
     same: usize,
     others: usize,
@@ -57,22 +60,28 @@ pub(super) struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    /// `last` is the database's last revision.
+    /// `is_all` means that the WAL has all applied entries. `last` is the database's last revision.
     pub(super) fn new(
         path: &'a str,
         contents: &'a Contents,
         state: &'a State,
-        covered: RangeInclusive<i64>,
+        compaction: Compaction,
+        is_all: bool,
         last: i64,
     ) -> Self {
+        let (stored, replayed) = (compaction.revision(), state.store().compact_revision());
+        let before = stored.max(replayed).max(state.begins_after());
+        // If the WAL has all applied entries, the store must have no revision beyond the replay.
+        let covered = before + 1..=if is_all { i64::MAX } else { state.store().revision() };
+        let is_alike = stored == replayed && compaction.is_complete() && state.begins_after() <= 1;
         let made = state.store().backend();
-        let last = (*covered.end() == i64::MAX).then_some(last);
-        let divergence = Divergence::new(state, Some(*covered.start() - 1), last);
+        let divergence = Divergence::new(state, Some(before), is_all.then_some(last));
         Comparison {
             path,
             contents,
             made,
             covered,
+            compacted_alike: is_alike.then_some(stored),
             same: 0,
             others: 0,
             divergence,
@@ -86,6 +95,9 @@ impl<'a> Comparison<'a> {
         let is_all = *self.covered.end() == i64::MAX;
         self.divergence.detect_other_store(&pair.key, &pair.value, made.as_ref(), is_all);
         if made.is_none() && revision.is_none_or(|revision| !self.covered.contains(&revision)) {
+            if let Some(compact) = self.compacted_alike.filter(|at| revision <= Some(*at)) {
+                self.divergence.take_unwritten(&pair.key, &pair.value, compact);
+            }
             return;
         }
         if self.divergence.take(&pair.key, &pair.value, made.as_ref()) == RowMatch::Same {

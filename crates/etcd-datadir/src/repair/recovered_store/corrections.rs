@@ -85,7 +85,8 @@ impl Sources<'_> {
     /// Corrects the markers of a salvaged store, which can lack a marker or the revision that one names.
     pub(super) fn correct_salvaged_marks(&self, base: &mut Base) {
         let (backend, last) = (base.store.backend(), base.store.revision());
-        if !(compacted(backend)..=last).contains(&scheduled(backend)) {
+        let is_possible = (compacted(backend)..=last).contains(&scheduled(backend));
+        if !is_possible || self.damage.iter().any(is_of_compaction) {
             self.correct_compaction_marks(base);
         }
     }

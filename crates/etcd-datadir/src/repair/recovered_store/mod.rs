@@ -13,6 +13,7 @@ use super::salvage::{salvage, scan_leaves};
 use super::{RepairError, misnamed_rows};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::kind::SNAP_DIRECTORY;
+use crate::read::leaves::has_detached_rows;
 use crate::read::rows::main_of;
 use crate::read::wal::until;
 use crate::read::whole_history;
@@ -148,7 +149,8 @@ pub(super) fn base(
     release: Release,
 ) -> Result<Option<Base>, RepairError> {
     let sources = Sources::of(directory, entries, release);
-    if sources.is_of_other_store() && sources.log.is_err() {
+    let is_complete = sources.log.as_ref().ok() == entries.keys().next_back();
+    if sources.is_of_other_store() && !is_complete {
         return Ok(None);
     }
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
@@ -229,7 +231,8 @@ impl Sources<'_> {
                 (self.is_of_other_store() || has_all).then(|| self.rebuilt(last))
             }
             Source::OpenedStore => {
-                let base = self.as_it_is(self.store.clone()?);
+                let base =
+                    self.as_it_is(self.store.clone().filter(|store| !self.hides_rows(store))?);
                 // A repair also reads the entries after a hole, so its matching can leave other rows undecided.
                 let suspect =
                     base.suspect.clone().or(self.suspect.clone().filter(|_| base.done.is_empty()));
@@ -239,6 +242,21 @@ impl Sources<'_> {
             Source::UncontradictedLog => self.uncontradicted_log(),
             Source::LeafPages => self.scan_leaves(),
         }
+    }
+
+    /// Whether a tree that opens has lost pages to a wrong page number, or misleads searches with a wrong key in a branch.
+    fn hides_rows(&self, store: &Store<FileBackend>) -> bool {
+        let Ok(file) = &self.backend else { return false };
+        let has = |kind| self.damage.iter().any(|damage| damage.kind == kind);
+        let misleads = || {
+            let (rows, mut is_missed) = (store.backend(), false);
+            rows.each(Bucket::Key, &mut |name, _| {
+                is_missed |= rows.get(Bucket::Key, name).is_none();
+            });
+            is_missed
+        };
+        (has(DamageKind::MissingRevision) && has_detached_rows(file, store.backend()))
+            || (has(DamageKind::KeyOrder) && misleads())
     }
 
     /// Whether the database has a different history than the WAL.
@@ -376,7 +394,9 @@ impl Sources<'_> {
         let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
         let left = file.and_then(|file| salvage(file, self.rules).ok());
-        let committed = left.as_ref().and_then(|(store, _)| self.entry_of_last_row(store));
+        let leaves = file.filter(|_| left.is_none()).and_then(|file| scan_leaves(file, self.rules));
+        let rows = left.as_ref().or(leaves.as_ref());
+        let committed = rows.and_then(|(store, _)| self.entry_of_last_row(store));
         let witness = left.map(|(store, _)| store.backend().clone());
         Base { witness, done, committed: committed.unwrap_or(0), ..Base::new(empty(self.rules), 0) }
     }

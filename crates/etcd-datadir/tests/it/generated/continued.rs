@@ -130,7 +130,10 @@ fn generated_continued_wal_never_changes_an_intact_database() {
 /// Seeds in which the two histories end at the same revision, or the server has applied nothing since it caught up.
 #[test]
 fn generated_rare_continued_wals_change_no_intact_database() {
-    for seed in [16, 133, 919, 1290, 1451, 1475, 3193, 4519, 6708] {
+    for seed in [
+        16, 133, 919, 1290, 1451, 1475, 3193, 4519, 6708, 10_879, 14_147, 15_510, 17_655, 18_316,
+        24_668, 26_663, 32_457, 33_676,
+    ] {
         assert_eq!(check(seed), Ok(()));
     }
 }

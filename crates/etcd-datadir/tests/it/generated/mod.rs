@@ -113,7 +113,8 @@ fn generated_flips_in_the_meta_bucket_lose_and_invent_no_data() {
 fn generated_rare_cases_lose_nothing() {
     let seeds = [
         51_775, 52_403, 52_588, 52_919, 55_105, 56_997, 57_024, 58_659, 58_979, 61_093, 63_106,
-        64_685, 66_053, 80_929, 81_152, 87_807, 91_869, 92_229, 100_696,
+        64_685, 66_053, 80_929, 81_152, 87_807, 91_869, 92_229, 100_696, 109_531, 115_978, 116_808,
+        132_946, 136_489, 139_461, 153_987, 156_364, 162_202, 175_733, 177_976, 178_822,
     ];
     check_each(&seeds, damage::choose);
 }
@@ -122,5 +123,5 @@ fn generated_rare_cases_lose_nothing() {
 /// without a name on a follower, and a compaction marker that is invalid or that no entry requests.
 #[test]
 fn generated_rare_flips_in_the_meta_bucket_lose_nothing() {
-    check_each(&[874, 5174, 12, 1148, 105, 266], damage::in_meta);
+    check_each(&[874, 5174, 12, 1148, 105, 266, 3125, 9668, 17_136], damage::in_meta);
 }

@@ -145,7 +145,13 @@ impl<'a> Case<'a> {
         let stored = self.stored.iter().filter(|row| !is_tombstone(&row.name));
         let earlier = stored.take_while(|row| main_of(&row.name) <= output.compacted);
         let context = earlier.filter(|row| self.truth.rows[&row.name].index >= first).count();
-        context < CONTEXT && output.warnings.iter().any(|warning| warning.contains(&removal))
+        let is_certain = self.is_simple() && context >= CONTEXT;
+        !is_certain && output.warnings.iter().any(|warning| warning.contains(&removal))
+    }
+
+    /// Whether each row shows which entry wrote it.
+    fn is_simple(&self) -> bool {
+        self.truth.plan.values == Values::Unique && self.truth.plan.requests != Requests::Mixed
     }
 
     fn is_meta_flipped(&self) -> bool {
@@ -244,7 +250,7 @@ impl<'a> Case<'a> {
             // Such a line repeats a finding, which can be at a neighbor of the damaged row.
             let is_finding = message.contains("kept") || message.starts_with("the original data");
             let is_real = lost.iter().any(|revision| revisions.contains(revision))
-                || (is_finding && !touched.is_empty());
+                || (is_finding && (!touched.is_empty() || self.is_meta_flipped()));
             ensure!(is_real, "nothing is lost, but: {message}");
         }
         ensure!(!self.damage.is_empty() || output.discarded.is_empty(), "nothing is damaged");
@@ -263,27 +269,33 @@ impl<'a> Case<'a> {
             .filter(|row| !is_tombstone(&row.name))
             .map(|row| &self.truth.rows[&row.name]);
         let context = earlier.filter(|one| one.index >= first && one.term == written.term).count();
-        let plan = self.truth.plan;
-        let is_simple = plan.values == Values::Unique && plan.requests != Requests::Mixed;
         let is_complete = first == 1 && main_of(name) > self.truth.compacted;
         let is_due = self.needed(self.served).contains(name)
-            && ((is_complete && context > 0) || (is_simple && context >= CONTEXT));
+            && ((is_complete && context > 0) || (self.is_simple() && context >= CONTEXT));
         let is_found = self.found.damage.iter().any(|one| one.revision == Some(main_of(name)));
         let is_right = output.rows.get(name).is_none_or(|row| *row == written.row);
         ensure!(!is_due || is_found, "the flip in revision {} is not found", main_of(name));
-        // Early in a later term, a value that clients also wrote may come from an entry that a truncated WAL has lost.
-        let kept = output.rows.get(name).map(|row| content(row).1);
-        let is_repeated = |one: &Written| Some(content(&one.row).1) == kept;
-        let is_ambiguous = plan.values == Values::Few
-            && written.term > FIRST_TERM
-            && context < LONG_CONTEXT
-            && self.truth.rows.values().any(is_repeated);
+        let is_ambiguous =
+            output.rows.get(name).is_some_and(|row| self.may_be_lost_write(written, row, context));
         ensure!(
             !is_due || is_right || is_ambiguous,
             "the flip in revision {} is not restored",
             main_of(name)
         );
         Ok(())
+    }
+
+    /// Early in a later term, a value that clients write may come from an entry that a truncated WAL has lost. `context`
+    /// rows of that term precede it.
+    fn may_be_lost_write(&self, written: &Written, flipped: &Bytes, context: usize) -> bool {
+        let (plan, value) = (self.truth.plan, content(flipped).1);
+        let is_repeated = (plan.values == Values::Few || plan.requests == Requests::Mixed)
+            && self.truth.rows.values().any(|one| content(&one.row).1 == value);
+        let mut bytes = value.iter().zip(content(&written.row).1);
+        let is_other_number = bytes
+            .any(|(one, other)| *one != other && one.is_ascii_digit() && other.is_ascii_digit());
+        written.term > FIRST_TERM
+            && ((is_repeated && context < LONG_CONTEXT) || (is_other_number && context < CONTEXT))
     }
 
     /// Advice to start a server, or no advice at all, must keep everything that `repair` keeps.

@@ -1,0 +1,52 @@
+//! Reads rows from all leaf pages of a database, whether or not its tree leads to them.
+
+use bytes::Bytes;
+use prost::Message as _;
+
+use super::backend::check_pair;
+use super::rows::{compacted, main_of};
+use crate::BackendFile;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use etcd::proto::mvccpb::KeyValue;
+
+/// Visits the pairs of all leaf pages in any order. A `key` bucket that is too small to have a page counts as a leaf.
+pub(crate) fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
+    file.file().each_strewn(visit);
+    let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok().flatten();
+    let Some(inline) = bucket.filter(|bucket| bucket.root_page().is_none()) else { return };
+    let mut cursor = inline.cursor();
+    while let Ok(Some(item)) = cursor.next() {
+        visit(&item.key, &item.value);
+    }
+}
+
+/// Returns the revision of a row that passes all validity checks.
+pub(crate) fn revision_of(key: &[u8], value: &[u8]) -> Option<i64> {
+    let stored = Revision::from_bytes(key)?;
+    let main = stored.revision.main;
+    let names_itself =
+        |kv: KeyValue| !kv.key.is_empty() && (stored.tombstone || kv.mod_revision == main);
+    let is_sound = check_pair(Bucket::Key, key, &Bytes::copy_from_slice(value)).is_ok();
+    (is_sound && KeyValue::decode(value).is_ok_and(names_itself)).then_some(main)
+}
+
+/// Whether a page outside the tree has a row that belongs between the compact revision and the last row.
+pub(crate) fn has_detached_rows(file: &BackendFile, backend: &FileBackend) -> bool {
+    let needed = compacted(backend) + 1..bounds(backend).map_or(0, |(_, last)| last);
+    let mut found = false;
+    each_row(file, &mut |key, value| {
+        found |= needed.contains(&main_of(key))
+            && backend.get(Bucket::Key, key).is_none()
+            && revision_of(key, value).is_some();
+    });
+    found
+}
+
+/// The revisions of the first and the last row.
+pub(crate) fn bounds(backend: &FileBackend) -> Option<(i64, i64)> {
+    let mut bounds = None;
+    backend.each(Bucket::Key, &mut |key, _| {
+        bounds = Some((bounds.map_or(main_of(key), |(first, _)| first), main_of(key)));
+    });
+    bounds
+}
