@@ -2,6 +2,7 @@
 //!
 //! Values are kept only for the keys that the caller wants. Other values are kept as digests.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
@@ -24,6 +25,8 @@ pub(crate) struct Log {
     wanted: Vec<Option<Bytes>>,
     /// The leases that were granted within the log. All puts with such a lease are in the log too.
     granted: BTreeSet<i64>,
+    /// The digests of the values of all puts, sorted. Only damage needs them.
+    digests: OnceCell<Vec<u128>>,
 }
 
 /// A request that creates one revision if it takes effect, or a gap in the log.
@@ -151,9 +154,15 @@ impl Log {
 
     /// The number of puts of a value, to any key.
     pub(super) fn puts_of(&self, value: &[u8]) -> usize {
-        let writes = self.attempts.iter().flat_map(|attempt| &attempt.writes);
-        let value = Some(digest(value));
-        writes.filter(|write| write.digest == value).count()
+        let digests = self.digests.get_or_init(|| {
+            let writes = self.attempts.iter().flat_map(|attempt| &attempt.writes);
+            let mut digests: Vec<u128> = writes.filter_map(|write| write.digest).collect();
+            digests.sort_unstable();
+            digests
+        });
+        let own = digest(value);
+        digests.partition_point(|other| *other <= own)
+            - digests.partition_point(|other| *other < own)
     }
 
     pub(crate) fn key_count(&self) -> usize {

@@ -1,23 +1,23 @@
 //! Separates two neighboring tombstones with the same revision. A tombstone's value does not contain its revision, so a
-//! flipped bit in its key can give it that of its neighbor. Dropping either would bring a deleted key back.
+//! flipped bit in its key can give it its neighbor's revision. Dropping either would bring a deleted key back.
 
 use bytes::Bytes;
 
 use crate::BackendFile;
-use crate::read::leaves::each_row;
+use crate::read::leaves::{each_row, revision_of};
 use crate::read::rows::is_a_bit_away;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 
 /// Stores both tombstones, if the revision right before or after them is vacant and one bit away. Returns the main
 /// revisions that had twins.
 pub(super) fn separate(file: &BackendFile, backend: &mut FileBackend) -> Vec<i64> {
-    // The last two rows, each with its value if it is a tombstone.
+    // The last two rows, each with its value if it is a valid tombstone.
     let mut window: [Option<(Revision, Option<Bytes>)>; 2] = [None, None];
     let mut separated = Vec::new();
     each_row(file, &mut |key, value| {
         let Some(stored) = Revision::from_bytes(key) else { return };
-        let (twin, row) =
-            (stored.revision, stored.tombstone.then(|| Bytes::copy_from_slice(value)));
+        let is_tombstone = stored.tombstone && revision_of(key, value).is_some();
+        let (twin, row) = (stored.revision, is_tombstone.then(|| Bytes::copy_from_slice(value)));
         if let ([before, Some((at, Some(first)))], Some(second)) = (&window, &row)
             && *at == twin
             && first != second

@@ -106,9 +106,8 @@ fn generated_flips_in_the_meta_bucket_lose_and_invent_no_data() {
     check(0..reference::by_tier(50, 1000), damage::in_meta);
 }
 
-/// Seeds with rare damage: a lost `key` bucket, a truncated database without a WAL, a flipped bit in the newest value
-/// before failed transactions, a flipped bit that moves a row or a compaction to another revision, and a flipped value
-/// next to failed creations or equal to its predecessor.
+/// Seeds with rare damage: a lost `key` bucket, a truncated database without a WAL, a wrong page number or branch key, a
+/// flipped bit that moves a row or a compaction to another revision, and a flipped value next to failed transactions.
 #[test]
 fn generated_rare_cases_lose_nothing() {
     let seeds = [

@@ -20,7 +20,7 @@ pub(super) enum Predecessor {
     Damage,
 }
 
-/// Consecutive transactions in one file. Repeats between them lie in its range, but do not count.
+/// Consecutive transactions in one file. Repeats between them are in its range, but do not count.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Part<'a> {
     pub(super) log: &'a LogFile,
