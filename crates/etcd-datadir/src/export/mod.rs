@@ -176,7 +176,7 @@ pub(super) struct Identity {
     tail: Vec<raft::Entry>,
 }
 
-/// Exports `state`, which was read from `directory`, and lists the source's damage and losses.
+/// Exports `state`, which was read from `directory`. Fails if damage hides intact revisions, which `repair` can recover.
 pub(super) fn export(
     directory: &DataDir,
     state: State,
@@ -186,16 +186,27 @@ pub(super) fn export(
     if state.backend_index() > 0 && directory.backend().is_ok_and(|file| file.lacks_keys()) {
         return Err(ExportError::NoKeys);
     }
+    let (revision, compacts_flaw) = (state.store().revision(), compacts_flaw(&state));
+    let (exported, damage) = with_findings(directory, state, export, store)?;
+    check_omissions(directory, &damage, revision, compacts_flaw)?;
+    Ok(exported)
+}
+
+/// Exports `state`, and lists the damage and losses of `directory`. Also returns that damage.
+pub(super) fn with_findings(
+    directory: &DataDir,
+    state: State,
+    export: Export,
+    store: impl PageStore + 'static,
+) -> Result<(Exported, Vec<DamageAt>), ExportError> {
     let without_log = (directory.chosen_history() == Some(ChosenHistory::Database))
         .then(|| directory.database_only());
     let (source, applied) = (without_log.as_ref().unwrap_or(directory), state.applied_index());
     let disputed = state.permission_warning();
-    let (revision, compacts_flaw) = (state.store().revision(), compacts_flaw(&state));
     let mut exported = export_state(source, state, export, store)?;
     exported.warnings.extend(interrupted_compaction(source).map(finished));
     exported.warnings.extend(disputed);
     let (mut found, suspect) = verify_with_suspect(source, None, false);
-    check_omissions(source, &found.damage, revision, compacts_flaw)?;
     exported.warnings.extend(suspect);
     // The state includes entries that only the WAL has lost, and keys that a server would lose.
     let is_lost = |lost: &&Lost| {
@@ -216,7 +227,7 @@ pub(super) fn export(
         exported.warnings.push(DAMAGED.into());
     }
     exported.warnings.extend(ignored::others(directory));
-    Ok(exported)
+    Ok((exported, found.damage))
 }
 
 /// Whether a pending compaction covers a row that does not follow its key's previous version. If the row's key is damaged,

@@ -3,13 +3,16 @@
 use phrase::{Phrase, Say, Text, say, text};
 
 use super::salvage::{salvage, scan_leaves};
-use super::{OWN_LOG, RepairError, Repaired, unchecked, with_known_flaws};
+use super::{OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_known_flaws};
 use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
+use crate::read::leaves::has_detached_rows;
+use crate::read::rows::{mark, newest_revision, scheduled};
 use crate::state::loss::Loss;
 use crate::{BackendFile, DataDir, DataFile, ExportAs, Kind, State, StateError};
 use bolt::PageStore;
+use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
 use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
 
 /// For a member that has lost its WAL and therefore starts a new cluster.
@@ -28,7 +31,7 @@ fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
 
 /// Reads the state of a backend without its WAL, salvaging it if necessary, and returns the losses.
 fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
-    if let Some((store, lost)) = hidden_keys(directory) {
+    if let Some((store, lost)) = hidden_keys(directory).or_else(|| hidden_history(directory)) {
         return Ok((State::uncompacted(store, &[])?, lost));
     }
     let error = match State::despite_digest(directory) {
@@ -50,6 +53,25 @@ fn hidden_keys(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
     let file = directory.backend().ok().filter(BackendFile::lacks_keys)?;
     let renamed = salvage(&file, Rules::CURRENT).ok().filter(|(store, _)| store.revision() > 1);
     renamed.or_else(|| scan_leaves(&file, Rules::CURRENT))
+}
+
+/// Salvages a database that opens, but whose tree has lost pages or whose compaction is scheduled beyond its last row.
+fn hidden_history(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
+    let file = directory.backend().ok()?;
+    let rows = FileBackend::new(file.file().clone()).ok()?;
+    let due = scheduled(&rows);
+    let is_impossible = due > mark(&rows, FINISHED_COMPACT_REVISION)
+        && newest_revision(&file).is_some_and(|newest| due > newest);
+    if !is_impossible && !has_detached_rows(&file, &rows) {
+        return None;
+    }
+    let (store, lost) = salvage(&file, Rules::CURRENT).ok()?;
+    // Lost last revisions also explain such a compaction.
+    if !is_impossible || lost.iter().any(Loss::may_have_last_revisions) {
+        return Some((store, lost));
+    }
+    let agreed = compaction_marks::agreed(&store, &|_| false);
+    Some((Store::restore(agreed, Rules::CURRENT).ok()?, lost))
 }
 
 /// Writes the contents of a snapshot file or bare backend to a new snapshot file with a correct digest.
@@ -100,7 +122,7 @@ pub(super) fn without_log(
     let state = with_known_flaws(state);
     let is_whole = lost.is_empty() && !directory.backend().is_ok_and(|file| file.lacks_keys());
     let exported = if is_whole {
-        export::export(directory, state, export, store)?
+        export::with_findings(directory, state, export, store)?.0
     } else {
         export::export_state(directory, state, export, store)?
     };

@@ -221,7 +221,12 @@ fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
         |file: &&DataFile| matches!(file.path.strip_prefix(WAL_DIRECTORY), Some("0.tmp" | "1.tmp"));
     let preallocated =
         directory.files().iter().filter(is_next).map(DataFile::len).find(|len| *len > 0);
-    let is_full = last.len >= preallocated.unwrap_or(SEGMENT_BYTES);
+    // Simulated servers can have smaller segments. The previous segment then exceeds that size by its last record.
+    let is_size = |previous: &Segment| {
+        last.len % 1024 == 0 && (last.len..last.len + 1024).contains(&previous.len)
+    };
+    let is_full = last.len >= preallocated.unwrap_or(SEGMENT_BYTES)
+        || directory.segments().iter().nth_back(1).is_some_and(is_size);
     if was_repaired || is_damaged || has_space || is_full || etcd_2::is_one(directory) {
         return None;
     }

@@ -1,9 +1,10 @@
 //! Tests that following the advice of `verify` loses nothing that `repair` keeps, and that one repair is enough.
 
+use etcd::request::{Compact, Request};
 use etcd_datadir::{DataDir, DataFile, ExportAs, ExportError, PATCH_SUFFIX, Verdict, WRITE_MARKER};
 
 use crate::corpus;
-use crate::fixtures::{DB, WAL, after_a_restore, listed, without_pages};
+use crate::fixtures::{DB, WAL, after_a_restore, listed, with_db_changed, without_pages};
 use crate::machine::{Machine, changed, directory};
 use crate::releases::{remedy, verify};
 
@@ -145,5 +146,20 @@ fn repair_recovers_the_keys_of_a_renamed_bucket_without_a_wal() {
             assert!(damaged.export(form, Vec::new()).is_err(), "{form:?}, {bits}");
             assert_eq!(listed(&repaired(&damaged), 0), listed(&source, 0), "{form:?}, {bits}");
         }
+    }
+}
+
+#[test]
+fn repair_without_a_wal_runs_no_compaction_beyond_the_last_revision() {
+    let mut machine = Machine::boot(&[]);
+    (0..10).for_each(|number| machine.put("count", &number.to_string()));
+    machine.call(Request::Compact(Compact { revision: 4, physical: true })).unwrap();
+    let name = b"scheduledCompactRev";
+    let mut files = with_db_changed(machine.files(), name, |row| row[name.len() + 3] ^= 1);
+    files.retain(|file| file.path == DB);
+    for source in [directory(files.clone()), directory(vec![files[0].at("backup.db".into())])] {
+        let refused = source.export(ExportAs::Snapshot, Vec::new()).unwrap_err();
+        assert_eq!(refused, ExportError::Omission);
+        assert_eq!(listed(&repaired(&source), 5)[0].value, "3");
     }
 }

@@ -81,6 +81,7 @@ type WrongByte = (u64, Option<u8>);
 /// Reads all segments.
 pub(crate) fn scan(segments: &[Segment]) -> Scan {
     let mut scanner = Scanner {
+        is_crc_assumed: false,
         found: Scan::default(),
         crc: None,
         places: Vec::new(),
@@ -96,6 +97,8 @@ struct Scanner {
     found: Scan,
     /// The running checksum, if it is known.
     crc: Option<u32>,
+    /// Whether `crc` is the checksum that a segment begins with, and no earlier segment confirms it.
+    is_crc_assumed: bool,
     /// For each damage finding, the number of intact records before it.
     places: Vec<usize>,
     grammar: Grammar,
@@ -213,6 +216,8 @@ impl Scanner {
             return Some(end);
         };
         let data = record.data.clone().unwrap_or_default();
+        let is_assumed = kind == RecordKind::Crc && self.crc.is_none() && record.crc != 0;
+        let follows_assumed_crc = std::mem::replace(&mut self.is_crc_assumed, is_assumed);
         let computed = match (kind, self.crc) {
             (_, None) | (RecordKind::Crc, Some(0)) => record.crc,
             (RecordKind::Crc, Some(crc)) => crc,
@@ -243,6 +248,13 @@ impl Scanner {
             );
             self.crc = None;
             return Some(end);
+        }
+        // A flipped bit in the preceding checksum has the same effect as one in the first four bytes of the data.
+        let is_in_start = |(byte, _): (u64, u8)| byte < 4;
+        if follows_assumed_crc && flipped_bit(&data, computed ^ record.crc).is_some_and(is_in_start)
+        {
+            let detail = say!("a bit is flipped in this record or in the checksum before it");
+            return self.damaged(segment, frame, count, (DamageKind::Crc, detail), is_last, budget);
         }
         let (what, wrong) = mismatch(segment, frame, &record, computed, is_last);
         let number = self.found.damage.len();
