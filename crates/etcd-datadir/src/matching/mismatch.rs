@@ -135,6 +135,9 @@ impl Matching {
 
     fn check(&self, revision: i64, writer: Option<&Attempt>, row: StoredRow) -> RowCheck {
         match writer {
+            Some(writer) if row.is_written_by(writer) && self.may_be_coincidence(revision) => {
+                RowCheck::Unchecked
+            }
             Some(writer) if row.is_written_by(writer) => RowCheck::Confirmed,
             // A deletion of a range does not name its keys.
             _ if row.value.is_none() => RowCheck::Unchecked,
@@ -144,6 +147,18 @@ impl Matching {
             None if self.has_no_writer(revision, row) => RowCheck::Differs,
             None => RowCheck::Unchecked,
         }
+    }
+
+    /// Whether only a repeated value pairs a row with its entry, among entries that may have failed. Damage can then have
+    /// given the row the value of such an entry.
+    fn may_be_coincidence(&self, revision: i64) -> bool {
+        let anchor = self.numbering.anchors.get(&revision);
+        anchor.is_some_and(|anchor| anchor.evidence == Evidence::RepeatedRow)
+            && self.flanks(revision).is_none_or(|(before, after)| {
+                self.log.attempts[before.position + 1..after.position]
+                    .iter()
+                    .any(|one| !one.cannot_fail)
+            })
     }
 
     /// Whether the anchors before a revision are no coincidence.

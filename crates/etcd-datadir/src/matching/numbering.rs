@@ -42,7 +42,7 @@ pub(super) struct Numbering {
     pub(super) is_end_exact: bool,
     /// Whether the row of an anchor cannot come from a repetition of that write.
     pub(super) has_distinct_row: bool,
-    /// Whether the only row of an unconditional put does not fit the anchors.
+    /// Whether the only row of an unconditional put does not fit the anchors, and no gap between entries explains that.
     pub(super) has_misplaced_row: bool,
     /// For each position, the least and the most revisions that the earlier attempts created.
     least: Vec<i64>,
@@ -77,7 +77,9 @@ impl Numbering {
         numbering.has_distinct_row = numbering.has_distinct_row(log, records);
         numbering.has_misplaced_row = unique.iter().any(|(revision, position)| {
             let attempt = &log.attempts[*position];
-            attempt.is_unconditional() && attempt.outcome != Outcome::Applied(*revision)
+            attempt.is_unconditional()
+                && attempt.outcome != Outcome::Applied(*revision)
+                && !numbering.has_gap(*position, log.attempts.len() - 1)
         });
         log.add_indirect_deletions();
         numbering.fill_between_anchors(log);

@@ -25,7 +25,7 @@ mod rebuild;
 mod recovered_store;
 mod restored_revisions;
 mod salvage;
-mod twin_tombstones;
+mod twin_rows;
 
 use files::NewFiles;
 use files::report::Served;
@@ -173,6 +173,7 @@ fn of_own_files(
         repaired.discarded.push(missing_end(&scan));
         repaired.lacks_entries = true;
     }
+    repaired.warnings.extend(unreadable_end(&scan));
     if repaired.lacks_entries && repaired.is_one_of_several {
         repaired.warnings.push(REJOIN.into());
     }
@@ -189,6 +190,15 @@ fn missing_end(scan: &Scan) -> Phrase {
         "anything after entry {}: the WAL file was truncated, so acknowledged writes may be missing",
         last.unwrap_or(0)
     )
+}
+
+/// Warns about garbage after the last record, which may be a record whose header is destroyed.
+fn unreadable_end(scan: &Scan) -> Option<Phrase> {
+    let DamageAt { file, offset, length, .. } =
+        scan.damage.last().filter(|last| !was_record(last))?;
+    Some(say!(
+        "{file} has {length} unreadable bytes at offset {offset}. If they were a record, writes may be missing"
+    ))
 }
 
 /// Whether the file is a readable bbolt database without a `key` bucket, and so belongs to another program.

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
-use super::{gaps, twin_tombstones};
+use super::{gaps, twin_rows};
 use crate::read::backend::check_pair;
 use crate::read::leaves::{each_row, revision_of};
 use crate::read::rows::{is_a_bit_away, main_of, mark};
@@ -34,7 +34,12 @@ pub(super) fn salvage(
         let found = named(&file.file().root(), bucket.name().as_bytes());
         let Some(found) = found.map_err(|problem| file.damage(problem))? else {
             // A server creates all buckets at startup.
-            lost.push((LostData::Keys(bucket), say!("the bucket is missing")));
+            let held = if bucket == Bucket::Key {
+                LostData::Revisions(2, None)
+            } else {
+                LostData::Keys(bucket)
+            };
+            lost.push((held, say!("the bucket is missing")));
             continue;
         };
         let mut losses = Losses { bucket, before: 0, open: Vec::new(), held: Vec::new(), more: 0 };
@@ -48,7 +53,7 @@ pub(super) fn salvage(
             (losses.more > 0).then(|| (LostData::More(losses.more, bucket), Phrase::new())),
         );
     }
-    for twin in twin_tombstones::separate(file, &mut backend) {
+    for twin in twin_rows::separate(file, &mut backend) {
         let is_near = |range: RangeInclusive<i64>| {
             twin.abs_diff(*range.start()).max(twin.abs_diff(*range.end())) <= 1
         };

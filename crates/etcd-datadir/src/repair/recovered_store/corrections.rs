@@ -149,7 +149,13 @@ impl Sources<'_> {
                     gone = gone.into_iter().filter_map(beyond).collect();
                 }
                 base = self.right(base, right);
-                covered.push(made.begins_after() + 1..=last);
+                // A replay that starts from a damaged row can restore wrong rows, so it confirms nothing.
+                let is_flawed = || {
+                    sequence::flaws(&base.store).0.range(..=made.begins_after()).next().is_some()
+                };
+                if !(are_pages_lost && is_flawed()) {
+                    covered.push(made.begins_after() + 1..=last);
+                }
                 if last < i64::MAX {
                     let (term, _) = made.term_of(last + 1);
                     rest = &rest[rest.partition_point(|entry| entry.term < term)..];

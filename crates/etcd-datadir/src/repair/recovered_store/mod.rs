@@ -244,7 +244,7 @@ impl Sources<'_> {
         }
     }
 
-    /// Whether a tree that opens has lost pages to a wrong page number, or misleads searches with a wrong key in a branch.
+    /// Whether a tree that opens has lost its `key` bucket or some pages, or misleads searches with a wrong key in a branch.
     fn hides_rows(&self, store: &Store<FileBackend>) -> bool {
         let Ok(file) = &self.backend else { return false };
         let has = |kind| self.damage.iter().any(|damage| damage.kind == kind);
@@ -255,7 +255,8 @@ impl Sources<'_> {
             });
             is_missed
         };
-        (has(DamageKind::MissingRevision) && has_detached_rows(file, store.backend()))
+        (has(DamageKind::Element) && file.lacks_keys())
+            || (has(DamageKind::MissingRevision) && has_detached_rows(file, store.backend()))
             || (has(DamageKind::KeyOrder) && misleads())
     }
 
@@ -462,12 +463,13 @@ fn beyond(covered: &[RangeInclusive<i64>], last: i64) -> Option<Phrase> {
     }
     let range =
         |one: &RangeInclusive<i64>| say!("range" => "{} to {}", one.start(), last.min(*one.end()));
+    let covered: Vec<_> = covered.iter().filter(|one| !one.is_empty()).collect();
     Some(if covered.is_empty() {
         say!("all revisions: the WAL does not cover them")
     } else {
         say!(
             "all revisions except {}: the WAL does not cover them",
-            Phrase::list(covered.iter().map(range))
+            Phrase::list(covered.into_iter().map(range))
         )
     })
 }
