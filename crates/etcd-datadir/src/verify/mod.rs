@@ -238,6 +238,10 @@ pub(super) fn backend_damage(
         revisions::check(path, &contents, &mut found);
         against_log::check(directory, path, &contents, release, &mut found)
     });
+    if covered.is_none() {
+        let reason = text!("its pages are damaged");
+        found.not_checked.push(say!("whether the database matches the WAL: {reason}"));
+    }
     (found, covered.unwrap_or_default())
 }
 

@@ -407,8 +407,9 @@ impl Sources<'_> {
         let (mut store, lost) = scan_leaves(self.backend.as_ref().ok()?, self.rules)?;
         let not_checked = vec![self.assume_applied(&mut store, &lost)];
         let applied = store.consistent_index();
-        let discarded = lost.iter().map(Loss::say).collect();
-        let mut base = Base { discarded, not_checked, ..Base::new(store, applied) };
+        // A free page can have a damaged copy of an intact row.
+        let (mut base, _) =
+            self.beside(Base { not_checked, ..Base::new(store, applied) }, lost, false);
         self.add_what_the_log_has(&mut base);
         Some(base)
     }
