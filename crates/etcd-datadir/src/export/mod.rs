@@ -591,6 +591,14 @@ impl Identity {
         Identity { index: index.max(1), vote, tail, ..self }
     }
 
+    /// Fails if the member knows no voter and has no further entries that could name one.
+    pub(super) fn with_voters(self) -> Result<Identity, Phrase> {
+        let is_usable = self.cluster.has_voters() || !self.tail.is_empty();
+        is_usable
+            .then_some(self)
+            .ok_or_else(|| text!("neither a snapshot nor the database lists the members").into())
+    }
+
     fn apply_from(&mut self, entries: &Map<u64, raft::Entry>, from: u64, to: u64) {
         let later = entries.range(from.saturating_add(1)..);
         for (_, entry) in later.take_while(|(index, _)| **index <= to) {

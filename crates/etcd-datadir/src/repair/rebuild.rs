@@ -79,8 +79,11 @@ pub(super) fn rebuilt(
     discarded.extend(damaged.filter_map(|damage| unread(damage, applied)));
     let tail: Vec<raft::Entry> =
         following.into_iter().filter(|entry| entry.index > applied).collect();
-    let identity = match identity {
-        Ok(identity) => identity.at(applied, &entries, tail),
+    let identity = identity.map(|identity| identity.at(applied, &entries, tail));
+    // A member that is still joining knows no voter either, but it has no keys.
+    let has_keys = state.store().revision() > 1;
+    let identity = match identity.and_then(|it| if has_keys { it.with_voters() } else { Ok(it) }) {
+        Ok(identity) => identity,
         Err(reason) => {
             discarded.push(say!("the member's identity ({reason}): it starts a new cluster"));
             export::restored(directory, applied.max(1))
