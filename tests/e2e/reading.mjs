@@ -375,10 +375,10 @@ export const reading = [
         await page.getByRole("button", { name: "Show this finding" }).first().click();
         await page.locator(".closeup", { hasText: "byte for byte" }).waitFor({ state: "detached" });
         await page.getByRole("button", { name: "Repair", exact: true }).click();
-        await verdict(page, "Repaired: etcd starts, but some data is lost.");
-        const lost = page.locator(".notes li", { hasText: "not kept:" });
-        await lost.first().waitFor();
-        check((await page.locator(".notes").innerText()).includes("a server will serve revision"), "what is left");
+        await verdict(page, "Repaired: etcd starts.");
+        const notes = await page.locator(".notes").innerText();
+        check(notes.includes("a server will serve revision 272"), "what is left");
+        check(!notes.includes("not kept:"), "the database has what the missing segment had");
         const repaired = await saved(page, /^Download \.tar\.gz/);
         await page.getByRole("heading", { name: repaired.name.replace(".tar.gz", "") }).waitFor();
         await page.getByRole("button", { name: "Show the original" }).click();
@@ -393,6 +393,18 @@ export const reading = [
         const keys = await visitor.output("get '' --from-key --keys-only");
         check(keys.split("\n").length > 10, `its keys are served: ${keys}`);
         same(visitor.noise, [], "nothing went wrong on the page");
+      });
+    },
+  },
+  {
+    claim: "a repair that loses data says so and lists the loss",
+    test: async (place) => {
+      const source = await recorded("E02_wal_trunc_midrecord.tar.gz");
+      await visit(place, async ({ page }) => {
+        await importBytes(page, source.name, source.bytes);
+        await page.getByRole("button", { name: "Repair", exact: true }).click();
+        await verdict(page, "Repaired: etcd starts, but some data is lost.");
+        await page.locator(".notes li", { hasText: "not kept:" }).first().waitFor();
       });
     },
   },
