@@ -129,6 +129,21 @@ fn a_repair_that_drops_a_torn_record_does_not_claim_that_nothing_was_lost() {
 }
 
 #[test]
+fn repair_with_a_warning_does_not_claim_that_nothing_was_lost() {
+    let mut files = sample("etcd", "healthy").files().to_vec();
+    let log = files.iter_mut().find(|file| file.path.contains("0.wal")).expect("a log");
+    let mut bytes = log.kept().expect("it is small").to_vec();
+    bytes.resize(bytes.len().next_multiple_of(512) + 100, 0);
+    bytes.extend(b"the rest of a record");
+    *log = DataFile::new(&*log.path, bytes, log.len());
+    let mut session = session(&files);
+    diagnosis(&mut session);
+    let (copy, has_losses) = repair(&mut session).expect("the bytes are cut off");
+    assert!(!has_losses);
+    assert!(copy.explanation.starts_with("Read the warnings below"), "{}", copy.explanation);
+}
+
+#[test]
 fn the_sentence_follows_the_place_of_the_bit() {
     let cases = [
         ("etcd", "greeting", 0, 2, "One flipped bit turned `greeting` into `creeting`,"),

@@ -99,8 +99,11 @@ pub(crate) fn file_size(written: &Written) -> String {
 /// Reports that the file is ready and whether it is complete. Notes are not counted, since one note can cover many
 /// records.
 pub(crate) fn written(written: &Written) -> Text {
-    if written.notes.iter().any(|note| note.kind == NoteKind::NotKept) {
+    let has = |kind| written.notes.iter().any(|note| note.kind == kind);
+    if has(NoteKind::NotKept) {
         text!("The new files are ready. They omit the data listed below.")
+    } else if has(NoteKind::Warning) {
+        text!("The new files are ready. Read the warnings below before you use them.")
     } else {
         text!("The new files are ready. Nothing was lost.")
     }

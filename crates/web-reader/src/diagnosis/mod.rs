@@ -20,6 +20,8 @@ use web_protocol::reader::{Cell, Diagnosis, Link, Past, Question, ReaderReply};
 #[derive(Debug)]
 pub(super) struct Repair {
     has_losses: bool,
+    /// A warning can name writes that may be missing, or values that could not be checked.
+    has_warnings: bool,
     /// Whether a transaction could not be read. ZooKeeper's repair drops a torn record without listing a loss.
     has_unreadable: bool,
     flip: Option<Flip>,
@@ -33,6 +35,7 @@ impl Repair {
         };
         Repair {
             has_losses: notes.iter().any(|note| note.kind == NoteKind::NotKept),
+            has_warnings: notes.iter().any(|note| note.kind == NoteKind::Warning),
             has_unreadable: original.damage.iter().any(is_unreadable),
             flip,
         }
@@ -102,6 +105,8 @@ pub(super) fn of_copy(copy: &mut Directory, findings: &Findings, repair: &Repair
     };
     let losses = if has_losses {
         say!("The losses are listed below.")
+    } else if repair.has_warnings {
+        say!("Read the warnings below before you use the copy.")
     } else if repair.has_unreadable && !copy.is_etcd() {
         say!("Every intact transaction was kept.")
     } else {
