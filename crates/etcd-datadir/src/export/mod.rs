@@ -36,7 +36,7 @@ use crate::read::backend::contents::REVISION_END;
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use crate::read::leaves::has_detached_rows;
 use crate::read::masking::masked_text;
-use crate::read::rows::{mark, newest_revision, scheduled};
+use crate::read::rows::{interrupted, newest_revision};
 use crate::read::wal::Contents;
 use crate::read::{ignored, leftovers, members};
 use crate::state::listing::Pages;
@@ -46,7 +46,6 @@ use crate::{
 };
 use bolt::{BuildError, PIECE_BYTES, PageStore, Paged};
 use etcd::membership::{self, Cluster, Member, join_context, promote_context};
-use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, MvccError};
 use etcd::proto::etcdserverpb::Metadata;
 use etcd::request::Range;
@@ -265,8 +264,7 @@ pub(super) fn early_end(applied: u64) -> Phrase {
 
 /// The revision of a compaction that the database has scheduled and not finished.
 fn interrupted_compaction(directory: &DataDir) -> Option<i64> {
-    let backend = FileBackend::new(directory.backend().ok()?.file().clone()).ok()?;
-    Some(scheduled(&backend)).filter(|at| *at > mark(&backend, FINISHED_COMPACT_REVISION))
+    interrupted(&FileBackend::new(directory.backend().ok()?.file().clone()).ok()?)
 }
 
 pub(super) fn finished(compaction: i64) -> Phrase {

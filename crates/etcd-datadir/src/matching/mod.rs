@@ -119,7 +119,7 @@ impl Matching {
         }
         let is_repeated = |one| value != expected && self.log.puts_of(one) > 1;
         let is_plausible = || is_repeated(expected) || has_other_digits(stored, written);
-        self.has_later_term()
+        self.spans_terms()
             && (is_repeated(value) || (self.numbering.has_misplaced_row && is_plausible()))
     }
 
@@ -128,7 +128,8 @@ impl Matching {
         self.log.attempts.first().is_none_or(|first| first.term == term)
     }
 
-    pub(crate) fn has_later_term(&self) -> bool {
+    /// Whether the WAL has a write from before its last term.
+    pub(crate) fn spans_terms(&self) -> bool {
         !self.is_first_term(self.last_term)
     }
 

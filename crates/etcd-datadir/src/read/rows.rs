@@ -27,6 +27,11 @@ pub(crate) fn compacted(backend: &FileBackend) -> i64 {
     scheduled(backend).max(mark(backend, FINISHED_COMPACT_REVISION))
 }
 
+/// The revision of a compaction that is scheduled and not finished.
+pub(crate) fn interrupted(backend: &FileBackend) -> Option<i64> {
+    Some(scheduled(backend)).filter(|at| *at > mark(backend, FINISHED_COMPACT_REVISION))
+}
+
 pub(crate) fn mark(backend: &FileBackend, name: &[u8]) -> i64 {
     backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value))
 }

@@ -8,11 +8,10 @@ use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
 use crate::read::leaves::has_detached_rows;
-use crate::read::rows::{mark, newest_revision, scheduled};
+use crate::read::rows::{interrupted, newest_revision};
 use crate::state::loss::Loss;
 use crate::{BackendFile, DataDir, DataFile, ExportAs, Kind, State, StateError};
 use bolt::PageStore;
-use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
 use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
 
 /// For a member that has lost its WAL and therefore starts a new cluster.
@@ -59,9 +58,8 @@ fn hidden_keys(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
 fn hidden_history(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
     let file = directory.backend().ok()?;
     let rows = FileBackend::new(file.file().clone()).ok()?;
-    let due = scheduled(&rows);
-    let is_impossible = due > mark(&rows, FINISHED_COMPACT_REVISION)
-        && newest_revision(&file).is_some_and(|newest| due > newest);
+    let is_impossible =
+        interrupted(&rows).zip(newest_revision(&file)).is_some_and(|(due, newest)| due > newest);
     if !is_impossible && !has_detached_rows(&file, &rows) {
         return None;
     }

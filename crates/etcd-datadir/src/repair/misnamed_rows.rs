@@ -49,3 +49,28 @@ fn renamed(
     let id = of_key.filter(|id| *id != 0 && attached.contains(id)).unwrap_or(lease.id);
     Some((id.to_be_bytes().to_vec().into(), Lease { id, ..lease }.encode_to_vec()))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn misnamed_users_and_roles_get_the_name_in_their_key() {
+        let user = |name: &'static str| {
+            User { name: name.into(), roles: vec!["app".into()], ..User::default() }.encode_to_vec()
+        };
+        let role =
+            |name: &'static str| Role { name: name.into(), ..Role::default() }.encode_to_vec();
+        let mut backend = FileBackend::default();
+        backend.put(Bucket::AuthUsers, b"alice", user("amice").into());
+        backend.put(Bucket::AuthUsers, b"bob", user("bob").into());
+        backend.put(Bucket::AuthRoles, b"app", role("apq").into());
+        assert_eq!(settle(&mut backend).len(), 2);
+        let row = |name: &'static str, value: Vec<u8>| (Bytes::from(name), Bytes::from(value));
+        assert_eq!(
+            backend.bucket(Bucket::AuthUsers),
+            [row("alice", user("alice")), row("bob", user("bob"))]
+        );
+        assert_eq!(backend.bucket(Bucket::AuthRoles), [row("app", role("app"))]);
+    }
+}

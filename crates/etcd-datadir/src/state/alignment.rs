@@ -106,7 +106,7 @@ fn may_be_intact(backend: &FileBackend, made: &State, matching: &Matching, revis
         let written = made.store().backend().get(Bucket::Key, name);
         if Revision::from_bytes(name).is_some_and(|stored| stored.tombstone) {
             let is_other = |written: Bytes| has_other_digits(row, &written);
-            return matching.has_later_term() && written.is_none_or(is_other);
+            return matching.spans_terms() && written.is_none_or(is_other);
         }
         Row::read(row).is_some_and(|row| row.mod_revision == revision)
             && matching.may_be_intact(row, &written.unwrap_or_default())
