@@ -69,6 +69,14 @@ impl StoredRow {
 }
 
 impl Mismatches {
+    /// Makes the damaged rows after a revision suspect, because the WAL has a different history from there.
+    pub(crate) fn doubt_after(&mut self, revision: i64) {
+        for (name, row) in self.damaged.extract_if(.., |name, _| main_of(name) > revision) {
+            self.suspect.push((main_of(&name), KeyValue::decode(row).unwrap_or_default().key));
+        }
+        self.suspect.sort();
+    }
+
     /// Names the keys of the suspect rows.
     pub(crate) fn warning(&self) -> Option<Phrase> {
         let ((first, _), (last, _)) = (self.suspect.first()?, self.suspect.last()?);

@@ -21,7 +21,10 @@ use crate::read::differences::{
     has_another_value, has_another_version, has_other_digits, has_other_length, is_other_put,
     is_zeroed,
 };
+use crate::read::request::v3_request;
 use crate::read::rows::{digest, is_a_bit_away, main_of, rows_at};
+use crate::read::wal::until;
+use crate::read::writes::Writes;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row, Store};
 use etcd::proto::mvccpb::KeyValue;
 
@@ -158,7 +161,7 @@ impl<'a> Divergence<'a> {
         }
     }
 
-    /// Takes a row that a finished compaction has left in the store, and the same compaction has not left in the replay.
+    /// Takes a row up to the `compact` revision that the replay lacks, although no compaction explains that.
     pub(crate) fn take_unwritten(&mut self, key: &[u8], row: &[u8], compact: i64) {
         let is_put = Revision::from_bytes(key).is_some_and(|stored| !stored.tombstone);
         if is_put && is_whole(key, row) && !self.made.is_of_first_term(compact) {
@@ -279,14 +282,22 @@ fn is_whole(key: &[u8], value: &[u8]) -> bool {
     })
 }
 
-/// The last revision that the store and the replay share, or `i64::MAX` if they have the same history. `is_all` means
-/// that the store has applied no entry beyond the WAL.
-pub(crate) fn last_covered(
+/// How far a store and a replay share their history.
+pub(crate) struct Shared {
+    /// The last shared revision, or `i64::MAX` if they have the same history.
+    pub(crate) last: i64,
+    /// Whether a revision could be either damage or a different put.
+    pub(crate) is_doubtful: bool,
+}
+
+/// Compares a store with the replay `made` of `entries`. `is_all` means that the store has applied no entry beyond the WAL.
+pub(crate) fn shared(
     made: &State,
+    entries: &[raft::Entry],
     store: &Store<FileBackend>,
     is_all: bool,
     are_pages_lost: bool,
-) -> i64 {
+) -> Shared {
     let log = made.store();
     let last = if is_all { i64::MAX } else { log.revision() };
     let compact = log.compact_revision().max(store.compact_revision()).max(made.begins_after());
@@ -300,13 +311,26 @@ pub(crate) fn last_covered(
         && store.compactions().next().is_none();
     store.backend().each(Bucket::Key, &mut |key, value| {
         let (revision, written) = (main_of(key), log.backend().get(Bucket::Key, key));
+        let is_replayed = (made.begins_after() + 1..=last).contains(&revision);
         // The histories can part below the compact revision too.
-        let is_kept = written.is_some() && revision > made.begins_after();
-        if is_kept || (compact + 1..=last).contains(&revision) {
+        if is_replayed && (written.is_some() || revision > compact) {
             divergence.take(key, value, written.as_ref());
-        } else if is_compacted_alike && written.is_none() && revision <= compact {
+        } else if is_replayed
+            && (is_compacted_alike || !is_requested(made, entries, revision, value))
+        {
             divergence.take_unwritten(key, value, compact);
         }
     });
-    divergence.after().unwrap_or(i64::MAX)
+    Shared { last: divergence.after().unwrap_or(i64::MAX), is_doubtful: divergence.is_doubtful() }
+}
+
+/// Whether the entry that wrote `revision` in the replay has the put in `row`.
+fn is_requested(made: &State, entries: &[raft::Entry], revision: i64, row: &[u8]) -> bool {
+    let entry = made.entry_of(revision).and_then(|index| until(entries, index).last());
+    let (Some(request), Some(row)) = (entry.and_then(v3_request), Row::read(row)) else {
+        return false;
+    };
+    Writes::of(*request)
+        .puts()
+        .any(|put| put.key == row.key && (put.ignore_value || put.value == row.value))
 }

@@ -50,8 +50,8 @@ pub(super) struct Comparison<'a> {
     made: &'a FileBackend,
     /// The revisions that the WAL covers.
     covered: RangeInclusive<i64>,
-    /// The revision of a finished compaction that a replay from the first entry has run too.
-    compacted_alike: Option<i64>,
+    /// The compacted revisions in which the replay must have every put that the database has.
+    compacted: RangeInclusive<i64>,
     /// The numbers of matching and differing revisions.
     same: usize,
     others: usize,
@@ -74,6 +74,8 @@ impl<'a> Comparison<'a> {
         // If the WAL has all applied entries, the store must have no revision beyond the replay.
         let covered = before + 1..=if is_all { i64::MAX } else { state.store().revision() };
         let is_alike = stored == replayed && compaction.is_complete() && state.begins_after() <= 1;
+        let first = if is_alike { 0 } else { replayed.max(state.begins_after()) + 1 };
+        let compacted = first..=if is_alike { stored } else { stored.min(*covered.end()) };
         let made = state.store().backend();
         let divergence = Divergence::new(state, Some(before), is_all.then_some(last));
         Comparison {
@@ -81,7 +83,7 @@ impl<'a> Comparison<'a> {
             contents,
             made,
             covered,
-            compacted_alike: is_alike.then_some(stored),
+            compacted,
             same: 0,
             others: 0,
             divergence,
@@ -95,8 +97,8 @@ impl<'a> Comparison<'a> {
         let is_all = *self.covered.end() == i64::MAX;
         self.divergence.detect_other_store(&pair.key, &pair.value, made.as_ref(), is_all);
         if made.is_none() && revision.is_none_or(|revision| !self.covered.contains(&revision)) {
-            if let Some(compact) = self.compacted_alike.filter(|at| revision <= Some(*at)) {
-                self.divergence.take_unwritten(&pair.key, &pair.value, compact);
+            if revision.is_some_and(|revision| self.compacted.contains(&revision)) {
+                self.divergence.take_unwritten(&pair.key, &pair.value, *self.compacted.end());
             }
             return;
         }

@@ -21,7 +21,7 @@ use crate::read::wal::until;
 use crate::repair::restored_revisions::{Correction, correct};
 use crate::repair::{compaction_marks, misnamed_rows};
 use crate::state::alignment::join;
-use crate::state::divergence::last_covered;
+use crate::state::divergence::shared;
 use crate::state::loss::Loss;
 use crate::state::replaced_keys::{self, LostPuts};
 use crate::verify::{InvalidRow, sequence};
@@ -52,7 +52,7 @@ impl Sources<'_> {
                 || is_of_compaction(damage)
                 || (OF_REVISIONS.contains(&damage.kind) && damage.revision.is_some_and(is_covered))
         };
-        // The `key` bucket opened, so any ordering damage is in another bucket.
+        // Such damage can hide leases, users and roles.
         let others = [
             DamageKind::Auth,
             DamageKind::Lease,
@@ -128,6 +128,7 @@ impl Sources<'_> {
         is_index_known: bool,
     ) -> (Base, Vec<RangeInclusive<i64>>) {
         let (mut covered, are_pages_lost) = (Vec::new(), !gone.is_empty());
+        let mut parted = i64::MAX;
         let entries = self.entries.range(..=base.applied).map(|(_, entry)| entry.clone());
         let entries: Vec<raft::Entry> = entries.collect();
         let is_end_known = is_index_known && !gone.iter().any(Loss::may_have_last_revisions);
@@ -139,7 +140,8 @@ impl Sources<'_> {
             let mut rest = run;
             let mut next = self.replayed(&base.store, &gone, &matching, rest);
             while let Some(made) = next.take() {
-                let last = last_covered(&made, &base.store, is_all, are_pages_lost);
+                let last = shared(&made, rest, &base.store, is_all, are_pages_lost).last;
+                parted = parted.min(last);
                 let last = if is_all { last } else { last.min(made.store().revision()) };
                 let Some(right) = correct(&base.store, &made, last, are_pages_lost) else {
                     break;
@@ -167,7 +169,8 @@ impl Sources<'_> {
             }
         }
         let is_covered = |at: i64| covered.iter().any(|revisions| revisions.contains(&at));
-        let found = matching.mismatches(applied, base.store.backend(), &is_covered);
+        let mut found = matching.mismatches(applied, base.store.backend(), &is_covered);
+        found.doubt_after(parted);
         (self.with_original_values(base, found).without(gone), covered)
     }
 

@@ -17,7 +17,7 @@ use crate::read::leaves::has_detached_rows;
 use crate::read::rows::main_of;
 use crate::read::wal::until;
 use crate::read::whole_history;
-use crate::state::divergence::last_covered;
+use crate::state::divergence::shared;
 use crate::state::loss::Loss;
 use crate::{
     BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State,
@@ -322,8 +322,7 @@ impl Sources<'_> {
             && gone.iter().all(Loss::is_of_revisions)
             && !self.damage.iter().any(is_other);
         // A complete WAL also rebuilds members, users and leases.
-        if !are_revisions && self.log_reaches(applied) && self.last_common(Some(&store)) == i64::MAX
-        {
+        if !are_revisions && self.log_reaches(applied) && self.is_log_uncontradicted(Some(&store)) {
             return None;
         }
         let done = vec![say!("{}: salvaged all readable data", self.path)];
@@ -347,25 +346,23 @@ impl Sources<'_> {
         Some(base)
     }
 
-    /// The last revision on which the WAL and the backend's remaining pages agree. It is `i64::MAX` if they have the
-    /// same history, and 0 if the WAL does not start at the beginning.
-    fn last_common(&self, left: Option<&Store<FileBackend>>) -> i64 {
-        let Ok(last) = self.log else { return 0 };
+    /// Whether the WAL starts at the beginning, and no row in the backend's remaining pages may be from another history.
+    fn is_log_uncontradicted(&self, left: Option<&Store<FileBackend>>) -> bool {
+        let Ok(last) = self.log else { return false };
         let file = self.backend.as_ref().ok();
         let scan_leaves =
             file.and_then(|file| scan_leaves(file, self.rules)).map(|(store, _)| store);
-        let Some(store) = scan_leaves.as_ref().or(left) else { return i64::MAX };
+        let Some(store) = scan_leaves.as_ref().or(left) else { return true };
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
         let known = self.known();
-        let common = |applied: u64| {
-            let made = state::made(until(&known, applied), self.rules, &witness);
-            made.map_or(0, |made| last_covered(&made, store, applied <= last, true))
+        let agrees = |applied: u64| {
+            state::made(until(&known, applied), self.rules, &witness).is_ok_and(|made| {
+                let shared = shared(&made, &known, store, applied <= last, true);
+                shared.last == i64::MAX && !shared.is_doubtful
+            })
         };
         // The consistent index may be damaged too.
-        let named = file.and_then(|file| file.consistent_index().ok()).map(common);
-        named
-            .filter(|common| *common == i64::MAX)
-            .unwrap_or_else(|| common(last).max(named.unwrap_or(0)))
+        file.and_then(|file| file.consistent_index().ok()).is_some_and(agrees) || agrees(last)
     }
 
     /// Uses the WAL if the remains of the database do not contradict it. For a restored store whose database is
@@ -378,8 +375,7 @@ impl Sources<'_> {
                     self.backend.as_ref().ok().and_then(|file| scan_leaves(file, self.rules));
                 let committed =
                     left.map_or(Some(0), |(store, _)| self.entry_of_last_row(&store))?;
-                (self.last_common(None) == i64::MAX)
-                    .then(|| Base { committed, ..self.rebuilt(*last) })
+                self.is_log_uncontradicted(None).then(|| Base { committed, ..self.rebuilt(*last) })
             }
             Err(reason) => {
                 let last = consecutive(self.entries, 0).last().filter(|_| is_missing)?;

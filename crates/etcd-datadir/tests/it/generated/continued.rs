@@ -5,6 +5,7 @@
 //! their writes, which hides where the two histories part.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use bytes::Bytes;
 use etcd::mvcc::Bucket;
@@ -13,6 +14,7 @@ use etcd::server::Input;
 use etcd_datadir::{DataFile, ExportAs};
 
 use super::Random;
+use super::damage::{self, Stored};
 use super::rules::{is_tombstone, main_of};
 use crate::fixtures::{DB, after_a_restore, cut};
 use crate::machine::{Machine, directory};
@@ -35,18 +37,21 @@ struct Client {
     /// One write in this many is unusual.
     rarely: usize,
     count: u64,
+    /// Ends each value.
+    padding: String,
 }
 
 impl Client {
     fn request(&mut self, step: usize) -> Request {
         self.count += 1;
         let (key, count) = (format!("key/{}", self.random.below(self.keys)), self.count);
+        let put = |key: String, value: String| Request::put(key, value + &self.padding);
         match (self.writes, self.random.one_in(self.rarely)) {
             (_, true) if self.random.one_in(2) => Request::delete(key),
-            (Writes::Unique, _) | (_, true) => Request::put(key, format!("value-{count}")),
-            (Writes::Few, _) => Request::put(key, format!("state-{}", self.random.below(3))),
-            (Writes::Heartbeat, _) => Request::put("lock", "held"),
-            (Writes::Deployment, _) => Request::put(format!("key/{step}"), format!("blue-{step}")),
+            (Writes::Unique, _) | (_, true) => put(key, format!("value-{count}")),
+            (Writes::Few, _) => put(key, format!("state-{}", self.random.below(3))),
+            (Writes::Heartbeat, _) => put("lock".into(), "held".into()),
+            (Writes::Deployment, _) => put(format!("key/{step}"), format!("blue-{step}")),
         }
     }
 
@@ -75,13 +80,14 @@ fn rows(files: Vec<DataFile>) -> (i64, BTreeMap<Bytes, Bytes>) {
     (store.revision(), rows.collect())
 }
 
-fn continued(seed: u64) -> (Writes, Vec<DataFile>) {
+fn continued(seed: u64, padding: usize) -> (Writes, Vec<DataFile>) {
     let mut random = Random::new(seed);
     let writes = random.pick(&[Writes::Unique, Writes::Few, Writes::Heartbeat, Writes::Deployment]);
     let (keys, rarely) = (random.pick(&[1, 3, 20]), random.pick(&[4, 10, 30]));
     let mut machine = if random.one_in(3) { after_a_restore() } else { Machine::boot(&[]) };
     machine.put("first", "value");
-    let mut client = Client { random, writes, keys, rarely, count: 0 };
+    let mut client =
+        Client { random, writes, keys, rarely, count: 0, padding: ".".repeat(padding) };
     let mut files = client.run(machine);
     let entries = |files: &[DataFile]| {
         directory(files.to_vec()).log().filter(|record| record.kind == "entry").count()
@@ -95,7 +101,7 @@ fn continued(seed: u64) -> (Writes, Vec<DataFile>) {
 }
 
 fn check(seed: u64) -> Result<(), String> {
-    let (writes, files) = continued(seed);
+    let (writes, files) = continued(seed, 0);
     super::keep(&files);
     let (last, stored) = rows(files.iter().filter(|file| file.path == DB).cloned().collect());
     let source = directory(files);
@@ -120,11 +126,49 @@ fn check(seed: u64) -> Result<(), String> {
     Ok(())
 }
 
-#[test]
-fn generated_continued_wal_never_changes_an_intact_database() {
-    let seeds = reference::range("SEEDS", 0..reference::by_tier(150, 3000));
+/// Also damages the database. The WAL has another history, so it must not replace the rows that remain intact.
+fn check_damaged(seed: u64) -> Result<(), String> {
+    // Longer values spread the rows over several pages.
+    let (writes, mut files) = continued(seed, 600);
+    let (_, stored) = rows(files.iter().filter(|file| file.path == DB).cloned().collect());
+    let places = damage::stored_rows(&files);
+    if places.is_empty() {
+        return Ok(());
+    }
+    let damage = [damage::in_database(&mut Random::new(!seed), &files, &places)];
+    damage[0].apply(&mut files);
+    super::keep(&files);
+    let is_intact = |row: &&Stored| row.is_intact(&damage) && stored.contains_key(&row.name);
+    let intact: Vec<&Bytes> = places.iter().filter(is_intact).map(|row| &row.name).collect();
+    if intact.is_empty() {
+        return Ok(());
+    }
+    let failed = |what: String| format!("seed {seed}, {writes:?}, {damage:?}: {what}");
+    let repaired = directory(files).repair(None, 0, Vec::new());
+    let repaired = repaired.map_err(|error| failed(error.to_string()))?;
+    let (_, kept) = rows(repaired.files);
+    match intact.into_iter().find(|name| stored.get(*name) != kept.get(*name)) {
+        Some(name) => {
+            Err(failed(format!("changed revision {}: {:?}", main_of(name), repaired.done)))
+        }
+        None => Ok(()),
+    }
+}
+
+fn check_all(seeds: Range<u64>, check: fn(u64) -> Result<(), String>) {
+    let seeds = reference::range("SEEDS", seeds);
     let failures: Vec<String> = seeds.filter_map(|seed| check(seed).err()).collect();
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
+}
+
+#[test]
+fn generated_damage_beside_a_continued_wal_changes_no_intact_row() {
+    check_all(0..reference::by_tier(100, 3000), check_damaged);
+}
+
+#[test]
+fn generated_continued_wal_never_changes_an_intact_database() {
+    check_all(0..reference::by_tier(150, 3000), check);
 }
 
 /// Seeds in which the two histories end at the same revision, or the server has applied nothing since it caught up.
@@ -135,5 +179,13 @@ fn generated_rare_continued_wals_change_no_intact_database() {
         24_668, 26_663, 32_457, 33_676,
     ] {
         assert_eq!(check(seed), Ok(()));
+    }
+}
+
+/// Seeds in which only a compacted row, or one differing bit, shows that the histories part.
+#[test]
+fn generated_rare_damage_beside_a_continued_wal_changes_no_intact_row() {
+    for seed in [607, 2630, 3025, 3504, 4284, 6151, 6197, 9531] {
+        assert_eq!(check_damaged(seed), Ok(()));
     }
 }

@@ -107,7 +107,7 @@ pub(super) fn choose(random: &mut Random, files: &[DataFile], rows: &[Stored]) -
     damage
 }
 
-fn in_database(random: &mut Random, files: &[DataFile], rows: &[Stored]) -> Damage {
+pub(super) fn in_database(random: &mut Random, files: &[DataFile], rows: &[Stored]) -> Damage {
     let row = &rows[random.below(rows.len())];
     let len = files.iter().find(|file| file.path == DB).unwrap().kept().unwrap().len();
     let (in_row, anywhere, bit) = (random.within(&row.bytes), random.below(len), random.bit());
