@@ -261,6 +261,7 @@ impl<'a> Walk<'a> {
         let statistics = &mut self.found.statistics;
         statistics.branch_pages += 1;
         statistics.branch_overflow_pages += u64::from(page.overflow);
+        self.check_count(page);
         let mut children: Vec<Step> = Vec::new();
         let mut bytes = HEADER_BYTES;
         for index in 0..page.len() {
@@ -296,6 +297,7 @@ impl<'a> Walk<'a> {
     }
 
     fn leaf(&mut self, page: &Page, step: &Step, is_inline: bool) {
+        self.check_count(page);
         let mut before: Option<Bytes> = None;
         let mut bytes = HEADER_BYTES;
         for index in 0..page.len() {
@@ -346,6 +348,12 @@ impl<'a> Walk<'a> {
                     self.report(page.problem(Fault::WrongType { expected, found }));
                 }
             }
+        }
+    }
+
+    fn check_count(&mut self, page: &Page) {
+        if let Some(problem) = page.uncounted() {
+            self.report(problem);
         }
     }
 

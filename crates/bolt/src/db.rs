@@ -100,8 +100,11 @@ impl Db {
     pub fn open(disk: &Disk, id: FileId, options: DbOptions) -> Result<Db, DbError> {
         let file = File::open_mapped(disk.map(id)?)?;
         let (check, runs) = check::check_and_free(&file);
-        let is_harmful =
-            |problem: &&Problem| options.minds_stray_flags || !problem.fault.is_stray_flag();
+        // bbolt works on as if uncounted elements had been deleted.
+        let is_harmful = |problem: &&Problem| {
+            !problem.fault.is_uncounted()
+                && (options.minds_stray_flags || !problem.fault.is_stray_flag())
+        };
         let mut harmful = check.problems.iter().filter(is_harmful);
         if let Some(problem) = harmful.next() {
             return Err(DbError::Damaged { problem: problem.clone(), count: 1 + harmful.count() });

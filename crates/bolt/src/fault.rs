@@ -94,6 +94,14 @@ pub enum Fault {
         /// The page size, including overflow.
         bytes: u64,
     },
+    /// The count in the header is too low, so bbolt does not see the last elements.
+    #[say("the header counts {count} elements, but the page has {stored}")]
+    UncountedElements {
+        /// The element count in the header.
+        count: usize,
+        /// The number of elements that were written.
+        stored: usize,
+    },
     /// An element's key or value extends past the page.
     #[say("element {index} extends past its page")]
     ElementOutOfPage {
@@ -161,6 +169,11 @@ pub enum Fault {
 impl Fault {
     /// The expected type of a page in a tree.
     pub(super) const OF_TREE: Text = text!("a branch or leaf");
+
+    /// Whether a page has elements that its header does not count.
+    pub fn is_uncounted(&self) -> bool {
+        matches!(self, Fault::UncountedElements { .. })
+    }
 
     /// Whether the only damage is an unknown flag bit, which does not affect the page's data.
     pub(super) fn is_stray_flag(&self) -> bool {

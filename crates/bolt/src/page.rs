@@ -141,6 +141,37 @@ impl Page {
         (self.flags != self.kind.flags()).then_some(Fault::InvalidType { flags: self.flags })
     }
 
+    /// Returns the page with the count that it was written with, if the header's count is lower.
+    ///
+    /// bbolt packs the keys and values right behind the element headers, so the first key's position shows their number.
+    pub(super) fn recounted(&self) -> Option<Page> {
+        let extent = |index: usize| {
+            let at = element_at(index);
+            let [first, second, third, fourth] =
+                fields(self.bytes.get(at..at + ELEMENT_BYTES)?, 0).map(u64::from);
+            let (pos, len) = if self.kind == PageKind::Branch {
+                (first, second)
+            } else {
+                (second, third + fourth)
+            };
+            Some((at as u64 + pos, len))
+        };
+        let headers = extent(0)?.0 - HEADER_BYTES as u64;
+        let count =
+            u16::try_from(headers / ELEMENT_BYTES as u64).ok().filter(|it| *it > self.count)?;
+        let mut end = element_at(count.into()) as u64;
+        for index in 0..count.into() {
+            end += extent(index).filter(|(start, _)| *start == end)?.1;
+        }
+        (end <= self.bytes.len() as u64).then(|| Page { count, ..self.clone() })
+    }
+
+    /// Returns a problem if the header's count hides elements.
+    pub(super) fn uncounted(&self) -> Option<Problem> {
+        let (count, stored) = (self.len(), self.recounted()?.len());
+        Some(self.problem(Fault::UncountedElements { count, stored }))
+    }
+
     /// A problem with this page.
     pub(super) fn problem(&self, fault: Fault) -> Problem {
         Problem { page: self.id, offset: self.offset, fault }

@@ -25,10 +25,17 @@ pub type Take<'t> = dyn FnMut(Salvaged<'_>) + 't;
 pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
     let mut salvage = Salvage { entered: SharedSet::new(), before: Vec::new(), left: file.len() };
     let mut open = match bucket.root() {
-        Root::Page(id) => vec![(*id, None)],
+        Root::Page(id) => vec![Ok((*id, None))],
         Root::Inline(page) => return salvage.leaf(page, None, take),
     };
-    while let Some((id, bound)) = open.pop() {
+    while let Some(next) = open.pop() {
+        let (id, bound) = match next {
+            Ok(child) => child,
+            Err(uncounted) => {
+                take(Salvaged::Lost(uncounted));
+                continue;
+            }
+        };
         if !salvage.entered.insert(id) {
             let (offset, fault) = (file.offset(id), Fault::MultipleReferences);
             take(Salvaged::Lost(Problem { page: id, offset, fault }));
@@ -38,9 +45,10 @@ pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
             Err(problem) => take(Salvaged::Lost(problem)),
             Ok(page) if page.kind == PageKind::Branch => {
                 let mut bound = bound;
+                open.extend(page.uncounted().map(Err));
                 for index in (0..page.len()).rev() {
                     let below = page.key(index).ok();
-                    open.push((page.child(index), std::mem::replace(&mut bound, below)));
+                    open.push(Ok((page.child(index), std::mem::replace(&mut bound, below))));
                 }
             }
             Ok(page) => salvage.leaf(&page, bound.as_deref(), take),
@@ -48,7 +56,8 @@ pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
     }
 }
 
-/// Visits the pairs of every leaf page in file order, including unreachable and free pages, which hold older data.
+/// Visits the pairs of every leaf page in file order, including unreachable and free pages, which hold older data,
+/// and elements that a header does not count.
 /// Reads at most twice the file size, so it terminates on any input.
 pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
     let page_bytes = u64::from(file.meta().page_bytes);
@@ -60,6 +69,7 @@ pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
         };
         left = rest;
         if page.kind == PageKind::Leaf {
+            let page = page.recounted().unwrap_or(page);
             for index in 0..page.len() {
                 if let Ok((key, value, false)) = page.lent(index) {
                     take(key, value);
@@ -92,6 +102,9 @@ impl Salvage {
                 },
                 Err(problem) => take(Salvaged::Lost(problem)),
             }
+        }
+        if let Some(problem) = page.uncounted() {
+            take(Salvaged::Lost(problem));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Tests with bbolt files built in the test, covering every page size and damage that no real file in the corpus has.
 #![allow(clippy::unwrap_used, reason = "a test fails where it cannot continue")]
 
-use bolt::{Bucket, Fault, File, Value};
+use bolt::{Bucket, Fault, File, Salvaged, Value};
 use bytes::Bytes;
 
 const NO_FREELIST: u64 = u64::MAX;
@@ -241,6 +241,39 @@ fn keys_must_lie_within_what_the_branch_says() {
     assert_eq!(faults(&draft.open()), [Fault::KeyBounds { index: 1 }]);
     draft.leaf(6, &[(0, b"i", b""), (0, b"h", b"")]);
     assert_eq!(faults(&draft.open()), [Fault::KeyOrder { index: 1 }]);
+    draft.put(6 * 1024, &[0; 1024]);
     draft.leaf(6, &[]);
     assert_eq!(faults(&draft.open()), [Fault::Empty]);
+}
+
+#[test]
+fn element_counts_that_are_too_low_are_found_and_salvage_reports_the_place() {
+    let cases: [(usize, u16, usize, &[&str]); 3] = [
+        (5, 2, 1, &["a", "lost", "g", "m", "z"]),
+        (7, 2, 0, &["a", "c", "g", "lost"]),
+        (4, 1, 2, &["a", "c", "g", "lost"]),
+    ];
+    for (page, flags, count, expected) in cases {
+        let mut draft = tree(1024);
+        draft.header(page, flags, count, 0);
+        let (file, stored) = (draft.open(), if page == 4 { 3 } else { 2 });
+        assert_eq!(faults(&file).last(), Some(&Fault::UncountedElements { count, stored }));
+        let mut salvaged = Vec::new();
+        inner(&file).salvage(&mut |next| {
+            salvaged.push(match next {
+                Salvaged::Pair(key, _) => String::from_utf8_lossy(key).into_owned(),
+                Salvaged::Lost(_) => "lost".to_owned(),
+            });
+        });
+        assert_eq!(salvaged, expected, "page {page}");
+    }
+}
+
+#[test]
+fn element_counts_are_not_blamed_for_a_wrong_position_of_the_first_key() {
+    for bit in 0..32 {
+        let mut draft = tree(1024);
+        draft.put(5 * 1024 + 16 + 4, &(32_u32 ^ 1 << bit).to_le_bytes());
+        assert!(!faults(&draft.open()).iter().any(Fault::is_uncounted), "bit {bit}");
+    }
 }

@@ -34,7 +34,7 @@ use self::read_back::Expected;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::contents::REVISION_END;
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
-use crate::read::leaves::has_detached_rows;
+use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
 use crate::read::masking::masked_text;
 use crate::read::rows::{interrupted, newest_revision};
 use crate::read::wal::Contents;
@@ -251,7 +251,8 @@ fn check_omissions(
     let omits = (has(DamageKind::CompactRevision) && interrupted_compaction(source).is_some())
         || (has(DamageKind::Value) && compacts_flaw)
         || (has(DamageKind::ConsistentIndex) && newest_revision(&file) > Some(revision))
-        || (has(DamageKind::MissingRevision) && lacks_pages());
+        || (has(DamageKind::MissingRevision) && lacks_pages())
+        || ((has(DamageKind::Page) || has(DamageKind::Element)) && has_uncounted_rows(&file));
     if omits { Err(ExportError::Omission) } else { Ok(()) }
 }
 

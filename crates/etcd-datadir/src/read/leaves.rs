@@ -6,6 +6,7 @@ use prost::Message as _;
 use super::backend::check_pair;
 use super::rows::{compacted, main_of};
 use crate::BackendFile;
+use bolt::Salvaged;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
 
@@ -39,6 +40,17 @@ pub(crate) fn has_detached_rows(file: &BackendFile, backend: &FileBackend) -> bo
             && backend.get(Bucket::Key, key).is_none()
             && revision_of(key, value).is_some();
     });
+    found
+}
+
+/// Whether a page of the `key` bucket has elements that its header does not count.
+pub(crate) fn has_uncounted_rows(file: &BackendFile) -> bool {
+    let mut found = false;
+    if let Ok(Some(bucket)) = file.file().root().bucket(Bucket::Key.name().as_bytes()) {
+        bucket.salvage(&mut |next| {
+            found |= matches!(next, Salvaged::Lost(problem) if problem.fault.is_uncounted());
+        });
+    }
     found
 }
 

@@ -7,7 +7,7 @@ use super::{OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_kn
 use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
-use crate::read::leaves::has_detached_rows;
+use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
 use crate::read::rows::{interrupted, newest_revision};
 use crate::state::loss::Loss;
 use crate::{BackendFile, DataDir, DataFile, ExportAs, Kind, State, StateError};
@@ -54,13 +54,13 @@ fn hidden_keys(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
     renamed.or_else(|| scan_leaves(&file, Rules::CURRENT))
 }
 
-/// Salvages a database that opens, but whose tree has lost pages or whose compaction is scheduled beyond its last row.
+/// Salvages a database that opens, but whose tree has lost rows or whose compaction is scheduled beyond its last row.
 fn hidden_history(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
     let file = directory.backend().ok()?;
     let rows = FileBackend::new(file.file().clone()).ok()?;
     let is_impossible =
         interrupted(&rows).zip(newest_revision(&file)).is_some_and(|(due, newest)| due > newest);
-    if !is_impossible && !has_detached_rows(&file, &rows) {
+    if !is_impossible && !has_detached_rows(&file, &rows) && !has_uncounted_rows(&file) {
         return None;
     }
     let (store, lost) = salvage(&file, Rules::CURRENT).ok()?;

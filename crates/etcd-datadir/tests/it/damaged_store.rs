@@ -5,7 +5,7 @@ use crate::fixtures::{DB, after_a_restore, continued_with, leaves_with, listed, 
 use crate::machine::{Machine, changed, directory};
 use etcd::mvcc::Revision;
 use etcd::request::{LeaseGrant, Request};
-use etcd_datadir::{DataFile, Verdict};
+use etcd_datadir::{DataFile, ExportAs, ExportError, Verdict};
 
 /// Real servers of 3.4.23 start with such a store, and die when somebody asks for the key.
 #[test]
@@ -17,6 +17,30 @@ fn a_revision_that_a_search_does_not_find_is_told() {
     let found = directory(files).verify(None);
     let deadly = found.lost.iter().filter(|lost| lost.detail.contains("panics when it is read"));
     assert_eq!((found.verdict, deadly.count()), (Verdict::Boots, 1), "{:#?}", found.lost);
+}
+
+#[test]
+fn element_count_that_hides_the_last_rows_is_found_without_a_wal() {
+    let mut machine = Machine::boot(&[]);
+    (0..40).for_each(|number| machine.put(&format!("key-{number:02}"), &"long".repeat(50)));
+    let database = machine.files().into_iter().find(|file| file.path == DB).unwrap();
+    let lower = |bytes: &mut [u8]| {
+        leaves_with(&database, b"key-39").iter().for_each(|page| bytes[page * 4096 + 10] -= 1);
+    };
+    let damaged = directory(vec![changed(&database, |bytes| lower(bytes))]);
+    assert_eq!(listed(&damaged, 0).len(), 39);
+    let found = damaged.verify(None);
+    assert_eq!(
+        (
+            found.verdict,
+            found.damage.iter().filter(|it| it.detail.contains("header counts")).count()
+        ),
+        (Verdict::Boots, 1)
+    );
+    let refused = damaged.export(ExportAs::Snapshot, Vec::new()).unwrap_err();
+    assert_eq!(refused, ExportError::Omission);
+    let repaired = directory(damaged.repair(None, 0, Vec::new()).unwrap().files);
+    assert_eq!(listed(&repaired, 0), listed(&directory(vec![database.clone()]), 0));
 }
 
 #[test]

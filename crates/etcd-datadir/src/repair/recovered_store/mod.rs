@@ -13,7 +13,7 @@ use super::salvage::{salvage, scan_leaves};
 use super::{RepairError, misnamed_rows};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::kind::SNAP_DIRECTORY;
-use crate::read::leaves::has_detached_rows;
+use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
 use crate::read::rows::main_of;
 use crate::read::wal::until;
 use crate::read::whole_history;
@@ -244,7 +244,7 @@ impl Sources<'_> {
         }
     }
 
-    /// Whether a tree that opens has lost its `key` bucket or some pages, or misleads searches with a wrong key in a branch.
+    /// Whether a tree that opens has lost its `key` bucket, pages or elements, or misleads searches with a wrong key in a branch.
     fn hides_rows(&self, store: &Store<FileBackend>) -> bool {
         let Ok(file) = &self.backend else { return false };
         let has = |kind| self.damage.iter().any(|damage| damage.kind == kind);
@@ -258,6 +258,7 @@ impl Sources<'_> {
         (has(DamageKind::Element) && file.lacks_keys())
             || (has(DamageKind::MissingRevision) && has_detached_rows(file, store.backend()))
             || (has(DamageKind::KeyOrder) && misleads())
+            || ((has(DamageKind::Page) || has(DamageKind::Element)) && has_uncounted_rows(file))
     }
 
     /// Whether the database has a different history than the WAL.

@@ -10,6 +10,8 @@ use crate::fixtures::DB;
 
 const PAGE_BYTES: usize = 4096;
 const SECTOR_BYTES: usize = 512;
+/// The position of the element count in a page header.
+const COUNT_OFFSET: usize = 10;
 
 /// A row of the undamaged database.
 pub(super) struct Stored {
@@ -147,6 +149,15 @@ pub(super) fn in_meta(random: &mut Random, files: &[DataFile], _: &[Stored]) -> 
     // Byte 7 is the lowest of a number, and a negative byte is in its name.
     let at = random.pick(&numbers).checked_add_signed(random.pick(&[7, 7, 7, 7, 6, 3, 0, 8, -1]));
     vec![Damage { path: DB.into(), change: Change::FlipMeta(at.unwrap(), random.bit()) }]
+}
+
+/// Flips a bit in the element count of a leaf. A lower count leaves a valid tree that lacks the page's last rows.
+pub(super) fn in_count(random: &mut Random, _: &[DataFile], rows: &[Stored]) -> Vec<Damage> {
+    let row = rows.get(random.below(rows.len().max(1)));
+    // No later revision reveals a gap after the last page.
+    let row = if random.one_in(3) { rows.last() } else { row };
+    let flip = |row: &Stored| Change::Flip(row.headers.start + COUNT_OFFSET, random.bit());
+    Vec::from_iter(row.map(flip).map(|change| Damage { path: DB.into(), change }))
 }
 
 fn in_wal(random: &mut Random, files: &[DataFile]) -> Damage {
