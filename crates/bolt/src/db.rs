@@ -100,7 +100,7 @@ impl Db {
     pub fn open(disk: &Disk, id: FileId, options: DbOptions) -> Result<Db, DbError> {
         let file = File::open_mapped(disk.map(id)?)?;
         let (check, runs) = check::check_and_free(&file);
-        // bbolt works on as if uncounted elements had been deleted.
+        // bbolt does not notice uncounted elements.
         let is_harmful = |problem: &&Problem| {
             !problem.fault.is_uncounted()
                 && (options.minds_stray_flags || !problem.fault.is_stray_flag())

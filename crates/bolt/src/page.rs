@@ -143,7 +143,7 @@ impl Page {
 
     /// Returns the page with the count that it was written with, if the header's count is lower.
     ///
-    /// bbolt packs the keys and values right behind the element headers, so the first key's position shows their number.
+    /// bbolt packs the keys and values after the element headers, so the first key's position gives their number.
     pub(super) fn recounted(&self) -> Option<Page> {
         let extent = |index: usize| {
             let at = element_at(index);

@@ -57,8 +57,7 @@ pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
 }
 
 /// Visits the pairs of every leaf page in file order, including unreachable and free pages, which hold older data,
-/// and elements that a header does not count.
-/// Reads at most twice the file size, so it terminates on any input.
+/// and elements that a header does not count. Reads at most twice the file size, so it terminates on any input.
 pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
     let page_bytes = u64::from(file.meta().page_bytes);
     let mut left = file.len().saturating_mul(2);

@@ -7,7 +7,7 @@ use super::{OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_kn
 use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
-use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
+use crate::read::leaves::has_detached_rows;
 use crate::read::rows::{interrupted, newest_revision};
 use crate::state::loss::Loss;
 use crate::{BackendFile, DataDir, DataFile, ExportAs, Kind, State, StateError};
@@ -60,7 +60,8 @@ fn hidden_history(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)
     let rows = FileBackend::new(file.file().clone()).ok()?;
     let is_impossible =
         interrupted(&rows).zip(newest_revision(&file)).is_some_and(|(due, newest)| due > newest);
-    if !is_impossible && !has_detached_rows(&file, &rows) && !has_uncounted_rows(&file) {
+    let is_miscounted = || file.file().check().problems.iter().any(|it| it.fault.is_uncounted());
+    if !is_impossible && !has_detached_rows(&file, &rows) && !is_miscounted() {
         return None;
     }
     let (store, lost) = salvage(&file, Rules::CURRENT).ok()?;

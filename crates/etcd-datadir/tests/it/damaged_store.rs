@@ -24,10 +24,10 @@ fn element_count_that_hides_the_last_rows_is_found_without_a_wal() {
     let mut machine = Machine::boot(&[]);
     (0..40).for_each(|number| machine.put(&format!("key-{number:02}"), &"long".repeat(50)));
     let database = machine.files().into_iter().find(|file| file.path == DB).unwrap();
-    let lower = |bytes: &mut [u8]| {
+    let lower = |bytes: &mut Vec<u8>| {
         leaves_with(&database, b"key-39").iter().for_each(|page| bytes[page * 4096 + 10] -= 1);
     };
-    let damaged = directory(vec![changed(&database, |bytes| lower(bytes))]);
+    let damaged = directory(vec![changed(&database, lower)]);
     assert_eq!(listed(&damaged, 0).len(), 39);
     let found = damaged.verify(None);
     assert_eq!(
@@ -41,6 +41,31 @@ fn element_count_that_hides_the_last_rows_is_found_without_a_wal() {
     assert_eq!(refused, ExportError::Omission);
     let repaired = directory(damaged.repair(None, 0, Vec::new()).unwrap().files);
     assert_eq!(listed(&repaired, 0), listed(&directory(vec![database.clone()]), 0));
+}
+
+#[test]
+fn element_count_that_hides_a_lease_is_reported_or_repaired() {
+    let mut machine = Machine::boot(&[]);
+    machine.put("key", "value");
+    for id in [0x1111_1111, 0x2222_2222] {
+        machine.call(Request::LeaseGrant(LeaseGrant { ttl: 3600, id })).unwrap();
+    }
+    // The inline page has two leaf elements, and the first has a key of 8 bytes at position 32.
+    let header = [2, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0, 0, 8];
+    let files = with_db_changed(machine.files(), &header, |page| page[2] = 1);
+    let leases = |files| directory(files).backend().unwrap().leases().unwrap().len();
+    assert_eq!(leases(files.clone()), 1);
+    assert_eq!(leases(directory(files.clone()).repair(None, 0, Vec::new()).unwrap().files), 2);
+    let database = files.into_iter().find(|file| file.path == DB).unwrap();
+    for path in [DB, "db"] {
+        let repaired =
+            directory(vec![database.at(path.into())]).repair(None, 0, Vec::new()).unwrap();
+        let discarded = repaired.discarded.concat();
+        assert!(
+            discarded.contains("lease") && discarded.contains("header counts 1"),
+            "{discarded}"
+        );
+    }
 }
 
 #[test]
