@@ -5,7 +5,7 @@
 //! or differ in one bit of the key, and no other entry nearby can have written the row. In any other case the row is only
 //! suspect, because the matching may be wrong.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use bytes::Bytes;
@@ -34,11 +34,14 @@ const CANDIDATES_MAX: usize = 1000;
 pub(crate) struct Mismatches {
     /// The damaged rows as their entries wrote them, by their key in the database.
     pub(crate) damaged: BTreeMap<Bytes, Bytes>,
-    /// The keys of the suspect rows, with their revisions.
-    suspect: Vec<(i64, Bytes)>,
+    pub(crate) suspect: Suspects,
     /// The last revision that no entry confirms or contradicts, or 0.
     pub(crate) unchecked: i64,
 }
+
+/// The revisions and keys of the rows that differ from the WAL, where that does not prove damage.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Suspects(pub(crate) BTreeSet<(i64, Bytes)>);
 
 enum RowCheck {
     Confirmed,
@@ -72,15 +75,20 @@ impl Mismatches {
     /// Makes the damaged rows after a revision suspect, because the WAL has a different history from there.
     pub(crate) fn doubt_after(&mut self, revision: i64) {
         for (name, row) in self.damaged.extract_if(.., |name, _| main_of(name) > revision) {
-            self.suspect.push((main_of(&name), KeyValue::decode(row).unwrap_or_default().key));
+            self.suspect.0.insert((main_of(&name), KeyValue::decode(row).unwrap_or_default().key));
         }
-        self.suspect.sort();
+    }
+}
+
+impl Suspects {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Names the keys of the suspect rows.
     pub(crate) fn warning(&self) -> Option<Phrase> {
-        let ((first, _), (last, _)) = (self.suspect.first()?, self.suspect.last()?);
-        let keys: ordered::Set<&Bytes> = self.suspect.iter().map(|(_, key)| key).collect();
+        let ((first, _), (last, _)) = (self.0.first()?, self.0.last()?);
+        let keys: ordered::Set<&Bytes> = self.0.iter().map(|(_, key)| key).collect();
         let revisions = if first == last {
             say!("revision {first}")
         } else {
@@ -135,7 +143,7 @@ impl Matching {
             let attempt = writer(revision).or_else(|| self.only_put_of(&key, revision));
             match attempt.and_then(|one| self.original(one, applied, backend, &name, &revisions)) {
                 Some(original) => _ = found.damaged.insert(name, original),
-                None => found.suspect.push((revision, key)),
+                None => _ = found.suspect.0.insert((revision, key)),
             }
         }
         found

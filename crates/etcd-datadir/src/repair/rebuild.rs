@@ -70,7 +70,8 @@ pub(super) fn rebuilt(
     discarded.extend(lost_entries(&entries, applied, &following));
     let gone = known_of(directory, scan, applied, is_database_foreign);
     let mut warnings = unchecked(not_checked);
-    warnings.extend(suspect.into_iter().chain(doubtful).chain(state.permission_warning()));
+    warnings
+        .extend(suspect.warning().into_iter().chain(doubtful).chain(state.permission_warning()));
     let early_end = early_end(&entries, scan, applied);
     let lacks_entries = gone.is_some() || early_end.is_some();
     warnings.extend(early_end);

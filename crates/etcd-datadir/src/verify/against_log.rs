@@ -16,6 +16,7 @@ use super::compaction::Compaction;
 use super::mapped::Pair;
 use super::pages::Contents;
 use super::{FatalExit, Release, buckets};
+use crate::matching::mismatch::Suspects;
 use crate::matching::two_histories::ChosenHistory;
 use crate::matching::{Applied, Matching, SURE};
 use crate::read::members;
@@ -39,8 +40,7 @@ const UNCONFIRMED_INDEX: Text =
 pub(crate) struct Coverage {
     /// In revision order.
     pub(crate) ranges: Vec<CoveredRange>,
-    /// Names the keys whose values differ from the WAL, if that does not prove damage.
-    pub(crate) suspect: Option<Phrase>,
+    pub(crate) suspect: Suspects,
 }
 
 /// A range of the store's history that the WAL covers.
@@ -138,7 +138,7 @@ struct Compared {
     covered: Vec<CoveredRange>,
     differences: Vec<DamageAt>,
     not_checked: Vec<Phrase>,
-    suspect: Option<Phrase>,
+    suspect: Suspects,
     /// Whether the matching has found the entry of the last row, and that row damaged.
     is_end_matched: bool,
 }
@@ -273,7 +273,7 @@ impl StoreAndLog<'_> {
         } else {
             compared.ends_with(Some(self.last_revision()))
         };
-        has_end && compared.suspect.is_none() && (is_whole || matching.confirms_index())
+        has_end && compared.suspect.is_empty() && (is_whole || matching.confirms_index())
     }
 
     /// Finds a scheduled compaction that no entry requests, although the WAL has all entries since its revision.
@@ -317,11 +317,11 @@ impl StoreAndLog<'_> {
         let (backend, after) = (self.backend(), joined.map_or(i64::MAX, State::begins_after));
         let found = matching.mismatches(applied, &backend, &|revision| revision > after);
         let is_empty =
-            found.warning().is_none() && matching.confirmed((0, u64::MAX)).next().is_none();
+            found.suspect.is_empty() && matching.confirmed((0, u64::MAX)).next().is_none();
         if is_empty || backend.problem().is_some() {
             return Err(reason.into());
         }
-        compared.suspect = found.warning();
+        compared.suspect = found.suspect;
         // Where a replay went wrong, a damaged row may have been taken for the value of another entry.
         let skipped = matching
             .starts((0, u64::MAX))

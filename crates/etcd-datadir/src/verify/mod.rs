@@ -185,6 +185,7 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
         against_log::check(directory, &path, &contents, release, &mut found)
     });
     let Coverage { ranges, suspect } = covered.unwrap_or_default();
+    let suspect = suspect.warning();
     found.lost = lost::lost(directory, &boot, &scan, &ranges, &mut found.not_checked);
     found.warnings.extend(suspect.clone());
     found.warnings.extend(membership::warnings(directory, release));

@@ -176,7 +176,7 @@ impl Sources<'_> {
 
     /// Restores the values that the matching proves to be damaged, and names those that it only suspects.
     fn with_original_values(&self, mut base: Base, found: Mismatches) -> Base {
-        base.suspect = found.warning();
+        base.suspect = found.suspect;
         if found.damaged.is_empty() {
             return base;
         }

@@ -5,16 +5,18 @@ mod corrections;
 
 use std::ops::RangeInclusive;
 
+use bytes::Bytes;
 use ordered::Map;
 use phrase::{Phrase, Say, say};
 
 use self::corrections::{leave_out_invalid_meta, leave_out_unreadable};
 use super::salvage::{salvage, scan_leaves};
 use super::{RepairError, misnamed_rows};
+use crate::matching::mismatch::Suspects;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
-use crate::read::rows::main_of;
+use crate::read::rows::{main_of, rows_at};
 use crate::read::wal::until;
 use crate::read::whole_history;
 use crate::state::divergence::shared;
@@ -52,8 +54,8 @@ pub(super) struct Base {
     pub(super) not_checked: Vec<Phrase>,
     /// The revisions outside of any replay whose values the WAL has restored.
     restored: Vec<i64>,
-    /// Names the keys whose values differ from the WAL and were kept.
-    pub(crate) suspect: Option<Phrase>,
+    /// The rows that differ from the WAL and were kept.
+    pub(crate) suspect: Suspects,
     /// Whether the database has a different history and was discarded.
     pub(super) is_database_foreign: bool,
 }
@@ -71,7 +73,7 @@ impl Base {
             discarded,
             not_checked,
             restored: Vec::new(),
-            suspect: None,
+            suspect: Suspects::default(),
             is_database_foreign: false,
         }
     }
@@ -131,8 +133,8 @@ struct Sources<'a> {
     damage: Vec<DamageAt>,
     /// What could not be checked in the database.
     not_checked: Vec<Phrase>,
-    /// The warning of `verify` about values that differ from the WAL.
-    suspect: Option<Phrase>,
+    /// The rows that `verify` suspects.
+    suspect: Suspects,
     /// The store, if the database opens and has a consistent index.
     store: Option<Store<FileBackend>>,
     /// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
@@ -155,7 +157,7 @@ pub(super) fn base(
     }
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
-    base.is_incomplete = !base.discarded.is_empty() || base.suspect.is_some();
+    base.is_incomplete = !base.discarded.is_empty() || !base.suspect.is_empty();
     if sources.path != DB {
         base.done.insert(0, say!("used {} as the database", sources.path));
     }
@@ -230,18 +232,23 @@ impl Sources<'_> {
                     self.complete.as_ref().is_some_and(|made| made.applied_index() <= last);
                 (self.is_of_other_store() || has_all).then(|| self.rebuilt(last))
             }
-            Source::OpenedStore => {
-                let base =
-                    self.as_it_is(self.store.clone().filter(|store| !self.hides_rows(store))?);
-                // A repair also reads the entries after a hole, so its matching can leave other rows undecided.
-                let suspect =
-                    base.suspect.clone().or(self.suspect.clone().filter(|_| base.done.is_empty()));
-                Some(Base { not_checked: self.not_checked.clone(), suspect, ..base })
-            }
+            Source::OpenedStore => self.opened(),
             Source::ReadablePages => self.salvaged(),
             Source::UncontradictedLog => self.uncontradicted_log(),
             Source::LeafPages => self.scan_leaves(),
         }
+    }
+
+    /// Keeps a database that opens and hides no rows.
+    fn opened(&self) -> Option<Base> {
+        let store = self.store.as_ref().filter(|store| !self.hides_rows(store))?;
+        let mut base = self.as_it_is(store.clone());
+        // A repair also reads the entries after a hole, so its matching can leave other rows undecided.
+        let is_kept = |(revision, _): &&(i64, Bytes)| {
+            rows_at(store.backend(), *revision) == rows_at(base.store.backend(), *revision)
+        };
+        base.suspect.0.extend(self.suspect.0.iter().filter(is_kept).cloned());
+        Some(Base { not_checked: self.not_checked.clone(), ..base })
     }
 
     /// Whether a tree that opens has lost its `key` bucket, pages or elements, or misleads searches with a wrong key in a branch.

@@ -247,10 +247,7 @@ fn check_damage(is_mixed: bool) -> usize {
         let backend = run.backend(run.end() - 20);
         for cut in (10..590).step_by(97) {
             let found = run.mismatches(cut, &backend);
-            assert!(
-                found.damaged.is_empty() && found.warning().is_none(),
-                "seed {seed}, cut {cut}"
-            );
+            assert!(found.damaged.is_empty() && found.suspect.is_empty(), "seed {seed}, cut {cut}");
             for (name, row) in backend.bucket(Bucket::Key).into_iter().step_by(3) {
                 let kv = KeyValue::decode(row.clone()).unwrap();
                 let mut value = kv.value.to_vec();
