@@ -69,6 +69,8 @@ async function addresses(visitor, context, address) {
   same(await hash(page), "#stories/all", "an unknown story leads to the list");
   await page.locator('a[href="#chaos"]').click();
   await shows(page, "workbench");
+  // The page writes the address after it has drawn the layout.
+  await until("the workbench's address", async () => !(await hash(page)).startsWith("#chaos"));
   await page.goBack();
   await shows(page, "gallery");
   await page.close();

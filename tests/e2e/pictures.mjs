@@ -217,7 +217,9 @@ export const pictures = [
         await page.keyboard.press("ArrowUp");
         await until("the step before", async () => (await step()) === cut - 1);
         await until("an entry", async () => {
+          const from = await step();
           await page.getByRole("button", { name: "Back", exact: true }).click();
+          await until("the step before", async () => (await step()) === from - 1);
           return /^entry/.test(await says.innerText());
         });
         await page.locator(".record .crc-ok").waitFor();
