@@ -128,9 +128,12 @@ fn with_puts(entry: &raft::Entry) -> Option<Writes> {
 }
 
 impl Newest {
-    /// Whether this row has the put's key, and its value except for one bit or for bytes that are overwritten alike.
+    /// Whether this row has the put's key and value, except for one bit or for bytes of the value that are overwritten alike.
     fn is_damaged_from(&self, put: &PutRequest) -> bool {
         let KeyValue { key, value, .. } = &self.kv;
+        if is_a_bit_away(key, &put.key) {
+            return put.value == value;
+        }
         put.key == key && (is_a_bit_away(value, &put.value) || is_filled(value, &put.value))
     }
 

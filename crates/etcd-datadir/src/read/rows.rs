@@ -68,6 +68,8 @@ impl Newest {
             (Revision::from_bytes(&item.key)?, KeyValue::decode(item.value.clone()).ok()?);
         // `--bump-revision` leaves an empty row.
         let is_whole = at.tombstone || item.value.is_empty() || kv.mod_revision == at.revision.main;
+        // A damaged tag or length can leave unknown, repeated or misplaced fields, which decoding accepts.
+        let is_whole = is_whole && kv.encode_to_vec() == item.value;
         is_whole.then_some(Newest { revision: at.revision.main, is_tombstone: at.tombstone, kv })
     }
 }

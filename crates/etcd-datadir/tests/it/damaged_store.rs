@@ -25,7 +25,9 @@ fn element_count_that_hides_the_last_rows_is_found_without_a_wal() {
     (0..40).for_each(|number| machine.put(&format!("key-{number:02}"), &"long".repeat(50)));
     let database = machine.files().into_iter().find(|file| file.path == DB).unwrap();
     let lower = |bytes: &mut Vec<u8>| {
-        leaves_with(&database, b"key-39").iter().for_each(|page| bytes[page * 4096 + 10] -= 1);
+        for page in leaves_with(&database, b"key-39") {
+            bytes[page * 4096 + 10] -= 1;
+        }
     };
     let damaged = directory(vec![changed(&database, lower)]);
     assert_eq!(listed(&damaged, 0).len(), 39);

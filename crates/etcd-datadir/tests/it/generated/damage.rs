@@ -160,6 +160,13 @@ pub(super) fn in_count(random: &mut Random, _: &[DataFile], rows: &[Stored]) -> 
     Vec::from_iter(row.map(flip).map(|change| Damage { path: DB.into(), change }))
 }
 
+/// Flips a bit in the last row if it is a put, by which the commands tell whether a database belongs to its WAL.
+pub(super) fn in_last_row(random: &mut Random, _: &[DataFile], rows: &[Stored]) -> Vec<Damage> {
+    let Some(row) = rows.last().filter(|row| !row.value.is_empty()) else { return Vec::new() };
+    let fields = row.bytes.start..row.bytes.end.min(row.value.start + 4);
+    vec![Damage { path: DB.into(), change: Change::Flip(random.within(&fields), random.bit()) }]
+}
+
 fn in_wal(random: &mut Random, files: &[DataFile]) -> Damage {
     in_file(random, files, ".wal").unwrap()
 }

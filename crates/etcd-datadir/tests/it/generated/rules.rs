@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use etcd::mvcc::{Bucket, Revision};
 use etcd::proto::mvccpb::KeyValue;
-use etcd_datadir::{DataDir, DataFile, ExportAs, RepairError, Verification};
+use etcd_datadir::{DamageKind, DataDir, DataFile, ExportAs, RepairError, Verification};
 use phrase::Phrase;
 use prost::Message as _;
 
@@ -74,6 +74,12 @@ impl<'a> Case<'a> {
         if self.damage.is_empty() {
             self.undamaged_has_no_finding()?;
         }
+        let is_flip = matches!(
+            self.damage,
+            [Damage { change: Change::Flip(..) | Change::FlipValue(..), .. }]
+        );
+        let is_foreign = self.found.damage.iter().any(|one| one.kind == DamageKind::OtherStore);
+        ensure!(!(is_flip && is_foreign), "one bit makes the database foreign");
         self.repair().map_err(|violation| format!("repair: {violation}"))?;
         self.export().map_err(|violation| format!("export: {violation}"))
     }
