@@ -350,6 +350,14 @@ impl Pair {
             body += &json!({ "progress_request": {} }).to_string();
             requests.push(WatchRequest::Progress);
         }
+        if !is_late && watch.start_revision > self.revision() {
+            // The progress request may get no response. The refusal of an empty range shows that the server has handled
+            // it, before the next write reaches the watch's revision.
+            let empty =
+                WatchCreate { key: "b".into(), range_end: "a".into(), ..WatchCreate::default() };
+            body += &gateway::watch(&empty).to_string();
+            requests.push(WatchRequest::Create(empty));
+        }
         let mut stream = self.real.stream("/v3/watch", &body);
         self.ours.watch(requests);
         let mine: Vec<Value> =
