@@ -128,13 +128,13 @@ fn with_puts(entry: &raft::Entry) -> Option<Writes> {
 }
 
 impl Newest {
-    /// Whether this row has the put's key and value, except for one bit or for bytes of the value that are overwritten alike.
+    /// Whether this row has the put's key and value, except for one bit or for bytes that are overwritten alike.
     fn is_damaged_from(&self, put: &PutRequest) -> bool {
         let KeyValue { key, value, .. } = &self.kv;
-        if is_a_bit_away(key, &put.key) {
-            return put.value == value;
-        }
-        put.key == key && (is_a_bit_away(value, &put.value) || is_filled(value, &put.value))
+        let is_damaged =
+            |found: &[u8], put: &[u8]| is_a_bit_away(found, put) || is_filled(found, put);
+        (put.key == key && is_damaged(value, &put.value))
+            || (put.value == value && is_damaged(key, &put.key))
     }
 
     /// Whether a put may have written this row, or the key that it deletes. Pages have no checksums, so one flipped bit

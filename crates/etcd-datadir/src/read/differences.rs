@@ -53,12 +53,13 @@ pub(crate) fn has_another_value(one: &[u8], other: &[u8]) -> bool {
     one.value.len() == other.value.len() && KeyValue { value: other.value.clone(), ..one } == other
 }
 
-/// Whether a value is `written` with one repeated byte in place of several bytes.
+/// Whether a value is `written` with one repeated byte in place of others. One different character may be another write.
 pub(crate) fn is_filled(value: &[u8], written: &[u8]) -> bool {
-    let mut differing = differing_bytes(value, written).map(|(byte, _)| byte);
-    let (Some(first), Some(second)) = (differing.next(), differing.next()) else { return false };
+    let mut differing = differing_bytes(value, written).map(|(byte, _)| byte).peekable();
+    let Some(first) = differing.next() else { return false };
+    let is_garbled_text = written.is_ascii() && (first == 0 || !first.is_ascii());
     value.len() == written.len()
         && !first.is_ascii_digit()
-        && first == second
+        && (is_garbled_text || differing.peek().is_some())
         && differing.all(|byte| byte == first)
 }

@@ -207,7 +207,8 @@ impl<'a> Divergence<'a> {
         if !(is_put
             && (is_beyond || made.is_some())
             && is_whole(key, value)
-            && self.made.is_of_first_term(revision))
+            && self.made.is_of_first_term(revision)
+            && !self.is_written_at(revision, value))
         {
             return;
         }
