@@ -592,7 +592,8 @@ impl Identity {
 
     /// Fails if the member knows no voter and has no further entries that could name one.
     pub(super) fn with_voters(self) -> Result<Identity, Phrase> {
-        let is_usable = self.cluster.has_voters() || !self.tail.is_empty();
+        let is_usable = self.cluster.has_voters()
+            || self.tail.iter().any(|entry| entry.entry_type != raft::EntryType::Normal);
         is_usable
             .then_some(self)
             .ok_or_else(|| text!("neither a snapshot nor the database lists the members").into())

@@ -29,7 +29,7 @@ pub(crate) fn check(directory: &DataDir, first_index: Option<u64>) -> Result<(),
         }
         Some(1) => Ok(()),
         Some(first) => Err(say!("the WAL begins at index {first}")),
-        None => Err(say!("the WAL has no entries")),
+        None => Err(say!("no WAL entry can be replayed")),
     }
 }
 

@@ -5,6 +5,7 @@
 //! that were committed with their indexes.
 
 use ordered::Map;
+use raft::EntryType;
 
 use crate::DataDir;
 use crate::verify::{Break, Scan};
@@ -20,7 +21,7 @@ pub(super) fn read(directory: &DataDir, scan: &Scan, is_lone: bool) -> RaftLog {
     let mut close = |log: &mut RaftLog, place: usize, next: Option<&raft::Entry>| {
         while let Some(passed) = breaks.next_if(|one| one.place <= place) {
             if is_replaced(log, passed, next, committed, is_lone) {
-                drop(log.split_off(&passed.commit.saturating_add(1)));
+                drop_uncommitted(log, passed.commit);
             }
         }
     };
@@ -34,9 +35,17 @@ pub(super) fn read(directory: &DataDir, scan: &Scan, is_lone: bool) -> RaftLog {
     close(&mut log, usize::MAX, None);
     // A WAL that ends before the database has lost its end, even if no damage shows.
     if !is_lone && log.keys().next_back().is_some_and(|last| *last < applied) {
-        drop(log.split_off(&scan.commit.saturating_add(1)));
+        drop_uncommitted(&mut log, scan.commit);
     }
     log
+}
+
+/// Drops the entries after `commit`. The entries of term 1 that add the first members are committed from the start.
+fn drop_uncommitted(log: &mut RaftLog, commit: u64) {
+    let is_initial =
+        |entry: &&raft::Entry| entry.term == 1 && entry.entry_type != EntryType::Normal;
+    let initial = log.values().take_while(is_initial).last().map_or(0, |entry| entry.index);
+    drop(log.split_off(&commit.max(initial).saturating_add(1)));
 }
 
 /// Whether the uncommitted end of the log may have been replaced at a break. `next` is the first entry after the break,

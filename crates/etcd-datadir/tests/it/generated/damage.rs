@@ -167,6 +167,15 @@ pub(super) fn in_last_row(random: &mut Random, _: &[DataFile], rows: &[Stored]) 
     vec![Damage { path: DB.into(), change: Change::Flip(random.within(&fields), random.bit()) }]
 }
 
+/// Overwrites bytes among the first records of the WAL. In a complete WAL, those name the first members.
+pub(super) fn in_wal_start(random: &mut Random, files: &[DataFile], _: &[Stored]) -> Vec<Damage> {
+    let segments = files.iter().filter(|file| file.path.ends_with(".wal"));
+    let path = segments.map(|file| file.path.clone()).min().unwrap();
+    let at = random.below(2 * SECTOR_BYTES);
+    let change = Change::Fill(at..at + 1 + random.below(40), random.pick(&[0, b'x', 0xff]));
+    vec![Damage { path, change }]
+}
+
 fn in_wal(random: &mut Random, files: &[DataFile]) -> Damage {
     in_file(random, files, ".wal").unwrap()
 }

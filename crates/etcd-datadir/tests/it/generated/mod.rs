@@ -117,6 +117,12 @@ fn generated_flips_in_the_last_row_lose_and_invent_no_data() {
     check_each(&[542, 2726, 3641], damage::in_last_row);
 }
 
+#[test]
+fn generated_damage_at_the_start_of_the_wal_loses_and_invents_no_data() {
+    check(0..reference::by_tier(50, 1000), damage::in_wal_start);
+    check_each(&[1228], damage::in_wal_start);
+}
+
 /// Seeds with rare damage: a lost `key` bucket, a truncated database without a WAL, a wrong page number or branch key, a
 /// flipped bit that moves a row or a compaction to another revision, and a flipped value next to failed transactions.
 #[test]
@@ -126,7 +132,7 @@ fn generated_rare_cases_lose_nothing() {
         63_106, 64_685, 66_053, 80_929, 81_152, 87_807, 91_869, 92_229, 100_696, 109_531, 115_978,
         116_808, 132_946, 136_489, 139_461, 153_987, 156_364, 162_202, 175_733, 177_976, 178_822,
         185_132, 189_430, 193_754, 201_243, 202_116, 207_744, 210_562, 217_406, 224_439, 231_797,
-        246_555, 296_568, 307_686, 336_228,
+        246_555, 296_568, 307_686, 336_228, 341_899, 341_967, 351_242,
     ];
     check_each(&seeds, damage::choose);
 }
