@@ -1,4 +1,4 @@
-// Tests ZooKeeper in the web app, and that its worker is downloaded only when the user selects it.
+// Tests ZooKeeper in the web app.
 
 import { Visitor, check, inWindow, moment, same, until } from "./harness.mjs";
 import { accessible, fits, picture, onEveryScreen } from "./looks.mjs";
@@ -10,13 +10,6 @@ async function choose(visitor) {
   await visitor.page.getByRole("tab", { name: "Tree" }).waitFor();
   await visitor.hurry();
 }
-
-/** What the page has loaded of a program. */
-const loaded = (visitor, program) =>
-  visitor.page.evaluate(
-    (program) => performance.getEntriesByType("resource").filter(({ name }) => name.includes(program)).length,
-    program,
-  );
 
 async function panels(visitor, screen) {
   const { page } = visitor;
@@ -48,7 +41,6 @@ export const zookeeper = [
     test: (place) =>
       visit(place, async (visitor) => {
         await visitor.leader();
-        same(await loaded(visitor, "zookeeper_"), 0, "files of ZooKeeper for a session of etcd");
         await choose(visitor);
         same(await visitor.type("create /greeting hello"), "Created /greeting", "the first command");
         same(await visitor.type("create -e /lock me"), "Created /lock", "what zkCli says");

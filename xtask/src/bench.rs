@@ -77,7 +77,7 @@ pub(crate) struct WasmBuild {
 /// Optimizes for speed, like the native builds.
 pub(crate) const FOR_SPEED: WasmBuild = WasmBuild { profile: "release", level: "-O3" };
 
-/// Optimizes for size, like the worker in `www/etcd-worker.html`.
+/// Optimizes for size, like the worker in `index.html`.
 const AS_THE_PAGE: WasmBuild = WasmBuild { profile: "page", level: "-O1" };
 
 /// Builds the benchmarks for Node, and returns the output folder.

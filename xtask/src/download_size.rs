@@ -32,8 +32,6 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
     }
     let limited = [
         ("first visit", page + worker + rest, FIRST_VISIT),
-        // The worker with ZooKeeper replaces the other one, so it shares the limit of a first visit.
-        ("visit with ZooKeeper", page + size_of("zookeeper")? + rest, FIRST_VISIT),
         ("reader", size_of("reader")?, ON_DEMAND),
         ("decoder", size_of("decoder")?, ON_DEMAND),
     ];
@@ -49,8 +47,7 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
 
 /// Whether a first visit loads this file in addition to the two programs.
 fn is_asset(name: &str) -> bool {
-    let later =
-        ["card", "scenarios", "sources", "samples", "reader", "decoder", "zookeeper_", "words"];
+    let later = ["card", "scenarios", "sources", "samples", "reader", "decoder", "words"];
     !is_program(name)
         && (name == "index.html" || !name.contains(".html"))
         && !later.iter().any(|one| name.starts_with(one))
@@ -95,10 +92,10 @@ mod tests {
     }
 
     /// Returns a site with every program, where the page has the given size.
-    fn site(page: usize) -> [(&'static str, usize); 5] {
-        let others = ["worker_bg.wasm", "zookeeper_bg.wasm", "reader_bg.wasm", "decoder_bg.wasm"];
-        let [worker, zookeeper, reader, decoder] = others.map(|name| (name, 9_000));
-        [("page-1_bg.wasm", page), worker, zookeeper, reader, decoder]
+    fn site(page: usize) -> [(&'static str, usize); 4] {
+        let others = ["worker_bg.wasm", "reader_bg.wasm", "decoder_bg.wasm"];
+        let [worker, reader, decoder] = others.map(|name| (name, 9_000));
+        [("page-1_bg.wasm", page), worker, reader, decoder]
     }
 
     /// Bytes that do not compress.
@@ -126,17 +123,9 @@ mod tests {
     }
 
     #[test]
-    fn download_limit_of_a_first_visit_also_holds_with_zookeeper() {
-        let mut files = site(1_000_000);
-        files[2].1 = 1_001_000;
-        let failure = verdict("zookeeper", &files).unwrap_err();
-        assert!(failure.starts_with("visit with ZooKeeper is above 2000 KB: "), "{failure}");
-    }
-
-    #[test]
     fn a_program_that_loads_on_demand_has_its_own_limit() {
         let mut files = site(9_000);
-        files[3].1 = 1_001_000;
+        files[2].1 = 1_001_000;
         let failure = verdict("reader", &files).unwrap_err();
         assert!(failure.starts_with("reader is above 1000 KB: "), "{failure}");
     }
@@ -144,7 +133,7 @@ mod tests {
     #[test]
     fn a_program_that_is_not_there_does_not_weigh_nothing() {
         let mut files = site(9_000);
-        files[3] = ("reader.js", 9);
+        files[2] = ("reader.js", 9);
         assert!(verdict("missing", &files).unwrap_err().contains("no reader"));
     }
 }

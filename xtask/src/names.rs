@@ -16,13 +16,10 @@ pub(crate) const SCENARIOS: &str = "scenarios.txt";
 pub(crate) const STYLES: &str = "styles.css";
 /// The files that Trunk does not hash, each with the files that refer to it. A file must precede its referrers, because
 /// renaming it changes their content.
-const FILES: [(&str, &[&str]); 19] = [
+const FILES: [(&str, &[&str]); 16] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
-    ("zookeeper_bg.wasm", &["zookeeper.js"]),
-    ("zookeeper.js", &["zookeeper_loader.js"]),
-    ("zookeeper_loader.js", &[DOCUMENT]),
     ("reader_bg.wasm", &["reader.js"]),
     ("reader.js", &["reader_loader.js"]),
     ("reader_loader.js", &[DOCUMENT]),

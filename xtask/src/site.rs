@@ -1,9 +1,9 @@
 //! Builds the static site. Trunk does the build, and then calls `cargo xtask finish-site` (`[[hooks]]` in Trunk.toml)
-//! to add the first worker, the gallery, the style sheet and the translations.
+//! to add the gallery, the style sheet and the translations.
 
 use std::env;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use crate::names::{self, DOCUMENT, SCENARIOS, STYLES};
@@ -12,15 +12,11 @@ use crate::{Failure, process, words};
 
 /// The target of everything that runs in a browser.
 pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
-/// The HTML file from which Trunk builds the etcd-only worker.
-const ETCD_WORKER: &str = "www/etcd-worker.html";
-/// The suffixes of the files that Trunk writes for each worker.
-const WORKER_FILES: [&str; 3] = ["_bg.wasm", ".js", "_loader.js"];
 
 /// One of the two builds of the web app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Build {
-    /// For development and the short tier: lightly optimized, with one worker for both engines.
+    /// For development and the short tier: lightly optimized.
     Quick,
     /// For publishing: optimized for size, and subject to download limits.
     Release,
@@ -49,8 +45,7 @@ impl Build {
             return process::run("trunk", &["build", "--dist", folder]);
         }
         // Cargo links the binaries in parallel. Trunk would link them one at a time.
-        let programs =
-            ["--bin", "page", "--bin", "zookeeper", "--bin", "reader", "--bin", "decoder"];
+        let programs = ["--bin", "page", "--bin", "worker", "--bin", "reader", "--bin", "decoder"];
         let build = [
             "build",
             "--package",
@@ -67,18 +62,8 @@ impl Build {
 
 /// Completes the site that Trunk is about to publish.
 pub(crate) fn finish() -> Result<ExitCode, Failure> {
-    let from_trunk = |name| {
-        env::var(name).map_err(|_| format!("{name} is not set: only Trunk runs finish-site"))
-    };
-    if Path::new(&from_trunk("TRUNK_HTML_FILE")?).ends_with(ETCD_WORKER) {
-        return Ok(ExitCode::SUCCESS);
-    }
-    let folder = PathBuf::from(from_trunk("TRUNK_STAGING_DIR")?);
-    if from_trunk("TRUNK_PROFILE")? == "release" {
-        add_etcd_worker(&folder)?;
-    } else {
-        reuse_full_worker(&folder)?;
-    }
+    let folder = env::var("TRUNK_STAGING_DIR").map(PathBuf::from);
+    let folder = folder.map_err(|_| "TRUNK_STAGING_DIR is not set: only Trunk runs finish-site")?;
     fs::write(folder.join(SCENARIOS), words::stories::gallery()?)?;
     fs::write(folder.join(STYLES), styles()?)?;
     names::shorten_scripts(&folder)?;
@@ -89,30 +74,6 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
     }
     words::site::add_languages(&folder)?;
     Ok(ExitCode::SUCCESS)
-}
-
-/// Builds the first worker without ZooKeeper. That compiles the simulator a second time.
-fn add_etcd_worker(folder: &Path) -> Result<(), Failure> {
-    const BUILT: &str = "target/etcd-worker";
-    fs::create_dir_all(BUILT)?;
-    process::run("trunk", &["build", "--release", "--dist", BUILT, ETCD_WORKER])?;
-    for ending in WORKER_FILES {
-        let name = format!("worker{ending}");
-        fs::copy(Path::new(BUILT).join(&name), folder.join(name))?;
-    }
-    Ok(())
-}
-
-/// Makes the first worker a copy of the worker that has both engines.
-fn reuse_full_worker(folder: &Path) -> Result<(), Failure> {
-    let [code, script, loader] =
-        WORKER_FILES.map(|ending| (format!("zookeeper{ending}"), format!("worker{ending}")));
-    fs::copy(folder.join(&code.0), folder.join(&code.1))?;
-    for ((from, to), (loads, instead)) in [(&script, &code), (&loader, &script)] {
-        let text = fs::read_to_string(folder.join(from))?;
-        fs::write(folder.join(to), text.replace(loads, instead))?;
-    }
-    Ok(())
 }
 
 /// Concatenates the style sheets in layer order. Stripping comments and indentation halves their compressed size.

@@ -1,14 +1,12 @@
-//! The web app. This package has only the entry points of its five WebAssembly programs:
+//! The web app. This package has only the entry points of its four WebAssembly programs:
 //!
 //! ```text
-//! page ─┬ postcard ──→ worker      the world, its clock, and the redo log in IndexedDB
-//!       ├ postcard ──→ zookeeper   replaces `worker` when a session needs ZooKeeper; runs searches
+//! page ─┬ postcard ──→ worker      the world, its clock, and the redo log in IndexedDB; more copies run searches
 //!       ├ postcard ──→ reader      reads one data directory and never modifies it
 //!       └ postcard ──→ decoder     shows the Kubernetes objects in that directory, if it has any
 //! ```
 //!
-//! Their code is in the crates [`web_page`], [`web_worker`], [`web_reader`] and [`web_decoder`]. `worker` and `zookeeper`
-//! differ only in the feature `full`, so a first visit does not download the second engine.
+//! Their code is in the crates [`web_page`], [`web_worker`], [`web_reader`] and [`web_decoder`].
 //!
 //! The page never blocks on the simulation. It sends a command and renders the newest frame that it has received. The
 //! worker withholds any reply or frame that acknowledges a write until that write is in IndexedDB, so closing the tab

@@ -21,7 +21,6 @@ use thiserror::Error;
 use crate::base::Node;
 use crate::bugs::BugId;
 use crate::client::{Clients, ClientsHead};
-use crate::engine::is_left_out;
 use crate::judge::Judgement;
 use crate::machine::{Machine, MachineHead};
 use crate::network::{Network, NetworkHead};
@@ -81,9 +80,6 @@ pub enum HeadError {
     /// A newer release wrote the data.
     #[say("saved by a newer version of Quorarium (format {0}; this version reads {FORMAT})")]
     Newer(u32),
-    /// This build does not include the cluster's engine.
-    #[say("this build lacks the saved cluster's engine")]
-    LeftOut,
     /// The number of machines, links or disks does not match the cluster.
     #[say("the saved metadata lists {told} servers but {found} {what}")]
     Nodes {
@@ -117,13 +113,8 @@ impl Head {
         if bytes.len() > BYTES_MAX {
             return Err(HeadError::TooLong(bytes.len()));
         }
-        let (format, rest) =
+        let (format, _) =
             postcard::take_from_bytes::<u32>(bytes).map_err(|_| HeadError::Malformed)?;
-        // In every format, the `cluster` line comes next.
-        let cluster = postcard::take_from_bytes::<String>(rest);
-        if format <= FORMAT && cluster.is_ok_and(|(line, _)| is_left_out(&line)) {
-            return Err(HeadError::LeftOut);
-        }
         let head = match format.cmp(&FORMAT) {
             Ordering::Greater => return Err(HeadError::Newer(format)),
             Ordering::Equal => postcard::from_bytes(bytes),

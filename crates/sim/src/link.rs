@@ -20,7 +20,6 @@ use phrase::Say;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::engine::is_left_out;
 use crate::scenario::{ParseError, Scenario};
 
 /// The prefix of every link.
@@ -93,9 +92,6 @@ pub enum LinkError {
     /// The content does not match the format.
     #[say("the link's content is not in format version 1")]
     Malformed,
-    /// This build does not include the scenario's engine.
-    #[say("this build lacks the link's engine")]
-    LeftOut,
     /// The scenario is invalid.
     #[say("invalid scenario in the link: {0}")]
     Scenario(#[from] ParseError),
@@ -149,9 +145,6 @@ impl Link {
             return Err(LinkError::Malformed);
         }
         let Version1 { engine, scenario, moment, fingerprint, view, .. } = content;
-        if is_left_out(&scenario) {
-            return Err(LinkError::LeftOut);
-        }
         Ok(Link { engine, scenario: Scenario::parse(&scenario)?, moment, fingerprint, view })
     }
 }

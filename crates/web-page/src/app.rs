@@ -105,11 +105,11 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
     (*actions).clone()
 }
 
-/// Sends the panel selection to the worker when it changes, and for each new run, since that may use another worker.
+/// Sends the panel selection to the worker when it changes.
 #[hook]
 fn use_selection(page: &Page, actions: &Actions) {
     let actions = actions.clone();
-    use_effect_with((page.selection(), page.runs), move |(selection, _)| {
+    use_effect_with(page.selection(), move |selection| {
         if selection.node.is_some() {
             actions.send(web_protocol::Command::Select(selection.clone()));
         }

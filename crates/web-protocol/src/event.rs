@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim::scenario::Node;
 use sim::timeline::Mark;
 
-use crate::{Answer, Caption, Command, ConsoleAnswer, Refusal, RequestId, StorageStatus};
+use crate::{Answer, Caption, ConsoleAnswer, Refusal, RequestId, StorageStatus};
 
 /// A message from the worker to the UI.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,14 +25,6 @@ pub enum Event {
         version: Option<String>,
         /// The syntax of the available commands.
         verbs: Vec<Usage>,
-    },
-    /// This worker lacks the engine that these commands need. The UI must start the other worker and resend them there.
-    HandOver {
-        /// The commands, in order.
-        commands: Vec<Command>,
-        /// True if this worker has no session, so later commands also go to the other worker. Otherwise this worker
-        /// continues until the other has opened its session.
-        leaves: bool,
     },
     /// A session has opened. Its frames follow.
     Opened(Opening),

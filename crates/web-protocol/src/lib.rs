@@ -5,8 +5,6 @@
 //! the view of the world that panels render, is large, so it is sent as a transferred `ArrayBuffer`. No other message
 //! is an `ArrayBuffer`.
 //!
-//! The UI starts with the etcd-only worker. [`Event::HandOver`] switches to the worker that has both engines.
-//!
 //! The ordering rules are:
 //!
 //! - The UI sends nothing before [`Event::Ready`]. Its first commands are [`Command::Tab`] and [`Command::Hello`].

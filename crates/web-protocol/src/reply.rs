@@ -8,7 +8,7 @@ use sim::timeline::{Difference, Mark};
 use sim::view::Trail;
 use thiserror::Error;
 
-use crate::{RequestId, StoredSession};
+use crate::{RequestId, StorageStatus, StoredSession};
 
 /// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,6 +123,12 @@ pub enum Refusal {
         /// The error message.
         message: Phrase,
     },
+}
+
+impl From<StorageStatus> for Refusal {
+    fn from(status: StorageStatus) -> Refusal {
+        Refusal::Storage { message: status.say() }
+    }
 }
 
 impl Refusal {

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use sim::seed_search::{Failure, Sample};
 
-/// The worker script to use, which is the one with every engine.
-pub const PROGRAM: &str = "zookeeper";
+/// The worker script, which is the simulation worker's.
+pub const PROGRAM: &str = "worker";
 
 /// The worker name that selects the search role.
 pub const PART: &str = "search";

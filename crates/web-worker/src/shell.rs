@@ -18,7 +18,6 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
 use super::session::{Output, Session};
-use opening::NotOpened;
 use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, RequestId, Selection};
 use web_protocol::{pack, unpack};
 use web_store::database::Database;
@@ -66,7 +65,7 @@ struct Store {
 }
 
 /// The future of any command. Boxing avoids generating code for each future type.
-type CommandFuture<'a> = Pin<Box<dyn Future<Output = Result<Answer, NotOpened>> + 'a>>;
+type CommandFuture<'a> = Pin<Box<dyn Future<Output = Result<Answer, Refusal>> + 'a>>;
 
 struct Shell {
     scope: DedicatedWorkerGlobalScope,
@@ -78,8 +77,6 @@ struct Shell {
     home: Cell<Option<u32>>,
     is_embedded: Cell<bool>,
     is_changing: Cell<bool>,
-    /// Whether another worker has taken over: see [`Shell::hand_over`].
-    has_left: Cell<bool>,
     is_timed: Cell<bool>,
     renew_at_ms: Cell<f64>,
     list_at_ms: Cell<f64>,
@@ -97,7 +94,6 @@ impl Shell {
             home: Cell::new(None),
             is_embedded: Cell::new(false),
             is_changing: Cell::new(false),
-            has_left: Cell::new(false),
             is_timed: Cell::new(false),
             renew_at_ms: Cell::new(0.0),
             list_at_ms: Cell::new(0.0),
@@ -123,27 +119,12 @@ impl Shell {
             return;
         }
         let command = unpack(data).expect("page and worker are of one build");
-        if self.has_left.get() {
-            return self.say(&Event::HandOver { commands: vec![command], leaves: true });
-        }
         self.commands.borrow_mut().push_back(command);
         self.take_commands();
     }
 
     fn say(&self, event: &Event) {
         say(&self.scope, event);
-    }
-
-    /// Passes a command to the worker that has its engine. If there is no session here, later commands go there too.
-    fn hand_over(&self, command: Command) {
-        let leaves = self.session.borrow().is_none();
-        let tab = Command::Tab { session: self.home.get(), is_embedded: self.is_embedded.get() };
-        let mut commands = vec![tab, Command::Select(self.selection.borrow().clone()), command];
-        if leaves {
-            self.has_left.set(true);
-            commands.extend(self.commands.take());
-        }
-        self.say(&Event::HandOver { commands, leaves });
     }
 
     fn reply(&self, id: RequestId, result: Result<Answer, Refusal>) {
@@ -190,7 +171,7 @@ impl Shell {
     /// Handles commands that open another session or operate on a session that is not open.
     #[expect(clippy::wildcard_enum_match_arm, reason = "all others are about a session")]
     async fn change(self: &Rc<Self>, command: Command) {
-        let (id, opening): (_, CommandFuture<'_>) = match command.clone() {
+        let (id, opening): (_, CommandFuture<'_>) = match command {
             Command::Hello { link } => (None, Box::pin(self.hello(link))),
             Command::Load { id, text } => (Some(id), Box::pin(self.load(text))),
             Command::Reset { id } => (Some(id), Box::pin(self.begin(None, true))),
@@ -207,11 +188,9 @@ impl Shell {
             }
             _ => return self.without_session(&command),
         };
-        match (opening.await, id) {
-            (Err(NotOpened::LeftOut), _) => self.hand_over(command),
-            (Err(NotOpened::Refused(refusal)), Some(id)) => self.reply(id, Err(refusal)),
-            (Ok(answer), Some(id)) => self.reply(id, Ok(answer)),
-            (_, None) => {}
+        let result = opening.await;
+        if let Some(id) = id {
+            self.reply(id, result);
         }
     }
 

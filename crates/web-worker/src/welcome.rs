@@ -4,7 +4,6 @@ use web_protocol::FIRST_VISIT;
 
 /// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
 /// Two clients have sessions on different servers: one owns a node, and the other watches it.
-#[cfg(feature = "full")]
 macro_rules! ensemble {
     ($nodes:literal) => {
         concat!(
@@ -18,15 +17,12 @@ macro_rules! ensemble {
     };
 }
 
-/// Finds a preset. Returns `None` if its engine is not built into this worker.
+/// Finds a preset.
 pub fn welcome(name: &str) -> Option<&'static str> {
     match name {
         "etcd" => Some(FIRST_VISIT),
-        #[cfg(feature = "full")]
         "zookeeper" => Some(include_str!("../../../www/scenarios/zookeeper.scn")),
-        #[cfg(feature = "full")]
         "ensemble-3" => Some(ensemble!(3)),
-        #[cfg(feature = "full")]
         "ensemble-5" => Some(ensemble!(5)),
         _ => None,
     }

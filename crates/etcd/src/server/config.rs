@@ -83,9 +83,9 @@ pub struct ServerConfig {
     pub forces_new_cluster: bool,
     /// The injected bugs. They have no effect without the cargo feature `bugs`.
     pub bugs: Bugs,
-    /// `--auth-token`. Without it the server has no Auth service, and ignores the users in its backend.
+    /// `--auth-token=simple`. Without it the server has no Auth service, and ignores the users in its backend.
     #[serde(skip)]
-    pub auth: Option<super::Auth>,
+    pub has_auth: bool,
 }
 
 /// One entry of `--initial-cluster`.
@@ -154,7 +154,7 @@ impl ServerConfig {
             joins: false,
             forces_new_cluster: false,
             bugs: Bugs::default(),
-            auth: None,
+            has_auth: false,
         }
     }
 

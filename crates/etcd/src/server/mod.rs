@@ -71,7 +71,6 @@ mod warnings;
 #[cfg(test)]
 mod tests;
 
-pub use auth::Auth;
 pub use autocompact::Retention;
 pub use config::{Peer, QUOTA_BACKEND_BYTES, ServerConfig};
 pub use corruption::{HashBody, HashMessage};

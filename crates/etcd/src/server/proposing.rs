@@ -46,7 +46,7 @@ impl Running {
             return Err(RequestError::TooManyRequests);
         }
         let proposal_id = self.proposals.next_id();
-        let author = self.config.auth.map(|auth| (auth.author)(self, proposer));
+        let author = self.config.has_auth.then(|| super::auth::author(self, proposer));
         request.header = Some(RequestHeader { id: proposal_id, ..author.unwrap_or_default() });
         let data = Bytes::from(request.encode_to_vec());
         if data.len() > REQUEST_BYTES_MAX {

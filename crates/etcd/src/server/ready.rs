@@ -201,7 +201,9 @@ impl Running {
         let is_right = !self.config.leaves_out_ranges();
         let knows_3_6 = self.config.version.has(Rule::CLUSTER_REQUESTS);
         let judged = knows_3_6.then(|| self.applier.apply_cluster_request(entry)).flatten();
-        let judged = judged.or_else(|| (self.config.auth?.apply)(self, now_ns, entry));
+        let judged = judged.or_else(|| {
+            self.config.has_auth.then(|| super::auth::apply::entry(self, now_ns, entry))?
+        });
         let is_awaited = |proposal| is_right || self.proposals.proposer(proposal).is_some();
         let is_reported = entry.entry_type == EntryType::ConfChange && self.is_leader();
         let before = is_reported.then(|| self.applier.cluster().clone());

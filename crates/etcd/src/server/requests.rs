@@ -43,13 +43,13 @@ impl Running {
         let snapshots = self.config.follows(Rule::LEARNERS_SERVE_SNAPSHOTS);
         let served = if self.is_learner() && !request.is_for_learners(snapshots) {
             Err(RequestError::NotSupportedForLearner)
-        } else if let Some(auth) = self.config.auth {
+        } else if self.config.has_auth {
             let (token, request) = if let Request::Signed(token, request) = request {
                 (token, *request)
             } else {
                 (String::new(), request)
             };
-            return (auth.admit)(
+            return super::auth::admit::request(
                 self,
                 TokenRequest { id, token, request, since_ns: now_ns },
                 effects,
@@ -190,7 +190,7 @@ impl Running {
             Some(error) if request != WatchRequest::Close => {
                 effects.watch_ended.push((stream, error));
             }
-            _ if self.config.auth.is_some() => self.auth.watches.push((stream, request, now_ns)),
+            _ if self.config.has_auth => self.auth.watches.push((stream, request, now_ns)),
             _ => self.applier.watch(now_ns, stream, request),
         }
     }

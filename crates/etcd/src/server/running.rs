@@ -269,7 +269,7 @@ impl Running {
         self.give_snapshots(disk, effects)?;
         self.close_due_batch(now_ns, disk)?;
         self.answer_reads(now_ns, effects);
-        if self.config.auth.is_some_and(|auth| (auth.resume)(self, now_ns, effects)) {
+        if self.config.has_auth && super::auth::admit::resume(self, now_ns, effects) {
             return self.pump(now_ns, disk, effects);
         }
         self.answer_late(now_ns, effects);

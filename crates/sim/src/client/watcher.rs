@@ -132,7 +132,6 @@ impl Watcher {
     }
 
     /// Returns the watch, or the session with the state that the client has gathered.
-    #[cfg_attr(not(feature = "full"), expect(unreachable_code, reason = "there are no sessions"))]
     pub fn subscription(&self) -> Subscription {
         match &self.state {
             WatcherState::Watch(own) => Subscription::Watch(own.watch.clone()),

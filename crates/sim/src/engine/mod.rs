@@ -34,7 +34,6 @@ pub use self::row::Engine;
 pub(crate) use self::row::{ClusterState, NoAnswer, StartContext};
 pub use self::stream::{Change, SessionState, StreamResponse, Subscription, WatchSpec};
 pub(crate) use self::stream::{compacted, digest};
-#[cfg(feature = "full")]
 pub use self::zookeeper::Sessions;
 use crate::base::Node;
 use crate::check::Checker;
@@ -284,7 +283,6 @@ macro_rules! engines {
     };
 }
 
-#[cfg(feature = "full")]
 engines! {
     /// etcd 3.4.
     Etcd = etcd,
@@ -292,40 +290,12 @@ engines! {
     Zookeeper = zookeeper,
 }
 
-#[cfg(not(feature = "full"))]
-engines! {
-    /// etcd 3.4.
-    Etcd = etcd,
-}
-
 optional! {
     /// A client's watch.
     Watch: WatchSpec { Etcd = etcd, }
 }
 
-#[cfg(feature = "full")]
 optional! {
     /// A client's session.
     Session: SessionState { Zookeeper = zookeeper, }
-}
-
-#[cfg(not(feature = "full"))]
-optional! {
-    /// A client's session. This build has none, so the compiler removes the session code.
-    Session: SessionState {}
-}
-
-/// Whether this build has an engine with ensembles. If not, the compiler removes the ensemble code.
-pub(crate) const HAS_ENSEMBLES: bool = cfg!(feature = "full");
-
-/// The engines and settings that this build omits. Another build has them.
-const LEFT_OUT: &[&str] =
-    if cfg!(feature = "full") { &[] } else { &["zookeeper", "auth-token=simple"] };
-
-/// Whether a scenario's first line needs something in `LEFT_OUT`.
-pub fn is_left_out(scenario: &str) -> bool {
-    let is_command = |line: &&str| !line.is_empty() && !line.starts_with('#');
-    let first = scenario.lines().map(str::trim).find(is_command).unwrap_or_default();
-    let mut words = first.split_whitespace();
-    words.next() == Some("cluster") && words.any(|word| LEFT_OUT.contains(&word))
 }

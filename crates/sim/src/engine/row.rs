@@ -82,7 +82,6 @@ pub struct Engine {
 }
 
 /// What an engine may read about the whole cluster when it builds a server's view.
-#[cfg_attr(not(feature = "full"), expect(dead_code, reason = "etcd's views read one machine"))]
 pub(crate) struct ClusterState<'a> {
     pub(crate) now_ns: u64,
     pub(crate) machines: &'a [Machine],

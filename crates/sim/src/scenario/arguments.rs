@@ -48,10 +48,6 @@ impl Arguments {
     }
 
     /// Returns all values of a repeatable option.
-    #[cfg_attr(
-        not(feature = "full"),
-        expect(dead_code, reason = "only its commands have options that are given more than once")
-    )]
     pub(crate) fn values(&self, name: &str) -> impl Iterator<Item = &Word> {
         self.options
             .iter()

@@ -19,7 +19,7 @@ use super::given::GivenLog;
 use super::node::Context;
 use super::word::{Word, Words};
 use crate::base::{MILLISECOND_NS, Node, SECOND_NS, Span, print_time};
-use crate::engine::{ENGINES, Engine, HAS_ENSEMBLES, Settings};
+use crate::engine::{ENGINES, Engine, Settings};
 use crate::rng::{Consumer, Stream};
 
 /// The maximum number of servers.
@@ -164,7 +164,7 @@ impl ClusterSpec {
             "members" => self.members = count(value)?,
             "seed" => self.seed = value.number(text!("an integer seed"))?,
             "tick" => self.tick_ns = value.time()?.clamp(MILLISECOND_NS, 10 * SECOND_NS),
-            _ if HAS_ENSEMBLES && Some(key) == self.engine.engine().tick_key => {
+            _ if Some(key) == self.engine.engine().tick_key => {
                 self.tick_ns = time_or_milliseconds(value)?.clamp(MILLISECOND_NS, 10 * SECOND_NS);
             }
             "election" => {

@@ -50,10 +50,8 @@ pub use crate::base::{
 pub use crate::fault::Fault;
 pub use crate::workload::{Load, LoadCommand, LoadEnd, RATE_MAX};
 pub use client::ClientAction;
-#[cfg(feature = "full")]
-pub(crate) use cluster::time_or_milliseconds;
 pub use cluster::{ClusterSpec, Count, NODES_MAX};
-pub(crate) use cluster::{small, yes_or_no};
+pub(crate) use cluster::{small, time_or_milliseconds, yes_or_no};
 pub use cue::{Condition, Cue, Highlight, Runs};
 pub use error::ParseError;
 pub use expect::{Expectation, Expected, Received};

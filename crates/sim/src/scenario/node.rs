@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::error::Problem;
 use super::word::{Word, Words};
 use crate::base::Node;
-use crate::engine::{Engine, HAS_ENSEMBLES};
+use crate::engine::Engine;
 
 /// The servers that a command targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ pub struct Context {
 impl Context {
     /// Whether the cluster is an ensemble, whose servers communicate over TCP connections.
     pub fn has_connections(self) -> bool {
-        HAS_ENSEMBLES && self.engine.has_connections && self.nodes > 1
+        self.engine.has_connections && self.nodes > 1
     }
 }
 

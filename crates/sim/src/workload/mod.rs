@@ -25,16 +25,12 @@ use phrase::{Phrase, say, text};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use put::parse_rate;
 pub use put::{Load, RATE_MAX};
-#[cfg(feature = "full")]
-pub(crate) use put::{fill, value_text};
+pub(crate) use put::{fill, parse_rate, value_text};
 pub use quota::LoadEnd;
 pub(crate) use quota::Quota;
 
-#[cfg(feature = "full")]
-use crate::engine::Sessions;
-use crate::engine::{Ended, Mix, Operator};
+use crate::engine::{Ended, Mix, Operator, Sessions};
 use crate::rng::Stream;
 use crate::scenario::Action;
 use crate::scenario::error::Problem;
@@ -237,39 +233,21 @@ macro_rules! workloads {
     };
 }
 
-/// The table of workloads. Workloads for optional engines come last.
-macro_rules! table {
-    (help: $help:expr, $($last:tt)*) => {
-        workloads! {
-            help: $help,
-            /// Starts a workload that puts keys at a constant rate.
-            Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N]",
-            /// Starts a workload of mixed operations.
-            Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
-                [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \
-                [compact=W] [replace=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
-            /// Starts a simulated operator who changes the membership.
-            Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
-            $($last)*
-        }
-    };
-}
-
-#[cfg(feature = "full")]
-table! {
+workloads! {
     help: text!(
         "runs a workload: `put` (steady writes), `mix` (mixed operations), `operator` (membership changes) or \
          `sessions` (ZooKeeper clients that come and go)"
     ),
+    /// Starts a workload that puts keys at a constant rate.
+    Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N]",
+    /// Starts a workload of mixed operations.
+    Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
+        [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \
+        [compact=W] [replace=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
+    /// Starts a simulated operator who changes the membership.
+    Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
     /// Starts a workload of clients with sessions.
     Sessions(Sessions) = sessions "[clients=N] [key=PATTERN] [value=SIZE] [think=T..T] [for=T | count=N]",
-}
-
-#[cfg(not(feature = "full"))]
-table! {
-    help: text!(
-        "runs a workload: `put` (steady writes), `mix` (mixed operations) or `operator` (membership changes)"
-    ),
 }
 
 fn or_stop(loads: &str) -> Phrase {

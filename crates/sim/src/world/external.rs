@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::{RequestOptions, World};
 use crate::base::{ClientId, MILLISECOND_NS, Node, SECOND_NS, TIME_MAX_NS};
 use crate::engine::ClientError;
-use crate::engine::{Command, Ended, HAS_ENSEMBLES, Operation, WatchAnswer};
+use crate::engine::{Command, Ended, Operation, WatchAnswer};
 use crate::machine::{Answer, Certainty, Input, StreamInput};
 use crate::queue::Due;
 use crate::scenario::{ClientCall, ExternalAction};
@@ -152,7 +152,7 @@ impl World {
     /// Sends a message on a client's stream. The first message opens the stream.
     pub(super) fn send_on_stream(&mut self, client: ClientId, node: Node, command: Command) {
         let (stream, arrives_ns) = self.clients.send_on_stream(self.now_ns, client, node);
-        if HAS_ENSEMBLES && let Some(kind) = command.stream_operation() {
+        if let Some(kind) = command.stream_operation() {
             self.clients.call_sent(client, kind);
         }
         let payload = StreamInput::Sent(Arc::new(command));
@@ -162,7 +162,7 @@ impl World {
     /// Delivers a server's message on a stream that belongs to no watcher.
     pub(super) fn external_receives(&mut self, stream: u64, answer: Arc<WatchAnswer>) {
         let Some((client, node)) = self.clients.stream_owner(stream) else { return };
-        if HAS_ENSEMBLES && let Some((kind, has_succeeded)) = answer.ended_operation() {
+        if let Some((kind, has_succeeded)) = answer.ended_operation() {
             self.clients.call_answered(client, kind, has_succeeded);
         }
         self.record(TraceEvent::WatchReceived { stream, answer: Arc::clone(&answer) });

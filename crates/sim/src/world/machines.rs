@@ -6,7 +6,7 @@ use disk::Ticket;
 
 use super::World;
 use crate::base::Node;
-use crate::engine::{HAS_ENSEMBLES, Server, ServerEvent};
+use crate::engine::{Server, ServerEvent};
 use crate::machine::{
     Certainty, ClientOutput, Effects, Excuse, Fatal, Input, Machine, Start, Stepped, Survivors,
 };
@@ -155,10 +155,7 @@ impl World {
                 ClientOutput::Reply(request, answer) => self.take_reply(node, request, answer),
                 ClientOutput::Watch(stream, answer) => self.take_watch_answer(stream, answer),
                 ClientOutput::WatchEnded(stream, why) => self.watch_ended(stream, Some(why)),
-                ClientOutput::Note(stream, state) if HAS_ENSEMBLES => {
-                    self.clients.note(stream, &state);
-                }
-                ClientOutput::Note(..) => {}
+                ClientOutput::Note(stream, state) => self.clients.note(stream, &state),
             }
         }
     }

@@ -43,7 +43,7 @@ pub use run::CommandState;
 use crate::base::{ClientId, Node};
 use crate::bugs::BugId;
 use crate::client::Clients;
-use crate::engine::{Checks, HAS_ENSEMBLES};
+use crate::engine::Checks;
 use crate::judge::Judgement;
 use crate::machine::{Input, Machine, Start};
 use crate::network::Network;
@@ -253,8 +253,7 @@ impl World {
                 self.watch_arrives(stream, node, payload);
             }
             Due::WatchResponse { stream, answer } => self.watch_receives(stream, answer),
-            Due::SessionTimer { watcher } if HAS_ENSEMBLES => self.check_session_timers(watcher),
-            Due::SessionTimer { .. } => {}
+            Due::SessionTimer { watcher } => self.check_session_timers(watcher),
             Due::Deadline { expectation } => self.poll(expectation, true),
         }
         self.poll_expectations();

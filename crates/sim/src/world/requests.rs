@@ -7,7 +7,7 @@ use crate::base::{ClientId, Node};
 use crate::bugs;
 use crate::check::RequestSent;
 use crate::engine::ClientError;
-use crate::engine::{self, Command, Ended, HAS_ENSEMBLES, Operation, PATIENCE_NS, Subscription};
+use crate::engine::{self, Command, Ended, Operation, PATIENCE_NS, Subscription};
 use crate::machine::{Answer, Certainty, Input, Machine};
 use crate::queue::Due;
 use crate::trace::TraceEvent;
@@ -113,7 +113,7 @@ impl World {
             if let (Some(session), Some(revision)) = (command.session(), ended.answer.revision) {
                 self.clients.saw(*client, &session, revision);
             }
-            if let Some(watcher) = ended.operation.session.filter(|_| HAS_ENSEMBLES) {
+            if let Some(watcher) = ended.operation.session {
                 self.clients.received_in_session(self.now_ns, watcher, None);
             }
             self.ended(&ended);
@@ -143,7 +143,7 @@ impl World {
         if let Some((kept, at_ns)) = self.clients.keeper_ended(self.now_ns, ended) {
             self.queue.push(at_ns, Due::KeepAlive { kept });
         }
-        if let Some(watcher) = ended.operation.session.filter(|_| HAS_ENSEMBLES) {
+        if let Some(watcher) = ended.operation.session {
             self.send_waiting(watcher);
         }
         self.deliver_answer(ended);

@@ -35,7 +35,6 @@ impl World {
         }
     }
 
-    #[cfg_attr(not(feature = "full"), expect(unreachable_code, reason = "there are no sessions"))]
     pub(super) fn watch_connects(&mut self, watcher: u64) {
         let Some((stream, arrives_ns)) = self.clients.connect(self.now_ns, watcher) else { return };
         let one = self.clients.watcher(watcher).expect("it has just connected");

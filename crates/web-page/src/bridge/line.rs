@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 
 use super::program::{Program, WorkerEvent};
-use web_protocol::{Command, RequestId};
+use web_protocol::Command;
 
 /// A connection to a worker. Dropping it terminates the worker.
 pub(super) struct Line {
@@ -40,19 +40,5 @@ impl Line {
         for command in self.waiting.take() {
             self.program.say(&command);
         }
-    }
-
-    /// Returns the ID of the first queued command that opens a session and expects a reply.
-    pub(super) fn asked(&self) -> Option<RequestId> {
-        self.waiting.borrow().iter().find_map(|command| {
-            let (Command::Load { id, .. }
-            | Command::OpenFile { id, .. }
-            | Command::Begin { id, .. }
-            | Command::Stored { id, .. }) = command
-            else {
-                return None;
-            };
-            Some(*id)
-        })
     }
 }

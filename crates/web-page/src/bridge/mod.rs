@@ -2,8 +2,7 @@
 //!
 //! [`Bridge::start`] spawns the worker and passes each of its messages to one handler as a [`WorkerMessage`]. Commands sent
 //! before the worker is ready are queued in order. [`Bridge::request`] returns the reply as a future, bypassing the
-//! handler. If a session needs an engine that the first worker lacks, a second worker [takes over](Event::HandOver),
-//! transparently to callers.
+//! handler.
 //!
 //! Each frame is a complete view, so only the newest frame is decoded and delivered at each animation frame. Order is
 //! preserved: a message sent after a frame is delivered after that frame.
@@ -12,7 +11,7 @@ mod line;
 mod program;
 mod tab;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -34,7 +33,7 @@ use web_protocol::{Answer, Command, Event, Frame, Refusal, RequestId};
 /// Spawns a web worker, such as `worker` or `reader`. The document holds the script's file name, which contains a
 /// content hash so that builds are never mixed. `part` becomes the worker's name.
 pub(crate) fn spawn(program: &str, part: &str) -> Result<Worker, JsValue> {
-    if let Some(worker) = started_early().filter(|_| program == FIRST) {
+    if let Some(worker) = started_early().filter(|_| program == SIMULATOR && part.is_empty()) {
         return worker.call0(&JsValue::NULL).map(JsCast::unchecked_into);
     }
     let document = web_sys::window().and_then(|window| window.document());
@@ -79,23 +78,11 @@ impl PartialEq for Bridge {
 
 struct Inner {
     handler: Box<dyn Fn(WorkerMessage)>,
-    /// The worker that owns the session.
-    line: RefCell<Option<Rc<Line>>>,
-    /// The worker that is about to take over.
-    next: RefCell<Option<Next>>,
+    line: OnceCell<Line>,
     stopped: Cell<bool>,
     next_id: Cell<RequestId>,
     replies: RefCell<Map<RequestId, oneshot::Sender<Result<Answer, Refusal>>>>,
     newest: RefCell<Newest>,
-}
-
-/// A second worker that has not opened its session yet.
-struct Next {
-    line: Rc<Line>,
-    /// True if there is no previous session, so all commands already go to this worker.
-    is_awaited: bool,
-    /// The request that caused the handover, if it expects a reply.
-    asked: Option<RequestId>,
 }
 
 /// The newest frame that has not been delivered yet.
@@ -106,19 +93,8 @@ struct Newest {
     frame: Option<AnimationFrame>,
 }
 
-/// Identifies the worker that sent a message.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Origin {
-    /// The initial worker.
-    First,
-    /// The worker that takes over.
-    Next,
-}
-
-/// The worker that starts with the page.
-const FIRST: &str = "worker";
-/// The worker that includes the features left out of the first worker.
-const NEXT: &str = "zookeeper";
+/// The simulation worker, which starts with the page.
+const SIMULATOR: &str = "worker";
 
 impl Bridge {
     /// Spawns the worker. Without a [`Command::Hello`], it has no session until a command opens one.
@@ -129,17 +105,15 @@ impl Bridge {
     ) -> Result<Self, JsValue> {
         let inner = Rc::new(Inner {
             handler: Box::new(handler),
-            line: RefCell::new(None),
-            next: RefCell::new(None),
+            line: OnceCell::new(),
             stopped: Cell::new(false),
             next_id: Cell::new(1),
             replies: RefCell::default(),
             newest: RefCell::default(),
         });
         let tab = Command::Tab { session: tab::session(), is_embedded };
-        let first =
-            inner.call(FIRST, std::iter::once(tab).chain(hello).collect(), Origin::First)?;
-        *inner.line.borrow_mut() = Some(Rc::new(first));
+        let line = inner.connect(std::iter::once(tab).chain(hello).collect())?;
+        inner.line.get_or_init(|| line);
         Ok(Self { inner })
     }
 
@@ -184,97 +158,55 @@ impl Inner {
     }
 
     fn send(&self, command: Command) {
-        let next = self.next.borrow();
-        let awaited =
-            next.as_ref().filter(|next| next.is_awaited).map(|next| Rc::clone(&next.line));
-        if let Some(line) = awaited.or_else(|| self.line.borrow().clone()) {
+        if let Some(line) = self.line.get() {
             line.send(command);
         }
     }
 
-    /// Starts a worker and queues these commands for it.
-    fn call(
-        self: &Rc<Self>,
-        program: &str,
-        commands: Vec<Command>,
-        from: Origin,
-    ) -> Result<Line, JsValue> {
+    /// Starts the worker and queues these commands for it.
+    fn connect(self: &Rc<Self>, commands: Vec<Command>) -> Result<Line, JsValue> {
         let inner = Rc::clone(self);
-        Line::start(program, commands, move |heard| match heard {
-            WorkerEvent::Message(event) => inner.hear(from, &event),
+        Line::start(SIMULATOR, commands, move |heard| match heard {
+            WorkerEvent::Message(event) => inner.hear(&event),
             WorkerEvent::Error(event) => {
                 event.prevent_default();
-                inner.failed(from, why(&event));
+                if !inner.stopped.get() {
+                    inner.stop(Event::Panicked { message: why(&event), link: None });
+                }
             }
         })
     }
 
-    /// Returns whether the sender is the worker that owns the session.
-    fn is_from_session(&self, from: Origin) -> bool {
-        from == Origin::First || self.next.borrow().is_none()
-    }
-
-    fn hear(self: &Rc<Self>, from: Origin, event: &MessageEvent) {
+    fn hear(self: &Rc<Self>, event: &MessageEvent) {
         match event.data().dyn_into::<ArrayBuffer>() {
             Ok(picture) => self.keep(picture),
             Err(data) => {
                 self.show();
                 if let Some(event) = read(&data) {
-                    self.take(from, event);
+                    self.take(event);
                 }
             }
         }
     }
 
     /// Handles events meant for the bridge, and forwards the rest to the UI.
-    fn take(self: &Rc<Self>, from: Origin, event: Event) {
+    fn take(&self, event: Event) {
         match event {
             Event::Ready { .. } => {
-                let next = self.next.borrow().as_ref().map(|next| Rc::clone(&next.line));
-                if let Some(line) = next.or_else(|| self.line.borrow().clone()) {
+                if let Some(line) = self.line.get() {
                     line.open();
                 }
                 self.tell(event);
             }
-            Event::HandOver { commands, leaves } => self.hand_over(commands, leaves),
-            Event::Reply { id, result } => {
-                // The new worker failed to open a session, so the previous worker continues.
-                if !self.is_from_session(from) && !self.is_awaited() {
-                    self.next.take();
-                }
-                self.reply(id, result);
-            }
+            Event::Reply { id, result } => self.reply(id, result),
             Event::Home(session) => tab::remember(session),
             Event::Panicked { .. } => self.stop(event),
             Event::Engine { .. }
             | Event::Opened(_)
             | Event::Timeline { .. }
             | Event::Console(_)
-            | Event::Storage(_) => {
-                if !self.is_from_session(from) {
-                    self.take_over();
-                }
-                self.tell(event);
-            }
+            | Event::Storage(_) => self.tell(event),
         }
-    }
-
-    /// Switches to the next worker. Requests that only the previous worker received will get no reply.
-    fn take_over(&self) {
-        let Some(Next { line, is_awaited, asked }) = self.next.take() else { return };
-        *self.line.borrow_mut() = Some(line);
-        let replies = self.replies.borrow();
-        let is_lost = |id: &RequestId| !is_awaited && Some(*id) != asked;
-        let lost: Vec<RequestId> = replies.iter().map(|(id, _)| *id).filter(is_lost).collect();
-        drop(replies);
-        for id in lost {
-            let message = say!("another cluster was opened meanwhile");
-            self.reply(id, Err(Refusal::NotPossible { message }));
-        }
-    }
-
-    fn is_awaited(&self) -> bool {
-        self.next.borrow().as_ref().is_some_and(|next| next.is_awaited)
     }
 
     fn tell(&self, event: Event) {
@@ -286,36 +218,6 @@ impl Inner {
             // The caller may have dropped the future.
             Some(tell) => drop(tell.send(result)),
             None => self.tell(Event::Reply { id, result }),
-        }
-    }
-
-    /// Starts the next worker with the commands to hand over.
-    fn hand_over(self: &Rc<Self>, commands: Vec<Command>, leaves: bool) {
-        if self.is_awaited() {
-            return commands.into_iter().for_each(|command| self.send(command));
-        }
-        match self.call(NEXT, commands, Origin::Next) {
-            Ok(line) => {
-                let asked = line.asked();
-                let next = Next { line: Rc::new(line), is_awaited: leaves, asked };
-                *self.next.borrow_mut() = Some(next);
-            }
-            Err(error) => {
-                self.stop(Event::Panicked { message: format!("{error:?}").into(), link: None });
-            }
-        }
-    }
-
-    /// Handles a worker that crashed or failed to load.
-    fn failed(&self, from: Origin, message: Phrase) {
-        let asked = self.next.borrow().as_ref().and_then(|next| next.line.asked());
-        match asked.filter(|_| !self.is_from_session(from) && !self.is_awaited()) {
-            Some(id) => {
-                self.next.take();
-                self.reply(id, Err(Refusal::NotPossible { message }));
-            }
-            None if self.stopped.get() => {}
-            None => self.stop(Event::Panicked { message, link: None }),
         }
     }
 

@@ -98,8 +98,6 @@ pub(crate) struct Page {
     pub(crate) engine: &'static Engine,
     /// The simulated release, if the engine has several.
     pub(crate) version: Option<Rc<str>>,
-    /// Number of runs that were opened.
-    pub(crate) runs: u32,
     /// The newest frame.
     pub(crate) scene: Option<ViewModel>,
     /// The run and its branches.
@@ -170,7 +168,6 @@ impl Default for Page {
             worker: Worker::Starting,
             engine: &ENGINES[0],
             version: None,
-            runs: 0,
             scene: None,
             timeline: Rc::default(),
             search: None,
@@ -492,8 +489,8 @@ impl Page {
             Event::Panicked { message, link } => {
                 self.worker = Worker::Stopped { message: message.to_string(), link }
             }
-            // The bridge handles these events.
-            Event::HandOver { .. } | Event::Home(_) => {}
+            // The bridge handles this event.
+            Event::Home(_) => {}
         }
     }
 
@@ -513,7 +510,6 @@ impl Page {
             self.selected = None;
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
-            self.runs += 1;
             self.walk = Walk::default();
             // The search results belong to the previous run.
             self.search = None;

@@ -3,15 +3,13 @@
 use std::rc::Rc;
 
 use phrase::{Phrase, Say, say, text};
-use sim::HeadError;
-use sim::engine::is_left_out;
 use sim::link::{Link, LinkError};
 use sim::scenario::Scenario;
 use sim::world::World;
 
 use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
 use crate::keeper::Keeper;
-use crate::revive::{ReviveError, Revived, revive};
+use crate::revive::{Revived, revive};
 use crate::run::{MOMENT_MAX, Run, syntax, usages};
 use crate::session::Session;
 use crate::welcome::welcome;
@@ -27,30 +25,6 @@ use web_store::{Backlog, Records, StoreError, Stored, Writer, file, registry, se
 const LOCK_TRIES: u32 = 20;
 const LOCK_EVERY_MS: i32 = 75;
 
-/// Why a command did not open a session.
-#[derive(Debug)]
-pub(super) enum NotOpened {
-    /// The session does not exist or cannot be opened.
-    Refused(Refusal),
-    /// The session's engine is not built into this worker.
-    LeftOut,
-}
-
-impl From<Refusal> for NotOpened {
-    fn from(refusal: Refusal) -> NotOpened {
-        NotOpened::Refused(refusal)
-    }
-}
-
-/// The error for a session whose engine is not built into this worker.
-struct LeftOut;
-
-impl From<LeftOut> for NotOpened {
-    fn from(_: LeftOut) -> NotOpened {
-        NotOpened::LeftOut
-    }
-}
-
 /// A stored session that is ready to open.
 struct LoadedSession {
     store: Store,
@@ -58,21 +32,14 @@ struct LoadedSession {
     opening: Opening,
 }
 
-impl From<StorageStatus> for NotOpened {
-    fn from(status: StorageStatus) -> NotOpened {
-        Refusal::Storage { message: status.say() }.into()
-    }
-}
-
 impl Shell {
-    pub(super) async fn hello(self: &Rc<Self>, link: Option<String>) -> Result<Answer, NotOpened> {
+    pub(super) async fn hello(self: &Rc<Self>, link: Option<String>) -> Result<Answer, Refusal> {
         if let Some(link) = link.filter(|link| link.len() > 1) {
             match read_link(&link) {
                 Ok(link) => {
                     self.visit(&link).await;
                     return Ok(Answer::Done);
                 }
-                Err(LinkRefusal::Decode(LinkError::LeftOut)) => return Err(NotOpened::LeftOut),
                 Err(error) => {
                     let message = error.say();
                     self.say(&Event::Opened(Opening::LinkRefused { message }));
@@ -92,21 +59,15 @@ impl Shell {
         self.stage(Session::in_memory(run, why), Opening::Fresh);
     }
 
-    pub(super) async fn load(self: &Rc<Self>, text: String) -> Result<Answer, NotOpened> {
+    pub(super) async fn load(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
         // Email clients wrap long links.
         let first = text.split_whitespace().next().unwrap_or_default();
         let is_link = first.contains("#s1=") || text.trim() == first && first.contains('#');
         if is_link {
-            let link = read_link(text.trim()).map_err(|error| match error {
-                LinkRefusal::Decode(LinkError::LeftOut) => NotOpened::LeftOut,
-                error @ (LinkRefusal::Decode(_) | LinkRefusal::TooLate(_)) => {
-                    Refusal::Link { message: error.say() }.into()
-                }
-            })?;
+            let link =
+                read_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.close().await;
             self.visit(&link).await;
-        } else if is_left_out(&text) {
-            return Err(NotOpened::LeftOut);
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
             self.close().await;
@@ -122,9 +83,8 @@ impl Shell {
         self: &Rc<Self>,
         file: Vec<u8>,
         boots: Option<Booted>,
-    ) -> Result<Answer, NotOpened> {
-        let mut revived =
-            read_file(&file).map_err(|message| Refusal::NotPossible { message })??;
+    ) -> Result<Answer, Refusal> {
+        let mut revived = read_file(&file).map_err(|message| Refusal::NotPossible { message })?;
         self.close().await;
         if let Some(booted) = boots {
             let run = &mut revived.run;
@@ -181,11 +141,11 @@ impl Shell {
     }
 
     /// Closes the current session and opens the tab's stored session.
-    pub(super) async fn come_home(self: &Rc<Self>, ask: Ask) -> Result<Answer, NotOpened> {
+    pub(super) async fn come_home(self: &Rc<Self>, ask: Ask) -> Result<Answer, Refusal> {
         self.close().await;
         let number = self.find_home().await;
         match self.stored_session(number, ask).await {
-            Ok(found) => self.enter(found?),
+            Ok(found) => self.enter(found),
             // No session is open until the user decides how to continue.
             Err(status) => {
                 self.say(&Event::Storage(status));
@@ -216,9 +176,9 @@ impl Shell {
         self: &Rc<Self>,
         number: u32,
         ask: Ask,
-    ) -> Result<Answer, NotOpened> {
+    ) -> Result<Answer, Refusal> {
         if self.number() != Some(number) {
-            let found = self.stored_session(number, ask).await??;
+            let found = self.stored_session(number, ask).await?;
             self.close().await;
             self.enter(found);
         }
@@ -229,7 +189,7 @@ impl Shell {
         self: &Rc<Self>,
         number: u32,
         ask: Ask,
-    ) -> Result<Result<LoadedSession, LeftOut>, StorageStatus> {
+    ) -> Result<LoadedSession, StorageStatus> {
         let (database, lock) = self.open_database(number, ask).await?;
         let (writer, revived) = match database.claim(stored).await {
             // There is no space to record the new writer. The session opens, and its next slice reports the error.
@@ -242,14 +202,13 @@ impl Shell {
         };
         let (session, opening) = match revived {
             None => (fresh_session(FIRST_VISIT), Opening::Fresh),
-            Some(Err(LeftOut)) => return Ok(Err(LeftOut)),
-            Some(Ok(revived)) => {
+            Some(revived) => {
                 let session = Session::kept(revived.run, revived.keeper);
                 (session, Opening::Recovered(revived.recovery))
             }
         };
         let store = Store { number, database, epoch: writer.epoch, _lock: lock };
-        Ok(Ok(LoadedSession { store, session, opening }))
+        Ok(LoadedSession { store, session, opening })
     }
 
     /// Makes a stored session the current session.
@@ -266,7 +225,7 @@ impl Shell {
     }
 
     /// Stores the current run as a new session. A deleted session reuses its number if that is still free.
-    pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, NotOpened> {
+    pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, Refusal> {
         let deleted = StorageStatus::InMemory { why: MemoryReason::Deleted };
         let was_deleted = self.session.borrow().as_ref().is_some_and(|it| it.status() == deleted);
         let place = self.home.get().filter(|_| was_deleted);
@@ -289,7 +248,7 @@ impl Shell {
         self: &Rc<Self>,
         cluster: Option<String>,
         forgets: bool,
-    ) -> Result<Answer, NotOpened> {
+    ) -> Result<Answer, Refusal> {
         let welcome = welcome_of(cluster.as_deref())?;
         let is_in_memory = self.session.borrow().as_ref().is_some_and(Session::is_in_memory);
         let mut place = None;
@@ -336,7 +295,7 @@ impl Shell {
         loop {
             // Another tab may have created a session with this number meanwhile.
             match self.stored_session(number, Ask::IfAvailable).await {
-                Ok(Ok(LoadedSession { store, opening: Opening::Fresh, .. })) => return Ok(store),
+                Ok(LoadedSession { store, opening: Opening::Fresh, .. }) => return Ok(store),
                 Ok(_) | Err(StorageStatus::HeldByOtherTab | StorageStatus::Damaged { .. }) => {}
                 Err(status) => return Err(status),
             }
@@ -446,13 +405,12 @@ impl Shell {
 }
 
 /// Returns a new session's scenario, from a preset name or a `cluster` line.
-fn welcome_of(cluster: Option<&str>) -> Result<&str, NotOpened> {
+fn welcome_of(cluster: Option<&str>) -> Result<&str, Refusal> {
     let Some(line) = cluster.filter(|cluster| cluster.contains(' ')) else {
-        return cluster.map_or(Some(FIRST_VISIT), welcome).ok_or(NotOpened::LeftOut);
+        let Some(name) = cluster else { return Ok(FIRST_VISIT) };
+        let unknown = || Refusal::NotPossible { message: say!("unknown cluster `{name}`") };
+        return welcome(name).ok_or_else(unknown);
     };
-    if is_left_out(line) {
-        return Err(NotOpened::LeftOut);
-    }
     Scenario::parse(line).map_err(|error| syntax(&error))?;
     Ok(line)
 }
@@ -463,25 +421,17 @@ fn world_of(welcome: &str) -> World {
 }
 
 /// The session that the store holds, if there is one.
-fn stored(records: &Records) -> Result<Option<Result<Revived, LeftOut>>, StorageStatus> {
+fn stored(records: &Records) -> Result<Option<Revived>, StorageStatus> {
     let stored = Stored::from_records(records).map_err(StoreError::from)?;
-    Ok(stored.map(|stored| known(revive(stored))).transpose()?)
+    Ok(stored.map(revive).transpose()?)
 }
 
 /// Decodes a session file.
-fn read_file(file: &[u8]) -> Result<Result<Revived, LeftOut>, Phrase> {
+fn read_file(file: &[u8]) -> Result<Revived, Phrase> {
     let records = file::unpack(file).map_err(|error| error.say())?;
     let stored = Stored::from_records(&records).map_err(|damage| damage.say())?;
     let stored = stored.ok_or(text!("the file is empty"))?;
-    known(revive(stored)).map_err(|error| error.say())
-}
-
-/// Distinguishes a missing engine from an error in the session.
-fn known(revived: Result<Revived, ReviveError>) -> Result<Result<Revived, LeftOut>, ReviveError> {
-    match revived {
-        Err(ReviveError::Head(HeadError::LeftOut)) => Ok(Err(LeftOut)),
-        revived => revived.map(Ok),
-    }
+    revive(stored).map_err(|error| error.say())
 }
 
 /// Creates a session for an empty store.

@@ -6,7 +6,6 @@ use phrase::Say;
 use wasm_bindgen_futures::spawn_local;
 
 use super::Shell;
-use super::opening::NotOpened;
 use web_protocol::{
     Answer, Command, Refusal, SessionAct, SessionLocation, StorageStatus, StoredSession,
 };
@@ -48,7 +47,7 @@ impl Shell {
     }
 
     /// Lists all sessions of this browser.
-    pub(super) async fn list(&self) -> Result<Answer, NotOpened> {
+    pub(super) async fn list(&self) -> Result<Answer, Refusal> {
         let (list, locks) = (registry::list().await.map_err(failed)?, held().await);
         let mut found = Vec::new();
         for mut entry in list {
@@ -70,7 +69,7 @@ impl Shell {
         self: &Rc<Self>,
         number: u32,
         act: SessionAct,
-    ) -> Result<Answer, NotOpened> {
+    ) -> Result<Answer, Refusal> {
         let change: Box<dyn FnOnce(&mut Entry)> = match act {
             SessionAct::Open | SessionAct::TakeOver => {
                 let ask = if act == SessionAct::Open { Ask::IfAvailable } else { Ask::Steal };
@@ -80,7 +79,7 @@ impl Shell {
                 let records = records(number).await.map_err(failed)?;
                 let file = file::pack_records(&records.into_pairs()).map(Answer::File);
                 let refused = |why: FileError| Refusal::NotPossible { message: why.say() };
-                return Ok(file.map_err(refused)?);
+                return file.map_err(refused);
             }
             SessionAct::Delete => {
                 if self.number() == Some(number) {
@@ -97,7 +96,7 @@ impl Shell {
     }
 
     /// Deletes a session, which no other tab may have open.
-    pub(super) async fn delete(self: &Rc<Self>, number: u32) -> Result<(), NotOpened> {
+    pub(super) async fn delete(self: &Rc<Self>, number: u32) -> Result<(), Refusal> {
         if self.number() == Some(number) {
             self.discard();
         }
@@ -111,7 +110,7 @@ async fn records(number: u32) -> Result<Records, StoreError> {
     Database::open(&sessions::database(number), Durability::Relaxed).await?.read().await
 }
 
-fn failed(error: StoreError) -> NotOpened {
+fn failed(error: StoreError) -> Refusal {
     StorageStatus::from(error).into()
 }
 

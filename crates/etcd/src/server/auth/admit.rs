@@ -24,7 +24,11 @@ const NAME_BYTES_MAX: usize = 32_768;
 
 /// Admits a request. Linearizable reads and logins must be checked against the leader's user data, and a token can be
 /// newer than this server's state. Those requests first wait like a linearizable read.
-pub(super) fn request(server: &mut Running, signed: TokenRequest, effects: &mut Effects) {
+pub(in crate::server) fn request(
+    server: &mut Running,
+    signed: TokenRequest,
+    effects: &mut Effects,
+) {
     let is_linearizable = match &signed.request {
         Request::Range(range) => !range.serializable,
         Request::Txn(txn) => txn.is_read_only() && !txn.is_serializable(),
@@ -40,7 +44,7 @@ pub(super) fn request(server: &mut Running, signed: TokenRequest, effects: &mut 
     }
 }
 
-pub(super) fn resume(server: &mut Running, now_ns: u64, effects: &mut Effects) -> bool {
+pub(in crate::server) fn resume(server: &mut Running, now_ns: u64, effects: &mut Effects) -> bool {
     let (requests, watches) = (server.auth.caught_up.len(), server.auth.watches.len());
     for signed in std::mem::take(&mut server.auth.caught_up) {
         let (client, answer) = (signed.id, serve(server, now_ns, signed));

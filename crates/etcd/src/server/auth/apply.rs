@@ -13,7 +13,11 @@ use crate::release::Rule;
 use crate::request::Reply;
 use crate::server::running::Running;
 
-pub(super) fn entry(server: &mut Running, now_ns: u64, entry: &Entry) -> Option<Outcome> {
+pub(in crate::server) fn entry(
+    server: &mut Running,
+    now_ns: u64,
+    entry: &Entry,
+) -> Option<Outcome> {
     if entry.entry_type != EntryType::Normal
         || entry.index <= server.applier.store().consistent_index()
     {

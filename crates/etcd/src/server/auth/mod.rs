@@ -1,22 +1,18 @@
 //! The Auth service of a running server. It checks tokens when a request arrives, and permissions when the request is
 //! served or applied.
 //!
-//! The server calls this module only through the [`Auth`] function table in its configuration. A binary that never
-//! references [`Auth::SIMPLE_TOKENS`], such as the web app's smaller worker, therefore contains none of this code and
-//! no bcrypt. Without the service, a server ignores tokens and skips Auth entries.
+//! Without [`has_auth`](super::ServerConfig::has_auth), a server ignores tokens and skips Auth entries.
 //!
 //! In every simulated release, all members check a transaction's read permissions, not only the member that received
 //! it.
 //!
 //! Source: etcd release-3.4, `etcdserver/v3_server.go`, `api/v3rpc/{maintenance,watch}.go`.
 
-mod admit;
-mod apply;
+pub(super) mod admit;
+pub(super) mod apply;
 
 use bytes::Bytes;
-use raft::Entry;
 
-use super::Effects;
 use super::proposals::Proposer;
 use super::running::Running;
 use crate::apply::{Applied, ApplyError};
@@ -28,35 +24,7 @@ use crate::request::{Request, RequestId, WatchRequest, WatchStreamId};
 /// tenth of a second.
 const BCRYPT_COST: u32 = 4;
 
-/// The function table of an Auth service.
-#[derive(Debug, Clone, Copy)]
-pub struct Auth {
-    /// Handles a client request.
-    pub(super) admit: fn(&mut Running, TokenRequest, &mut Effects),
-    /// Resumes waiting requests and watches. Returns whether any were processed.
-    pub(super) resume: fn(&mut Running, u64, &mut Effects) -> bool,
-    /// The user and revision for the header of a proposal.
-    pub(super) author: fn(&mut Running, Proposer) -> RequestHeader,
-    /// Applies an Auth entry or rejects an unauthorized entry. Returns `None` for other entries.
-    pub(super) apply: fn(&mut Running, u64, &Entry) -> Option<Outcome>,
-}
-
 type Outcome = Result<Applied, ApplyError>;
-
-impl Auth {
-    /// `--auth-token=simple`, which is etcd's default.
-    pub const SIMPLE_TOKENS: Auth =
-        Auth { admit: admit::request, resume: admit::resume, author, apply: apply::entry };
-}
-
-/// Always equal, because there is only one implementation.
-impl PartialEq for Auth {
-    fn eq(&self, _: &Auth) -> bool {
-        true
-    }
-}
-
-impl Eq for Auth {}
 
 /// A request with the token that came with it, which may be empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,7 +47,8 @@ pub(super) struct AuthState {
     pub(super) watches: Vec<(WatchStreamId, WatchRequest, u64)>,
 }
 
-fn author(server: &mut Running, proposer: Proposer) -> RequestHeader {
+/// Returns the user and revision for the header of a proposal.
+pub(super) fn author(server: &mut Running, proposer: Proposer) -> RequestHeader {
     let user = if proposer == Proposer::Expiry { ROOT.into() } else { server.auth.user.clone() };
     header(server, user)
 }

@@ -28,7 +28,7 @@ pub(super) fn spare(spec: &ClusterSpec, node: Node) -> ServerConfig {
 fn flags(spec: &ClusterSpec, config: ServerConfig) -> ServerConfig {
     let own = spec.engine.etcd();
     ServerConfig {
-        auth: super::settings::AUTH.filter(|_| own.has_auth),
+        has_auth: own.has_auth,
         election_ticks: spec.election_ticks,
         tick_ns: spec.tick_ns,
         segment_bytes: own.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES),

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use ::etcd::release::Rule;
-use ::etcd::server::{Auth, Retention, UnknownVersion, Version};
+use ::etcd::server::{Retention, UnknownVersion, Version};
 use phrase::text;
 
 use crate::base::{MILLISECOND_NS, SECOND_NS, print_size, print_time};
@@ -160,10 +160,6 @@ pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [ti
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [compact-hash-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
                                 [auth-token=simple] [confirm-leases=true|false]";
 
-/// The Auth service ships with the second engine, so the web app does not download it on a first visit.
-pub(super) const AUTH: Option<Auth> =
-    if cfg!(feature = "full") { Some(Auth::SIMPLE_TOKENS) } else { None };
-
 impl Settings {
     /// Whether all servers use pre-vote; `None` if each startup draws the flag.
     pub(super) fn pre_votes(&self, seed: u64) -> Option<bool> {
@@ -216,7 +212,7 @@ impl Flags for Settings {
                 return Err(Problem::new(value.column, what, text!("`version=3.5.5` or later")));
             }
             "auto-compaction" => self.auto_compaction = Some(retention(value)?),
-            "auth-token" if value.text == "simple" && AUTH.is_some() => self.has_auth = true,
+            "auth-token" if value.text == "simple" => self.has_auth = true,
             "auth-token" => {
                 return Err(value.problem(text!("unsupported token type"), "`auth-token=simple`"));
             }
