@@ -30,12 +30,14 @@
 //!
 //! rule         network rules
 //! rng          random streams
+//! event_key    the total order of events
+//!
 //! view         a world as plain data, for panels and tests
 //! invariant    the table of invariants, and violations
 //! base         server numbers, client IDs, times and other plain types
 //! ```
 //!
-//! The seven bracketed modules are one layer and import each other: an action or a server is an enum of the types that
+//! The last three are from the crate [`sim_view`]. The seven bracketed modules are one layer and import each other: an action or a server is an enum of the types that
 //! engines, faults and workloads define, and these parse actions and observe servers.
 //!
 //! A [`World`] is a pure function of its scenario. The crate uses no wall clock, threads, floats or hash map iteration.
@@ -55,15 +57,14 @@
 //! # Ok::<(), sim::scenario::ParseError>(())
 //! ```
 
-pub mod base;
 pub mod bugs;
 pub mod check;
 pub mod client;
 pub mod console;
 pub mod engine;
+mod event_key;
 pub mod fault;
 pub mod head;
-pub mod invariant;
 pub mod judge;
 pub mod link;
 pub mod machine;
@@ -78,7 +79,6 @@ pub mod timeline;
 pub mod trace;
 pub mod trails;
 pub mod transcript;
-pub mod view;
 pub mod viewer;
 pub mod workload;
 pub mod world;
@@ -87,4 +87,5 @@ pub use crate::base::Node;
 pub use fault::Fault;
 pub use head::{Head, HeadError, Outline};
 pub use scenario::{Action, Scenario};
+pub use sim_view::{self as view, base, invariant};
 pub use world::{CommandState, Performed, World};

@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use disk::Ticket;
 
-use crate::base::{Key, Node};
+use crate::base::Node;
 use crate::engine::WatchAnswer;
+use crate::event_key::Key;
 use crate::machine::{Start, StreamInput};
 use crate::scenario::Action;
 

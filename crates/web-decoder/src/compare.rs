@@ -3,7 +3,7 @@
 //! Arrays are in the order before, after. At first, the side with the lower revision is "before".
 
 use phrase::{Phrase, say};
-use sim::view::Window;
+use sim_view::Window;
 
 use super::changes::{Changes, Item, Side, State, Which, totals};
 use super::difference::{Difference, View};

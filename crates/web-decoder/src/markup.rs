@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use phrase::{Phrase, say};
-use sim::view::Window;
+use sim_view::Window;
 
 use super::session::Action;
 use web_protocol::decoder::{Element, Rows};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kubernetes::store::{Content, Source};
 use phrase::{Phrase, say};
-use sim::view::Window;
+use sim_view::Window;
 
 use super::detail::{self, Selection};
 use super::lines::LINES_STEP;

@@ -3,7 +3,7 @@
 use files::DataFile;
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
-use sim::view::Window;
+use sim_view::Window;
 
 use super::changes::Which;
 use super::compare::{self, Comparison};

@@ -1,8 +1,7 @@
 //! The commands that the page sends to the simulation worker.
 
 use serde::{Deserialize, Serialize};
-use sim::scenario::Node;
-use sim::view::Window;
+use sim_view::{Node, Window};
 
 use crate::{Booted, Caption, Speed};
 

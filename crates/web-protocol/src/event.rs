@@ -2,8 +2,8 @@
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
-use sim::scenario::Node;
-use sim::timeline::Mark;
+use sim_view::Node;
+use sim_view::timeline::Mark;
 
 use crate::{Answer, Caption, ConsoleAnswer, Refusal, RequestId, StorageStatus};
 

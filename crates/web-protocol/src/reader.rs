@@ -11,7 +11,7 @@
 use files::report::{Fact, Note, Overview, Piece};
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
-use sim::view::{DirectoryView, KeyView, PagesView, SegmentView, StoreView, WalRow};
+use sim_view::{DirectoryView, KeyView, PagesView, SegmentView, StoreView, WalRow};
 
 use crate::Booted;
 

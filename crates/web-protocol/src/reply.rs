@@ -3,9 +3,8 @@
 use files::report::Piece;
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
-use sim::scenario::Node;
-use sim::timeline::{Difference, Mark};
-use sim::view::Trail;
+use sim_view::timeline::{Difference, Mark};
+use sim_view::{Node, Trail};
 use thiserror::Error;
 
 use crate::{RequestId, StorageStatus, StoredSession};

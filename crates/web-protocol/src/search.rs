@@ -1,7 +1,7 @@
 //! The messages between the page and a worker that searches alternative runs.
 
 use serde::{Deserialize, Serialize};
-use sim::seed_search::{Failure, Sample};
+use sim_view::search::{Failure, Sample};
 
 /// The worker script, which is the simulation worker's.
 pub const PROGRAM: &str = "worker";

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use super::Command;
-use crate::base::{ClientId, Key, Node, Outcome, SECOND_NS};
+use crate::base::{ClientId, Node, Outcome, SECOND_NS};
+use crate::event_key::Key;
 use crate::machine::Answer;
 
 /// etcdctl's `--command-timeout`.

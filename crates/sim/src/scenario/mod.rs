@@ -43,6 +43,7 @@ use std::fmt;
 use phrase::{say, text};
 use serde::Serialize;
 
+pub use crate::base::TEXT_BYTES_MAX;
 pub use crate::base::{
     MILLISECOND_NS, Node, SECOND_NS, Span, TIME_MAX_NS, parse_time, print_share, print_size,
     print_time,
@@ -57,12 +58,13 @@ pub use error::ParseError;
 pub use expect::{Expectation, Expected, Received};
 pub use external::{ClientCall, ExternalAction};
 pub use fault_names::FaultNames;
+pub use files::decode_text;
 pub use given::{GIVEN_ENTRIES_MAX, GivenLog};
 pub use long::{LongReader, RECORDING_LINES_MAX};
 pub use node::{Context, Target};
 pub use pattern::{KeyPattern, VALUE_BYTES_MAX};
 pub use remark::{Question, Remark, is_translation};
-pub use typed::{decode_text, lines as split_lines, read_command};
+pub use typed::{lines as split_lines, read_command};
 pub use verb::{Group, Verb, find as find_verb, verbs};
 
 use crate::bugs::BugId;
@@ -70,8 +72,6 @@ use crate::engine::ENGINES;
 use error::Problem;
 use word::Words;
 
-/// The maximum size of a scenario.
-pub const TEXT_BYTES_MAX: usize = 16 << 20;
 /// The maximum size of a line. It fits the largest request that a server accepts, in base64.
 pub const LINE_BYTES_MAX: usize = 3 << 20;
 /// The maximum number of lines in a scenario.

@@ -12,48 +12,20 @@
 //!
 //! The caller drives the search: each [`Inevitable::step`] runs one future.
 
-use serde::{Deserialize, Serialize};
-
 use super::{Fork, Run};
 use crate::base::SECOND_NS;
-use crate::invariant::Invariant;
 use crate::scenario::{Line, Scenario, Statement};
+use crate::view::search::{FUTURES, Failure, Sample, steepest};
 use crate::world::World;
 
-/// The number of futures run from each point.
-pub const FUTURES: u32 = 16;
 /// The maximum number of points to examine.
 const SAMPLES_MAX: usize = 32;
 /// The initial points are 0, 4, 16, 64 … events before the end.
 const STRIDE: u64 = 4;
 /// Up to this many failing futures count as noise, so earlier points are unrelated to the failure.
 const FEW: u32 = FUTURES / 8;
-/// The smallest significant rise in failing futures between neighboring points.
-const RISE_MIN: u32 = FUTURES / 4;
 /// Extra run time, because another future may violate the invariant later than the original run.
 const DELAY_NS: u64 = 2 * SECOND_NS;
-
-/// How a run failed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Failure {
-    /// An invariant was violated.
-    Broken(Invariant),
-    /// An expectation failed. Holds the text of its line.
-    Unmet(String),
-}
-
-/// A point in the run, with the results of its futures.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sample {
-    /// The last event that all its futures share.
-    pub event: u64,
-    /// The virtual time of that event.
-    pub at_ns: u64,
-    /// The number of futures run so far.
-    pub futures: u32,
-    /// The number of futures that failed in the same way as the original run.
-    pub alike: u32,
-}
 
 /// The state of a search for the event that made a failure inevitable.
 pub struct Inevitable {
@@ -62,32 +34,22 @@ pub struct Inevitable {
     samples: Vec<(Sample, Fork)>,
 }
 
-impl Failure {
-    /// Whether the world has failed in this way.
-    fn has_come(&self, world: &World) -> bool {
-        match self {
-            Failure::Broken(invariant) => world.checks().results().is_broken(*invariant),
-            Failure::Unmet(line) => {
-                let mut judged = world.judgements().iter();
-                judged.any(|one| one.ok == Some(false) && one.expectation.to_string() == *line)
-            }
+/// Whether the world has failed in this way.
+fn has_come(failure: &Failure, world: &World) -> bool {
+    match failure {
+        Failure::Broken(invariant) => world.checks().results().is_broken(*invariant),
+        Failure::Unmet(line) => {
+            let mut judged = world.judgements().iter();
+            judged.any(|one| one.ok == Some(false) && one.expectation.to_string() == *line)
         }
     }
+}
 
-    fn is_of(&self, run: &Run) -> bool {
-        match self {
-            Failure::Broken(invariant) => {
-                run.violations.iter().any(|one| one.invariant == *invariant)
-            }
-            Failure::Unmet(line) => {
-                run.unmet.iter().any(|one| one.expectation.to_string() == *line)
-            }
-        }
-    }
-
-    /// Returns the invariants whose violation ends a future early.
-    fn invariants(&self) -> &[Invariant] {
-        if let Failure::Broken(invariant) = self { std::slice::from_ref(invariant) } else { &[] }
+/// Whether a future has failed in this way.
+fn is_failure_of(failure: &Failure, run: &Run) -> bool {
+    match failure {
+        Failure::Broken(invariant) => run.violations.iter().any(|one| one.invariant == *invariant),
+        Failure::Unmet(line) => run.unmet.iter().any(|one| one.expectation.to_string() == *line),
     }
 }
 
@@ -125,8 +87,10 @@ impl Inevitable {
         let Some(place) = self.unknown().or_else(|| self.halve()) else { return false };
         let (sample, fork) = &mut self.samples[place];
         sample.futures += 1;
-        sample.alike +=
-            u32::from(self.failure.is_of(&fork.run(sample.futures, self.failure.invariants())));
+        sample.alike += u32::from(is_failure_of(
+            &self.failure,
+            &fork.run(sample.futures, self.failure.invariants()),
+        ));
         true
     }
 
@@ -151,20 +115,6 @@ impl Inevitable {
     }
 }
 
-impl Sample {
-    /// Whether all futures of this point have run.
-    fn is_known(&self) -> bool {
-        self.futures == FUTURES
-    }
-}
-
-/// Returns the neighboring points with the largest rise in failures, if the rise is significant.
-pub fn steepest(samples: &[Sample]) -> Option<(Sample, Sample)> {
-    let rise = |(before, after): &(Sample, Sample)| after.alike.saturating_sub(before.alike);
-    let steps = samples.windows(2).map(|pair| (pair[0], pair[1]));
-    steps.filter(|step| rise(step) >= RISE_MIN).max_by_key(rise)
-}
-
 fn sample(event: u64, fork: Fork) -> (Sample, Fork) {
     (Sample { event, at_ns: fork.now_ns(), futures: 0, alike: 0 }, fork)
 }
@@ -174,13 +124,13 @@ fn end(scenario: &Scenario, failure: &Failure) -> Option<u64> {
     let mut world = World::of_scenario(scenario);
     world.forget_trace();
     let ends_ns = scenario.ends_ns();
-    world.run_while(ends_ns, |world| !failure.has_come(world));
+    world.run_while(ends_ns, |world| !has_come(failure, world));
     let event = world.event();
-    if !failure.has_come(&world) {
+    if !has_come(failure, &world) {
         // Some failures are detected only at the end of the run.
         world.run_scenario(scenario, ends_ns, &mut |_| {});
     }
-    failure.has_come(&world).then_some(event)
+    has_come(failure, &world).then_some(event)
 }
 
 /// Returns the scenario with a later end.

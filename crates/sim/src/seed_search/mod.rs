@@ -7,7 +7,8 @@ mod fork;
 mod inevitable;
 
 pub use fork::Fork;
-pub use inevitable::{FUTURES, Failure, Inevitable, Sample, steepest};
+pub use inevitable::Inevitable;
+pub use sim_view::search::{FUTURES, Failure, Sample, steepest};
 
 use serde::{Deserialize, Serialize};
 

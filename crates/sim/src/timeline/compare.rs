@@ -5,9 +5,9 @@ use std::ops::Range;
 use disk::Disk;
 use ordered::Map;
 use phrase::{Phrase, say};
-use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
+use crate::view::timeline::Difference;
 use crate::view::{Condition, Inside, NodeView, Query, ServerView, Window, ZabPhase};
 use crate::viewer::Viewer;
 use crate::world::World;
@@ -18,17 +18,6 @@ const KEYS_MAX: u32 = 5_000;
 const PIECE_BYTES: usize = 1 << 16;
 /// The maximum number of bytes compared per file.
 const FILE_BYTES_MAX: u64 = 64 << 20;
-
-/// One difference between two worlds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Difference {
-    /// What differs: `n1`, `key a`, `n1 member/snap/db` or `clients`.
-    pub what: Phrase,
-    /// The value in the first world, or empty if it is absent.
-    pub here: Phrase,
-    /// The value in the second world, or empty if it is absent.
-    pub there: Phrase,
-}
 
 /// Returns all visible differences between two worlds.
 pub fn compare(here: &World, there: &World) -> Vec<Difference> {

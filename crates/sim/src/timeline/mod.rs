@@ -16,17 +16,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 pub use beside::Beside;
-pub use compare::{Difference, compare};
+pub use compare::compare;
 pub use find::Wanted;
 pub use history::{History, MOMENTS_MAX};
 
-pub use crate::base::MarkKind;
 use crate::scenario::Scenario;
-pub use crate::trace::Mark;
+pub use crate::view::timeline::{Difference, MAIN, Mark, MarkKind};
 use crate::world::World;
-
-/// The default name of the first branch.
-pub const MAIN: &str = "main";
 
 /// One run in a timeline.
 #[derive(Clone)]

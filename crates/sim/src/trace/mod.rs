@@ -16,10 +16,9 @@ use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-pub use self::mark::Mark;
 pub use self::text::describe_record;
 pub(crate) use self::text::log_lines;
-pub use crate::base::MarkKind;
+pub use crate::view::timeline::{Mark, MarkKind};
 
 use crate::base::{ClientId, Node, Outcome};
 use crate::engine::{Command, Message, ServerEvent, WatchAnswer};
@@ -276,7 +275,7 @@ impl Trace {
             self.notable.push_back(Arc::new(record.clone()));
         }
         if self.keeps == Keeps::Marks {
-            self.marks.extend(Mark::of(&record));
+            self.marks.extend(mark::of(&record));
             return;
         }
         if self.chunks.back().is_none_or(|chunk| chunk.len() == CHUNK_RECORDS) {

@@ -4,6 +4,9 @@
 
 use std::path::{Path, PathBuf};
 
+use sim::engine::ENGINES;
+use sim::invariant::{INVARIANTS, Invariant};
+
 /// Names of crates and modules that only one engine's folder may use, with that folder.
 const OWN: &[(&str, &str)] =
     &[("etcd::", "engine/etcd"), ("raft::", "engine/etcd"), ("zookeeper::", "engine/zookeeper")];
@@ -13,9 +16,9 @@ const TABLE: &str = "engine/mod.rs";
 
 /// The modules from the bottom up. A module may import only modules in its own layer or in an earlier layer.
 const LAYERS: &[&[&str]] = &[
-    &["base"],
-    &["invariant"],
-    &["view"],
+    // From the crate `sim-view`.
+    &["base", "invariant", "view"],
+    &["event_key"],
     &["rng"],
     &["rule"],
     // The only cycle. `Action` and `Server` are enums of the types that these modules define, and the modules parse
@@ -63,13 +66,11 @@ fn engines_workloads_and_faults_do_not_import_the_world() {
 }
 
 #[test]
-fn view_imports_only_plain_data() {
-    for (path, text) in sources().iter().filter(|(path, _)| module(path) == "view") {
-        for name in imports(path, text) {
-            let is_data = ["base", "invariant", "view"].contains(&name);
-            assert!(is_data, "{} imports `{name}`", path.display());
-        }
-    }
+fn invariants_are_all_checked_by_an_engine() {
+    let checked: Vec<Invariant> =
+        ENGINES.iter().flat_map(|engine| (engine.invariants)()).flatten().collect();
+    let missed: Vec<&Invariant> = INVARIANTS.iter().filter(|one| !checked.contains(one)).collect();
+    assert_eq!(missed, [] as [&Invariant; 0]);
 }
 
 #[test]
@@ -81,7 +82,7 @@ fn an_upward_import_is_found_in_every_spelling() {
         ("engine/row.rs", "use super::super::world::World;", 1),
         ("engine/mod.rs", "use super::world::World;", 1),
         ("rng.rs", "use super::scenario::Action;", 1),
-        ("view/cluster.rs", "use crate::machine::Machine;", 1),
+        ("event_key.rs", "use crate::machine::Machine;", 1),
         ("unlisted.rs", "", 1),
         ("engine/row.rs", "use crate::base::Node;\nuse crate::machine::Machine;", 0),
         ("engine/row.rs", "use super::Caches;\n/// See [`crate::World`].", 0),

@@ -10,8 +10,8 @@ use std::rc::Rc;
 
 use js_sys::{Array, BigInt, Error, Object, Promise, Reflect, Uint8Array};
 use phrase::{Phrase, Say, say};
-use sim::timeline::Mark;
-use sim::view::{Ending, Trail};
+use sim_view::timeline::Mark;
+use sim_view::{Ending, Trail};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
 use web_sys::{Blob, File};

@@ -25,7 +25,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use phrase::Say as _;
-use sim::scenario::Node;
+use sim_view::Node;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 

@@ -4,11 +4,12 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use files::decode_text;
 use futures_channel::oneshot;
 use js_sys::{Array, ArrayBuffer, Uint8Array};
 use ordered::Map;
 use phrase::{Phrase, Say as _};
-use sim::scenario::{TEXT_BYTES_MAX, decode_text};
+use sim_view::base::TEXT_BYTES_MAX;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{ErrorEvent, File, MessageEvent, Worker};

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use sim::seed_search::Failure;
+use sim_view::search::Failure;
 
 use crate::bridge::{self, Program, WorkerEvent};
 use crate::model::page::PageEvent;

@@ -23,7 +23,7 @@ use line::Line;
 use ordered::Map;
 use phrase::{Phrase, say};
 pub(crate) use program::{Program, WorkerEvent};
-use sim::view::View;
+use sim_view::View;
 use wasm_bindgen::prelude::*;
 use web_protocol::{pack, unpack};
 use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};

@@ -1,6 +1,6 @@
 //! Tab completion for the console prompt: commands, servers, flags and keys.
 
-use sim::scenario::Node;
+use sim_view::Node;
 
 use web_protocol::Usage;
 

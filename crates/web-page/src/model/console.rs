@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use sim::scenario::Node;
+use sim_view::Node;
 
 pub(crate) use web_protocol::ConsoleLine as Exchange;
 use web_protocol::RequestId;

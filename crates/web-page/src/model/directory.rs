@@ -5,7 +5,7 @@ use std::rc::Rc;
 use files::report::Piece;
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
-use sim::view::{KeyView, WalRow};
+use sim_view::{KeyView, WalRow};
 
 use web_protocol::decoder::{Element, Overview, Reply, Tab};
 use web_protocol::reader::{

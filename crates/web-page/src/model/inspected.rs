@@ -1,7 +1,7 @@
 //! The state of the server panel: the selected tab, the list window and the selected row.
 
 use ordered::Set;
-use sim::view::Window;
+use sim_view::Window;
 
 use web_protocol::Selection;
 

@@ -1,7 +1,7 @@
 //! Summarizes the status of the invariants.
 
-use sim::check::{State, Violation};
-use sim::view::InvariantView;
+use sim_view::InvariantView;
+use sim_view::invariant::{State, Violation};
 
 /// The number of invariants that hold, are violated, or are inconclusive.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

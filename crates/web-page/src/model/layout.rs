@@ -3,7 +3,7 @@
 //! The layout determines the [`Address`]. `actions::navigation` maps an address back to a run and a layout. An open
 //! data directory covers any layout.
 
-use sim::scenario::Node;
+use sim_view::Node;
 
 use web_protocol::Opening;
 

@@ -1,4 +1,4 @@
-use sim::view::{HighlightView, NarrationView};
+use sim_view::{HighlightView, NarrationView};
 
 use super::*;
 use crate::model::inspected::Panel;

@@ -4,7 +4,7 @@
 //! stable, committed or applied index. The prefix that all servers have committed is one column. If there are too many
 //! columns, old columns are merged. If space remains, single entries get their own columns.
 
-use sim::view::{EntryState, LogView};
+use sim_view::{EntryState, LogView};
 
 /// Maximum number of columns.
 const COLUMNS: usize = 14;

@@ -10,8 +10,7 @@ use files::report::Piece;
 use ordered::Set;
 use phrase::Phrase;
 
-use sim::scenario::Node;
-use sim::view::{MessageView, NodeView, Tone, Window};
+use sim_view::{MessageView, Node, NodeView, Tone, Window};
 
 use web_protocol::search::Finding;
 use web_protocol::{

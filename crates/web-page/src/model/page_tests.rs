@@ -1,5 +1,4 @@
-use sim::scenario::Node;
-use sim::view::{Condition, LogLine, NodeView, Role, Timer, View};
+use sim_view::{Condition, LogLine, Node, NodeView, Role, Timer, View};
 
 use super::*;
 use crate::model::inspected::ROWS;

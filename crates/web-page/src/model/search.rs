@@ -1,6 +1,6 @@
 //! The state of a search that starts from a violated invariant or a failed expectation.
 
-use sim::seed_search::{Failure, Sample};
+use sim_view::search::{Failure, Sample};
 
 use web_protocol::search::{Finding, Question};
 

@@ -1,6 +1,6 @@
 //! Tracks the user's position in a story, and selects the panels for each step.
 
-use sim::view::{HighlightView, NarrationView};
+use sim_view::{HighlightView, NarrationView};
 
 use super::layout::Layout;
 use super::page::Page;

@@ -1,7 +1,7 @@
 //! The timeline's data: the run's branches and event markers.
 
-use sim::timeline::{Difference, Mark};
-use sim::view::LogLine;
+use sim_view::LogLine;
+use sim_view::timeline::{Difference, Mark};
 
 use web_protocol::BranchView;
 

@@ -3,8 +3,7 @@
 //! A write has seven stages. A compaction has further stages, which follow the store of the first server that applied
 //! it.
 
-use sim::scenario::Node;
-use sim::view::{Ending, Outcome, RecordPosition, RequestKind, Trail, TrailKind, TrailStep};
+use sim_view::{Ending, Node, Outcome, RecordPosition, RequestKind, Trail, TrailKind, TrailStep};
 
 /// A stage, in the order in which a write passes them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,11 +4,10 @@
 
 use std::rc::Rc;
 
-use sim::check::Violation;
-use sim::scenario::Node;
-use sim::view::{
+use sim_view::invariant::Violation;
+use sim_view::{
     ClientsView, ClusterView, Condition, ExpectationView, InvariantView, LogLine, LogView,
-    NarrationView, NodeView, Role, ServerView, SideView, Trail, View, WalView,
+    NarrationView, Node, NodeView, Role, ServerView, SideView, Trail, View, WalView,
 };
 
 use web_protocol::{Frame, Playback};

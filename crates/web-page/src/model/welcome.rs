@@ -1,7 +1,6 @@
 //! Derives Welcome's caption and playback speed from the frames.
 
-use sim::scenario::Node;
-use sim::view::{Ending, NodeView};
+use sim_view::{Ending, Node, NodeView};
 
 use web_protocol::Speed;
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim::view::SideView;
+use sim_view::SideView;
 use yew::prelude::*;
 
 use crate::actions::Actions;

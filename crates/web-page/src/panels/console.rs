@@ -4,8 +4,7 @@
 
 use std::rc::Rc;
 
-use sim::scenario::Node;
-use sim::view::ClientsView;
+use sim_view::{ClientsView, Node};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;

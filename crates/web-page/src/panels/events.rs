@@ -4,8 +4,8 @@
 
 use std::rc::Rc;
 
-use sim::timeline::{Mark, MarkKind};
-use sim::view::{LogLine, Tone};
+use sim_view::timeline::{Mark, MarkKind};
+use sim_view::{LogLine, Tone};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 

@@ -2,8 +2,7 @@
 
 use std::rc::Rc;
 
-use sim::scenario::Node;
-use sim::view::{EntryState, LogView, NodeView};
+use sim_view::{EntryState, LogView, Node, NodeView};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;

@@ -1,6 +1,6 @@
 //! A one-line story view for the workbench and embedded frames: the sentence, and *Next* or the question's answers.
 
-use sim::view::NarrationView;
+use sim_view::NarrationView;
 use yew::prelude::*;
 
 use crate::actions::Actions;

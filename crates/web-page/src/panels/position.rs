@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use phrase::Phrase;
-use sim::scenario::Node;
+use sim_view::Node;
 use yew::prelude::*;
 
 use crate::actions::Actions;

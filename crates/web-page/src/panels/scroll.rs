@@ -8,7 +8,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use phrase::Text;
-use sim::view::Window;
+use sim_view::Window;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;

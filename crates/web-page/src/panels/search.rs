@@ -1,7 +1,7 @@
 //! Shows the progress and result of a search that starts from a violated invariant or a failed expectation.
 
 use phrase::Text;
-use sim::seed_search::{Failure, steepest};
+use sim_view::search::{Failure, steepest};
 use yew::prelude::*;
 
 use crate::actions::{Actions, navigation, scenarios, searcher};

@@ -1,7 +1,7 @@
 //! The timeline: a slider over the whole run, with markers for notable events.
 
-use sim::seed_search::{FUTURES, Sample};
-use sim::timeline::{Mark, MarkKind};
+use sim_view::search::{FUTURES, Sample};
+use sim_view::timeline::{Mark, MarkKind};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

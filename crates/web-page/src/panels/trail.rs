@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Text;
-use sim::view::{RequestKind, Trail};
+use sim_view::{RequestKind, Trail};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions, use_engine, walk};

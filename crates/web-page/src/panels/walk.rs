@@ -1,7 +1,7 @@
 //! Explains the selected step of the write path, and shows the record bytes that exist at that step.
 
 use files::report::Piece;
-use sim::view::RequestKind;
+use sim_view::RequestKind;
 use yew::prelude::*;
 
 use crate::model::trail::{Passed, WriteStep};

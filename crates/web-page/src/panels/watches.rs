@@ -1,6 +1,6 @@
 //! Shows the console's watches: the events that each has received, and why it ended.
 
-use sim::view::{ClientsView, WatcherView};
+use sim_view::{ClientsView, WatcherView};
 use yew::prelude::*;
 
 use crate::words::{self, EngineText};

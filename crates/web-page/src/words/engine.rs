@@ -3,8 +3,7 @@
 //! Text that all engines share, such as "crash" or "synced", is in [`words`](super).
 
 use phrase::{Text, text};
-use sim::scenario::Node;
-use sim::view::{NodeView, WalRow, ZabPhase};
+use sim_view::{Node, NodeView, WalRow, ZabPhase};
 
 use crate::model::engine::{Consensus, ENGINES, Engine};
 use crate::model::inspected::Panel;

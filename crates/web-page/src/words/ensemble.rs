@@ -1,7 +1,7 @@
 //! UI text for the ensemble panels: table titles, columns and explanations, using ZooKeeper's terms.
 
 use phrase::{Phrase, Text, text};
-use sim::view::{Remark, SheetKind};
+use sim_view::{Remark, SheetKind};
 
 pub(crate) const ENSEMBLE_EXPLAINED: [Text; 4] = [
     text!(

@@ -1,7 +1,7 @@
 //! UI text for a live cluster with external clients, and for the connection, session and lease tags.
 
 use phrase::{Phrase, Text, say, text};
-use sim::view::{ExternalClientView, LeaseView, SessionView};
+use sim_view::{ExternalClientView, LeaseView, SessionView};
 
 pub(crate) const LIVE: Text = text!(
     "This is the live cluster on your ports. Your actions affect it immediately. Pausing and rewinding change only the view."

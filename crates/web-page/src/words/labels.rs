@@ -1,8 +1,7 @@
 //! Column headings and labels for the server and directory panels.
 
 use phrase::{Phrase, Text, text};
-use sim::scenario::Node;
-use sim::view::{EntryState, EntryView, RaftView};
+use sim_view::{EntryState, EntryView, Node, RaftView};
 
 use super::quantity::{count, size};
 use super::{SLOT, entry_word};

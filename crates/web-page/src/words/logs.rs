@@ -1,8 +1,7 @@
 //! UI text for the Logs panel and for the comparison of two runs.
 
 use phrase::{Text, text};
-use sim::scenario::Node;
-use sim::view::{LogView, SideView};
+use sim_view::{LogView, Node, SideView};
 
 use super::list;
 use super::quantity::count;

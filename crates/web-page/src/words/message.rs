@@ -1,7 +1,7 @@
 //! Texts for the selected message.
 
 use phrase::{Text, text};
-use sim::view::Endpoint;
+use sim_view::Endpoint;
 
 use super::EngineText;
 

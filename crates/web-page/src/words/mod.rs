@@ -32,10 +32,9 @@ mod walk;
 mod welcome;
 
 use phrase::{Phrase, Text, text};
-use sim::check::{InvariantGroup, InvariantInfo, Violation};
-use sim::scenario::Node;
-use sim::timeline::MarkKind;
-use sim::view::{Ending, EntryState, RequestKind, SessionClient};
+use sim_view::invariant::{InvariantGroup, InvariantInfo, Violation};
+use sim_view::timeline::MarkKind;
+use sim_view::{Ending, EntryState, Node, RequestKind, SessionClient};
 pub(crate) use web_protocol::{SLOT, quantity};
 
 use crate::model::page::Theme;
@@ -241,7 +240,7 @@ pub(crate) fn there(branch: &str, number: u64) -> String {
 pub(crate) fn branch_name(name: &str) -> String {
     match name.strip_prefix("branch ").and_then(|number| number.parse::<u32>().ok()) {
         Some(number) => said!("branch {number}"),
-        None if name == sim::timeline::MAIN => said!("a branch" => "main"),
+        None if name == sim_view::timeline::MAIN => said!("a branch" => "main"),
         None => name.to_owned(),
     }
 }
@@ -526,7 +525,7 @@ pub(crate) fn first_bytes(shown: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use sim::check::Invariant;
+    use sim_view::invariant::Invariant;
 
     use super::*;
     use crate::model::engine::ENGINES;

@@ -4,10 +4,10 @@
 use std::cmp::Ordering;
 
 use phrase::{Text, text};
-use sim::scenario::Node;
-use sim::view::{
+use sim_view::{
     ChangeView, CompactionPhase, CompactionView, DroppedBy, DroppedView, HistoryView, KeyHistory,
-    PageUse, PagesView, RaftView, RebuiltLog, SegmentView, SnapshotMark, SpaceView, StoreView,
+    Node, PageUse, PagesView, RaftView, RebuiltLog, SegmentView, SnapshotMark, SpaceView,
+    StoreView,
 };
 
 use crate::model::trail::WriteStep;

@@ -1,7 +1,7 @@
 //! UI text for searches through alternative runs.
 
 use phrase::{Text, text};
-use sim::seed_search::{FUTURES, Sample};
+use sim_view::search::{FUTURES, Sample};
 
 use super::quantity::{count, time};
 use super::sentences;

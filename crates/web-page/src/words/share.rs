@@ -1,7 +1,7 @@
 //! UI text for the Share dialog, and its output formats: Markdown, issue text and an iframe.
 
 use phrase::{Text, text};
-use sim::view::Condition;
+use sim_view::Condition;
 
 use crate::model::card::SharedRun;
 use crate::model::invariants::firsts;

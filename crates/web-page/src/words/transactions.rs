@@ -1,7 +1,7 @@
 //! UI text for ZooKeeper's transactions, files, tree and sessions, using upstream identifiers.
 
 use phrase::{Text, text};
-use sim::view::{QueueView, RebuiltTree, SegmentView};
+use sim_view::{QueueView, RebuiltTree, SegmentView};
 
 use super::SLOT;
 use super::quantity::{count, size};

@@ -1,8 +1,7 @@
 //! Texts for the Ready loop and its table of members.
 
 use phrase::{Phrase, Text, text};
-use sim::scenario::Node;
-use sim::view::{MemberView, TurnView};
+use sim_view::{MemberView, Node, TurnView};
 
 pub(crate) const NO_TURN: Text = text!("No Ready yet.");
 pub(crate) const NEXT_TURN: Text = text!("Next Ready");

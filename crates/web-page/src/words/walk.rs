@@ -119,8 +119,8 @@ pub(super) fn ensemble(stage: WriteStep, server: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use sim::scenario::Node;
-    use sim::view::{Trail, TrailKind, TrailStep};
+    use sim_view::Node;
+    use sim_view::{Trail, TrailKind, TrailStep};
 
     use super::*;
     use crate::model::engine::ENGINES;

@@ -1,7 +1,7 @@
 //! UI text for Welcome. Text that names the engine is in `engine`.
 
 use phrase::{Text, text};
-use sim::scenario::Node;
+use sim_view::Node;
 
 use crate::model::welcome::Phase;
 

@@ -224,14 +224,12 @@ fn proposal_of(entry: &raft::Entry) -> Option<u64> {
     }
 }
 
-impl From<raft::Role> for Role {
-    fn from(role: raft::Role) -> Role {
-        match role {
-            raft::Role::Follower => Role::Follower,
-            raft::Role::PreCandidate => Role::PreCandidate,
-            raft::Role::Candidate => Role::Candidate,
-            raft::Role::Leader => Role::Leader,
-        }
+pub(super) fn role(role: raft::Role) -> Role {
+    match role {
+        raft::Role::Follower => Role::Follower,
+        raft::Role::PreCandidate => Role::PreCandidate,
+        raft::Role::Candidate => Role::Candidate,
+        raft::Role::Leader => Role::Leader,
     }
 }
 
@@ -313,7 +311,7 @@ impl Process for Server {
         let is_learner = |cluster: &Cluster| cluster.member(id).is_some() && !cluster.has_vote(id);
         ServerStatus {
             is_booting: self.is_booting(),
-            role: view.role().into(),
+            role: role(view.role()),
             is_learner: view.cluster().is_some_and(is_learner),
             term: view.term(),
             leader: self.node_of(view.leader()),

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use sim::view::{
+use sim_view::{
     EtcdView, HistoryView, Inside as ViewFrame, LoopView, QueueView, RaftView, RecoveryView,
     SessionView, SessionsView, Sheet, SnapshotsView, StoreView, TransactionsView, TreeView,
     ZookeeperView,

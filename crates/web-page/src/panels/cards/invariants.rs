@@ -1,8 +1,8 @@
 //! Lists the invariants: which hold, where they were violated, and which were not exercised.
 
-use sim::check::{Invariant, InvariantGroup, InvariantInfo, State, Violation};
-use sim::seed_search::Failure;
-use sim::view::{ExpectationView, InvariantView};
+use sim_view::invariant::{Invariant, InvariantGroup, InvariantInfo, State, Violation};
+use sim_view::search::Failure;
+use sim_view::{ExpectationView, InvariantView};
 use yew::prelude::*;
 
 use crate::actions::{Actions, scenarios};
@@ -165,7 +165,7 @@ mod tests {
 
     #[test]
     fn every_group_of_promises_has_a_title() {
-        for promise in sim::check::INVARIANTS {
+        for promise in sim_view::invariant::INVARIANTS {
             let group = promise.info().group;
             assert!(words::PROMISE_GROUPS.iter().any(|(known, _)| *known == group), "{group:?}");
         }

@@ -8,7 +8,7 @@ use crate::actions::{Actions, browser, use_actions};
 use crate::panels::menu::{action_button, action_item, item, menu};
 use crate::panels::text::within;
 use crate::words;
-use sim::scenario::Node;
+use sim_view::Node;
 
 use super::Controls;
 use super::geometry::Point;

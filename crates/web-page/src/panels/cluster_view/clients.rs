@@ -2,8 +2,7 @@
 
 use std::rc::Rc;
 
-use sim::scenario::Node;
-use sim::view::ClientsView;
+use sim_view::{ClientsView, Node};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;

@@ -2,8 +2,7 @@
 //!
 //! Each is a tag with its remaining time, a line to its server, and the keys or nodes it owns.
 
-use sim::scenario::Node;
-use sim::view::{ExternalClientView, LeaseView, SessionClient, SessionView};
+use sim_view::{ExternalClientView, LeaseView, Node, SessionClient, SessionView};
 use yew::prelude::*;
 
 use crate::model::view_model::ViewModel;

@@ -1,7 +1,7 @@
 //! Text in the cluster view: Welcome's labels, and the sides of a partition.
 
 use phrase::Text;
-use sim::view::NodeView;
+use sim_view::NodeView;
 use yew::prelude::*;
 
 use crate::model::view_model::{Part, ViewModel};

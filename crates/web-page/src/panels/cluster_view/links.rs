@@ -2,8 +2,7 @@
 
 use std::rc::Rc;
 
-use sim::scenario::Node;
-use sim::view::{NodeView, ZabPhase};
+use sim_view::{Node, NodeView, ZabPhase};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;

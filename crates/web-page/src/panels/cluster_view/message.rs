@@ -1,7 +1,7 @@
 //! Shows the selected message's contents and the actions on it.
 
 use phrase::Text;
-use sim::view::{Endpoint, MessageView};
+use sim_view::{Endpoint, MessageView};
 use yew::prelude::*;
 
 use crate::actions::Actions;

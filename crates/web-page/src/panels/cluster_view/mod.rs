@@ -16,8 +16,7 @@ mod ring;
 use std::rc::Rc;
 
 use ordered::Set;
-use sim::scenario::Node;
-use sim::view::{MessageView, NodeView};
+use sim_view::{MessageView, Node, NodeView};
 use web_sys::Element;
 use yew::prelude::*;
 

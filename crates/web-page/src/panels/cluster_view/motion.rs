@@ -8,7 +8,7 @@
 use std::cell::{RefCell, RefMut};
 use std::rc::Rc;
 
-use sim::view::{ClusterView, Endpoint, LossView, MessageClass, MessageView, Timer};
+use sim_view::{ClusterView, Endpoint, LossView, MessageClass, MessageView, Timer};
 
 use web_protocol::Playback;
 
@@ -295,7 +295,7 @@ mod tests {
     use super::*;
     use crate::model::engine::ENGINES;
     use crate::words::EngineText;
-    use sim::scenario::Node;
+    use sim_view::Node;
     use web_protocol::Speed;
 
     const MS: u64 = 1_000_000;

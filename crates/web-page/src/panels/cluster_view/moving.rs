@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use ordered::Map;
 
-use sim::view::{Endpoint, NodeView};
+use sim_view::{Endpoint, NodeView};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{

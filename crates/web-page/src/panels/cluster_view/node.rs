@@ -1,7 +1,6 @@
 //! Draws a server in the cluster view: a disc with its role's glyph, its name and its status.
 
-use sim::scenario::Node;
-use sim::view::NodeView;
+use sim_view::{Node, NodeView};
 use yew::prelude::*;
 
 use crate::actions::use_engine;

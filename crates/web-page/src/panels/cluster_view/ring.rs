@@ -6,7 +6,7 @@
 //! Lengths are CSS pixels, except on very large screens (see `stage/extent.rs`). The font size is fixed, so the disc
 //! size and the amount of text adapt to keep labels from overlapping.
 
-use sim::scenario::Node;
+use sim_view::Node;
 
 use super::geometry::{Area, Extent, Point, around, real};
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim::view::{HistoryView, KeyView, StoreView, Window};
+use sim_view::{HistoryView, KeyView, StoreView, Window};
 use yew::prelude::*;
 
 use crate::actions::Actions;

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use sim::view::Window;
+use sim_view::Window;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;

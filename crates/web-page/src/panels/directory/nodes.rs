@@ -1,6 +1,6 @@
 //! The node tree of a ZooKeeper data directory, at the latest or an earlier transaction.
 
-use sim::view::Window;
+use sim_view::Window;
 use yew::prelude::*;
 
 use crate::actions::Actions;

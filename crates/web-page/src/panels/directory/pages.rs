@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use files::report::Piece;
-use sim::view::Window;
+use sim_view::Window;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use files::report::Piece;
 use phrase::Text;
-use sim::view::{WalRow, Window};
+use sim_view::{WalRow, Window};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;

@@ -2,7 +2,7 @@
 //!
 //! Once an injected bug has violated an invariant, steps about the logs also show the same run without the bug.
 
-use sim::view::NarrationView;
+use sim_view::NarrationView;
 use web_sys::{ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 

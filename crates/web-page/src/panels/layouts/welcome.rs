@@ -3,8 +3,7 @@
 use files::report::Piece;
 use gloo::timers::callback::Timeout;
 use phrase::Text;
-use sim::scenario::Node;
-use sim::view::Trail;
+use sim_view::{Node, Trail};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -152,7 +151,7 @@ fn side(actions: &Actions, page: &Page, scene: &ViewModel) -> Vec<Html> {
         walk::go(actions, 0, true);
     });
     let title = [
-        Some(words::trail(sim::view::RequestKind::Write).into()),
+        Some(words::trail(sim_view::RequestKind::Write).into()),
         trail.map(|_| button("link", words::WALK, step_through)),
     ];
     vec![

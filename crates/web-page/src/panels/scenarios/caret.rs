@@ -48,7 +48,7 @@ pub(super) fn time(text: &str, before: &str) -> Option<String> {
 }
 
 fn is_time(word: &str) -> bool {
-    sim::scenario::parse_time(word).is_some()
+    sim_view::base::parse_time(word).is_some()
 }
 
 /// The word at a line and column, both from 1.

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use phrase::{Phrase, Say as _};
-use sim::scenario::Node;
+use sim_view::Node;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;

@@ -3,9 +3,8 @@
 //! Clicking an element shows its bytes.
 
 use phrase::Text;
-use sim::scenario::Node;
-use sim::view::{
-    DirectoryView, PageUse, PagesView, SegmentView, SnapshotMark, TickKind, WalRow, WalView,
+use sim_view::{
+    DirectoryView, Node, PageUse, PagesView, SegmentView, SnapshotMark, TickKind, WalRow, WalView,
 };
 use wasm_bindgen::JsCast;
 use web_sys::Element;

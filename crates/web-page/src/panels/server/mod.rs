@@ -12,7 +12,7 @@ mod zookeeper;
 use std::rc::Rc;
 
 use phrase::Text;
-use sim::view::{Condition, NodeView};
+use sim_view::{Condition, NodeView};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions, use_engine};

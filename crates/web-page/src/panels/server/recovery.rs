@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Text;
-use sim::view::{Rebuilt, RecoveryView, StepKind, StepView, WalRow};
+use sim_view::{Rebuilt, RecoveryView, StepKind, StepView, WalRow};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions};

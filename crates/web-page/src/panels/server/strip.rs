@@ -1,7 +1,7 @@
 //! Draws log entries as a strip of cells, with a summary above and the selected entry's details below.
 
 use phrase::Text;
-use sim::view::EntryState;
+use sim_view::EntryState;
 use web_sys::Element;
 use yew::prelude::*;
 

@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Phrase;
-use sim::scenario::Node;
-use sim::view::{SegmentView, WalRow, WalView};
+use sim_view::{Node, SegmentView, WalRow, WalView};
 use yew::prelude::*;
 
 use crate::actions::{use_actions, use_engine};

@@ -2,8 +2,7 @@
 //! below.
 
 use phrase::Text;
-use sim::scenario::Node;
-use sim::view::{DroppedView, EntryState, EntryView, RaftView, RebuiltLog, Window};
+use sim_view::{DroppedView, EntryState, EntryView, Node, RaftView, RebuiltLog, Window};
 use yew::prelude::*;
 
 use crate::actions::Actions;

@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use ordered::Set;
-use sim::scenario::Node;
-use sim::view::{HistoryView, KeyRevision, KeyView, StoreView, Window};
+use sim_view::{HistoryView, KeyRevision, KeyView, Node, StoreView, Window};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

@@ -7,7 +7,7 @@ mod revisions;
 mod space;
 mod turns;
 
-use sim::view::NodeView;
+use sim_view::NodeView;
 use yew::prelude::*;
 
 use crate::actions::Actions;

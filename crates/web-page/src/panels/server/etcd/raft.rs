@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Text;
-use sim::scenario::Node;
-use sim::view::{EntryState, EntryView, NodeView, RaftView};
+use sim_view::{EntryState, EntryView, Node, NodeView, RaftView};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions, use_engine};

@@ -3,7 +3,7 @@
 //! A row shows puts, tombstones, a ring around the version visible at the line, and a bracket under each generation. A
 //! range input over the columns moves the line, so it works with a pointer, the keyboard and screen readers.
 
-use sim::view::{CompactionEffect, HistoryView, KeyHistory};
+use sim_view::{CompactionEffect, HistoryView, KeyHistory};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -124,7 +124,7 @@ pub(super) fn axis(cut: &Callback<Option<i64>>, history: &HistoryView, compacted
 
 #[cfg(test)]
 mod tests {
-    use sim::view::ChangeView;
+    use sim_view::ChangeView;
 
     use super::*;
 

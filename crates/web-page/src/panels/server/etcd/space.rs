@@ -1,7 +1,6 @@
 //! Shows the current or last compaction and the database size, below the keys.
 
-use sim::scenario::Node;
-use sim::view::{HistoryView, SpaceView};
+use sim_view::{HistoryView, Node, SpaceView};
 use yew::prelude::*;
 
 use crate::actions::Actions;

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use sim::view::{LoopView, MemberView, NodeView, TurnView};
+use sim_view::{LoopView, MemberView, NodeView, TurnView};
 use yew::prelude::*;
 
 use crate::actions::Actions;

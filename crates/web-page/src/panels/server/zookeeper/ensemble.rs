@@ -1,7 +1,7 @@
 //! The ensemble panels, which render the protocol tables computed by the worker, with titles and explanations.
 
 use phrase::Phrase;
-use sim::view::{Sheet, SheetKind, Tone};
+use sim_view::{Sheet, SheetKind, Tone};
 use yew::prelude::*;
 
 use crate::panels::text::{around, within};

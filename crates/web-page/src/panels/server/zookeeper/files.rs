@@ -1,7 +1,6 @@
 //! Shows the newest log file with its preallocated space, the transactions queued for it, and the disk fault menu.
 
-use sim::scenario::Node;
-use sim::view::{QueueView, WalView};
+use sim_view::{Node, QueueView, WalView};
 use yew::prelude::*;
 
 use crate::actions::Actions;

@@ -7,7 +7,7 @@ mod snapshots;
 mod transactions;
 mod tree;
 
-use sim::view::NodeView;
+use sim_view::NodeView;
 use yew::prelude::*;
 
 use crate::actions::Actions;

@@ -1,7 +1,7 @@
 //! The Sessions panel: each session's client, expiry, ephemeral nodes and watches.
 
 use phrase::Text;
-use sim::view::{SessionView, SessionsView};
+use sim_view::{SessionView, SessionsView};
 use yew::prelude::*;
 
 use crate::panels::text::{around, within};

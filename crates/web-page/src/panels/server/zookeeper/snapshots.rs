@@ -1,6 +1,6 @@
 //! Lists a ZooKeeper server's snapshots, from which startup restores the tree before replaying the log.
 
-use sim::view::{SnapshotView, SnapshotsView};
+use sim_view::{SnapshotView, SnapshotsView};
 use yew::prelude::*;
 
 use crate::panels::text::{around, within};

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Text;
-use sim::view::{EntryState, EntryView, TransactionsView};
+use sim_view::{EntryState, EntryView, TransactionsView};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions};

@@ -1,7 +1,7 @@
 //! The Tree panel: a ZooKeeper server's nodes as an indented list. An expanded node shows its stat.
 
 use ordered::Set;
-use sim::view::{TreeView, ZnodeView};
+use sim_view::{TreeView, ZnodeView};
 use yew::prelude::*;
 use zookeeper::Date;
 

@@ -413,7 +413,7 @@ impl Shadow {
         let log = view.log();
         let last_term = view.term_at(log.last_index).unwrap_or(0);
         self.now = RaftState {
-            role: view.role().into(),
+            role: crate::engine::etcd::process::role(view.role()),
             term: view.term(),
             lead: view.leader(),
             last_index: log.last_index,

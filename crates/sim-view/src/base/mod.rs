@@ -7,11 +7,13 @@ mod server;
 mod span;
 
 pub use self::client::{ClientId, ClientSelector, Outcome, RequestKind};
-pub(crate) use self::event::Key;
 pub use self::event::{MarkKind, Tone};
 pub use self::quantity::{
-    MILLISECOND_NS, SECOND_NS, TIME_MAX_NS, parse_time, print_share, print_size, print_time,
+    MILLISECOND_NS, SECOND_NS, TIME_MAX_NS, parse_share, parse_size, parse_time, print_share,
+    print_size, print_time,
 };
-pub(crate) use self::quantity::{parse_share, parse_size};
 pub use self::server::{Node, RecordPosition, Role, Timer};
 pub use self::span::Span;
+
+/// The maximum size of a scenario.
+pub const TEXT_BYTES_MAX: usize = 16 << 20;

@@ -145,7 +145,7 @@ impl Invariant {
     }
 
     /// Returns the index in the table.
-    pub(crate) fn place(self) -> usize {
+    pub fn place(self) -> usize {
         self as usize
     }
 
@@ -159,16 +159,6 @@ impl Invariant {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::ENGINES;
-
-    #[test]
-    fn every_promise_is_looked_at_by_an_engine_s_checks() {
-        let looked: Vec<Invariant> =
-            ENGINES.iter().flat_map(|engine| (engine.invariants)()).flatten().collect();
-        let missed: Vec<&Invariant> =
-            INVARIANTS.iter().filter(|one| !looked.contains(one)).collect();
-        assert_eq!(missed, [] as [&Invariant; 0]);
-    }
 
     #[test]
     fn every_promise_is_found_by_its_id_and_by_its_name_and_no_word_means_two() {

@@ -30,7 +30,7 @@ impl ClientId {
     }
 
     /// Whether the simulator generates the client's requests.
-    pub(crate) fn is_automatic(self) -> bool {
+    pub fn is_automatic(self) -> bool {
         matches!(self, ClientId::Simulated(1..))
     }
 }
@@ -87,7 +87,8 @@ pub enum RequestKind {
 }
 
 impl RequestKind {
-    pub(crate) fn of(is_act: bool, is_read: bool) -> RequestKind {
+    /// Classifies a request.
+    pub fn of(is_act: bool, is_read: bool) -> RequestKind {
         match (is_act, is_read) {
             (true, _) => RequestKind::Act,
             (false, true) => RequestKind::Read,

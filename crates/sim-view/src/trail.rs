@@ -76,7 +76,8 @@ impl Trail {
         })
     }
 
-    pub(crate) fn is_committed(&self) -> bool {
+    /// Whether a server has learned that the request is committed.
+    pub fn is_committed(&self) -> bool {
         self.steps.iter().any(|step| step.kind == TrailKind::Committed)
     }
 }

@@ -1,4 +1,4 @@
-//! Invariants and their violations, as plain data. The code that checks them is in [`check`](crate::check).
+//! Invariants and their violations, as plain data. The code that checks them is in `sim::check`.
 
 mod table;
 mod violation;

@@ -1,14 +1,6 @@
-//! How events are ordered and classified.
+//! How events are classified.
 
 use serde::{Deserialize, Serialize};
-
-/// An event's position in the queue. Its holder can cancel the event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Key {
-    pub(crate) at_ns: u64,
-    pub(crate) class: u8,
-    pub(crate) sequence: u64,
-}
 
 /// What an event means for the cluster. It selects the mark next to the event's description.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

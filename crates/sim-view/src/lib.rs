@@ -1,8 +1,13 @@
-//! The world as plain data, for the web app's panels and for tests.
+//! A simulated world as plain data, for the web app's panels and for tests.
 //!
-//! This module has no presentation logic and no simulation logic; [`viewer`](crate::viewer) and the engines build the
-//! views. A [`View`] always contains the cluster, and can contain one server in detail and the trace of the last
-//! console request.
+//! This crate has no presentation logic and no simulation logic; `sim::viewer` and the engines build the views. The page
+//! depends on it and not on the simulator, so a change to an engine does not rebuild the page. A [`View`] always contains
+//! the cluster, and can contain one server in detail and the trace of the last console request.
+
+pub mod base;
+pub mod invariant;
+pub mod search;
+pub mod timeline;
 
 mod cluster;
 mod directory;
@@ -21,8 +26,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::Node;
-pub use crate::base::{Outcome, RecordPosition, RequestKind, Role, Timer, Tone};
+pub use crate::base::{Node, Outcome, RecordPosition, RequestKind, Role, Timer, Tone};
 
 pub use cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, GuessView, HighlightView,

@@ -59,12 +59,12 @@ pub fn parse_time(text: &str) -> Option<u64> {
 }
 
 /// Parses a size such as `4KiB` into bytes.
-pub(crate) fn parse_size(text: &str) -> Option<u64> {
+pub fn parse_size(text: &str) -> Option<u64> {
     scaled(text, SIZE_UNITS)
 }
 
 /// Parses a percentage such as `0.25%` into parts per million.
-pub(crate) fn parse_share(text: &str) -> Option<u64> {
+pub fn parse_share(text: &str) -> Option<u64> {
     scaled(text, &[("%", 10_000)])
 }
 
