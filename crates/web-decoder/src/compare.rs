@@ -12,7 +12,8 @@ use super::markup::{FIRST_WINDOW, button, choice, count, element, group, long_li
 use super::session::Action;
 use super::snapshot::Snapshot;
 use web_protocol::SLOT;
-use web_protocol::decoder::{Element, Reply, Tab};
+use web_protocol::decoder::{Reply, Tab};
+use web_protocol::element::Element;
 
 /// The most objects that are named as created and deleted between the two sides.
 const TRANSIENT_MAX: usize = 5;

@@ -11,7 +11,8 @@ use super::markup::{back, button, group, note, shortened, text};
 use super::session::Action;
 use super::snapshot::{Row, Snapshot};
 use super::versions::{VERSIONS_STEP, history};
-use web_protocol::decoder::{Element, Reply};
+use web_protocol::decoder::Reply;
+use web_protocol::element::Element;
 
 /// The selected object, and how much of it is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,7 +11,8 @@ use super::markup::{button, count, group, shortened, text};
 use super::session::Action;
 use super::snapshot::Snapshot;
 use super::versions::time_label;
-use web_protocol::decoder::{Element, Reply};
+use web_protocol::decoder::Reply;
+use web_protocol::element::Element;
 
 /// The number of unchanged lines that are shown on each side of a change.
 const CONTEXT_LINES: usize = 12;

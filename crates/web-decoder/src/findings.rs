@@ -8,7 +8,7 @@ use super::markup::{badge, button, count, group, text};
 use super::session::Action;
 use super::snapshot::Snapshot;
 use web_protocol::SLOT;
-use web_protocol::decoder::Element;
+use web_protocol::element::Element;
 
 /// The most findings of one type, and the most names in one finding.
 const LISTED_MAX: usize = 5;

@@ -3,7 +3,7 @@
 //! It runs in its own worker, which starts only if the reader finds Kubernetes data. It opens the same files as the
 //! reader, so the objects appear while the reader is still verifying.
 //!
-//! The decoder keeps the state of its three tabs and lays them out as [`web_protocol::decoder::Element`]s. The page only draws these,
+//! The decoder keeps the state of its three tabs and lays them out as [`web_protocol::element::Element`]s. The page only draws these,
 //! so a first visit downloads little code for them. The value of a Secret stays in the worker until the user reveals it.
 //!
 //! | module | contents |

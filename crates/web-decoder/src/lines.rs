@@ -7,7 +7,7 @@ use similar::{Algorithm, DiffOp, capture_diff_slices};
 
 use super::markup::{button, count, element, shortened, text};
 use super::session::Action;
-use web_protocol::decoder::Element;
+use web_protocol::element::Element;
 
 /// The number of lines that are shown at first, and that each click on the button below them adds.
 pub(super) const LINES_STEP: usize = 1_000;

@@ -6,7 +6,7 @@ use phrase::{Phrase, say};
 use sim_view::Window;
 
 use super::session::Action;
-use web_protocol::decoder::{Element, Rows};
+use web_protocol::element::{Element, Rows};
 use web_protocol::quantity;
 
 /// The fewest and the most rows in the window of a list.
@@ -14,7 +14,7 @@ const WINDOW_ROWS: (u32, u32) = (60, 500);
 pub(super) const FIRST_WINDOW: Window = Window { first: 0, rows: WINDOW_ROWS.0 };
 
 pub(super) fn element(tag: &str, class: &str) -> Element {
-    Element { tag: tag.into(), ..Element::default() }.set_if(!class.is_empty(), "class", class)
+    Element::new(tag, class)
 }
 
 pub(super) fn text(tag: &str, class: &str, text: impl Into<Phrase>) -> Element {

@@ -14,7 +14,8 @@ use super::markup::{
 use super::session::Action;
 use super::snapshot::{Row, Snapshot};
 use super::versions::VERSIONS_STEP;
-use web_protocol::decoder::{Element, Reply, Tab};
+use web_protocol::decoder::{Reply, Tab};
+use web_protocol::element::Element;
 
 /// The most namespaces or kinds that are offered. The search finds the objects of the others.
 const FACETS_MAX: usize = 200;

@@ -7,7 +7,8 @@ use super::findings::findings;
 use super::markup::{count, group, text};
 use super::snapshot::{Row, Snapshot};
 use super::space::space;
-use web_protocol::decoder::{Element, Overview};
+use web_protocol::decoder::Overview;
+use web_protocol::element::Element;
 use web_protocol::quantity;
 
 pub(super) fn overview(snapshot: &Snapshot, summary: &Summary) -> Result<Overview, Phrase> {

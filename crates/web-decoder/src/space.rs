@@ -6,7 +6,7 @@ use phrase::{Phrase, say};
 use super::markup::{button, count, element, group, namespace_label, text};
 use super::session::Action;
 use super::snapshot::Snapshot;
-use web_protocol::decoder::Element;
+use web_protocol::element::Element;
 use web_protocol::quantity::{self, size};
 
 /// The most rows in a table, and the most kinds in the treemap. The last row may be the sum of the others.

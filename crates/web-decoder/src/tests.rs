@@ -6,7 +6,8 @@ use super::detail::delete_command;
 use super::lines::align;
 use super::session::Session;
 use web_protocol::SLOT;
-use web_protocol::decoder::{ACTION, Element, Overview, Reply, SCROLL, Tab};
+use web_protocol::decoder::{Overview, Reply, SCROLL, Tab};
+use web_protocol::element::{ACTION, Element};
 
 fn reference_files(name: &str) -> Option<Vec<DataFile>> {
     let path = reference::data(&format!("reports3/{name}"))?;

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::markup::{button, choice, count, group, shortened, text};
 use super::session::Action;
 use super::snapshot::Snapshot;
-use web_protocol::decoder::Element;
+use web_protocol::element::Element;
 
 /// The number of versions that are listed at first, and that each click on the button below them adds.
 pub(super) const VERSIONS_STEP: usize = 50;

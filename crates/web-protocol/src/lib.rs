@@ -16,6 +16,7 @@
 mod caption;
 mod command;
 pub mod decoder;
+pub mod element;
 mod event;
 mod frame;
 pub mod quantity;

@@ -13,6 +13,8 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 use sim_view::{DirectoryView, KeyView, PagesView, SegmentView, StoreView, WalRow};
 
+use crate::element::{Element, LINK};
+
 use crate::Booted;
 
 /// The message that the files seem to hold Kubernetes data.
@@ -184,7 +186,7 @@ pub enum ReaderReply {
     /// The verdict.
     Verified(Box<Diagnosis>),
     /// The diagram of a finding, or the comparison of the members.
-    Diagram(Vec<Cell>),
+    Diagram(Vec<Element>),
     /// The requested file and, after a repair, the description of the copy.
     Written(Box<Written>, Option<Box<Repaired>>),
     /// A session for the simulation worker.
@@ -311,30 +313,15 @@ pub struct Diagnosis {
     /// Whether a server starts, without any finding or warning.
     pub is_fine: bool,
     /// The diagrams of the main damage, or of the repaired place. For an undamaged directory, only the end of the log.
-    pub picture: Vec<Cell>,
+    pub picture: Vec<Element>,
     /// The list of findings, if there are any.
-    pub findings: Option<Cell>,
+    pub findings: Option<Element>,
     /// A console command that reads the key whose record was repaired.
     pub command: Option<String>,
 }
 
-/// An HTML element of the Overview tab. The reader lays that tab out, because a first visit does not download the reader.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cell {
-    /// Its tag name, which never comes from the files.
-    pub tag: String,
-    /// Its class in `reading.css`.
-    pub class: String,
-    /// Its text, which precedes the inner cells.
-    pub text: Phrase,
-    /// What a click shows, if it is a button.
-    pub link: Option<Link>,
-    /// The inner cells.
-    pub cells: Vec<Cell>,
-}
-
-/// What the button of a [`Cell`] shows.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// What a button of the reader shows.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Link {
     /// The log record with this number, in the Records tab.
     Record(u64),
@@ -342,6 +329,28 @@ pub enum Link {
     Finding(usize),
     /// The data directory in this folder.
     Folder(String),
+}
+
+impl Link {
+    /// Makes an element follow this link.
+    pub fn attach(&self, element: Element) -> Element {
+        let value = match self {
+            Link::Record(number) => format!("record {number}"),
+            Link::Finding(number) => format!("finding {number}"),
+            Link::Folder(folder) => format!("folder {folder}"),
+        };
+        element.set(LINK, value)
+    }
+
+    /// Parses the value of the attribute [`LINK`].
+    pub fn parse(value: &str) -> Option<Link> {
+        match value.split_once(' ')? {
+            ("record", number) => number.parse().ok().map(Link::Record),
+            ("finding", number) => number.parse().ok().map(Link::Finding),
+            ("folder", folder) => Some(Link::Folder(folder.to_owned())),
+            _ => None,
+        }
+    }
 }
 
 /// A repaired copy, which has replaced the source directory.

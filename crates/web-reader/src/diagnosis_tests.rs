@@ -10,7 +10,8 @@ use super::directory::Directory;
 use super::dropped::Dropped;
 use super::sample_tests::sample;
 use super::session::Session;
-use web_protocol::reader::{Cell, Diagnosis, Question, ReaderReply, Rewrite};
+use web_protocol::element::Element;
+use web_protocol::reader::{Diagnosis, Question, ReaderReply, Rewrite};
 
 fn session(files: &[DataFile]) -> Session {
     let mut session = Session::default();
@@ -37,13 +38,17 @@ fn repair(session: &mut Session) -> Option<(Diagnosis, bool)> {
 }
 
 /// Returns the text of every cell of a class.
-fn texts(cells: &[Cell], class: &str) -> Vec<String> {
-    fn text(cell: &Cell) -> String {
-        let parts = [cell.text.to_string()].into_iter().chain(cell.cells.iter().map(text));
+fn texts(cells: &[Element], class: &str) -> Vec<String> {
+    fn text(cell: &Element) -> String {
+        let parts = [cell.text.to_string()].into_iter().chain(cell.children.iter().map(text));
         parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
     }
-    let own = |cell: &Cell| {
-        if cell.class == class { vec![text(cell)] } else { texts(&cell.cells, class) }
+    let own = |cell: &Element| {
+        if cell.attribute("class").is_some_and(|own| own == class) {
+            vec![text(cell)]
+        } else {
+            texts(&cell.children, class)
+        }
     };
     cells.iter().flat_map(own).collect()
 }

@@ -11,7 +11,8 @@ use super::directory::Directory;
 use super::rewrite_tests::{lines, reopened};
 use super::sample_tests::sample;
 use super::session::Session;
-use web_protocol::reader::{Cell, ExportOptions, Link, Past, Question, ReaderReply, Rewrite};
+use web_protocol::element::{Element, LINK};
+use web_protocol::reader::{ExportOptions, Link, Past, Question, ReaderReply, Rewrite};
 
 /// Puts a Secret whose object is [`PASSWORD`] at `/registry/secrets/a/b`.
 const SCENARIO: &str = "cluster etcd nodes=1 seed=7
@@ -39,8 +40,8 @@ fn keys(prefix: &str) -> Question {
     }
 }
 
-fn words(cell: &Cell) -> String {
-    [cell.text.to_string()].into_iter().chain(cell.cells.iter().map(words)).collect()
+fn words(cell: &Element) -> String {
+    [cell.text.to_string()].into_iter().chain(cell.children.iter().map(words)).collect()
 }
 
 /// Returns the files of a server that has stored a Secret and then another key.
@@ -214,12 +215,10 @@ fn members_that_differ_are_named_and_the_best_is_offered() {
     let text: Vec<String> = cells.iter().map(words).collect();
     assert_eq!(text[0], "The members do not agree.");
     assert!(text[1..3].iter().all(|line| line.contains("cp3 differ in")), "{text:?}");
-    let best =
-        cells.iter().flat_map(|it| &it.cells).find(|it| it.class == "choice strong").unwrap();
-    assert!(
-        matches!(&best.link, Some(Link::Folder(folder)) if folder.ends_with("cp1/")),
-        "{best:?}"
-    );
+    let is_best = |it: &&Element| it.attribute("class").is_some_and(|own| own == "choice strong");
+    let best = cells.iter().flat_map(|it| &it.children).find(is_best).unwrap();
+    let link = Link::parse(best.attribute(LINK).unwrap());
+    assert!(matches!(link, Some(Link::Folder(folder)) if folder.ends_with("cp1/")), "{best:?}");
 }
 
 #[test]

@@ -8,13 +8,14 @@ use files::report::Verdict;
 use phrase::{Phrase, Say as _, say};
 
 use super::diagnosis::{cell, element};
-use web_protocol::reader::{Cell, Link};
+use web_protocol::element::Element;
+use web_protocol::reader::Link;
 
 /// Each pair of members is compared, so the time grows quadratically.
 const MEMBERS_MAX: usize = 16;
 
 /// Returns nothing unless the files contain several etcd directories, and at most [`MEMBERS_MAX`].
-pub(super) fn compare(files: &[DataFile]) -> Result<Vec<Cell>, Phrase> {
+pub(super) fn compare(files: &[DataFile]) -> Result<Vec<Element>, Phrase> {
     let folders = match DataDir::from_files(files.to_vec()) {
         Err(DataDirError::Several { roots, .. }) if roots.len() <= MEMBERS_MAX => roots,
         _ => return Ok(Vec::new()),
@@ -31,13 +32,10 @@ pub(super) fn compare(files: &[DataFile]) -> Result<Vec<Cell>, Phrase> {
         cells.push(element("p", "", conflict(name(*one), name(*other), *kind)));
     }
     for (at, member) in agreement.members.iter().enumerate() {
-        let link = Some(Link::Folder(folders[at].clone()));
+        let link = Link::Folder(folders[at].clone());
         let class = if agreement.best == Some(at) { "choice strong" } else { "choice" };
-        let button = Cell { link, ..element("button", class, name(at).into()) };
-        cells.push(Cell {
-            cells: vec![button, state(member)],
-            ..element("div", "member", Phrase::new())
-        });
+        let button = link.attach(element("button", class, name(at).into()));
+        cells.push(Element::new("div", "member").with([button, state(member)]));
     }
     let advice = match agreement.best {
         Some(best) => say!(
@@ -56,7 +54,7 @@ pub(super) fn compare(files: &[DataFile]) -> Result<Vec<Cell>, Phrase> {
     Ok(cells)
 }
 
-fn verdict(agreement: &Agreement) -> Cell {
+fn verdict(agreement: &Agreement) -> Element {
     let readable = agreement.members.iter().filter(|member| member.history.is_ok()).count();
     let (class, text) = match readable {
         0 | 1 => (
@@ -94,7 +92,7 @@ fn conflict(one: &str, other: &str, kind: ConflictKind) -> Phrase {
     }
 }
 
-fn state(member: &MemberReport) -> Cell {
+fn state(member: &MemberReport) -> Element {
     let found = &member.verification;
     let (class, state) = match found.verdict {
         Verdict::Refuses => ("broken", say!("does not start")),

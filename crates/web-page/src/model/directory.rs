@@ -7,10 +7,11 @@ use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim_view::{KeyView, WalRow};
 
-use web_protocol::decoder::{Element, Overview, Reply, Tab};
+use web_protocol::decoder::{Overview, Reply, Tab};
+use web_protocol::element::Element;
 use web_protocol::reader::{
-    Cell, Description, Diagnosis, Keys, Nodes, Pieces, Question, ReaderReply, Records, Repaired,
-    Rewrite, Written,
+    Description, Diagnosis, Keys, Nodes, Pieces, Question, ReaderReply, Records, Repaired, Rewrite,
+    Written,
 };
 
 /// Rows per list window.
@@ -30,7 +31,7 @@ pub(crate) enum Reading {
     Refused(String, Phrase),
     /// The named selection contains several data directories, in these folders. The comparison of the members
     /// follows later.
-    Several(String, Vec<String>, Option<Result<Vec<Cell>, Phrase>>),
+    Several(String, Vec<String>, Option<Result<Vec<Element>, Phrase>>),
     Open(Box<Directory>),
 }
 
@@ -110,7 +111,7 @@ pub(crate) struct Directory {
     /// The verdict, once the reader has sent it.
     pub(crate) diagnosis: Option<Rc<Diagnosis>>,
     /// The diagram of the finding that the user selected, replacing the verdict's diagram.
-    pub(crate) picture: Option<Rc<Vec<Cell>>>,
+    pub(crate) picture: Option<Rc<Vec<Element>>>,
     /// The state of a repair. One that succeeds replaces this directory with the copy.
     pub(crate) repaired: RewriteProgress,
     /// The file to download, if this directory is a repaired copy.

@@ -9,7 +9,7 @@ use super::flip::{Flip, is_key, is_value, own_name, text};
 use super::{Subject, cell, element, group, linked, section};
 use crate::directory::Directory;
 use crate::secrets::overlap;
-use web_protocol::reader::Cell;
+use web_protocol::element::Element;
 
 /// Bytes in a line.
 const LINE: u64 = 8;
@@ -25,7 +25,7 @@ pub(super) fn exist(directory: &Directory, damage: &DamageAt) -> bool {
 }
 
 /// Returns the bytes, and next to them the flipped bit or the description of the damage.
-pub(super) fn figures(subject: &Subject<'_>) -> Vec<Cell> {
+pub(super) fn figures(subject: &Subject<'_>) -> Vec<Element> {
     let second = match subject.flip {
         Some(flip) => bits(subject, flip),
         None => section(
@@ -39,7 +39,7 @@ pub(super) fn figures(subject: &Subject<'_>) -> Vec<Cell> {
     dump(subject).into_iter().chain([second]).collect()
 }
 
-fn dump(subject: &Subject<'_>) -> Option<Cell> {
+fn dump(subject: &Subject<'_>) -> Option<Element> {
     let Subject { directory, damage, record, flip, .. } = *subject;
     let file = directory.file(&damage.file).filter(|_| exist(directory, damage))?;
     let row = flip.and_then(|flip| flip.record.clone()).or_else(|| directory.record(record?));
@@ -85,7 +85,7 @@ struct Dump<'a> {
 
 impl Dump<'_> {
     /// Returns the four columns of a line: offset, hexadecimal, characters, and the names of its fields.
-    fn line(&self, offset: u64, bytes: &[u8]) -> [Cell; 4] {
+    fn line(&self, offset: u64, bytes: &[u8]) -> [Element; 4] {
         let (mut hex, mut characters) = (Vec::new(), Vec::new());
         for (at, byte) in (offset..).zip(bytes) {
             let (digits, character) = match *byte {
@@ -177,7 +177,7 @@ impl Dump<'_> {
     }
 }
 
-fn bits(subject: &Subject<'_>, flip: &Flip) -> Cell {
+fn bits(subject: &Subject<'_>, flip: &Flip) -> Element {
     let Flip { byte, bit, written, .. } = *flip;
     let (note, rows) = if subject.is_restored {
         let rows = [bit_row(flip, say!("Original"), true), bit_row(flip, say!("Repaired"), false)];
@@ -196,7 +196,7 @@ fn bits(subject: &Subject<'_>, flip: &Flip) -> Cell {
 }
 
 /// Returns a label, the eight bits, and the text that the byte is part of.
-fn bit_row(flip: &Flip, label: Phrase, is_flipped: bool) -> Vec<Cell> {
+fn bit_row(flip: &Flip, label: Phrase, is_flipped: bool) -> Vec<Element> {
     let byte = flip.written ^ (u8::from(is_flipped) << flip.bit);
     let class = if is_flipped { "broken" } else { "agreed" };
     let mut row = vec![cell("", label)];
@@ -218,7 +218,7 @@ fn bit_row(flip: &Flip, label: Phrase, is_flipped: bool) -> Vec<Cell> {
 }
 
 /// Compares the checksums, three cells to a row, if the bit is in the data that they cover.
-fn checksums(subject: &Subject<'_>, flip: &Flip) -> Vec<Cell> {
+fn checksums(subject: &Subject<'_>, flip: &Flip) -> Vec<Element> {
     let Some((record, computed)) = flip.record.as_ref().zip(subject.damage.computed_checksum)
     else {
         return Vec::new();

@@ -4,10 +4,11 @@ use files::report::{Finding, Findings, Verdict};
 use phrase::{Phrase, say};
 
 use super::{cell, element, linked, section};
-use web_protocol::reader::{Cell, Link};
+use web_protocol::element::Element;
+use web_protocol::reader::Link;
 
 /// Returns `None` if there is nothing to list.
-pub(super) fn findings(found: &Findings) -> Option<Cell> {
+pub(super) fn findings(found: &Findings) -> Option<Element> {
     let line = |class, label, text: &Phrase| item(class, label, vec![cell("", text.clone())]);
     let mut items = Vec::new();
     if let Some(advice) = &found.advice {
@@ -29,10 +30,7 @@ pub(super) fn findings(found: &Findings) -> Option<Cell> {
         let mut parts = parts(finding);
         // A single finding is already in the diagram.
         if found.damage_total > 1 {
-            parts.push(Cell {
-                link: Some(Link::Finding(at)),
-                ..element("button", "", say!("Show this finding"))
-            });
+            parts.push(Link::Finding(at).attach(element("button", "", say!("Show this finding"))));
         }
         items.push(item("broken", say!("finding" => "Damaged"), parts));
     }
@@ -47,16 +45,15 @@ pub(super) fn findings(found: &Findings) -> Option<Cell> {
     for why in &found.not_checked {
         items.push(line("quiet", say!("Not checked"), why));
     }
-    let list = Cell { cells: items, ..element("ul", "findings", Phrase::new()) };
-    (!list.cells.is_empty()).then(|| section(say!("Findings"), vec![list]))
+    let list = Element::new("ul", "findings").with(items);
+    (!list.children.is_empty()).then(|| section(say!("Findings"), vec![list]))
 }
 
-fn item(class: &str, label: Phrase, parts: Vec<Cell>) -> Cell {
-    let parts = Cell { cells: parts, ..element("div", "", Phrase::new()) };
-    Cell { cells: vec![element("b", class, label), parts], ..element("li", "", Phrase::new()) }
+fn item(class: &str, label: Phrase, parts: Vec<Element>) -> Element {
+    Element::new("li", "").with([element("b", class, label), Element::new("div", "").with(parts)])
 }
 
-fn parts(finding: &Finding) -> Vec<Cell> {
+fn parts(finding: &Finding) -> Vec<Element> {
     vec![
         element("b", "", finding.title.clone()),
         linked(finding.place.clone(), finding.record),

@@ -7,7 +7,7 @@ use sim::view::WalRow;
 use super::flip::{is_key, is_value, own_name, text};
 use super::{Subject, base_name, cell, group, linked, section, server};
 use crate::directory::Directory;
-use web_protocol::reader::Cell;
+use web_protocol::element::Element;
 
 /// Entries that fit in the row, if their numbers are short.
 const ENTRIES_MAX: usize = 21;
@@ -23,7 +23,7 @@ pub(super) fn figure(
     directory: &Directory,
     findings: &Findings,
     subject: Option<&Subject<'_>>,
-) -> Option<Cell> {
+) -> Option<Element> {
     let (total, files) = directory.log_size();
     let centre = subject.map_or(total.checked_sub(1), |subject| subject.record)?;
     let (first, rows) = around(directory, centre)?;
@@ -127,7 +127,7 @@ fn label(row: &WalRow) -> &str {
     }
 }
 
-fn highlighted(subject: &Subject<'_>, row: &WalRow) -> Cell {
+fn highlighted(subject: &Subject<'_>, row: &WalRow) -> Element {
     let flip = subject.flip;
     let word = flip.and_then(|flip| flip.word.as_ref());
     let word = word.map(|word| if subject.is_restored { word.written() } else { word.found() });
@@ -142,7 +142,7 @@ fn highlighted(subject: &Subject<'_>, row: &WalRow) -> Cell {
 }
 
 /// Describes how far a server reads, and what follows the damage. `read` is the last of the entries from 1 up to the damage.
-fn captions(subject: &Subject<'_>, findings: &Findings, read: Option<u64>) -> Vec<Cell> {
+fn captions(subject: &Subject<'_>, findings: &Findings, read: Option<u64>) -> Vec<Element> {
     let server = server(subject.directory);
     let before = match (subject.stops, read) {
         _ if subject.is_restored && findings.is_clean() => say!("Every checksum matches."),

@@ -14,7 +14,8 @@ use phrase::{Phrase, say};
 
 pub(super) use self::flip::Flip;
 use super::directory::Directory;
-use web_protocol::reader::{Cell, Diagnosis, Link, Past, Question, ReaderReply};
+use web_protocol::element::Element;
+use web_protocol::reader::{Diagnosis, Link, Past, Question, ReaderReply};
 
 /// The facts about a repair that the verdict on its copy needs.
 #[derive(Debug)]
@@ -141,14 +142,14 @@ fn listed(findings: &Findings) -> Diagnosis {
 }
 
 /// Returns the diagram of the damage at an index in `findings.damage`.
-pub(super) fn picture(directory: &Directory, findings: &Findings, finding: usize) -> Vec<Cell> {
+pub(super) fn picture(directory: &Directory, findings: &Findings, finding: usize) -> Vec<Element> {
     let flip = Flip::find(directory, findings, finding);
     let subject = Subject::new(directory, findings, finding, flip.as_ref());
     subject.map_or_else(Vec::new, |subject| subject.picture(findings))
 }
 
 /// Intact records would mislead next to a verdict of lost data or a failed start, so those verdicts have no diagram.
-fn intact_log(directory: &Directory, findings: &Findings) -> Vec<Cell> {
+fn intact_log(directory: &Directory, findings: &Findings) -> Vec<Element> {
     let log = findings.is_clean().then(|| log::figure(directory, findings, None)).flatten();
     Vec::from_iter(log)
 }
@@ -198,11 +199,10 @@ impl<'a> Subject<'a> {
         Some(Subject { directory, damage, record: *record, flip, stops, is_restored: false })
     }
 
-    fn picture(&self, findings: &Findings) -> Vec<Cell> {
+    fn picture(&self, findings: &Findings) -> Vec<Element> {
         let log = self.record.and_then(|_| log::figure(self.directory, findings, Some(self)));
         let mut picture = Vec::from_iter(log);
-        picture
-            .push(Cell { cells: bytes::figures(self), ..element("div", "closeup", Phrase::new()) });
+        picture.push(Element::new("div", "closeup").with(bytes::figures(self)));
         picture
     }
 
@@ -334,26 +334,25 @@ fn is_log(path: &str) -> bool {
     path.contains("wal/") || base_name(path).starts_with("log.")
 }
 
-pub(super) fn element(tag: &str, class: &str, text: Phrase) -> Cell {
-    Cell { tag: tag.into(), class: class.into(), text, link: None, cells: Vec::new() }
+pub(super) fn element(tag: &str, class: &str, text: Phrase) -> Element {
+    // A single character is a byte of the file, which may be a backtick.
+    Element { has_code: text.len() > 1, text, ..Element::new(tag, class) }
 }
 
-pub(super) fn cell(class: &str, text: Phrase) -> Cell {
+pub(super) fn cell(class: &str, text: Phrase) -> Element {
     element("span", class, text)
 }
 
-fn group(class: &str, cells: Vec<Cell>) -> Cell {
-    Cell { cells, ..cell(class, Phrase::new()) }
+fn group(class: &str, cells: Vec<Element>) -> Element {
+    Element::new("span", class).with(cells)
 }
 
-fn section(title: Phrase, mut cells: Vec<Cell>) -> Cell {
-    cells.insert(0, element("h2", "", title));
-    Cell { cells, ..element("section", "", Phrase::new()) }
+fn section(title: Phrase, parts: Vec<Element>) -> Element {
+    Element::new("section", "").with([element("h2", "", title)]).with(parts)
 }
 
 /// Returns a line of text, which links to a log record if it is about one.
-fn linked(text: Phrase, record: Option<u64>) -> Cell {
+fn linked(text: Phrase, record: Option<u64>) -> Element {
     let Some(record) = record else { return element("p", "quiet", text) };
-    let link = Cell { link: Some(Link::Record(record)), ..element("button", "link", text) };
-    Cell { cells: vec![link], ..element("p", "", Phrase::new()) }
+    Element::new("p", "").with([Link::Record(record).attach(element("button", "link", text))])
 }

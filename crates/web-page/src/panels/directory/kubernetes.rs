@@ -7,15 +7,14 @@ use sim_view::Window;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
-use yew::virtual_dom::VTag;
 
 use crate::actions::{Actions, browser, files, use_actions};
 use crate::model::directory::Kubernetes;
-use crate::panels::scroll::Scroll;
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, around, slotted, with_code, within};
-use crate::words::{self, SLOT};
-use web_protocol::decoder::{ACTION, ATTRIBUTES, Element, GROW, Overview, SCROLL, Tab};
+use crate::words;
+use web_protocol::decoder::{Overview, SCROLL, Tab};
+use web_protocol::element::{ACTION, Element, GROW};
 use web_protocol::reader::Diagnosis;
 
 /// Draws the Objects or Compare tab, or the decoder's part of the Overview tab.
@@ -120,30 +119,9 @@ fn send(actions: &Actions, tab: Tab, event: &Event, controls: &str) {
 }
 
 fn draw(actions: &Actions, tab: Tab, element: &Element) -> Html {
-    let mut tag = VTag::new(element.tag.clone());
-    for (name, value) in &element.attributes {
-        if let Some(name) = ATTRIBUTES.iter().find(|known| **known == name.as_str()) {
-            tag.add_attribute(name, value.spoken());
-        }
-    }
-    let children: Html = element.children.iter().map(|child| draw(actions, tab, child)).collect();
-    let text = element.text.spoken();
-    // The last slot is the decoder's: a name before it may contain the same character.
-    let slot = text.rsplit_once(SLOT).filter(|_| !element.children.is_empty());
-    let (before, after) = slot.unwrap_or((&text, ""));
-    let part =
-        |text: &str| if text.is_empty() { Html::default() } else { Html::from(text.to_owned()) };
-    tag.add_children([part(before), children, part(after)]);
-    let Some(rows) = element.rows else {
-        tag.key = (!element.key.is_empty()).then(|| element.key.as_str().into());
-        return tag.into();
-    };
     let reader = actions.reader().clone();
-    let ask = Callback::from(move |Window { first, rows }| {
+    let scroll = Callback::from(move |Window { first, rows }| {
         reader.decode(tab, SCROLL, &format!("{first} {rows}"));
     });
-    html! {
-        <Scroll key={element.key.as_str()} class="items" label={words::OBJECTS} total={rows.total} first={rows.first}
-            rows={element.children.len()} at={rows.selected} {ask}>{ Html::from(tag) }</Scroll>
-    }
+    super::element::draw(element, &scroll)
 }

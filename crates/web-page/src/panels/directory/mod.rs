@@ -1,6 +1,7 @@
 //! The Directory layout: choosing files, and the tabs of an open directory. It fills the window below the top bar, while
 //! the cluster keeps running behind it.
 
+mod element;
 mod keys;
 mod kubernetes;
 mod nodes;
@@ -20,8 +21,9 @@ use crate::actions::{Actions, files, site, use_actions};
 use crate::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::words;
 use web_protocol::decoder::Tab;
+use web_protocol::element::Element;
 use web_protocol::quantity::count;
-use web_protocol::reader::{Cell, Server};
+use web_protocol::reader::Server;
 
 use super::glyph::Icon;
 use super::text::{ToHtml as _, around, button, with_code, within};
@@ -108,7 +110,7 @@ fn several(
     actions: &Actions,
     name: &str,
     folders: &[String],
-    members: Option<&Result<Vec<Cell>, Phrase>>,
+    members: Option<&Result<Vec<Element>, Phrase>>,
 ) -> Html {
     let choice = |folder: &String| {
         let (reader, chosen) = (actions.reader().clone(), folder.clone());
@@ -120,12 +122,12 @@ fn several(
         None => vec![choices, within("p", "", words::COMPARING_MEMBERS)],
         Some(Err(why)) => vec![choices, error(why)],
         Some(Ok(members)) if members.is_empty() => vec![choices],
-        Some(Ok(members)) => vec![overview::cells(actions, members)],
+        Some(Ok(members)) => vec![element::draw_all(members)],
     };
     html! {
         <>
             { within("p", "", words::several(name, folders.len())) }
-            <div class="member-list" aria-live="polite">{ Html::from_iter(choices) }</div>
+            <div class="member-list" onclick={overview::follow_link(actions)} aria-live="polite">{ Html::from_iter(choices) }</div>
             { within("div", "choices", boot(actions, "choice")) }
         </>
     }

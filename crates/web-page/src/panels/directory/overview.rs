@@ -4,14 +4,15 @@ use files::report::{NoteKind, Overview, Topic};
 use phrase::{Phrase, Text};
 use web_sys::Element;
 use yew::prelude::*;
-use yew::virtual_dom::VTag;
 
 use crate::actions::Actions;
 use crate::model::directory::{Directory, Look, ReadingEvent, RewriteProgress};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words;
-use web_protocol::reader::{Cell, Diagnosis, Link, Question, Rewrite};
+use web_protocol::element::LINK;
+use web_protocol::reader::{Diagnosis, Link, Question, Rewrite};
 
+use super::element::draw_all;
 use super::records::{field, jump};
 use super::rewrite::{download, notes};
 use super::{boot, error, kubernetes};
@@ -27,23 +28,18 @@ pub(super) fn draw(actions: &Actions, directory: &Directory, objects: Html) -> H
             vec![verdict, Html::default(), objects, Html::default(), Html::default(), contents];
         if let Some(diagnosis) = diagnosis {
             // Warnings must be seen before the objects.
-            parts[if diagnosis.is_fine { 3 } else { 1 }] =
-                cells(actions, diagnosis.findings.as_slice());
+            parts[if diagnosis.is_fine { 3 } else { 1 }] = draw_all(diagnosis.findings.as_slice());
             parts[4] = within("section", "", version_field(actions, diagnosis));
         }
-        return around("div", "overview", parts);
+        return html! { <div class="overview" onclick={follow_link(actions)}>{ for parts }</div> };
     }
     let Some(diagnosis) = &directory.diagnosis else {
         let verdict = around("div", "hero", vec![within("h1", "quiet", words::VERIFYING)]);
         return around("div", "overview", vec![verdict, objects, contents]);
     };
     let picture = directory.picture.as_deref().unwrap_or(&diagnosis.picture);
-    let mut parts = vec![
-        cells(actions, picture),
-        cells(actions, diagnosis.findings.as_slice()),
-        objects,
-        contents,
-    ];
+    let mut parts =
+        vec![draw_all(picture), draw_all(diagnosis.findings.as_slice()), objects, contents];
     if let Some(copy) = &directory.copy {
         // Losses and warnings must be seen before the copy is used.
         let matters = |kind| matches!(kind, NoteKind::NotKept | NoteKind::Warning);
@@ -53,7 +49,8 @@ pub(super) fn draw(actions: &Actions, directory: &Directory, objects: Html) -> H
     // Yew matches children by position. With a fixed number of them, the primary button keeps the focus after a repair.
     let parts = vec![verdict(actions, directory, diagnosis), parts.into_iter().collect()];
     let is_clean = !diagnosis.needs_repair && directory.picture.is_none();
-    around("div", if is_clean { "overview clean" } else { "overview" }, parts)
+    let class = classes!("overview", is_clean.then_some("clean"));
+    html! { <div {class} onclick={follow_link(actions)}>{ for parts }</div> }
 }
 
 fn spoken(text: &Phrase) -> Html {
@@ -122,35 +119,26 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
     buttons
 }
 
-pub(super) fn cells(actions: &Actions, cells: &[Cell]) -> Html {
-    cells.iter().map(|it| cell(actions, it)).collect()
-}
-
-fn cell(actions: &Actions, cell: &Cell) -> Html {
-    let class = cell.class.clone();
-    // A single character is a byte of the file, which may be a backtick.
-    let text = if cell.text.len() > 1 { spoken(&cell.text) } else { cell.text.html() };
-    let Some(link) = cell.link.clone() else {
-        let mut element = VTag::new(cell.tag.clone());
-        element.add_attribute("class", class);
-        element.add_child(text);
-        element.add_child(cells(actions, &cell.cells));
-        return element.into();
-    };
+/// Follows the link of a clicked button that the reader has laid out.
+pub(super) fn follow_link(actions: &Actions) -> Callback<MouseEvent> {
     let reader = actions.reader().clone();
-    let onclick = Callback::from(move |event: MouseEvent| match link {
-        Link::Folder(ref folder) => reader.open_folder(folder),
-        Link::Record(number) => jump(&reader, number),
-        Link::Finding(finding) => {
-            reader.ask(Question::Diagram { finding });
-            // The picture is at the top of the tab.
-            if let Ok(Some(tab)) = event.target_unchecked_into::<Element>().closest(".reading-body")
-            {
-                tab.set_scroll_top(0);
+    Callback::from(move |event: MouseEvent| {
+        let Ok(Some(button)) = event.target_unchecked_into::<Element>().closest("button") else {
+            return;
+        };
+        match button.get_attribute(LINK).as_deref().and_then(Link::parse) {
+            Some(Link::Folder(folder)) => reader.open_folder(&folder),
+            Some(Link::Record(number)) => jump(&reader, number),
+            Some(Link::Finding(finding)) => {
+                reader.ask(Question::Diagram { finding });
+                // The picture is at the top of the tab.
+                if let Ok(Some(tab)) = button.closest(".reading-body") {
+                    tab.set_scroll_top(0);
+                }
             }
+            None => {}
         }
-    });
-    html! { <button {class} {onclick}>{ text }</button> }
+    })
 }
 
 fn contents(overview: &Overview) -> Html {
