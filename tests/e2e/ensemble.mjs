@@ -39,6 +39,7 @@ async function journey(visitor) {
   same(stages.filter(({ passed }) => passed).map(({ stage }) => stage), way, "the way of the write");
   same([1, 2, 5, 6].map((at) => stages[at].node), [follower, leader, leader, follower], "where it passes");
 
+  await visitor.show("Ensemble");
   await visitor.output("crash leader");
   const verdict = page.locator(".votes .forecast", { hasText: "has the best vote" });
   await verdict.waitFor();

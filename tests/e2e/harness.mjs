@@ -271,6 +271,22 @@ export class Visitor {
     await this.leader();
   }
 
+  /** Pauses at the last event up to a simulated time. */
+  async goTo(milliseconds) {
+    const isLater = async (event) => {
+      await this.call("seek", event);
+      return Number((await this.state()).virtual_ns) > milliseconds * 1e6;
+    };
+    let [before, after] = [0, 64];
+    while (!(await isLater(after))) [before, after] = [after, after * 2];
+    while (after - before > 1) {
+      const middle = (before + after) >> 1;
+      if (await isLater(middle)) after = middle;
+      else before = middle;
+    }
+    await this.call("seek", before);
+  }
+
   /** Opens a drawer of the workbench: `console`, `events`, `write` or `invariants`. */
   async drawer(name) {
     const button = this.page.locator(`[data-drawer=${name}]`);

@@ -42,6 +42,13 @@ impl Disk {
         self.check_readable(file, 0..live.data_end())?;
         Ok(Mapping { image: Arc::new(live.clone()) })
     }
+
+    /// Like [`Disk::map`], for the contents that would survive a power loss now.
+    pub fn map_durable(&self, file: FileId) -> Result<Mapping, DiskError> {
+        let durable = &self.file(file)?.durable;
+        self.check_readable(file, 0..durable.data_end())?;
+        Ok(Mapping { image: Arc::new(durable.clone()) })
+    }
 }
 
 impl Mapping {

@@ -18,8 +18,10 @@ mod logs;
 mod recovery;
 mod server;
 mod side;
+mod storage;
 mod trail;
 mod turns;
+mod writes;
 mod znodes;
 
 use std::ops::Range;
@@ -47,8 +49,13 @@ pub use server::{
     Inside, KeyRevision, KeyView, RaftView, SegmentView, ServerView, StoreView, WalRow, WalView,
 };
 pub use side::SideView;
+pub use storage::{
+    DatabaseView, DiskLog, IndexRow, MemoryLog, NodeSample, Revisions, Stage, StateView,
+    StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,
+};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
+pub use writes::{Color, Label, WriteView};
 pub use znodes::{
     QueueView, SessionClient, SessionView, SessionsView, SnapshotView, SnapshotsView,
     TransactionsView, TreeView, ZnodeView, ZookeeperView,
@@ -65,6 +72,10 @@ pub struct View {
     pub sides: Vec<SideView>,
     /// The selected server.
     pub server: Option<ServerView>,
+    /// Where the selected server keeps its data, if the query asked for it.
+    pub storage: Option<StorageView>,
+    /// The followed writes, oldest first.
+    pub writes: Vec<WriteView>,
     /// The trace of the last console request.
     pub trail: Option<Trail>,
     /// At an earlier point in a run, that request's complete trace. Uses the first request if none was sent by then.
@@ -80,6 +91,10 @@ pub struct Query {
     pub has_logs: bool,
     /// Whether to include the server's Ready loop.
     pub has_loop: bool,
+    /// Whether to include where the server keeps its data.
+    pub has_storage: bool,
+    /// The stage of the last startup to show there, instead of the current state.
+    pub stage: Option<Stage>,
     /// The window of Raft log entries.
     pub log: Window,
     /// The index of the selected entry. The default is the newest entry.

@@ -1,6 +1,8 @@
 //! Request traces: the causal chain of each console request, built incrementally from the trace.
 //!
-//! The last 16 requests are kept. A request is followed until its outcome is known, and then for a few thousand more
+//! The last 16 requests are kept, among them always the last four writes, which the pictures follow.
+//!
+//! A request is followed until its outcome is known, and then for a few thousand more
 //! records. A request that never became a log entry is followed for a limited time. Request traces are for display
 //! only: nothing in the world depends on them, and a reload discards them.
 //!
@@ -14,13 +16,15 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::base::{Node, RequestKind};
+use crate::engine::storage::Followed;
 use crate::engine::{Command, LogStep, Message, ServerEvent};
 use crate::machine::{Compactions, Proposed};
 use crate::rule::MessageKind;
 use crate::trace::{Record, TraceEvent};
-use crate::view::{Ending, Trail, TrailKind, TrailStep};
+use crate::view::{Color, Ending, Label, Trail, TrailKind, TrailStep, WriteView};
 
 const TRAILS_KEPT: usize = 16;
+const WRITES_FOLLOWED: usize = 4;
 /// The number of records examined after the request's outcome is known.
 const AFTERWARDS_RECORDS: u32 = 4_000;
 /// The number of records examined for a proposal that seems lost but may still arrive.
@@ -31,18 +35,30 @@ pub(crate) type TermOf<'a> = &'a dyn Fn(Node, u64) -> Option<u64>;
 /// Looks up a server's compaction progress.
 pub(crate) type CompactionsOf<'a> = &'a dyn Fn(Node) -> Compactions;
 
+/// Finds the index and term of a proposal that a server has only in memory.
+pub(crate) type Unwritten<'a> = &'a dyn Fn(u64) -> Option<(u64, u64)>;
+
 /// The traces of recent console requests.
 #[derive(Clone, Debug, Default)]
 pub struct Trails {
     trails: VecDeque<Arc<Growing>>,
+    /// The number of writes that got the next color in turn.
+    colored: usize,
 }
 
 /// A request trace, with the state needed to extend it.
 #[derive(Clone, Debug)]
 struct Growing {
     trail: Trail,
+    command: Arc<Command>,
+    /// The color of a write that changes keys.
+    color: Option<Color>,
+    /// The highest revision before the request's entry. A write that changes nothing creates no revision.
+    revision_before: i64,
     /// The proposal ID stored in the entry.
     proposal: Option<u64>,
+    /// Whether another transaction has taken the request's zxid, which a standalone server does after losing it.
+    is_replaced: bool,
     /// In-flight peer responses that acknowledge the entry.
     acknowledging: Map<u64, Node>,
     /// An ensemble's observers, which do not count toward a quorum. `None` for other clusters.
@@ -55,16 +71,22 @@ impl Trails {
     pub(crate) fn begin(
         &mut self,
         request: u64,
-        command: &Command,
-        members: &[Node],
+        command: &Arc<Command>,
+        (members, revision): (&[Node], i64),
         observers: Option<Vec<Node>>,
     ) {
         let counts = |node: &&Node| observers.as_ref().is_none_or(|all| !all.contains(node));
         let servers = members.iter().filter(counts).count();
         if self.trails.len() == TRAILS_KEPT {
-            self.trails.pop_front();
+            let followed: Vec<u64> = self.writes().map(|write| write.trail.request).collect();
+            let oldest = self.trails.iter().position(|one| !followed.contains(&one.trail.request));
+            self.trails.remove(oldest.unwrap_or(0));
         }
+        let color = self.color(command);
         self.trails.push_back(Arc::new(Growing {
+            command: Arc::clone(command),
+            color,
+            revision_before: revision,
             trail: Trail {
                 request,
                 command: command.to_string(),
@@ -77,10 +99,39 @@ impl Trails {
                 ..Trail::default()
             },
             proposal: None,
+            is_replaced: false,
             acknowledging: Map::new(),
             observers,
             left: LOST_RECORDS,
         }));
+    }
+
+    /// Chooses a color for a command that changes keys.
+    fn color(&mut self, command: &Command) -> Option<Color> {
+        let changes_keys = command.key().is_some() || command.compacts().is_some();
+        if command.kind() != RequestKind::Write || !changes_keys {
+            return None;
+        }
+        if let Label::Put { value, .. } = command.label()
+            && let Some(color) = Color::named(&value)
+        {
+            return Some(color);
+        }
+        self.colored += 1;
+        Some(Color::IN_TURN[(self.colored - 1) % Color::IN_TURN.len()])
+    }
+
+    /// Returns the followed writes, newest first.
+    fn writes(&self) -> impl Iterator<Item = &Arc<Growing>> {
+        self.trails.iter().rev().filter(|one| one.color.is_some()).take(WRITES_FOLLOWED)
+    }
+
+    /// Returns the followed writes, oldest first.
+    pub(crate) fn followed(&self, unwritten: Unwritten<'_>) -> Vec<Followed> {
+        let mut writes: Vec<Followed> =
+            self.writes().filter_map(|write| write.followed(unwritten)).collect();
+        writes.reverse();
+        writes
     }
 
     /// Whether the console has sent no request yet.
@@ -147,6 +198,26 @@ impl Trails {
 }
 
 impl Growing {
+    fn followed(&self, unwritten: Unwritten<'_>) -> Option<Followed> {
+        let created = self.trail.revision.filter(|revision| *revision > self.revision_before);
+        let appended = self.trail.steps.iter().filter(|step| step.kind == TrailKind::Appended);
+        let appended = appended.filter_map(|step| step.node);
+        let view = WriteView {
+            request: self.trail.request,
+            label: self.command.label(),
+            color: self.color?,
+            entry: self.entry().or_else(|| {
+                unwritten(self.proposal.filter(|_| self.left > 0 && self.trail.index.is_none())?)
+            }),
+            revision: created.map(i64::cast_unsigned),
+            outcome: self.trail.outcome,
+            copies: appended.map(|node| (node, self.has(node, TrailKind::Synced, None))).collect(),
+        };
+        let records =
+            self.trail.steps.iter().filter_map(|step| step.node.zip(step.record)).collect();
+        Some(Followed { view, command: Arc::clone(&self.command), records })
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "most events belong to no chain")]
     fn observe(&mut self, record: &Record, term_of: TermOf<'_>) {
         self.count_down();
@@ -157,6 +228,11 @@ impl Growing {
             }
             TraceEvent::Received(node, request) if *request == mine => {
                 self.add(record, Some(*node), TrailKind::Received, None);
+            }
+            TraceEvent::Booted(..)
+                if self.trail.is_committed_by_sync && self.trail.index.is_none() =>
+            {
+                self.proposal = None
             }
             TraceEvent::Reported(node, event) => {
                 if let Some(step) = event.log_step() {
@@ -190,6 +266,12 @@ impl Growing {
         step: &LogStep,
         term_of: TermOf<'_>,
     ) {
+        if let LogStep::Appended { entries, .. } = step
+            && self.trail.is_committed_by_sync
+            && self.has(node, TrailKind::Appended, None)
+        {
+            self.is_replaced |= self.trail.index.is_some_and(|mine| entries.contains(&mine));
+        }
         if let LogStep::Proposed { proposal, request } = step {
             if *request == self.trail.request {
                 self.proposal = Some(*proposal);
@@ -203,6 +285,12 @@ impl Growing {
                 self.trail.deleted.push(*deleted);
             }
             return;
+        }
+        if let LogStep::Applied { index, revision } = step
+            && self.trail.revision.is_none()
+            && self.trail.index.is_none_or(|mine| *index < mine)
+        {
+            self.revision_before = self.revision_before.max(*revision);
         }
         let Some((mine, term)) = self.entry() else { return };
         let found = term_of(node, mine);
@@ -235,7 +323,8 @@ impl Growing {
             // An ensemble member applies its whole log when it leaves its role, so this does not imply a commit.
             LogStep::Applied { .. } if self.observers.is_some() && !self.trail.is_committed() => {}
             LogStep::Applied { index, revision } if *index == mine => {
-                self.trail.revision = Some(*revision);
+                // A restarted server applies the entry again, at whatever revision its database has.
+                self.trail.revision.get_or_insert(*revision);
                 self.add_once(record, node, TrailKind::Applied, None);
             }
             _ => {}
@@ -273,7 +362,7 @@ impl Growing {
 
     /// Index and term of the entry that the request became.
     fn entry(&self) -> Option<(u64, u64)> {
-        self.trail.index.zip(self.trail.term)
+        self.trail.index.zip(self.trail.term).filter(|_| !self.is_replaced)
     }
 
     /// Returns the first server that applied the compaction, which the trace follows, and the revision.

@@ -279,6 +279,10 @@ pub struct Selection {
     pub has_logs: bool,
     /// Whether the server's loop is shown.
     pub has_loop: bool,
+    /// Whether the server's storage is shown.
+    pub has_storage: bool,
+    /// The stage of the last startup that the storage is shown at. `None` selects the current state.
+    pub stage: Option<sim_view::Stage>,
     /// Rows of the WAL list.
     pub wal: Window,
     /// The record whose bytes are shown, as segment and offset. `None` selects the newest.

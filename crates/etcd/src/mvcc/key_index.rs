@@ -126,6 +126,20 @@ impl KeyIndex {
         }
     }
 
+    /// Visits what [`KeyIndex::revisions`] returns, without allocating.
+    pub fn each_revision(&self, mut visit: impl FnMut(Revision)) {
+        match &self.lives {
+            KeyHistory::Once { .. } => visit(self.modified),
+            KeyHistory::Many(generations) => {
+                generations
+                    .iter()
+                    .flat_map(|generation| &generation.revisions)
+                    .copied()
+                    .for_each(visit);
+            }
+        }
+    }
+
     /// All changes that are left, tombstones too, ascending.
     pub fn revisions(&self) -> Vec<Revision> {
         match &self.lives {

@@ -12,6 +12,7 @@ use crate::machine::Milestone;
 use crate::rule::MessageKind;
 use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
+use crate::view::{Label, StorageChange};
 
 /// The engine-specific settings of the `cluster` line.
 pub(crate) trait Flags {
@@ -37,6 +38,12 @@ pub(crate) trait Flags {
 pub trait Request: fmt::Display {
     /// The first word of the command.
     fn verb(&self) -> &'static str;
+
+    /// Returns the form that a tile shows.
+    fn label(&self) -> Label;
+
+    /// Returns the key or path that the command reads or writes; the first, if there are several.
+    fn key(&self) -> Option<&str>;
 
     /// The watch or session that the command opens, if any. Such a command has no response of its own.
     fn subscription(&self) -> Option<Subscription>;
@@ -226,6 +233,9 @@ pub trait Event {
 
     /// The timeline mark for the event, if any. An event with a mark also has a description.
     fn mark(&self) -> Option<MarkKind>;
+
+    /// Returns how the event changed the server's storage. Only events that have a description count.
+    fn storage_change(&self) -> Option<StorageChange>;
 }
 
 /// A warning in a server's log.

@@ -12,6 +12,7 @@ mod layout;
 mod operation;
 mod recovery;
 mod row;
+pub(crate) mod storage;
 mod stream;
 
 use std::fmt;

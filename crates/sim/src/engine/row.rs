@@ -6,6 +6,7 @@ use disk::Disk;
 use ordered::Set;
 use phrase::{Phrase, Text};
 
+use super::storage::Subject;
 use super::{Caches, Checks, Command, Layout, Memory, Server, Settings};
 use crate::base::Node;
 use crate::bugs::{BugId, BugInfo};
@@ -14,7 +15,7 @@ use crate::machine::{Machine, Start};
 use crate::rng::Stream;
 use crate::scenario::verb::Verb;
 use crate::scenario::{ClusterSpec, Expected};
-use crate::view::{Inside, LogView, NodeView, Query, WalView};
+use crate::view::{Inside, LogView, NodeView, Query, Stage, StorageView, WalView};
 
 /// Checks an expectation against the machines. The error describes the actual state.
 type Find = fn(&[Machine], &Expected) -> Result<(), Phrase>;
@@ -77,6 +78,10 @@ pub struct Engine {
     pub(crate) refine_summary: fn(&ClusterSpec, u64, &Machine, &mut NodeView),
     /// Builds a server's panel data.
     pub(crate) inside: fn(&mut Caches, &ClusterState<'_>, &Machine, &Query) -> (WalView, Inside),
+    /// Describes where a server keeps its data. The caller adds what the trace knows.
+    pub(crate) storage: fn(&mut Caches, &Subject<'_>) -> StorageView,
+    /// The stages of a startup.
+    pub(crate) stages: &'static [Stage],
     /// The outline of a server's log; `None` if servers have no common log.
     pub(crate) log: Option<fn(&mut Caches, &Machine) -> LogView>,
 }

@@ -41,7 +41,7 @@ use self::storage::Rotten;
 use self::trap::Traps;
 use crate::base::Node;
 use crate::bugs::BugId;
-use crate::engine::{Engine, Memory, Message, Server, StartContext};
+use crate::engine::{Engine, Memory, Message, Server, ServerEvent, StartContext};
 use crate::event_key::Key;
 use crate::fault::CrashDuring;
 use crate::rng::Stream;
@@ -132,8 +132,9 @@ pub(crate) enum Stepped {
     Ran(Effects),
     /// The process exited, and none of the step's output was sent.
     Died(Fatal),
-    /// An armed crash fired during or right after the step. Only the effects listed here were sent.
-    PowerLost(Survivors, Effects),
+    /// An armed crash fired during or right after the step. Only these effects were sent; the events that
+    /// follow them happened too, but were never reported.
+    PowerLost(Survivors, Effects, Vec<ServerEvent>),
 }
 
 impl Machine {
@@ -282,7 +283,7 @@ impl Machine {
         let is_boot = matches!(input, Input::Boot);
         let ended = server.step(self.shown_ns, input, &mut self.disk, &mut effects);
         if self.disk.tripped() {
-            return self.tripped();
+            return self.tripped(effects.trace);
         }
         if !self.traps.is_empty() {
             let is_restart = is_boot && self.boots > 1;
@@ -291,8 +292,12 @@ impl Machine {
             };
             if let Some(closed) = self.traps.take_reached(passed) {
                 self.fired.insert(closed.point.fault);
-                let sent = if closed.lets_out { effects } else { Effects::default() };
-                return Stepped::PowerLost(closed.survivors, sent);
+                let (sent, unreported) = if closed.lets_out {
+                    (effects, Vec::new())
+                } else {
+                    (Effects::default(), effects.trace)
+                };
+                return Stepped::PowerLost(closed.survivors, sent, unreported);
             }
         }
         match ended {
@@ -306,11 +311,11 @@ impl Machine {
     }
 
     /// Handles a crash that was triggered by a disk operation.
-    fn tripped(&mut self) -> Stepped {
+    fn tripped(&mut self, unreported: Vec<ServerEvent>) -> Stepped {
         let closed = self.traps.take_tripped(self.engine, &self.disk);
         self.fired.insert(closed.map_or("crash", |closed| closed.point.fault));
         let survivors = closed.map_or(self.survivors_when_tripped, |closed| closed.survivors);
-        Stepped::PowerLost(survivors, Effects::default())
+        Stepped::PowerLost(survivors, Effects::default(), unreported)
     }
 
     /// Ends the process and leaves the machine on.

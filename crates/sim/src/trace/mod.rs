@@ -320,7 +320,7 @@ impl Trace {
     }
 
     /// Returns the latest notable records, oldest first.
-    pub fn notable(&self) -> impl ExactSizeIterator<Item = &Record> {
+    pub fn notable(&self) -> impl ExactSizeIterator<Item = &Record> + DoubleEndedIterator {
         self.notable.iter().map(Arc::as_ref)
     }
 

@@ -6,6 +6,7 @@
 mod clients;
 mod messages;
 mod server;
+mod storage;
 
 use files::report::Piece;
 
@@ -32,6 +33,7 @@ const LOG_LINES_SHOWN: usize = 40;
 #[derive(Clone, Debug, Default)]
 pub struct Viewer {
     caches: Caches,
+    startup: storage::Cache,
 }
 
 impl Viewer {
@@ -50,7 +52,14 @@ impl Viewer {
         });
         let logs = if query.has_logs { self.logs(world) } else { Vec::new() };
         let trail = world.trails().last().cloned();
-        View { cluster, logs, sides: Vec::new(), server, trail, whole_trail: None }
+        let writes = world.trails().followed(&|proposal| unwritten(world, proposal));
+        let storage = node.filter(|_| query.has_storage).map(|node| {
+            let stage =
+                query.stage.and_then(|stage| self.startup.view(world, node, &writes, stage));
+            stage.unwrap_or_else(|| storage::current(&mut self.caches, world, node, &writes))
+        });
+        let writes = writes.into_iter().map(|write| write.view).collect();
+        View { cluster, logs, sides: Vec::new(), server, storage, writes, trail, whole_trail: None }
     }
 
     /// Builds the summary of a comparison run.
@@ -106,6 +115,19 @@ impl Viewer {
         };
         world.machines().iter().map(log).collect()
     }
+}
+
+/// Finds a proposal among the newest entries of the running servers.
+fn unwritten(world: &World, proposal: u64) -> Option<(u64, u64)> {
+    const NEWEST: u64 = 64;
+    world.machines().iter().filter_map(Machine::server).find_map(|server| {
+        let last = server.status().last_index;
+        let found = server
+            .proposals(last.saturating_sub(NEWEST)..last + 1)
+            .into_iter()
+            .find(|one| one.proposal == proposal)?;
+        Some((found.index, found.term))
+    })
 }
 
 /// Returns the voters according to the running server that has applied the most, or else according to the disks.

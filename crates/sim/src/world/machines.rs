@@ -6,12 +6,12 @@ use disk::Ticket;
 
 use super::World;
 use crate::base::Node;
-use crate::engine::{Server, ServerEvent};
+use crate::engine::{LogStep, Server, ServerEvent};
 use crate::machine::{
     Certainty, ClientOutput, Effects, Excuse, Fatal, Input, Machine, Start, Stepped, Survivors,
 };
 use crate::queue::Due;
-use crate::trace::TraceEvent;
+use crate::trace::{Record, TraceEvent};
 
 impl World {
     pub(super) fn boot(&mut self, node: Node, start: Start) {
@@ -124,7 +124,8 @@ impl World {
                 self.take_effects(node, Effects::default());
                 self.died(node, fatal);
             }
-            Stepped::PowerLost(survivors, sent) => {
+            Stepped::PowerLost(survivors, sent, unreported) => {
+                self.trace_unreported(node, unreported);
                 if !sent.is_empty() {
                     self.checks.after_step(&self.machines[node.index()], &sent);
                 }
@@ -157,6 +158,21 @@ impl World {
                 ClientOutput::WatchEnded(stream, why) => self.watch_ended(stream, Some(why)),
                 ClientOutput::Note(stream, state) => self.clients.note(stream, &state),
             }
+        }
+    }
+
+    /// Shows the request traces what a server wrote just before it lost power. The run's trace never has these events.
+    fn trace_unreported(&mut self, node: Node, events: Vec<ServerEvent>) {
+        let is_write = |event: &ServerEvent| {
+            matches!(event.log_step(), Some(LogStep::Proposed { .. } | LogStep::Appended { .. }))
+        };
+        for event in events.into_iter().filter(is_write) {
+            self.place_proposals(node, &event);
+            self.trace_requests(&Record {
+                event: self.event,
+                at_ns: self.now_ns,
+                what: TraceEvent::Reported(node, event),
+            });
         }
     }
 

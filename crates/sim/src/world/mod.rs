@@ -280,17 +280,19 @@ impl World {
 
     pub(super) fn record(&mut self, what: TraceEvent) {
         let record = Record { event: self.event, at_ns: self.now_ns, what };
+        self.trace_requests(&record);
+        self.trace.push(record);
+    }
+
+    fn trace_requests(&mut self, record: &Record) {
         if !self.trails.is_empty() {
             let compactions = |node: Node| {
                 self.machines[node.index()].server().map(|server| server.compactions())
             };
-            self.trails.observe(
-                &record,
-                &|node, index| self.checks.term_of(node, index),
-                &|node| compactions(node).unwrap_or_default(),
-            );
+            self.trails.observe(record, &|node, index| self.checks.term_of(node, index), &|node| {
+                compactions(node).unwrap_or_default()
+            });
         }
-        self.trace.push(record);
     }
 }
 

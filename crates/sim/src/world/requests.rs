@@ -53,9 +53,20 @@ impl World {
             Some(self.queue.push(now_ns + patience_ns, Due::RequestTimeout { request }));
         self.queue.push(arrives_ns, Due::RequestArrival { request });
         if client == ClientId::CONSOLE {
-            self.trails.begin(request, &command, &self.members(), None);
+            self.begin_trail(request, &command, None);
         }
         self.record(TraceEvent::Requested { request, retry_of, client, node, command });
+    }
+
+    /// Starts to trace a request of the console.
+    pub(super) fn begin_trail(
+        &mut self,
+        request: u64,
+        command: &Arc<Command>,
+        observers: Option<Vec<Node>>,
+    ) {
+        let revision = self.machines.iter().map(|machine| machine.last_status().revision).max();
+        self.trails.begin(request, command, (&self.members(), revision.unwrap_or(0)), observers);
     }
 
     pub(super) fn request_arrives(&mut self, request: u64) {

@@ -44,7 +44,7 @@ impl World {
         if client == ClientId::CONSOLE {
             let has_no_vote = |machine: &&Machine| machine.last_status().is_learner;
             let observers = self.machines.iter().filter(has_no_vote).map(Machine::node).collect();
-            self.trails.begin(request, command, &self.members(), Some(observers));
+            self.begin_trail(request, command, Some(observers));
         }
         self.send_waiting(watcher);
     }

@@ -35,6 +35,7 @@ mod scenario_language;
 mod shrink;
 mod snapshots;
 mod storage;
+mod storage_view;
 mod stories;
 mod story_views;
 mod stress;

@@ -197,6 +197,13 @@ pub(crate) fn set_style(element: &HtmlElement, name: &str, value: &str) {
     let _ = element.style().set_property(name, value);
 }
 
+/// Returns whether the user has asked for reduced motion.
+pub(crate) fn prefers_less_motion() -> bool {
+    let query = web_sys::window()
+        .and_then(|window| window.match_media("(prefers-reduced-motion: reduce)").ok()?);
+    query.is_some_and(|query| query.matches())
+}
+
 /// Copies a link to the clipboard as soon as the worker has created it.
 #[hook]
 pub(crate) fn use_clipboard(page: &Page, actions: &Actions) {

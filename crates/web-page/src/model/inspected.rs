@@ -1,7 +1,7 @@
 //! The state of the server panel: the selected tab, the list window and the selected row.
 
 use ordered::Set;
-use sim_view::Window;
+use sim_view::{Stage, Window};
 
 use web_protocol::Selection;
 
@@ -14,6 +14,8 @@ pub(crate) const ROWS: u32 = 64;
 /// A tab of the server panel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Panel {
+    /// Where the server keeps its data.
+    Storage,
     /// The logs of all servers.
     Logs,
     /// The protocol of an ensemble.
@@ -38,6 +40,7 @@ impl Panel {
     /// Returns the panel's key in the source link table.
     pub(crate) fn source(self) -> &'static str {
         match self {
+            Panel::Storage => "@tab-storage",
             Panel::Logs => "@tab-logs",
             Panel::Ensemble => "@tab-ensemble",
             Panel::Leader => "@tab-leader",
@@ -53,6 +56,7 @@ impl Panel {
     /// Returns its name in the page's markup.
     pub(crate) fn id(self) -> &'static str {
         match self {
+            Panel::Storage => "storage",
             Panel::Logs => "logs",
             Panel::Ensemble => "ensemble",
             Panel::Leader => "leader",
@@ -82,6 +86,16 @@ impl RecordPick {
     }
 }
 
+/// A row of a detailed panel.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Detail {
+    pub(crate) panel: Panel,
+    /// The index of a log entry.
+    pub(crate) entry: Option<u64>,
+    /// The position of a key, and its name if that is known.
+    pub(crate) key: Option<(u64, Option<String>)>,
+}
+
 /// The user's selection in the server panel.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Inspected {
@@ -92,8 +106,12 @@ pub(crate) struct Inspected {
     pub(crate) record: Option<RecordPick>,
     /// The log entry whose details are shown. `None` selects the newest.
     pub(crate) entry: Option<u64>,
-    /// The key that a story points at.
+    /// The highlighted key.
     pub(crate) key: Option<String>,
+    /// The row of keys to scroll to.
+    pub(crate) key_row: Option<u64>,
+    /// The stage of the last startup at which the storage is shown. `None` selects the current state.
+    pub(crate) stage: Option<Stage>,
     /// The selected startup step. `None` selects the last.
     pub(crate) step: Option<u64>,
     /// Keys whose history is open.
@@ -115,6 +133,8 @@ impl Inspected {
             record: None,
             entry: None,
             key: None,
+            key_row: None,
+            stage: None,
             step: None,
             open_keys: Set::new(),
             cut: None,
@@ -131,14 +151,24 @@ impl Inspected {
     /// Shows another tab.
     pub(crate) fn show(&mut self, tab: Panel) {
         if self.tab != tab {
-            (self.tab, self.window) = (tab, first_window(tab));
+            (self.tab, self.window, self.stage) = (tab, first_window(tab), None);
+        }
+    }
+
+    /// Shows a detailed panel at one of its rows.
+    pub(crate) fn open(&mut self, Detail { panel, entry, key }: Detail) {
+        self.show(panel);
+        self.release();
+        self.entry = entry;
+        if let Some((row, key)) = key {
+            (self.key_row, self.key) = (Some(row), key);
         }
     }
 
     /// Clears the selection, after the server or the point in time has changed.
     pub(crate) fn release(&mut self) {
         (self.record, self.entry, self.step, self.is_led) = (None, None, None, false);
-        self.key = None;
+        (self.key, self.key_row, self.stage) = (None, None, None);
         self.window = first_window(self.tab);
     }
 
@@ -175,6 +205,8 @@ impl Inspected {
             node,
             has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble | Panel::Leader),
             has_loop: self.tab == Panel::Loop,
+            has_storage: self.tab == Panel::Storage,
+            stage: self.stage,
             wal: window(Panel::Wal),
             record: self.record.map(|record| (record.segment, record.offset)),
             log: window(Panel::Raft),

@@ -16,6 +16,7 @@ pub(crate) mod scenarios;
 pub(crate) mod search;
 pub(crate) mod sessions;
 pub(crate) mod sources;
+pub(crate) mod storage;
 pub(crate) mod story;
 pub(crate) mod timeline;
 pub(crate) mod trail;

@@ -10,7 +10,7 @@ use files::report::Piece;
 use ordered::Set;
 use phrase::Phrase;
 
-use sim_view::{MessageView, Node, NodeView, Tone, Window};
+use sim_view::{MessageView, Node, NodeView, Stage, Tone, Window};
 
 use web_protocol::search::Finding;
 use web_protocol::{
@@ -22,7 +22,7 @@ use super::card::{Card, Share, SharedRun};
 use super::console::Transcript;
 use super::directory::{Reading, ReadingEvent};
 use super::engine::{ENGINES, Engine};
-use super::inspected::{Inspected, Panel, RecordPick};
+use super::inspected::{Detail, Inspected, Panel, RecordPick};
 use super::layout::{Drawer, Layout, Navigation, Origin};
 use super::scenarios::Scenario;
 use super::search::RunSearch;
@@ -184,7 +184,7 @@ impl Default for Page {
             offered: Default::default(),
             story: Story::default(),
             tour: Tour::default(),
-            inspected: Inspected::new(Panel::Logs),
+            inspected: Inspected::new(Panel::Storage),
             servers: Rc::default(),
             verbs: Rc::default(),
             keys: Rc::default(),
@@ -219,6 +219,10 @@ pub(crate) enum PageEvent {
     Mark(Node),
     /// A tab was chosen.
     Show(Panel),
+    /// A row of a detailed panel was chosen in a picture.
+    OpenDetail(Detail),
+    /// A stage of the last startup was chosen. `None` selects the current state.
+    Stage(Option<Stage>),
     /// A record of the write-ahead log was chosen.
     PickRecord(RecordPick),
     /// An entry of the raft log was chosen.
@@ -333,6 +337,8 @@ impl Page {
                 self.inspected.show(panel);
             }
             PageEvent::Show(_) => {}
+            PageEvent::OpenDetail(detail) => self.inspected.open(detail),
+            PageEvent::Stage(stage) => self.inspected.stage = stage,
             PageEvent::PickRecord(place) => self.pick(|it| it.record = Some(place)),
             PageEvent::PickEntry(index) => self.pick(|it| it.entry = Some(index)),
             PageEvent::PickStep(step) => self.pick(|it| it.step = step),

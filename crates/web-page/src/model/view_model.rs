@@ -7,7 +7,8 @@ use std::rc::Rc;
 use sim_view::invariant::Violation;
 use sim_view::{
     ClientsView, ClusterView, Condition, ExpectationView, InvariantView, LogLine, LogView,
-    NarrationView, Node, NodeView, Role, ServerView, SideView, Trail, View, WalView,
+    NarrationView, Node, NodeView, Role, ServerView, SideView, StorageView, Trail, View, WalView,
+    WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -55,6 +56,8 @@ pub(crate) struct ViewModel {
     pub(crate) violations: Rc<Vec<Violation>>,
     /// The selected server's details.
     pub(crate) server: Option<Depth>,
+    /// The followed writes, oldest first.
+    pub(crate) writes: Rc<Vec<WriteView>>,
     /// The trace of the console's last request.
     pub(crate) trail: Option<Rc<Trail>>,
     /// When viewing the past, the same trace including its later steps.
@@ -67,6 +70,8 @@ pub(crate) struct Depth {
     pub(crate) node: Node,
     /// The log as stored on disk.
     pub(crate) wal: Rc<WalView>,
+    /// Where it keeps its data, if a panel shows that.
+    pub(crate) storage: Option<Rc<StorageView>>,
     /// Engine-specific details.
     pub(crate) inside: Inside,
 }
@@ -74,14 +79,16 @@ pub(crate) struct Depth {
 impl ViewModel {
     /// Splits a frame into parts, reusing the unchanged parts of `before`.
     pub(crate) fn after(before: Option<&ViewModel>, picture: ViewFrame) -> ViewModel {
-        let View { cluster, logs, sides, server, trail, whole_trail } = picture.view;
+        let View { cluster, logs, sides, server, storage, writes, trail, whole_trail } =
+            picture.view;
         let trail_before = before.and_then(|scene| scene.trail.as_ref());
         let whole_before = before.and_then(|scene| scene.whole_trail.as_ref());
         let depth_before = before.and_then(|scene| scene.server.as_ref());
         ViewModel {
             logs: keep(before.map(|scene| &scene.logs), logs),
             sides: Rc::new(sides),
-            server: server.map(|server| Depth::after(depth_before, server)),
+            server: server.map(|server| Depth::after(depth_before, server, storage)),
+            writes: keep(before.map(|scene| &scene.writes), writes),
             trail: trail.map(|trail| keep(trail_before, trail)),
             whole_trail: whole_trail.map(|whole| keep(whole_before, whole)),
             ..ViewModel::of_cluster(before, picture.playback, cluster)
@@ -115,6 +122,7 @@ impl ViewModel {
             logs: Rc::default(),
             sides: Rc::default(),
             server: None,
+            writes: Rc::default(),
             trail: None,
             whole_trail: None,
         }
@@ -137,10 +145,11 @@ impl ViewModel {
 }
 
 impl Depth {
-    fn after(before: Option<&Depth>, server: ServerView) -> Depth {
+    fn after(before: Option<&Depth>, server: ServerView, storage: Option<StorageView>) -> Depth {
         Depth {
             node: server.node,
             wal: keep(before.map(|depth| &depth.wal), server.wal),
+            storage: storage.map(|now| keep(before.and_then(|depth| depth.storage.as_ref()), now)),
             inside: Inside::after(before.map(|depth| &depth.inside), server.inside),
         }
     }

@@ -3,6 +3,7 @@
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, ResizeObserver};
+use yew::prelude::*;
 
 /// Stops watching when dropped.
 pub(crate) struct Watch {
@@ -22,4 +23,21 @@ pub(crate) fn watch(element: &Element, changed: impl Fn() + 'static) -> Option<W
     let observer = ResizeObserver::new(callback.as_ref().unchecked_ref()).ok()?;
     observer.observe(element);
     Some(Watch { observer, _callback: callback })
+}
+
+/// Returns an element's width and height in pixels, and renders again whenever they change. Both are 0 at first.
+#[hook]
+pub(crate) fn use_size(place: &NodeRef) -> (f64, f64) {
+    let size = use_state_eq(|| (0, 0));
+    let set = size.setter();
+    use_effect_with(place.clone(), move |place| {
+        let watched = place.cast::<Element>().and_then(|element| {
+            let measured = element.clone();
+            let measure = move || set.set((measured.client_width(), measured.client_height()));
+            measure();
+            watch(&element, measure)
+        });
+        move || drop(watched)
+    });
+    (size.0.into(), size.1.into())
 }

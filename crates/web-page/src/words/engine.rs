@@ -242,6 +242,7 @@ impl EngineText {
     /// A tab's name.
     pub(crate) fn panel(&self, panel: Panel) -> Text {
         named(self.panel_names, &panel).unwrap_or(match panel {
+            Panel::Storage => text!("Storage"),
             Panel::Logs => text!("Logs"),
             Panel::Ensemble => text!("Ensemble"),
             Panel::Leader => text!("Leader and quorum"),

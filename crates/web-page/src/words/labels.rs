@@ -182,3 +182,13 @@ pub(crate) fn watch_state(ended: Option<String>, is_connected: bool, server: Nod
         None => said!("reconnecting to {server}"),
     }
 }
+
+/// Says what a client knows about its request.
+pub(crate) fn client_outcome(outcome: Option<sim_view::Outcome>) -> Text {
+    match outcome {
+        None => text!("client" => "waiting…"),
+        Some(sim_view::Outcome::Acknowledged) => text!("client" => "OK"),
+        Some(sim_view::Outcome::Failed) => text!("client" => "failed"),
+        Some(sim_view::Outcome::Unknown) => text!("client" => "no reply"),
+    }
+}

@@ -14,6 +14,7 @@ mod directory;
 mod engine;
 mod ensemble;
 mod external_clients;
+pub(crate) mod inside;
 mod labels;
 mod layout;
 mod logs;

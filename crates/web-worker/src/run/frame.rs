@@ -25,6 +25,8 @@ impl Run {
             node: selection.node.as_deref().and_then(|name| self.node_named(name)),
             has_logs: selection.has_logs,
             has_loop: selection.has_loop,
+            has_storage: selection.has_storage,
+            stage: selection.stage,
             log: window(selection.log),
             entry: selection.entry,
             wal: window(selection.wal),

@@ -8,6 +8,7 @@ use raft::Role;
 use crate::base::{MarkKind, RecordPosition, Tone};
 use crate::engine::{self, LogStep, Warning};
 use crate::machine::Milestone;
+use crate::view::StorageChange;
 
 impl engine::Event for Event {
     fn shows(&self, milestone: Milestone) -> bool {
@@ -74,6 +75,21 @@ impl engine::Event for Event {
             }
             _ => None,
         }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the state shows the other events")]
+    fn storage_change(&self) -> Option<StorageChange> {
+        Some(match self {
+            Event::SnapshotSaved { .. } => StorageChange::SnapshotSaved,
+            Event::SnapshotInstalled { .. } => StorageChange::SnapshotInstalled,
+            Event::LogCompacted { .. } => StorageChange::LogCompacted,
+            Event::FilePurged { file } if SegmentName::parse(file).is_some() => {
+                StorageChange::FileDeleted
+            }
+            Event::Repaired { .. } => StorageChange::TornRecordCut,
+            Event::CompactionFinished { .. } => StorageChange::KeysCompacted,
+            _ => return None,
+        })
     }
 }
 

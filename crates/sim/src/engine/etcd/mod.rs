@@ -55,6 +55,7 @@ use ::etcd::request::RequestError;
 use super::{ClientError, Engine, NoAnswer};
 use crate::base::MILLISECOND_NS;
 use crate::scenario::NODES_MAX;
+use crate::view::Stage;
 
 /// etcd's row in the engine table.
 pub(super) static ENGINE: Engine = Engine {
@@ -87,6 +88,8 @@ pub(super) static ENGINE: Engine = Engine {
     find: None,
     refine_summary: |_, _, _, _| {},
     inside: |caches, _, machine, query| view::inside(caches, machine, query),
+    storage: view::storage,
+    stages: &[Stage::Load, Stage::Replay, Stage::Rebuild, Stage::Apply],
     log: Some(view::outline),
     checks: |machines| super::Checks::Etcd(Box::new(Checks::new(machines))),
     invariants: || vec![crate::check::Checker::invariants(&Checks::new(&[]))],

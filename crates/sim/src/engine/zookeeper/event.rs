@@ -12,6 +12,7 @@ use super::quorum;
 use crate::base::{MarkKind, RecordPosition, Tone};
 use crate::engine::{self, LogStep, Warning};
 use crate::machine::Milestone;
+use crate::view::StorageChange;
 
 /// A server event, with the simulator's request number, which the server does not have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -72,6 +73,18 @@ fn number(zxid: Zxid) -> u64 {
 }
 
 impl engine::Event for Event {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the state shows the other events")]
+    fn storage_change(&self) -> Option<StorageChange> {
+        let EventDetail::Server(event) = &self.what else { return None };
+        match event {
+            ServerEvent::SnapshotTaken { .. } => Some(StorageChange::SnapshotSaved),
+            ServerEvent::Quorum(QuorumEvent::SnapshotInstalled(_)) => {
+                Some(StorageChange::SnapshotInstalled)
+            }
+            _ => None,
+        }
+    }
+
     fn shows(&self, milestone: Milestone) -> bool {
         let EventDetail::Server(event) = &self.what else { return false };
         match milestone {

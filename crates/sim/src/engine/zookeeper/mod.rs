@@ -38,6 +38,7 @@ use phrase::text;
 
 use super::{ClientError, Engine, NoAnswer};
 use crate::base::SECOND_NS;
+use crate::view::Stage;
 
 /// ZooKeeper's row in the engine table.
 pub(super) static ENGINE: Engine = Engine {
@@ -70,6 +71,8 @@ pub(super) static ENGINE: Engine = Engine {
     find: Some(ensemble::find),
     refine_summary: view::summary::member,
     inside: view::inside,
+    storage: view::storage,
+    stages: &[Stage::Load, Stage::Replay],
     log: None,
     checks: |machines| super::Checks::Zookeeper(Box::new(Checks::new(machines))),
     invariants: || checks::INVARIANTS.map(<[_]>::to_vec).into(),

@@ -6,6 +6,7 @@ mod recovery;
 mod sessions;
 pub(super) mod sources;
 mod state;
+mod storage;
 pub(super) mod summary;
 mod tails;
 mod votes;
@@ -21,6 +22,7 @@ use files::report::{Field, Piece};
 use ordered::Map;
 use phrase::{Phrase, say};
 
+pub(super) use self::storage::storage;
 use super::checks::TxnOutcome;
 use super::layout::LOG_DIR;
 use crate::base::Node;
@@ -45,6 +47,7 @@ type StateOf<'a> = &'a dyn Fn(Zxid) -> EntryState;
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
     recovery: recovery::Cache,
+    snapshot: storage::Cache,
 }
 
 /// The record positions in one server's log. Only data appended since the last frame is scanned.
@@ -132,9 +135,11 @@ fn number(zxid: Zxid) -> u64 {
 impl Log {
     /// Reads what was appended since the last call, or everything again if the disk may have changed otherwise.
     fn follow(&mut self, machine: &Machine) {
-        let disk = &machine.disk;
-        let (found, faults) =
-            (parts(disk), (disk.corruptions(), machine.boots(), machine.has_power()));
+        self.follow_disk(&machine.disk, (machine.boots(), machine.has_power()));
+    }
+
+    fn follow_disk(&mut self, disk: &Disk, (boots, has_power): (u32, bool)) {
+        let (found, faults) = (parts(disk), (disk.corruptions(), boots, has_power));
         let is_same = self.faults == faults
             && self.files.len() <= found.len()
             && self.files.iter().zip(&found).all(|(known, found)| {

@@ -42,8 +42,16 @@ pub(crate) enum Consensus {
 pub(crate) static ENGINES: [Engine; 3] = [
     Engine {
         name: "etcd",
-        inside: &[Panel::Logs, Panel::Wal, Panel::Keys, Panel::Raft, Panel::Loop, Panel::Recovery],
-        tabs: 3,
+        inside: &[
+            Panel::Storage,
+            Panel::Logs,
+            Panel::Wal,
+            Panel::Keys,
+            Panel::Raft,
+            Panel::Loop,
+            Panel::Recovery,
+        ],
+        tabs: 4,
         log_folder: "member/wal",
         wrapped: [("data.data", "data.data"), ("data", "data")],
         consensus: Consensus::Raft,
@@ -51,8 +59,15 @@ pub(crate) static ENGINES: [Engine; 3] = [
     },
     Engine {
         name: "zookeeper",
-        inside: &[Panel::Wal, Panel::Keys, Panel::Sessions, Panel::Raft, Panel::Recovery],
-        tabs: 3,
+        inside: &[
+            Panel::Storage,
+            Panel::Wal,
+            Panel::Keys,
+            Panel::Sessions,
+            Panel::Raft,
+            Panel::Recovery,
+        ],
+        tabs: 4,
         log_folder: "version-2",
         wrapped: [("path", "data"), ("TxnHeader", "treeDigest")],
         consensus: Consensus::Standalone,
@@ -61,6 +76,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
     Engine {
         name: "zookeeper",
         inside: &[
+            Panel::Storage,
             Panel::Ensemble,
             Panel::Wal,
             Panel::Keys,
@@ -69,7 +85,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Recovery,
             Panel::Leader,
         ],
-        tabs: 4,
+        tabs: 5,
         log_folder: "version-2",
         wrapped: [("path", "data"), ("TxnHeader", "treeDigest")],
         consensus: Consensus::Zab,

@@ -9,6 +9,7 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, browser, navigation, story as go, use_actions};
 use crate::model::address::Address;
+use crate::model::inspected::Panel;
 use crate::model::page::{Page, PageEvent};
 use crate::model::story::{Story, commands};
 use crate::model::view_model::ViewModel;
@@ -20,6 +21,7 @@ use crate::panels::console::Console;
 use crate::panels::menu::action_button;
 use crate::panels::notices::notices;
 use crate::panels::server::{self, Server, point};
+use crate::panels::storage::{self, Storage};
 use crate::panels::text::{around, slotted, with_code, within};
 use crate::words::{self, EngineText};
 use web_protocol::{Command, Other};
@@ -49,14 +51,28 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
                 { buttons(actions, page, is_there && narration.number == narration.of) }
             </section>
             <section class="worlds" data-asking={is_asking.to_string()} data-arrived={is_there.to_string()}>
-                { two_runs.unwrap_or_else(|| one_run(page, scene, motion, panel)) }
+                { two_runs.unwrap_or_else(|| one_run(actions, page, scene, motion, panel)) }
                 { violation }
             </section>
         </>
     }
 }
 
-fn one_run(page: &Page, scene: &ViewModel, motion: &SharedMotion, panel: &str) -> Html {
+fn one_run(
+    actions: &Actions,
+    page: &Page,
+    scene: &ViewModel,
+    motion: &SharedMotion,
+    panel: &str,
+) -> Html {
+    if let Some(server) = page.looked_at().filter(|_| panel == Panel::Storage.id()) {
+        return html! {
+            <section class="server whole" aria-label={server.name.clone()} tabindex="0">
+                { storage::tabs::draw(actions, EngineText::of(page.engine), scene, server.node) }
+                if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
+            </section>
+        };
+    }
     html! {
         <>
             <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} purpose={Purpose::Story} />

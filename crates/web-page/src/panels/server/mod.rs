@@ -29,6 +29,7 @@ use super::logs::{Cluster, Logs};
 use super::menu::{dropping, item, menu};
 use super::position::linked;
 use super::source::{DetailLevel, source};
+use super::storage::{self, Storage};
 use super::tabs::Tabs;
 use super::text::{around, within};
 
@@ -49,6 +50,8 @@ pub(crate) struct Props {
     pub(crate) inspected: Inspected,
     /// The logs of all servers, while they are shown.
     pub(crate) logs: Option<Cluster>,
+    /// The picture of the storage, while it is shown.
+    pub(crate) storage: Option<storage::Props>,
     /// A story chooses the tab.
     pub(crate) is_story: bool,
 }
@@ -64,6 +67,7 @@ impl Props {
             depth: page.depth().cloned(),
             inspected: page.inspected.clone(),
             logs,
+            storage: storage::Props::of(page),
             is_story: page.navigation.layout == Layout::Story,
         }
     }
@@ -134,6 +138,9 @@ fn inside(
 ) -> Html {
     let Inspected { tab, record, .. } = props.inspected;
     match &depth.inside {
+        _ if tab == Panel::Storage => {
+            html! { if let Some(props) = props.storage.clone() { <Storage ..props /> } }
+        }
         _ if tab == Panel::Logs => html! {
             if let Some(cluster) = props.logs.clone() { <Logs {cluster} selected={node.node} is_story={props.is_story} /> }
         },

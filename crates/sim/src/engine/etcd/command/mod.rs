@@ -28,6 +28,7 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::Verb;
 use crate::scenario::word::Words;
 use crate::scenario::{Action, ClientAction, Context, arguments};
+use crate::view::Label;
 
 /// A client command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -125,6 +126,35 @@ impl Request for Command {
                 Maintenance::LogCompact { .. } => "raft",
             },
             Command::Call(_) => "call",
+        }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the verb is enough for the others")]
+    fn label(&self) -> Label {
+        match self {
+            Command::Put(put) => Label::put(put.key.as_bytes(), put.value.as_bytes()),
+            Command::Compact { revision, .. } => Label::Other(format!("compact {revision}")),
+            _ => match self.key() {
+                Some(key) => Label::of_key(self.verb(), key.as_bytes()),
+                None => Label::Other(self.verb().to_owned()),
+            },
+        }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others name no key")]
+    fn key(&self) -> Option<&str> {
+        match self {
+            Command::Put(Put { key, .. })
+            | Command::Get(Get { keys: Keys { key, .. }, .. })
+            | Command::Delete(Delete { keys: Keys { key, .. }, .. }) => Some(key),
+            Command::Txn(txn) => {
+                txn.success.iter().chain(&txn.failure).find_map(|request| match request {
+                    TxnRequest::Put(put) => Some(put.key.as_str()),
+                    TxnRequest::Delete(delete) => Some(&delete.keys.key),
+                    TxnRequest::Get(_) => None,
+                })
+            }
+            _ => None,
         }
     }
 

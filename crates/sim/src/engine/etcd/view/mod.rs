@@ -5,12 +5,15 @@ mod history;
 mod outline;
 mod raft_log;
 mod recovery;
+mod revisions;
+mod storage;
 mod store;
 mod turns;
 mod wal;
 
 pub use history::history_view;
 pub(super) use outline::outline;
+pub(super) use storage::storage;
 pub use store::{key_with_values, store_view};
 pub(crate) use wal::Cache;
 pub use wal::{named_snapshot, tick_kind, ticks, wal_row_without_fields};

@@ -28,6 +28,7 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::Verb;
 use crate::scenario::word::{Word, Words};
 use crate::scenario::{Action, ClientAction};
+use crate::view::Label;
 
 /// A command and the client that runs it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -249,6 +250,22 @@ impl Command {
 impl Request for Command {
     fn verb(&self) -> &'static str {
         self.ask.verb()
+    }
+
+    fn label(&self) -> Label {
+        if let Ask::Set { path, data, .. } | Ask::Create(Create { path, data: Some(data), .. }) =
+            &self.ask
+        {
+            return Label::put(path.as_bytes(), data.as_bytes());
+        }
+        match self.key() {
+            Some(path) => Label::of_key(self.verb(), path.as_bytes()),
+            None => Label::Other(self.verb().to_owned()),
+        }
+    }
+
+    fn key(&self) -> Option<&str> {
+        self.ask.path()
     }
 
     fn subscription(&self) -> Option<Subscription> {

@@ -26,6 +26,7 @@ pub(super) struct Props {
     pub(super) store: Rc<StoreView>,
     pub(super) open: Set<String>,
     pub(super) pointed: Option<String>,
+    pub(super) at: Option<u64>,
 }
 
 #[component]
@@ -51,7 +52,7 @@ pub(super) fn Keys(props: &Props) -> Html {
             if store.keys.is_empty() {
                 <div class="empty"><p>{ words::NO_KEYS.html() }</p></div>
             } else {
-                <Revisions store={store.clone()} open={props.open.clone()} pointed={props.pointed.clone()} {asks} />
+                <Revisions store={store.clone()} open={props.open.clone()} pointed={props.pointed.clone()} at={props.at} {asks} />
             }
             { space::room(&actions, props.node, history) }
             <div class="picture-acts">{ explained(&words::explain_keys(store, history)) }</div>
@@ -100,9 +101,12 @@ pub(crate) struct RevisionsProps {
     /// Whether an expanded key shows its full values.
     #[prop_or_default]
     pub(crate) show_more: bool,
-    /// The key that a story highlights.
+    /// The highlighted key.
     #[prop_or_default]
     pub(crate) pointed: Option<String>,
+    /// The row to scroll to.
+    #[prop_or_default]
+    pub(crate) at: Option<u64>,
     pub(crate) asks: Asks,
 }
 
@@ -144,7 +148,7 @@ fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) 
     html! {
         <div class="history" onmouseover={move |event: MouseEvent| pointed(event.target())}
             onfocusin={move |event: FocusEvent| focused(event.target())}>
-            <Scroll class="keys-list" label={words::KEYS} total={store.total} first={store.first} rows={store.keys.len()}
+            <Scroll at={props.at} class="keys-list" label={words::KEYS} total={store.total} first={store.first} rows={store.keys.len()}
                 ask={asks.rows.clone()}>
                 { rows(&store.keys, Some((props, history)), open, *show_more, &asks.toggle) }
             </Scroll>

@@ -50,10 +50,10 @@ pub(super) fn draw(
             (sessions::draw(&inside.sessions, false, key), &words::SESSIONS_EXPLAINED[..])
         }
         Panel::Keys => (
-            tree::draw(actions, &inside.tree, &inspected.open_keys, key),
+            tree::draw(actions, &inside.tree, &inspected.open_keys, key, inspected.key_row),
             &words::TREE_EXPLAINED[..],
         ),
-        Panel::Logs | Panel::Raft | Panel::Loop | Panel::Wal | Panel::Recovery => {
+        Panel::Storage | Panel::Logs | Panel::Raft | Panel::Loop | Panel::Wal | Panel::Recovery => {
             let picture = html! {
                 <>
                     <Transactions transactions={inside.transactions.clone()} mode={engine.part(Part::of(node))} {is_ensemble}

@@ -16,11 +16,13 @@ use web_protocol::quantity::count;
 const DEPTH_MAX: usize = 8;
 
 /// Draws the tree; nodes in `open` show their stat. The node `key` is highlighted, or its parent if it is gone.
+/// The list scrolls to the row `at`.
 pub(super) fn draw(
     actions: &Actions,
     tree: &TreeView,
     open: &Set<String>,
     key: Option<&str>,
+    at: Option<u64>,
 ) -> Html {
     let parent = key
         .and_then(|key| key.rsplit_once('/'))
@@ -33,7 +35,7 @@ pub(super) fn draw(
                 { counted(&words::after_transaction(None), format!("{:#x}", tree.zxid)) }
                 { counted(&words::nodes_counted(), count(tree.total)) }
             </p>
-            <Scroll class="keys-list" label={words::NODES} total={tree.total} first={tree.first} rows={tree.nodes.len()}
+            <Scroll {at} class="keys-list" label={words::NODES} total={tree.total} first={tree.first} rows={tree.nodes.len()}
                 ask={actions.dispatching(PageEvent::Scroll)}>
                 <table class="keys-table tree">
                     { columns(&words::NODE_COLUMNS) }

@@ -3,6 +3,8 @@
 //! Record positions are cached, so only data appended since the last frame is scanned. The displayed rows are decoded
 //! again for every frame, so a flipped byte shows at once.
 
+mod tiles;
+
 use files::checksum::crc32c_append;
 use ordered::Map;
 use phrase::{Phrase, say};
@@ -17,7 +19,7 @@ use files::report::Piece;
 use prost::Message as _;
 
 use super::directory::{self, Pages};
-use super::recovery;
+use super::{recovery, revisions};
 use crate::base::Node;
 use crate::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
 use crate::view::{
@@ -37,6 +39,7 @@ pub(crate) struct Cache {
     logs: Map<Node, Log>,
     databases: Map<Node, Option<Pages>>,
     pub(super) recovery: recovery::Cache,
+    pub(super) rows: revisions::Cache,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -46,6 +49,8 @@ pub(super) struct Log {
     /// The checksum chain after the last record.
     crc: u32,
     damage: Option<DamageView>,
+    /// Whether that damage is a frame that ends after its file, which startup treats as torn.
+    is_cut_short: bool,
     /// The number of the first record with a wrong checksum.
     first_damaged: Option<usize>,
     /// Records that name a snapshot, each with its index and term.
@@ -76,6 +81,8 @@ struct KnownRecord {
     kind: TickKind,
     /// The index of an entry; 0 for other records.
     index: u64,
+    /// The term of an entry.
+    term: u64,
 }
 
 impl Cache {
@@ -233,10 +240,22 @@ impl Log {
                 .iter()
                 .zip(found)
                 .all(|(known, found)| (known.name, known.file) == (found.name, found.file));
-        let last = self.places.last();
-        same && last.is_none_or(|place| {
-            self.record(disk, place).is_some_and(|record| record.crc == place.crc)
-        })
+        // A torn record can be replaced by the whole record, which carries the same checksum.
+        let is_unchanged = |number: usize| {
+            let (place, was_damaged) = (&self.places[number], self.first_damaged == Some(number));
+            self.record(disk, place).is_some_and(|record| {
+                record.crc == place.crc
+                    && (self.first_damaged.is_some_and(|first| first < number)
+                        || is_chained(&record, place.chain) != was_damaged)
+            })
+        };
+        same && self
+            .places
+            .len()
+            .checked_sub(1)
+            .into_iter()
+            .chain(self.first_damaged)
+            .all(is_unchanged)
     }
 
     /// Builds a segment's view, with a sample of its records if `is_seen`.
@@ -276,6 +295,7 @@ impl Log {
                 Ok(Some(frame)) => frame,
                 Ok(None) => break,
                 Err(error) => {
+                    self.is_cut_short = error == FrameError::UnexpectedEof;
                     self.damage = Some(damage(&tail, start + at, error));
                     break;
                 }
@@ -288,16 +308,26 @@ impl Log {
                 let mark = SnapshotMark { segment: 0, offset, index: name.index, has_file: false };
                 self.marks.push((index, mark, name.term));
             }
-            let (segment, chain, index) = (index, self.crc, self.note(&record).unwrap_or(0));
-            self.places.push(KnownRecord { segment, offset, length, chain, crc, kind, index });
+            let (segment, chain) = (index, self.crc);
+            let (index, term) = self.note(&record).unwrap_or_default();
+            self.places.push(KnownRecord {
+                segment,
+                offset,
+                length,
+                chain,
+                crc,
+                kind,
+                index,
+                term,
+            });
             self.crc = crc;
             at += length;
         }
         self.segments[index].end = start + at;
     }
 
-    /// Adds the next record to the outline. Returns its index if it is an entry before any damage.
-    fn note(&mut self, record: &walpb::Record) -> Option<u64> {
+    /// Adds the next record to the outline. Returns its index and term if it is an entry before any damage.
+    fn note(&mut self, record: &walpb::Record) -> Option<(u64, u64)> {
         if !self.outline.is_damaged && !is_chained(record, self.crc) {
             (self.outline.is_damaged, self.first_damaged) = (true, Some(self.places.len()));
         }
@@ -306,7 +336,7 @@ impl Log {
             TickKind::Entry => {
                 let entry = raftpb::Entry::decode(data).ok()?;
                 self.outline.append(entry.index, entry.term);
-                return Some(entry.index);
+                return Some((entry.index, entry.term));
             }
             TickKind::State => {
                 self.outline.committed =

@@ -1,0 +1,106 @@
+//! The writes that the pictures follow, and the short form in which they show a command.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::{Node, Outcome};
+
+/// A command or log entry, short enough for a tile. Unprintable bytes are escaped.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Label {
+    /// Sets a key.
+    Put {
+        /// The key or path.
+        key: String,
+        /// The new value.
+        value: String,
+    },
+    /// Any other command, such as `del cup`.
+    Other(String),
+}
+
+impl Label {
+    /// Labels a write of a value.
+    pub fn put(key: &[u8], value: &[u8]) -> Label {
+        Label::Put { key: files::report::excerpt(key), value: files::report::excerpt(value) }
+    }
+
+    /// Returns the key that is set.
+    pub fn key(&self) -> Option<&str> {
+        if let Label::Put { key, .. } = self { Some(key) } else { None }
+    }
+
+    /// Whether the command is etcd's `del`, whose revision is a tombstone.
+    pub fn is_deletion(&self) -> bool {
+        matches!(self, Label::Other(text) if text.starts_with("del "))
+    }
+
+    /// Labels a command by its verb and its key.
+    pub fn of_key(verb: &str, key: &[u8]) -> Label {
+        Label::Other(format!("{verb} {}", files::report::excerpt(key)))
+    }
+}
+
+impl fmt::Display for Label {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Label::Put { key, value } => write!(f, "{key}={value}"),
+            Label::Other(text) => f.write_str(text),
+        }
+    }
+}
+
+/// The color of a followed write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the names are the colors")]
+pub enum Color {
+    Teal,
+    Amber,
+    Blue,
+    Pink,
+    Lime,
+    Violet,
+    Red,
+    Green,
+}
+
+impl Color {
+    /// The colors that writes get in turn.
+    pub const IN_TURN: [Color; 6] =
+        [Color::Teal, Color::Amber, Color::Blue, Color::Pink, Color::Lime, Color::Violet];
+
+    /// Returns the color that a value names, if any.
+    pub fn named(value: &str) -> Option<Color> {
+        Some(match value.to_ascii_lowercase().as_str() {
+            "teal" | "cyan" => Color::Teal,
+            "amber" | "yellow" | "orange" => Color::Amber,
+            "blue" => Color::Blue,
+            "pink" => Color::Pink,
+            "lime" => Color::Lime,
+            "violet" | "purple" => Color::Violet,
+            "red" => Color::Red,
+            "green" => Color::Green,
+            _ => return None,
+        })
+    }
+}
+
+/// A write that has its own tile and color in every picture: one of the newest from the console or a scenario line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WriteView {
+    /// The request ID, by which tiles refer to the write.
+    pub request: u64,
+    /// What it writes.
+    pub label: Label,
+    /// Its color.
+    pub color: Color,
+    /// The index and term of its log entry, or its zxid and 0.
+    pub entry: Option<(u64, u64)>,
+    /// The revision that it created.
+    pub revision: Option<u64>,
+    /// The result for the client, once it has stopped waiting.
+    pub outcome: Option<Outcome>,
+    /// The servers that have appended its entry, each with whether it has synced it.
+    pub copies: Vec<(Node, bool)>,
+}

@@ -1,0 +1,77 @@
+//! Draws commands and followed writes, which look the same in every picture.
+
+use sim_view::{Color, Label, Outcome, WriteView};
+use yew::prelude::*;
+
+use crate::panels::text::ToHtml as _;
+use crate::words::{self, shortened};
+
+/// The most characters that a tile shows of a key, of a value and of any other command.
+const KEY_CHARS: usize = 12;
+const VALUE_CHARS: usize = 8;
+const COMMAND_CHARS: usize = 14;
+
+/// Returns a color's class in `tokens.css`.
+pub(crate) fn hue(color: Color) -> &'static str {
+    match color {
+        Color::Teal => "hue teal",
+        Color::Amber => "hue amber",
+        Color::Blue => "hue blue",
+        Color::Pink => "hue pink",
+        Color::Lime => "hue lime",
+        Color::Violet => "hue violet",
+        Color::Red => "hue red",
+        Color::Green => "hue green",
+    }
+}
+
+/// Shortens a label, and splits it where it may wrap.
+pub(crate) fn halves(label: &Label) -> [String; 2] {
+    match label {
+        Label::Put { key, value } => {
+            [shortened(key, KEY_CHARS), format!("={}", shortened(value, VALUE_CHARS))]
+        }
+        Label::Other(text) => {
+            let text = shortened(text, COMMAND_CHARS);
+            let (verb, rest) = text.split_at(text.find(' ').unwrap_or(text.len()));
+            [verb.to_owned(), rest.to_owned()]
+        }
+    }
+}
+
+/// Draws a label as code.
+pub(crate) fn code(label: &Label) -> Html {
+    let [first, second] = halves(label);
+    html! { <code><span>{ first }</span><span>{ second }</span></code> }
+}
+
+/// Draws a followed write within a line of text.
+pub(crate) fn chip(write: &WriteView, is_unsynced: bool) -> Html {
+    html! { <code class={classes!("chip", hue(write.color), is_unsynced.then_some("unsynced"))}>{ halves(&write.label).concat() }</code> }
+}
+
+/// Draws the result of a request, or that the client still waits.
+pub(crate) fn outcome(outcome: Option<Outcome>) -> Html {
+    let class = match outcome {
+        None => "knows",
+        Some(Outcome::Acknowledged) => "knows agreed",
+        Some(Outcome::Failed | Outcome::Unknown) => "knows broken",
+    };
+    html! { <span {class}>{ words::client_outcome(outcome).html() }</span> }
+}
+
+/// Estimates the width of a text in ems. Measuring would force a layout in every frame.
+pub(crate) fn ems(text: &str) -> f64 {
+    let width = |character| match character {
+        ' ' | '\u{202f}' | 'i' | 'l' | 't' | 'r' | 'f' | '.' | ',' => 0.36,
+        '\u{2e80}'.. => 1.0,
+        _ => 0.63,
+    };
+    text.chars().map(width).sum()
+}
+
+/// Returns the first text that fits in a width, or else the last.
+pub(crate) fn fitting<const N: usize>(texts: [String; N], width: f64) -> String {
+    let at = texts.iter().position(|text| ems(text) <= width).unwrap_or(N - 1);
+    texts.into_iter().nth(at).unwrap_or_default()
+}
