@@ -1,6 +1,7 @@
 // node tests/bench/pace.mjs DIST_DIR…: measures release builds of the web app in turn, so that they can be compared.
 //
-//   first visit   milliseconds until the cluster is drawn, over a link of 9 Mbit/s with 60 ms round trips
+//   first paint   milliseconds until the headline and the still picture, over a link of 9 Mbit/s with 60 ms round trips
+//   first visit   milliseconds until the live cluster is drawn, over the same link
 //   25 servers    simulated seconds per real second at ×1, with 200 writes a second
 
 import { readFile, readdir } from "node:fs/promises";
@@ -18,7 +19,7 @@ const PLAYED_MS = 8_000;
 /** Serves a site with gzip. All responses share one link; the browser's own throttling would not cover workers. */
 async function serveSlowly(directory) {
   const files = new Map();
-  for (const name of await readdir(directory)) files.set(name, gzipSync(await readFile(join(directory, name)), { level: 9 }));
+  for (const name of await readdir(directory)) if (name !== "docs") files.set(name, gzipSync(await readFile(join(directory, name)), { level: 9 }));
   let freeAt = 0;
   const server = createServer(async (request, response) => {
     const name = request.url.slice(1) || "index.html";
@@ -39,10 +40,17 @@ async function serveSlowly(directory) {
   return { address: `http://127.0.0.1:${server.address().port}/`, close: () => server.close() };
 }
 
+async function firstPaint(context, address) {
+  const page = await context.newPage();
+  await page.goto(address, { waitUntil: "commit" });
+  await moment(3_000);
+  return page.evaluate(() => performance.getEntriesByName("first-contentful-paint")[0].startTime);
+}
+
 async function firstVisit(context, address) {
   const page = await context.newPage();
   await page.addInitScript(() => {
-    const note = () => document.querySelector(".node") && (window.drawnAt ??= performance.now());
+    const note = () => document.querySelector("[data-layout] .node") && (window.drawnAt ??= performance.now());
     new MutationObserver(note).observe(document, { subtree: true, childList: true });
   });
   await page.goto(address, { waitUntil: "commit" });
@@ -68,7 +76,7 @@ if (directories.length === 0) {
   process.exit(2);
 }
 const sites = await Promise.all(directories.map(serveSlowly));
-for (const [name, measure, digits] of [["first visit", firstVisit, 0], ["25 servers", pace, 2]]) {
+for (const [name, measure, digits] of [["first paint", firstPaint, 0], ["first visit", firstVisit, 0], ["25 servers", pace, 2]]) {
   const results = sites.map(() => []);
   for (let round = 0; round < ROUNDS; round += 1) {
     for (const [at, { address }] of sites.entries()) {

@@ -69,7 +69,7 @@ async function opening(address) {
 }
 
 /** Frames of a cluster under load: the main thread's work from one animation frame to the next. */
-async function frames(address, name, cluster, rate, speed) {
+async function frames(address, name, cluster, rate, speed, panel) {
   return visit(address, async (visitor, browser) => {
     const lines = [
       `cluster ${cluster} seed=1 latency=2ms..20ms`,
@@ -78,6 +78,7 @@ async function frames(address, name, cluster, rate, speed) {
     await visitor.call("load", lines.join("\n"));
     await visitor.call("play", 1);
     await visitor.leader();
+    await visitor.show(panel);
     await visitor.call("play", speed);
     await moment(1_000);
     await browser.startTracing(visitor.page, {
@@ -102,6 +103,7 @@ function workPerFrame(events) {
   return {
     frames: total.length,
     p50_ms: quantile(total, 0.5),
+    p95_ms: quantile(total, 0.95),
     p99_ms: quantile(total, 0.99),
     script_p50_ms: quantile(script, 0.5),
     script_p99_ms: quantile(script, 0.99),
@@ -130,13 +132,13 @@ function perFrame(starts, events) {
 
 const CASES = [
   { name: "open", measure: opening },
-  { name: "frame/25", measure: (address) => frames(address, "25-servers", "etcd nodes=25", 100, "1/10") },
-  { name: "frame/101", measure: (address) => frames(address, "101-servers", "etcd nodes=101", 100, "1/10") },
-  { name: "frame/five/etcd", measure: (address) => frames(address, "five/etcd", "etcd nodes=5", 200, 1) },
-  {
-    name: "frame/five/zookeeper",
-    measure: (address) => frames(address, "five/zookeeper", "zookeeper nodes=5 tickTime=500ms", 200, 1),
-  },
+  { name: "frame/25", measure: (address) => frames(address, "25-servers", "etcd nodes=25", 100, "1/10", "Logs") },
+  { name: "frame/101", measure: (address) => frames(address, "101-servers", "etcd nodes=101", 100, "1/10", "Logs") },
+  ...[["etcd", "etcd nodes=5", "Logs"], ["zookeeper", "zookeeper nodes=5 tickTime=500ms", "Ensemble"]].flatMap(([engine, cluster, logs]) =>
+    ["Storage", "Messages", logs].map((panel) => ({
+      name: `frame/five/${engine}/${panel}`,
+      measure: (address) => frames(address, `five/${engine}/${panel}`, cluster, 200, 1, panel),
+    }))),
 ];
 
 const server = await serve(resolve(directory));

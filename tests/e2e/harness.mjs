@@ -319,8 +319,6 @@ export class Visitor {
     const before = await exchanges.count();
     await this.page.locator("#prompt").fill(line);
     await this.page.locator("#prompt").press("Enter");
-    // The first write opens the write path in place of the console.
-    await this.drawer("console");
     const exchange = exchanges.nth(before);
     await exchange.locator(".said").waitFor({ timeout: PATIENCE_MS });
     return exchange.locator(".said").innerText();

@@ -27,7 +27,8 @@ async function welcome({ page }) {
   check(count <= 20, `Welcome has ${count} controls`);
   const bottom = await page.locator(".doors").evaluate((doors) => doors.getBoundingClientRect().bottom);
   check(bottom <= LAPTOP.viewport.height, "the entry points need no scrolling");
-  await until("the marked key and value", async () => (await page.locator(".dump mark:not(.byte)").allInnerTexts()).join("") === "greetinghello");
+  await page.locator(".inside .database .tile.hue", { hasText: "greeting=hello" }).waitFor();
+  check(await page.locator(".side").evaluate((side) => side.scrollHeight <= side.clientHeight), "Storage needs no scrolling");
   await button(page, "Crash the leader").click();
   await says("The write survived");
   await page.getByRole("button", { name: /^Restart n/ }).click();
@@ -38,6 +39,36 @@ async function welcome({ page }) {
   await page.locator("[data-drawer=console]").click();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
   await page.getByText("Speed ×1/10").waitFor();
+}
+
+async function quorum({ page }) {
+  const says = (text) => page.locator(".phase", { hasText: text }).waitFor();
+  await says("The write is committed");
+  await button(page, "Crash the leader").click();
+  await button(page, "Crash another").click();
+  await says("Without a quorum");
+  await button(page, "Write a key").click();
+  await page.locator(".client-card", { hasText: /hola.*timed out/ }).waitFor();
+  same(await page.locator(".node .value").allTextContents(), ["hello"], "the value of the last server");
+  await page.getByRole("button", { name: /^Restart n/ }).click();
+  await says("is the new leader");
+}
+
+async function still(context, address) {
+  const page = await context.newPage();
+  await page.route("**/*.wasm", () => {});
+  await page.goto(address, { waitUntil: "commit" });
+  await page.getByRole("heading", { name: "Crash an etcd cluster" }).waitFor();
+  same(await page.locator("#shell .node").count(), 3, "servers in the still picture");
+}
+
+async function manual({ page }, context) {
+  const [docs] = await Promise.all([context.waitForEvent("page"), page.locator(".top > a", { hasText: "Documentation" }).click()]);
+  await link(docs, "Read a Kubernetes snapshot").click();
+  await link(docs, "CLI reference").first().click();
+  await docs.locator("main #verify").waitFor();
+  await link(page, "Recover a deleted object").click();
+  await page.getByRole("tab", { name: "Objects" }).waitFor();
 }
 
 async function addresses(visitor, context, address) {
@@ -86,12 +117,16 @@ async function bugStory({ page }) {
   await link(page, "Catch a consensus bug").click();
   await page.locator(".top .bug", { hasText: "vote-without-log-check" }).waitFor();
   await page.locator(".way li:last-child button").click();
-  await page.locator(".violation", { hasText: "R11" }).waitFor();
+  await page.locator(".violation", { hasText: "R4" }).waitFor();
   await button(page, "Find a minimal reproduction").click();
   await page.getByText(/the minimal reproduction has \d+ steps/).waitFor({ timeout: 120_000 });
   await button(page, "When did it become inevitable?").click();
   await button(page, "Go there").click({ timeout: 120_000 });
   await page.locator(".timeline[data-earlier=true]").waitFor();
+  await button(page, "Back to now").click();
+  await button(page, "Find a minimal reproduction").first().click();
+  await button(page, "Open it").click({ timeout: 120_000 });
+  await page.locator(".drawer", { hasText: /is violated|are violated/ }).locator(".reproduction", { hasText: "bug vote-without-log-check" }).waitFor();
 }
 
 async function workbench(visitor) {
@@ -183,10 +218,13 @@ async function looks(visitor, screen) {
 
 export const layouts = [
   { claim: "Welcome has at most 20 controls, writes once, survives a crash and leads to the workbench", journey: true, test: (place) => visit(place, welcome, LAPTOP) },
+  { claim: "Welcome loses its quorum with a second crash, and gets it back", test: (place) => visit(place, quorum) },
+  { claim: "Welcome's headline and picture need no WebAssembly", test: ({ address }) => inWindow((context) => still(context, address)) },
+  { claim: "Welcome leads to the documentation and to the Kubernetes sample", test: (place) => visit(place, manual) },
   { claim: "stories, the gallery and Welcome have addresses that survive a reload and Back", journey: true, test: (place) => visit(place, (visitor, context) => addresses(visitor, context, place.address)) },
   { claim: "the workbench has at most 32 controls, draws two sides, and has actions next to the server", journey: true, test: (place) => visit(place, workbench, LAPTOP) },
   { claim: "a shared link restores time, server, tab and console", test: (place) => visit(place, restored) },
-  { claim: "the third entry point leads to the violation and to both searches", test: (place) => visit(place, bugStory) },
+  { claim: "the last entry point leads to the violation and to both searches", test: (place) => visit(place, bugStory) },
   { claim: "a violation pauses the workbench and opens the invariants", test: (place) => at(place, "#workbench", violation) },
   {
     claim: "Safari's users are told once that it may delete saved clusters, and are offered the file",

@@ -40,7 +40,7 @@ async function followed(context, lab, printed) {
   await page.locator(".guest", { hasText: "watches" }).waitFor();
   check((await visitor.type("get lock")).includes("mine"), "the console reads what the program wrote");
   await visitor.show("Logs");
-  await page.locator(".logs-row .applied").first().waitFor();
+  await page.locator(".logs-row .done").first().waitFor();
   await picture(visitor, "desktop-light", "live");
   await watch.body.cancel();
   const foreign = await fetch(new URL("do", address), { method: "POST", body: "crash all", headers: { origin: "http://other.example" } });

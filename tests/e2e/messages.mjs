@@ -1,4 +1,5 @@
-// Tests selecting, holding, duplicating and dropping messages in the cluster view, with pointer and keyboard.
+// Tests selecting, holding, duplicating and dropping messages in the cluster view, with pointer and keyboard,
+// and the diagram of past messages.
 
 import { check, moment, same, until } from "./harness.mjs";
 import { accessible, picture, onEveryScreen } from "./looks.mjs";
@@ -29,7 +30,43 @@ async function underWay(visitor) {
   return message;
 }
 
+const FAILOVER = `cluster etcd nodes=3 seed=14 pre-vote=false latency=10ms..10ms sync=4ms..4ms
+2s on n1 put color <b>red
+3s crash n1
+`;
+
+async function diagram(visitor) {
+  const { page } = visitor;
+  await visitor.call("load", FAILOVER);
+  await visitor.goTo(4_400);
+  await visitor.show("Messages");
+  await page.locator(".client-card[data-server=n1]", { hasText: /<b>red.*OK/ }).waitFor();
+  same(await page.locator(".node .value").allTextContents(), ["<b>red", "<b>red"], "the values of the running servers");
+  same(await page.locator(".tally .vote").allTextContents(), ["✓n3", "✓n2", "n1"], "the votes");
+  // The last of these arrows is the vote that n3 got.
+  const onVote = await page.locator(".roll .hop.m-vote").evaluate((path) => {
+    const [, ...ends] = [...path.getAttribute("d").matchAll(/M(\d+) (\d+)L(\d+) (\d+)/g)].at(-1).map(Number);
+    const { left, top } = path.ownerSVGElement.getBoundingClientRect();
+    return [left + (ends[0] + ends[2]) / 2, top + (ends[1] + ends[3]) / 2];
+  });
+  await page.mouse.click(...onVote);
+  await page.locator(".read", { hasText: "You have my vote." }).waitFor();
+  await page.locator(".picked", { hasText: "You have my vote." }).waitFor();
+  await visitor.node("n3", "a candidate again", (node) => node.role === "candidate");
+  await page.locator(".roll").press("ArrowLeft");
+  await page.locator(".read", { hasText: "Vote for me?" }).waitFor();
+}
+
 export const messages = [
+  { claim: "Messages keeps an election visible, and a click goes to a vote", journey: true, test: (place) => visit(place, diagram) },
+  ...onEveryScreen("Messages fits the screen and breaks no accessibility rule", async (visitor, screen) => {
+    await visitor.call("load", FAILOVER);
+    await visitor.goTo(4_400);
+    await visitor.show("Messages");
+    await visitor.page.locator(".roll .hop.m-vote").waitFor();
+    await picture(visitor, screen, "messages-2-diagram");
+    await accessible(visitor, "the diagram");
+  }),
   {
     claim: "a message is picked up, held, doubled and lost",
     test: (place) =>

@@ -120,7 +120,7 @@ export const panels = [
         await visitor.hurry();
         await visitor.drawer("write");
         const heading = visitor.page.locator(".trail h2");
-        for (const [line, kind] of [["put a 1", "Write"], ["get a", "Read"], ["endpoint status", "Request"]]) {
+        for (const [line, kind] of [["put a 1", "Write"], ["get a", "Write"], ["endpoint status", "Request"]]) {
           await visitor.output(line);
           await until(line, async () => (await heading.textContent()) === `${kind} path`);
         }

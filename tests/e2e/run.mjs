@@ -29,6 +29,7 @@ import { pictures } from "./pictures.mjs";
 import { sources } from "./sources.mjs";
 import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
+import { workbench } from "./workbench.mjs";
 import { zookeeper } from "./zookeeper.mjs";
 import { firefox, inFirefox } from "./firefox.mjs";
 
@@ -41,7 +42,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [firefox, stories, looks, languages, layouts, sources, live, moments, pictures, panels, storage, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [firefox, stories, looks, languages, layouts, sources, live, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

@@ -87,7 +87,9 @@ async function figures(visitor, screen) {
   const paper = ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333", "1114455666"];
   await until("the logs of Figure 7", async () => (await page.evaluate(terms)).join() === paper.join());
   await page.locator("#server-n7").click();
-  await reads(page, ".logs .forecast", /Could n7 win an election\?Yes.*it gets 5 votes and needs 4/);
+  await reads(page, ".logs .forecast", /Could n7 win an election\?No.*n7 is down/);
+  await page.locator("#server-n3").click();
+  await reads(page, ".logs .forecast", /Could n3 win an election\?Yes/);
   await looked(visitor, screen, "figure-7");
   await page.evaluate(() => (location.hash = "#figure-7/5"));
   await reads(page, "main:has([data-arrived=true]) .say", "n1 wins term 8");
@@ -97,9 +99,9 @@ async function figures(visitor, screen) {
   await reads(page, ".told", "commits entry 9 and returns OK");
   await visitor.choose("cluster", "Compare with the fix");
   await reads(page, ".notice", "Two runs at the same simulated time");
-  await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: .*R10.*1 acknowledged/);
-  await reads(page, ".beside article:nth-child(2)", /Without the bug.*No invariant is violated.*0 acknowledged/);
-  await page.locator(".beside .terms .applied.differs").first().waitFor();
+  await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: .*R10.*→ OK/);
+  await reads(page, ".beside article:nth-child(2)", /Without the bug.*No invariant is violated.*→ waiting/);
+  await page.locator(".beside .terms .done.differs").first().waitFor();
   await looked(visitor, screen, "figure-8");
   await button(page, "Back to one run").click();
   await page.locator(".beside").waitFor({ state: "detached" });

@@ -14,6 +14,7 @@ mod install;
 mod instructions;
 mod kubernetes;
 mod lint;
+mod manual;
 mod names;
 mod peers;
 mod process;

@@ -115,7 +115,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
         let (one, other) = (site(&folder, "one"), site(&folder, "other"));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 11);
+        assert_eq!(one.len(), 10);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
     }
 }

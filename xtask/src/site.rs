@@ -1,5 +1,5 @@
 //! Builds the static site. Trunk does the build, and then calls `cargo xtask finish-site` (`[[hooks]]` in Trunk.toml)
-//! to add the gallery, the style sheet and the translations.
+//! to add the gallery, the style sheet, the documentation and the translations.
 
 use std::env;
 use std::fs;
@@ -72,6 +72,7 @@ pub(crate) fn finish() -> Result<ExitCode, Failure> {
         let page = folder.join(DOCUMENT);
         fs::write(&page, crate::dist::with_project(&fs::read_to_string(&page)?, &address)?)?;
     }
+    crate::manual::add(&folder)?;
     words::site::add_languages(&folder)?;
     Ok(ExitCode::SUCCESS)
 }

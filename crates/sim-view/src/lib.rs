@@ -9,7 +9,9 @@ pub mod invariant;
 pub mod search;
 pub mod timeline;
 
+mod annotations;
 mod cluster;
+mod diagram;
 mod directory;
 mod ensemble;
 mod external;
@@ -30,11 +32,13 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::base::{Node, Outcome, RecordPosition, RequestKind, Role, Timer, Tone};
 
+pub use annotations::{Annotations, Client, ClientView, Reply, Tally, Value};
 pub use cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, GuessView, HighlightView,
     InvariantView, LoadView, LogLine, LossView, MessageClass, MessageView, NarrationView, NodeView,
     OperationView, WatcherView,
 };
+pub use diagram::{DiagramView, Fate, Hop, MessageCard, Party, Tag};
 pub use directory::{DirectoryView, PageUse, PagesView, SnapshotMark, TickKind, TickView};
 pub use ensemble::{Remark, Sheet, SheetKind, ZabPhase};
 pub use external::{ExternalClientView, LeaseView};
@@ -42,7 +46,7 @@ pub use history::{
     ChangeView, CompactionEffect, CompactionPhase, CompactionView, HistoryView, KeyHistory,
     SpaceView,
 };
-pub use logs::LogView;
+pub use logs::{Content, LogView};
 pub use recovery::{Rebuilt, RebuiltLog, RebuiltTree, Recovered, RecoveryView, StepKind, StepView};
 pub use server::{
     DamageView, DiskView, DroppedBy, DroppedView, EntryState, EntryView, EtcdView, FileView,
@@ -66,6 +70,12 @@ pub use znodes::{
 pub struct View {
     /// All servers and in-flight messages.
     pub cluster: ClusterView,
+    /// The values, clients and votes in the cluster picture.
+    pub annotations: Annotations,
+    /// The recent messages, if the query asked for them.
+    pub diagram: Option<DiagramView>,
+    /// The selected message.
+    pub card: Option<MessageCard>,
     /// The logs of all servers, if the query asked for them.
     pub logs: Vec<LogView>,
     /// This run and the comparison run, during a comparison.
@@ -84,11 +94,16 @@ pub struct View {
 
 /// Selects the server to show, and a window of each long list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each part is chosen independently")]
 pub struct Query {
     /// The server, or `None` for only the cluster.
     pub node: Option<Node>,
     /// Whether to include the logs of all servers or, for an ensemble, all tables.
     pub has_logs: bool,
+    /// Whether to include the recent messages.
+    pub has_diagram: bool,
+    /// The ID of the selected message.
+    pub message: Option<u64>,
     /// Whether to include the server's Ready loop.
     pub has_loop: bool,
     /// Whether to include where the server keeps its data.

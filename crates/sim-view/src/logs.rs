@@ -2,6 +2,19 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Label;
+
+/// What a log entry holds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Content {
+    /// A client's command.
+    Command(Label),
+    /// Nothing: it is a new leader's first entry.
+    Empty,
+    /// The cluster's own bookkeeping: its bootstrap, or a member's attributes.
+    Internal,
+}
+
 /// A summary of one server's log. For a stopped server, it shows what startup would read from disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogView {
@@ -13,6 +26,10 @@ pub struct LogView {
     pub stable: u64,
     /// The server's commit index.
     pub committed: u64,
+    /// The last entry that a leader has committed, whether or not this server knows.
+    pub decided: u64,
+    /// The contents of the newest entries and of the selected entry, by ascending index.
+    pub contents: Vec<(u64, Content)>,
     /// The applied index, or 0 if the server is not running.
     pub applied: u64,
     /// The index and term of the first entries that were overwritten most recently.
@@ -35,6 +52,11 @@ impl LogView {
             return (index == self.sentinel.0).then_some(self.sentinel.1);
         }
         self.terms.get(self.terms.partition_point(|(last, _)| *last < index)).map(|(_, term)| *term)
+    }
+
+    /// Returns what an entry holds, if the view has it.
+    pub fn content(&self, index: u64) -> Option<&Content> {
+        self.contents.iter().find(|(own, _)| *own == index).map(|(_, content)| content)
     }
 
     /// Appends an entry, replacing any entries at or after its index.

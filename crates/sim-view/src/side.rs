@@ -14,6 +14,8 @@ pub struct SideView {
     pub is_behind: bool,
     /// The run's servers.
     pub nodes: Vec<NodeView>,
+    /// The values, clients and votes.
+    pub annotations: crate::Annotations,
     /// The servers' logs.
     pub logs: Vec<LogView>,
     /// The numbers of acknowledged, failed and unknown operations.

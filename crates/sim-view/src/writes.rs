@@ -23,7 +23,17 @@ pub enum Label {
 impl Label {
     /// Labels a write of a value.
     pub fn put(key: &[u8], value: &[u8]) -> Label {
-        Label::Put { key: files::report::excerpt(key), value: files::report::excerpt(value) }
+        Label::Put { key: files::report::excerpt(key), value: Label::value(value) }
+    }
+
+    /// Shortens a value. A workload's values are counters with leading zeros, so their end tells them apart.
+    pub fn value(value: &[u8]) -> String {
+        match value.last_chunk::<5>() {
+            Some(end) if value.len() > 8 && value.starts_with(b"0000") => {
+                format!("…{}", files::report::excerpt(end))
+            }
+            _ => files::report::excerpt(value),
+        }
     }
 
     /// Returns the key that is set.

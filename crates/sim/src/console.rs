@@ -10,7 +10,7 @@ use phrase::{Phrase, say};
 
 use crate::base::{ClientId, Node, Outcome};
 use crate::engine::{Command, Ended};
-use crate::fault::{Fault, Restart, RestartAlone, RestartExisting};
+use crate::fault::{Fault, POINTS, Restart, RestartAlone, RestartExisting};
 use crate::scenario::{
     Action, ClientAction, ClusterSpec, Group, ParseError, Target, Verb, find_verb, read_command,
     verbs,
@@ -57,6 +57,13 @@ pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
     }
     if let Some(topic) = help_topic(line) {
         return Ok(Entered::Answered(help(world.spec(), topic)));
+    }
+    // Ignoring `--endpoints` would let another server answer.
+    if let Some(option) = line.split([' ', '=']).next().filter(|word| word.starts_with('-')) {
+        let error = say!(
+            "the option `{option}` is not simulated. To choose a server, put `on n2` before the command."
+        );
+        return Ok(Entered::Answered(Answer { error: Some(error), ..Answer::default() }));
     }
     let mut action = read_command(line, world.spec().context())?;
     if let Action::Client(ClientAction { on: on @ None, command }) = &mut action
@@ -164,6 +171,9 @@ fn help(spec: &ClusterSpec, topic: &str) -> Answer {
     }
 }
 
+/// The commands whose examples begin the help, as far as the engine has them.
+const FIRST_VERBS: [&str; 7] = ["put", "create", "get", "crash", "restart", "isolate", "ls"];
+
 fn overview(spec: &ClusterSpec) -> Phrase {
     let groups = [
         Group::Client,
@@ -180,6 +190,11 @@ fn overview(spec: &ClusterSpec) -> Phrase {
     } else {
         say!("Servers n1 to n{}. Type `help COMMAND` for details.", spec.nodes)
     };
+    all.push(&say!("\n\nFor example"));
+    let examples = FIRST_VERBS.iter().filter_map(|name| find_verb(spec.engine.engine(), name));
+    for verb in examples.filter(|verb| !is_standalone || verb.group != Group::Network).take(5) {
+        all.push(&say!("\n  {}", verb.example));
+    }
     // A single server has no network to break.
     for group in groups.into_iter().filter(|group| !is_standalone || *group != Group::Network) {
         all.push(&say!("\n\n{}", group.title()));
@@ -191,5 +206,10 @@ fn overview(spec: &ClusterSpec) -> Phrase {
 }
 
 fn about(verb: &Verb) -> Phrase {
-    say!("{}\n  {}\n  for example: {}", verb.usage, verb.help, verb.example)
+    let mut all = say!("{}\n  {}\n  for example: {}", verb.usage, verb.help, verb.example);
+    if verb.usage.contains("POINT") {
+        let names: Vec<&str> = POINTS.iter().map(|point| point.name).collect();
+        all.push(&say!("\n  POINT is one of: {}", names.join(", ")));
+    }
+    all
 }

@@ -12,6 +12,7 @@
 //!
 //! world        runs the next event, and schedules its effects as later events
 //! head         the metadata that is saved with the disks
+//! activity     what the pictures remember of a run
 //! trails       request traces
 //! trace        the record of all events, and its fingerprint
 //! client       requests, watches and sessions
@@ -57,6 +58,7 @@
 //! # Ok::<(), sim::scenario::ParseError>(())
 //! ```
 
+mod activity;
 pub mod bugs;
 pub mod check;
 pub mod client;

@@ -191,6 +191,11 @@ impl Trails {
         self.trails.iter().map(|growing| &growing.trail)
     }
 
+    /// Returns the traces of the requests that change something, oldest first.
+    pub fn changes(&self) -> impl Iterator<Item = &Trail> {
+        self.all().filter(|trail| trail.kind != RequestKind::Read)
+    }
+
     /// Returns the trace of the latest request.
     pub fn last(&self) -> Option<&Trail> {
         self.trails.back().map(|growing| &growing.trail)
@@ -232,7 +237,7 @@ impl Growing {
             TraceEvent::Booted(..)
                 if self.trail.is_committed_by_sync && self.trail.index.is_none() =>
             {
-                self.proposal = None
+                self.proposal = None;
             }
             TraceEvent::Reported(node, event) => {
                 if let Some(step) = event.log_step() {

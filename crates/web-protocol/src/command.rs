@@ -272,11 +272,18 @@ pub const STEP_EVENTS_MAX: u32 = 100_000;
 
 /// The server and the list windows that frames should contain.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each part is chosen independently")]
 pub struct Selection {
     /// A server name, such as `n1`. With `None`, frames contain only the cluster summary.
     pub node: Option<String>,
     /// Whether the logs of all servers are shown.
     pub has_logs: bool,
+    /// Whether the diagram of recent messages is shown.
+    pub has_diagram: bool,
+    /// Whether playback speeds up while the user would wait for a timer.
+    pub skips_waits: bool,
+    /// The ID of the selected message.
+    pub message: Option<u64>,
     /// Whether the server's loop is shown.
     pub has_loop: bool,
     /// Whether the server's storage is shown.

@@ -102,6 +102,8 @@ pub enum Opening {
     Fresh,
     /// From IndexedDB: every server boots from its own disk.
     Recovered(Recovery),
+    /// As the user left it to look at another run.
+    Resumed,
     /// From a link, in memory, paused at the link's point in time.
     Link {
         /// Whether the fingerprint differs from the sender's, which means that another simulator version created the

@@ -7,6 +7,7 @@ use crate::Speed;
 
 /// The playback state at the time of a frame.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is shown independently")]
 pub struct Playback {
     /// Whether the run is playing.
     pub playing: bool,
@@ -16,6 +17,8 @@ pub struct Playback {
     pub stalled: bool,
     /// Playing, but the simulation cannot keep up with this speed.
     pub behind: bool,
+    /// Playing in real time, which is faster than this speed, because only timers are running.
+    pub is_skipping: bool,
     /// Paused, but seeking to this event.
     pub replaying_to: Option<u64>,
     /// The run's range.

@@ -40,4 +40,8 @@ pub struct Finding {
     pub moments: Vec<Sample>,
     /// For [`Question::Fewest`]: the shortest scenario so far.
     pub scenario: Option<String>,
+    /// For [`Question::Fewest`]: the event at which the shortest scenario fails.
+    pub fails_at: Option<u64>,
+    /// Once done: what happens in the event that decides the failure, if one does.
+    pub cause: Option<phrase::Phrase>,
 }

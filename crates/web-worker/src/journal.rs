@@ -110,6 +110,11 @@ impl Journal {
         Some(Event::Console(lines))
     }
 
+    /// Makes the next news complete.
+    pub fn forget_what_was_told(&mut self) {
+        self.told = None;
+    }
+
     /// Returns the change counter, which determines when to store the transcript.
     pub fn changes(&self) -> u64 {
         self.changes

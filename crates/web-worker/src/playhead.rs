@@ -45,6 +45,11 @@ impl Playhead {
         self.remainder = parts % u64::from(self.speed.den);
     }
 
+    /// Advances by an amount of real time, whatever the speed.
+    pub fn advance_in_real_time(&mut self, elapsed_ns: u64) {
+        self.at_ns += elapsed_ns.min(TURN_NS_MAX);
+    }
+
     /// Moves to the world's actual time, after it fell behind or was stepped.
     pub fn move_to(&mut self, at_ns: u64) {
         *self = Self::at(at_ns, self.speed);

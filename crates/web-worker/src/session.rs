@@ -395,6 +395,19 @@ impl Session {
         self.reply_all(replies);
     }
 
+    /// Returns whether the session is stored, and its store works.
+    pub fn is_stored(&self) -> bool {
+        matches!(self.keeping, Persistence::Store(_))
+    }
+
+    /// Goes on after [`Session::leave`]. The UI has shown another run meanwhile, so it is told everything again.
+    pub fn resume(&mut self, plays: bool) {
+        self.run_mut().forget_what_was_told();
+        if plays {
+            self.run.play(None);
+        }
+    }
+
     // ---- time ----
 
     /// Runs one turn at real time `real_ns`, until `out_of_time`.

@@ -71,6 +71,7 @@ struct Shell {
     scope: DedicatedWorkerGlobalScope,
     session: RefCell<Option<Session>>,
     store: RefCell<Option<Store>>,
+    parked: RefCell<Option<opening::Parked>>,
     commands: RefCell<VecDeque<Command>>,
     selection: RefCell<Selection>,
     /// The stored session that this tab returns to, once known.
@@ -89,6 +90,7 @@ impl Shell {
             scope,
             session: RefCell::default(),
             store: RefCell::default(),
+            parked: RefCell::default(),
             commands: RefCell::default(),
             selection: RefCell::default(),
             home: Cell::new(None),

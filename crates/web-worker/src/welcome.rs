@@ -21,6 +21,10 @@ macro_rules! ensemble {
 pub fn welcome(name: &str) -> Option<&'static str> {
     match name {
         "etcd" => Some(FIRST_VISIT),
+        "etcd-5" => Some(
+            "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=1MB \
+            snapshot-count=250 catch-up=50 auto-compaction=10000\n",
+        ),
         "zookeeper" => Some(include_str!("../../../www/scenarios/zookeeper.scn")),
         "ensemble-3" => Some(ensemble!(3)),
         "ensemble-5" => Some(ensemble!(5)),

@@ -58,14 +58,15 @@ pub(super) fn messages() -> Result<Vec<Message>, Failure> {
     Ok(all)
 }
 
-/// Returns the texts in index.html: the title, the link preview, and the paragraphs shown before the app starts.
+/// Returns the texts in index.html: the title, the link preview, and what is shown before the app starts.
 pub(super) fn in_document(page: &str) -> impl Iterator<Item = &str> {
     const METAS: [&str; 4] = ["\"description\"", "og:title", "og:description", "og:image:alt"];
     page.lines().filter_map(|line| {
         if METAS.iter().any(|name| line.contains(name)) {
             return line.split_once("content=\"")?.1.split('"').next();
         }
-        let (before, _) = line.split_once("</title>").or_else(|| line.split_once("</p>"))?;
+        let (before, _) =
+            ["</title>", "</h1>", "</p>"].iter().find_map(|end| line.split_once(end))?;
         before.rsplit('>').next()
     })
 }
@@ -107,7 +108,7 @@ fn message(arguments: TokenStream, file: &str, is_fixed: bool) -> Option<Message
 }
 
 /// Recursively lists the files with an extension, sorted by path.
-pub(super) fn files_in(folder: &Path, extension: &str) -> Result<Vec<PathBuf>, Failure> {
+pub(crate) fn files_in(folder: &Path, extension: &str) -> Result<Vec<PathBuf>, Failure> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let path = entry?.path();

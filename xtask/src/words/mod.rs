@@ -10,6 +10,8 @@ mod po;
 pub(crate) mod site;
 pub(crate) mod stories;
 
+pub(crate) use english::files_in;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;

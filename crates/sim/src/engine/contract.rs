@@ -7,7 +7,7 @@ use std::ops::Range;
 use phrase::Phrase;
 
 use super::{AnswerBody, Message, Session, Subscription};
-use crate::base::{MarkKind, Node, RecordPosition, RequestKind, Tone};
+use crate::base::{MarkKind, Node, RecordPosition, RequestKind, Role, Tone};
 use crate::machine::Milestone;
 use crate::rule::MessageKind;
 use crate::scenario::error::Problem;
@@ -151,6 +151,25 @@ pub trait Packet {
     /// The message's name, its term (0 for none) and a short summary.
     fn describe(&self) -> (String, u64, Phrase);
 
+    /// Returns what the message says as a sentence, and the fields that the sentence leaves out. Without a sentence, the
+    /// message's card shows its name and summary.
+    fn wording(&self) -> Option<(Phrase, Phrase)>;
+
+    /// Returns the command of the only entry that the message carries.
+    fn command(&self) -> Option<Label>;
+
+    /// Whether the message is routine: a heartbeat, a commit notice, or the cluster's own bookkeeping.
+    fn is_routine(&self) -> bool;
+
+    /// Returns the last entry that the message carries to a follower.
+    fn last_entry(&self) -> Option<u64>;
+
+    /// Returns the last entry that the message acknowledges.
+    fn acknowledged(&self) -> Option<u64>;
+
+    /// Returns the vote that the message brings to its receiver.
+    fn ballot(&self) -> Option<Ballot>;
+
     /// The letter and caption to show in the cluster view, if the message kind is not specific enough.
     fn sign(&self) -> Option<(char, Phrase)> {
         None
@@ -234,6 +253,9 @@ pub trait Event {
     /// The timeline mark for the event, if any. An event with a mark also has a description.
     fn mark(&self) -> Option<MarkKind>;
 
+    /// Returns the role that the server has taken, with its term or election round.
+    fn role(&self) -> Option<(Role, u64)>;
+
     /// Returns how the event changed the server's storage. Only events that have a description count.
     fn storage_change(&self) -> Option<StorageChange>;
 }
@@ -282,4 +304,15 @@ pub enum LogStep {
         /// The number of revisions that the batch deleted.
         deleted: u64,
     },
+}
+
+/// A voter's answer to a candidate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ballot {
+    /// Whether it answers a pre-vote.
+    pub is_pre_vote: bool,
+    /// The candidate's term that it is for, if the message tells.
+    pub term: Option<u64>,
+    /// Whether the vote is for the receiver.
+    pub is_granted: bool,
 }

@@ -23,7 +23,9 @@ use phrase::Phrase;
 use serde::Serialize;
 
 pub(crate) use self::contract::Flags;
-pub use self::contract::{Ending, Event, Flag, LogStep, Packet, Part, Request, Segment, Warning};
+pub use self::contract::{
+    Ballot, Ending, Event, Flag, LogStep, Packet, Part, Request, Segment, Warning,
+};
 /// The state that a machine keeps about its servers outside the disk. Only etcd uses it.
 pub(crate) use self::etcd::Memory;
 /// The engine-specific workloads, exported for the workload table.
@@ -36,9 +38,10 @@ pub(crate) use self::row::{ClusterState, NoAnswer, StartContext};
 pub use self::stream::{Change, SessionState, StreamResponse, Subscription, WatchSpec};
 pub(crate) use self::stream::{compacted, digest};
 pub use self::zookeeper::Sessions;
-use crate::base::Node;
+use crate::base::{Node, Outcome};
 use crate::check::Checker;
 use crate::machine::Process;
+use crate::view::Reply;
 
 /// Why a request or a stream failed. The messages are those that the real client libraries print.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -55,6 +58,19 @@ pub enum ClientError {
     /// The client abandoned the request.
     #[error("context canceled")]
     Canceled,
+}
+
+impl ClientError {
+    fn reply(&self, outcome: Outcome) -> Reply {
+        let text = self.to_string();
+        match outcome {
+            _ if text.contains("timed out") || text.contains("deadline exceeded") => {
+                Reply::TimedOut
+            }
+            Outcome::Unknown => Reply::Lost,
+            Outcome::Acknowledged | Outcome::Failed => Reply::Failed,
+        }
+    }
 }
 
 /// Forwards a contract trait to the engine's own type.
@@ -264,6 +280,14 @@ macro_rules! engines {
         }
 
         impl AnswerBody {
+            /// Returns what the pictures show of the response. A value has no color yet.
+            pub(crate) fn reply(&self, outcome: Outcome) -> Reply {
+                match self {
+                    $(AnswerBody::$variant(reply) => $module::reply(reply),)*
+                    AnswerBody::Error(error) | AnswerBody::Unavailable(error) => error.reply(outcome),
+                }
+            }
+
             /// Returns the remaining seconds of the object that the response renews, or 0 if it is gone.
             pub(crate) fn renewed_s(&self) -> Option<u64> {
                 match self {

@@ -83,8 +83,11 @@ pub struct Engine {
     /// The stages of a startup.
     pub(crate) stages: &'static [Stage],
     /// The outline of a server's log; `None` if servers have no common log.
-    pub(crate) log: Option<fn(&mut Caches, &Machine) -> LogView>,
+    pub(crate) log: Option<Outline>,
 }
+
+/// Outlines a log, with the contents of its newest entries and of one more.
+pub(crate) type Outline = fn(&mut Caches, &Checks, &Machine, Option<u64>) -> LogView;
 
 /// What an engine may read about the whole cluster when it builds a server's view.
 pub(crate) struct ClusterState<'a> {

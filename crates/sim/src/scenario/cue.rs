@@ -16,8 +16,9 @@ use super::word::Words;
 use crate::base::Node;
 
 /// The web app's panels that a remark can refer to.
-const PANELS: [&str; 10] = [
-    "storage", "logs", "raft", "loop", "wal", "keys", "recovery", "sessions", "ensemble", "console",
+const PANELS: [&str; 11] = [
+    "storage", "messages", "logs", "raft", "loop", "wal", "keys", "recovery", "sessions",
+    "ensemble", "console",
 ];
 
 /// The `if`, `when` and `look` clauses before a remark.

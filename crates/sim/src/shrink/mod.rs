@@ -86,6 +86,11 @@ impl Shrink {
         })
     }
 
+    /// Returns the event at which the smallest scenario violates the invariant.
+    pub fn fails_at(&self) -> u64 {
+        self.broke.events
+    }
+
     /// Returns the violated invariant.
     pub fn invariant(&self) -> Invariant {
         self.invariant

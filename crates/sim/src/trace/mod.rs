@@ -23,10 +23,13 @@ pub use crate::view::timeline::{Mark, MarkKind};
 use crate::base::{ClientId, Node, Outcome};
 use crate::engine::{Command, Message, ServerEvent, WatchAnswer};
 use crate::network::LossReason;
+use crate::rule::MessageKind;
 use crate::scenario::Action;
 
 const CHUNK_RECORDS: usize = 512;
 const CHUNKS_KEPT: usize = 64;
+/// The number of chunks that a timeline keeps. They hold only records about messages.
+const MESSAGE_CHUNKS_KEPT: usize = 8;
 /// The number of notable records kept for the event log. They outlive ordinary records.
 const NOTABLE_KEPT: usize = 64;
 /// At least this many of the latest records are kept.
@@ -91,6 +94,9 @@ pub enum TraceEvent {
         to: Node,
         /// Why the message was lost.
         reason: LossReason,
+        /// The message, if it was lost before it was sent. The fingerprint does not cover it.
+        #[serde(skip)]
+        unsent: Option<Message>,
     },
     /// A transport detected that a peer is unreachable.
     Unreachable(Node, Node),
@@ -276,10 +282,13 @@ impl Trace {
         }
         if self.keeps == Keeps::Marks {
             self.marks.extend(mark::of(&record));
-            return;
+            if !is_about_message(&record.what) {
+                return;
+            }
         }
+        let kept = if self.keeps == Keeps::Marks { MESSAGE_CHUNKS_KEPT } else { CHUNKS_KEPT };
         if self.chunks.back().is_none_or(|chunk| chunk.len() == CHUNK_RECORDS) {
-            if self.chunks.len() == CHUNKS_KEPT {
+            if self.chunks.len() == kept {
                 self.chunks.pop_front();
             }
             self.chunks.push_back(Arc::new(Vec::with_capacity(CHUNK_RECORDS)));
@@ -334,4 +343,21 @@ impl Trace {
         records.reverse();
         records
     }
+}
+
+/// Whether the diagram of messages needs a record. It omits the responses to heartbeats.
+fn is_about_message(what: &TraceEvent) -> bool {
+    use TraceEvent::{Delivered, Ended, Lost, Received, Replied, Requested, Sent};
+    if let Sent { message, .. } = what {
+        return message.kind() != MessageKind::HeartbeatResponse;
+    }
+    matches!(
+        what,
+        Delivered { .. }
+            | Lost { .. }
+            | Requested { .. }
+            | Received(..)
+            | Replied(..)
+            | Ended { .. }
+    )
 }

@@ -25,7 +25,7 @@ pub(super) fn messages(world: &World) -> Vec<MessageView> {
         is_first && world.machine(flight.to).is_up()
     };
     let flights = world.network().flights().filter(is_shown).map(|(id, flight)| {
-        let (class, kind, term, label) = message(&flight.message);
+        let (class, (kind, term, label)) = (class_of(&flight.message), flight.message.describe());
         MessageView {
             id,
             from: Endpoint::Node(flight.from),
@@ -66,6 +66,11 @@ fn held_until(world: &World, flight: &Flight) -> u64 {
 /// response.
 const CLIENT_MESSAGES: u64 = 1 << 62;
 
+/// Returns the ID of a client's request or of its reply.
+pub(super) fn client_message(request: u64, is_reply: bool) -> u64 {
+    CLIENT_MESSAGES + request * 2 + u64::from(is_reply)
+}
+
 fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
     let place = (0..)
         .zip(clients.external())
@@ -75,7 +80,7 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
             Endpoint::External(place)
         });
     let server = Endpoint::Node(operation.node);
-    let id = CLIENT_MESSAGES + operation.request * 2;
+    let id = client_message(operation.request, false);
     let message = |id, from, to, class, sent_ns, arrives_ns| MessageView {
         id,
         from,
@@ -113,14 +118,11 @@ pub fn describe_message(message: &Message) -> (String, Phrase) {
     (name, says)
 }
 
-/// Returns a message's class, name, term and summary.
-fn message(message: &Message) -> (MessageClass, String, u64, Phrase) {
-    let (name, term, label) = message.describe();
-    let class = match message.part() {
+pub(super) fn class_of(message: &Message) -> MessageClass {
+    match message.part() {
         Some(Part::Response) => MessageClass::AppendResponse,
         Some(Part::Request) | None => class(message.kind()),
-    };
-    (class, name, term, label)
+    }
 }
 
 fn class(kind: MessageKind) -> MessageClass {

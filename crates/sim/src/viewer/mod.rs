@@ -3,13 +3,16 @@
 //! The cost of building a view is proportional to what it shows: long lists are limited to a [`Window`], and a
 //! [`Viewer`] caches decoded log records between views.
 
+mod annotations;
 mod clients;
+mod diagram;
 mod messages;
 mod server;
 mod storage;
 
 use files::report::Piece;
 
+use self::annotations::annotations;
 use self::clients::clients;
 use self::messages::{losses, messages};
 use crate::base::{Node, RecordPosition};
@@ -24,6 +27,7 @@ use crate::view::{
 };
 use crate::world::World;
 
+pub use self::diagram::{card, diagram};
 pub use self::messages::describe_message;
 pub use self::server::contents;
 
@@ -50,16 +54,33 @@ impl Viewer {
             let summary = cluster.nodes[node.index()].clone();
             server::server(&mut self.caches, world, node, summary, query)
         });
-        let logs = if query.has_logs { self.logs(world) } else { Vec::new() };
-        let trail = world.trails().last().cloned();
+        let logs = if query.has_logs { self.logs(world, query.entry) } else { Vec::new() };
+        let trail = world.trails().changes().last().cloned();
         let writes = world.trails().followed(&|proposal| unwritten(world, proposal));
         let storage = node.filter(|_| query.has_storage).map(|node| {
             let stage =
                 query.stage.and_then(|stage| self.startup.view(world, node, &writes, stage));
             stage.unwrap_or_else(|| storage::current(&mut self.caches, world, node, &writes))
         });
+        let named =
+            cluster.narration.as_ref().and_then(|story| story.look.as_ref()?.key.as_deref());
+        let annotations = annotations(world, &cluster.nodes, &writes, named);
+        let diagram = query.has_diagram.then(|| diagram(world));
+        let card = query.message.and_then(|id| card(world, id));
         let writes = writes.into_iter().map(|write| write.view).collect();
-        View { cluster, logs, sides: Vec::new(), server, storage, writes, trail, whole_trail: None }
+        View {
+            cluster,
+            annotations,
+            diagram,
+            card,
+            logs,
+            sides: Vec::new(),
+            server,
+            storage,
+            writes,
+            trail,
+            whole_trail: None,
+        }
     }
 
     /// Builds the summary of a comparison run.
@@ -67,11 +88,13 @@ impl Viewer {
         let operations = world.operations();
         let is_broken =
             |invariant: &InvariantView| matches!(invariant.state, State::Violated { .. });
+        let (nodes, writes) = (nodes(world), world.trails().followed(&|_| None));
         SideView {
             branch,
             is_behind: false,
-            nodes: nodes(world),
-            logs: self.logs(world),
+            annotations: annotations(world, &nodes, &writes, None),
+            nodes,
+            logs: self.logs(world, None),
             operations: [operations.acknowledged, operations.failed, operations.unknown],
             broken: invariants(world)
                 .into_iter()
@@ -105,13 +128,14 @@ impl Viewer {
         None
     }
 
-    /// Summarizes all logs. The list of voters comes from the server with the highest applied index.
-    fn logs(&mut self, world: &World) -> Vec<LogView> {
+    /// Summarizes all logs, with the contents of the newest entries and of `entry`.
+    /// The list of voters comes from the server with the highest applied index.
+    fn logs(&mut self, world: &World, entry: Option<u64>) -> Vec<LogView> {
         let Some(outline) = world.spec().engine.engine().log else { return Vec::new() };
         let voters = voters(world);
         let log = |machine: &Machine| LogView {
             is_voter: voters.contains(&machine.node()),
-            ..outline(&mut self.caches, machine)
+            ..outline(&mut self.caches, world.checks(), machine, entry)
         };
         world.machines().iter().map(log).collect()
     }

@@ -22,7 +22,7 @@ impl World {
                 }
             }
             Some(Sending::Lost(reason)) => {
-                self.note_lost(0, from, to, reason);
+                self.note_lost(0, (from, to), reason, message);
                 self.break_connection(from, to, message, reason);
             }
             None => {}
@@ -38,7 +38,7 @@ impl World {
             self.feed(to, Input::Message(message.clone()));
             self.checks.received(from, to, &message);
         } else {
-            self.note_lost(flight, from, to, LossReason::ReceiverDown);
+            self.note_lost(flight, (from, to), LossReason::ReceiverDown, &message);
             if let Some(rejection) = message.ending(Ending::Rejection, to) {
                 self.send_segment(to, from, &rejection);
             }
@@ -56,7 +56,7 @@ impl World {
         let lost = message.segment().and_then(|segment| self.network.empty(segment.connection));
         let Some(lost) = lost else { return };
         for (number, flight) in lost {
-            self.note_lost(number, flight.from, flight.to, reason);
+            self.note_lost(number, (flight.from, flight.to), reason, &flight.message);
         }
         for (from, to) in [(one, other), (other, one)] {
             let Some(reset) = message.ending(Ending::Reset, from) else { continue };
@@ -79,10 +79,10 @@ impl World {
     pub(super) fn settle_connections(&mut self) {
         let has_power = |node: Node| self.machines[node.index()].has_power();
         let settled = self.network.settle(self.now_ns, &has_power);
-        for (number, Flight { from, to, .. }) in settled.lost {
+        for (number, Flight { from, to, message, .. }) in settled.lost {
             let is_cut = self.network.is_cut(from, to);
             let reason = if is_cut { LossReason::Partition } else { LossReason::ReceiverDown };
-            self.note_lost(number, from, to, reason);
+            self.note_lost(number, (from, to), reason, &message);
         }
         for departed in settled.departed {
             self.depart(departed);

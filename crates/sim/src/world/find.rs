@@ -1,7 +1,8 @@
 //! Queries on a world: which servers are running, which is the leader, and which can reach each other.
 
 use super::World;
-use crate::base::{ClientId, Node, Role};
+use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
+use crate::engine::Operation;
 use crate::engine::{Command, Server};
 use crate::machine::{Machine, ServerStatus};
 use crate::network::Flight;
@@ -69,6 +70,26 @@ impl World {
     /// Whether nothing of interest to a user is happening. No server is starting, and no vote, snapshot, read or
     /// console request is in flight. Log entries count only if no workload is running.
     pub fn is_quiet(&self) -> bool {
+        self.is_calm()
+            && self.clients.all_pending().all(|operation| operation.client != ClientId::CONSOLE)
+    }
+
+    /// Whether a user is waiting for a timer: nothing but routine messages travels, and either no leader has a quorum
+    /// or a console request is overdue.
+    pub fn waits_for_timer(&self) -> bool {
+        const OVERDUE_NS: u64 = 150 * MILLISECOND_NS;
+        let is_overdue = |operation: &Operation| {
+            operation.client == ClientId::CONSOLE && operation.started_ns + OVERDUE_NS < self.now_ns
+        };
+        let is_leaderless = || {
+            self.up().next().is_some()
+                && !self.leader().is_some_and(|leader| self.votes_in_majority(leader))
+        };
+        (self.clients.all_pending().any(is_overdue) || is_leaderless()) && self.is_calm()
+    }
+
+    /// Whether no server is starting, and only routine messages are in flight.
+    fn is_calm(&self) -> bool {
         let is_loaded = self.clients.workloads().next().is_some();
         let is_routine = |flight: &Flight| match flight.message.kind() {
             MessageKind::Heartbeat | MessageKind::HeartbeatResponse => true,
@@ -83,7 +104,6 @@ impl World {
         let boots = |node: Node| self.status(node).is_some_and(|status| status.is_booting);
         !self.up().any(boots)
             && self.network.flights().all(|(_, flight)| is_routine(flight) || is_stalled(flight))
-            && self.clients.all_pending().all(|operation| operation.client != ClientId::CONSOLE)
     }
 
     /// Picks the server for a client that can choose: the leader for leader-only commands, else the first server that

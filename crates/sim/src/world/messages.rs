@@ -63,7 +63,7 @@ impl World {
     /// Handles a lost message. The transport notifies its server if the peer is unreachable. It also does so if a
     /// request or its response is lost for any reason, because the sender waits for the outcome.
     fn lost(&mut self, flight: u64, from: Node, to: Node, message: &Message, reason: LossReason) {
-        self.note_lost(flight, from, to, reason);
+        self.note_lost(flight, (from, to), reason, message);
         let is_silent = matches!(reason, LossReason::Chance | LossReason::ByHand);
         match message.part() {
             Some(Part::Response) => self.report_unreachable(to, from),
@@ -72,8 +72,15 @@ impl World {
         }
     }
 
-    pub(super) fn note_lost(&mut self, flight: u64, from: Node, to: Node, reason: LossReason) {
-        self.record(TraceEvent::Lost { flight, from, to, reason });
+    pub(super) fn note_lost(
+        &mut self,
+        flight: u64,
+        (from, to): (Node, Node),
+        reason: LossReason,
+        message: &Message,
+    ) {
+        let unsent = (flight == 0).then(|| message.clone());
+        self.record(TraceEvent::Lost { flight, from, to, reason, unsent });
         self.network.note_lost(Loss { at_ns: self.now_ns, flight, from, to });
     }
 

@@ -40,6 +40,7 @@ pub use narration::Guess;
 use narration::Narration;
 pub use run::CommandState;
 
+use crate::activity::Activity;
 use crate::base::{ClientId, Node};
 use crate::bugs::BugId;
 use crate::client::Clients;
@@ -72,6 +73,8 @@ pub struct World {
     open: Vec<usize>,
     trace: Trace,
     trails: Trails,
+    /// What the pictures remember, if the world belongs to a timeline.
+    pub(crate) activity: Option<Box<Activity>>,
     checks: Checks,
     bugs: Set<BugId>,
     next_action: u64,
@@ -149,6 +152,7 @@ impl World {
             open: Vec::new(),
             trace: Trace::new(spec.seed),
             trails: Trails::default(),
+            activity: None,
             next_action: 1,
             deliveries: Vec::new(),
             keeps_deliveries: false,
@@ -256,6 +260,9 @@ impl World {
             Due::SessionTimer { watcher } => self.check_session_timers(watcher),
             Due::Deadline { expectation } => self.poll(expectation, true),
         }
+        if let Some(activity) = &mut self.activity {
+            activity.end_event(self.now_ns, || self.network.groups());
+        }
         self.poll_expectations();
         if !self.narration.is_empty() {
             self.advance_story();
@@ -281,6 +288,9 @@ impl World {
     pub(super) fn record(&mut self, what: TraceEvent) {
         let record = Record { event: self.event, at_ns: self.now_ns, what };
         self.trace_requests(&record);
+        if let Some(activity) = &mut self.activity {
+            activity.observe(&record);
+        }
         self.trace.push(record);
     }
 

@@ -143,6 +143,9 @@ impl World {
 
     fn ended(&mut self, ended: &Arc<Ended>) {
         self.checks.ended(&ended.operation, &ended.answer);
+        if let Some(activity) = &mut self.activity {
+            activity.ended(ended);
+        }
         if let Some(timeout) = ended.operation.timeout {
             self.queue.cancel(timeout);
         }

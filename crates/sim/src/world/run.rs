@@ -155,6 +155,8 @@ impl World {
     /// Prepares the world for a timeline, which needs marks, server startups and only the latest notable records.
     pub(crate) fn begin_timeline(&mut self) {
         self.trace.keep_marks();
+        let loads = self.clients.workloads().map(|one| (one.client, one.load.clients()));
+        self.activity.get_or_insert_default().loads.extend(loads);
         self.machines.iter_mut().for_each(Machine::keep_starts);
         self.given = Some(Vec::new());
     }

@@ -83,6 +83,7 @@ impl World {
             open,
             trace: Trace::new(fingerprint),
             trails: Trails::default(),
+            activity: None,
             next_action,
             deliveries: Vec::new(),
             keeps_deliveries: false,

@@ -18,6 +18,9 @@ impl World {
             self.clients.workloads.clear();
         } else if self.clients.workloads.has_capacity() {
             let client = self.clients.take_numbers(command.clients());
+            if let Some(activity) = &mut self.activity {
+                activity.loads.insert(client, command.clients());
+            }
             if let Some(workload) = command.start(self, client) {
                 self.clients.workloads.insert(workload);
             }

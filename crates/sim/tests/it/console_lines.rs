@@ -2,7 +2,7 @@
 
 use crate::support::{typed, world};
 use sim::World;
-use sim::console::enter;
+use sim::console::{Entered, enter};
 use sim::engine::ENGINES;
 use sim::scenario::{Node, SECOND_NS};
 
@@ -255,4 +255,25 @@ fn restart_reports_a_server_that_is_already_running() {
 
     typed(&mut world, "crash n3");
     assert_eq!(typed(&mut world, "restart all").output, "restart all");
+}
+
+#[test]
+fn options_of_the_client_program_are_refused_and_run_nothing() {
+    let mut world = serving();
+    for line in ["--endpoints=n2:2379 put x 1", "--endpoints n2:2379 put x 1", "-w json put x 1"] {
+        let Ok(Entered::Answered(answer)) = enter(&mut world, line) else { panic!("{line} ran") };
+        let option = line.split([' ', '=']).next().unwrap();
+        assert!(!answer.ok && answer.error.unwrap().to_string().contains(option), "{line}");
+    }
+    assert_eq!(typed(&mut world, "get x").output.to_string(), "");
+}
+
+#[test]
+fn help_begins_with_examples_and_lists_the_crash_points() {
+    let mut world = serving();
+    let help = typed(&mut world, "help").output.to_string();
+    let examples: Vec<&str> = help.split("\n\n").nth(1).unwrap().lines().skip(1).collect();
+    assert_eq!(examples.len(), 5, "{help}");
+    assert!(examples.iter().all(|line| enter(&mut world, line).is_ok()), "{examples:?}");
+    assert!(typed(&mut world, "help crash").output.to_string().contains("wal-append"));
 }

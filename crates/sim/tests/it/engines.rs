@@ -31,6 +31,7 @@ const LAYERS: &[&[&str]] = &[
     &["client"],
     &["trace"],
     &["trails"],
+    &["activity"],
     &["head"],
     &["world"],
     &["viewer"],

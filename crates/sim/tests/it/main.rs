@@ -28,6 +28,7 @@ mod links;
 mod lost_writes;
 mod members;
 mod outlines;
+mod pictures;
 mod recovery;
 mod remarks;
 mod replay;

@@ -49,7 +49,7 @@ fn after_power_cut(disk: &Disk) -> Disk {
 }
 
 /// A write can stay in a run if its client got no reply and no server reported its entry.
-fn is_traced(write: &&WriteView) -> bool {
+fn is_traced(write: &WriteView) -> bool {
     write.entry.is_some() || write.outcome != Some(Outcome::Unknown)
 }
 
@@ -61,7 +61,7 @@ fn compare(tiles: &[Tile], truth: &Contents, writes: &[WriteView], what: &str) -
     for tile in tiles {
         let own = rest.split_off(..usize::try_from(tile.count).unwrap()).unwrap();
         assert_eq!((tile.first, tile.last), (own[0].0, own[own.len() - 1].0), "{what}: {tiles:?}");
-        for write in writes.iter().filter(is_traced) {
+        for write in writes.iter().filter(|write| is_traced(write)) {
             let Label::Put { value, .. } = &write.label else { continue };
             let has_it = |(_, bytes): &(u64, Bytes)| {
                 bytes.windows(value.len()).any(|part| part == value.as_bytes())
@@ -160,7 +160,8 @@ fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, w
     let own = server.log();
     assert_eq!(
         [log.sentinel, log.committed, log.applied],
-        [own.sentinel.index, own.committed, own.applied].map(Some)
+        [own.sentinel.index, own.committed, own.applied].map(Some),
+        "{what}"
     );
     assert!(
         log.entries
@@ -230,7 +231,8 @@ fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Se
     for node in memory.iter().flat_map(|tree| &tree.nodes) {
         let Label::Put { key, value } = &node.label else { panic!("{what}") };
         assert_eq!(server.value(key.as_bytes()).as_deref(), Some(value.as_bytes()), "{what}");
-        let write = writes.iter().filter(is_traced).find(|write| write.label == node.label);
+        let write =
+            writes.iter().filter(|write| is_traced(write)).find(|write| write.label == node.label);
         assert_eq!(node.write, write.map(|write| write.request), "{what}");
     }
 }

@@ -12,6 +12,7 @@ pub(crate) mod language;
 pub(crate) mod live;
 pub(crate) mod navigation;
 pub(crate) mod reader;
+pub(crate) mod replace;
 pub(crate) mod scenarios;
 pub(crate) mod searcher;
 pub(crate) mod sessions;

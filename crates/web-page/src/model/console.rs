@@ -59,6 +59,15 @@ impl Transcript {
         self.exchanges.iter().any(|line| line.id == id)
     }
 
+    /// Returns whether a request's output is an error or has more than one line.
+    pub(crate) fn is_long(&self, id: RequestId) -> bool {
+        let answer =
+            self.exchanges.iter().rfind(|line| line.id == id).and_then(|line| line.answer.as_ref());
+        answer.is_some_and(|answer| {
+            answer.error.is_some() || answer.output.to_string().trim_end().contains('\n')
+        })
+    }
+
     /// Recalls the previous history entry.
     pub(crate) fn older(&mut self) {
         let place = self.recalled.as_ref().map_or(0, |(place, _)| place + 1);

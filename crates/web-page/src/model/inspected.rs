@@ -18,6 +18,8 @@ pub(crate) enum Panel {
     Storage,
     /// The logs of all servers.
     Logs,
+    /// The space-time diagram of the messages.
+    Messages,
     /// The protocol of an ensemble.
     Ensemble,
     /// The learners and proposals of an ensemble's leader, and the configuration.
@@ -42,6 +44,7 @@ impl Panel {
         match self {
             Panel::Storage => "@tab-storage",
             Panel::Logs => "@tab-logs",
+            Panel::Messages => "@tab-messages",
             Panel::Ensemble => "@tab-ensemble",
             Panel::Leader => "@tab-leader",
             Panel::Raft => "@tab-entries",
@@ -58,6 +61,7 @@ impl Panel {
         match self {
             Panel::Storage => "storage",
             Panel::Logs => "logs",
+            Panel::Messages => "messages",
             Panel::Ensemble => "ensemble",
             Panel::Leader => "leader",
             Panel::Raft => "raft",
@@ -204,6 +208,9 @@ impl Inspected {
         Selection {
             node,
             has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble | Panel::Leader),
+            has_diagram: self.tab == Panel::Messages,
+            message: None,
+            skips_waits: false,
             has_loop: self.tab == Panel::Loop,
             has_storage: self.tab == Panel::Storage,
             stage: self.stage,

@@ -75,6 +75,8 @@ pub(crate) struct Navigation {
     pub(crate) is_scripted: bool,
     /// Whether the run gets the story layout if it turns out to have narration.
     pub(super) may_be_story: bool,
+    /// What the workbench showed of the user's saved cluster, as [`Page::screen`] describes it.
+    pub(super) own_screen: String,
 }
 
 impl Page {
@@ -112,6 +114,7 @@ impl Page {
 
     /// Shows the layout of a run that the worker is asked to open.
     pub(super) fn load(&mut self, origin: Origin, step: u32) {
+        self.note_own_screen();
         self.go(match origin {
             Origin::Demo => Layout::Welcome,
             Origin::Story(_) => Layout::Story,
@@ -121,6 +124,13 @@ impl Page {
         (self.navigation.origin, self.navigation.is_loading) = (origin, true);
         self.navigation.loads += 1;
         self.story = Story { step, ..Story::default() };
+    }
+
+    /// Remembers the view of the saved cluster before another run opens.
+    pub(super) fn note_own_screen(&mut self) {
+        if !self.in_memory() && !self.navigation.is_loading {
+            self.navigation.own_screen = self.screen();
+        }
     }
 
     /// Ends what [`Page::load`] began, whether or not the run has opened.
@@ -142,7 +152,10 @@ impl Page {
             return self.inspected.show(self.engine.inside[0]);
         }
         self.story = Story::default();
-        let is_own = matches!(opening, Opening::Fresh | Opening::Recovered(_) | Opening::Waiting);
+        let is_own = matches!(
+            opening,
+            Opening::Fresh | Opening::Recovered(_) | Opening::Resumed | Opening::Waiting
+        );
         (navigation.layout, navigation.origin) = match (opening, navigation.layout) {
             (_, gallery @ Layout::Gallery { .. }) if is_own => (gallery, Origin::User),
             (Opening::Fresh, _) if navigation.bare.is_none() => {
@@ -155,6 +168,8 @@ impl Page {
         navigation.may_be_story = matches!(opening, Opening::Scenario | Opening::Link { .. });
         if let Opening::Link { caption, .. } = opening {
             self.restore(&caption.screen);
+        } else if *opening == Opening::Resumed {
+            self.restore(&self.navigation.own_screen.clone());
         }
     }
 
@@ -185,22 +200,6 @@ impl Page {
             self.inspected.show(*tab);
         }
         self.drawer = Drawer::ALL.into_iter().find(|one| one.id() == drawer);
-    }
-
-    /// Opens the drawer that the user chose, or closes the open one.
-    pub(super) fn open_drawer(&mut self, drawer: Option<Drawer>) {
-        (self.drawer, self.chosen_drawer) = (drawer, drawer);
-        if let Some(drawer) = drawer {
-            self.offered[drawer as usize] = true;
-        }
-    }
-
-    /// Opens a drawer automatically. That happens once for each drawer, and never in place of one that the user chose.
-    pub(super) fn offer(&mut self, drawer: Drawer) {
-        let is_free = self.drawer.is_none() || self.drawer != self.chosen_drawer;
-        if is_free && !std::mem::replace(&mut self.offered[drawer as usize], true) {
-            self.drawer = Some(drawer);
-        }
     }
 }
 

@@ -4,7 +4,7 @@ use super::*;
 use crate::model::inspected::Panel;
 use crate::model::page::tests::draw;
 use crate::model::page::{PageEvent, Theme};
-use web_protocol::{Caption, Event, Recovery};
+use web_protocol::{Answer, Caption, ConsoleAnswer, ConsoleLine, Event, Recovery};
 
 fn visit(hash: &str) -> Page {
     Page::first(&Address::parse(hash), false, Theme::Auto, None)
@@ -131,7 +131,7 @@ fn a_link_of_an_earlier_release_or_with_a_strange_screen_opens() {
         let page = draw(opened(visit("#s1=x"), link(screen)), |_| {});
         assert_eq!(
             (page.navigation.layout, page.inspected.tab),
-            (Layout::Workbench, Panel::Logs),
+            (Layout::Workbench, Panel::Storage),
             "{screen}"
         );
         assert!(page.looked_at().is_some(), "{screen}");
@@ -139,13 +139,27 @@ fn a_link_of_an_earlier_release_or_with_a_strange_screen_opens() {
 }
 
 #[test]
-fn each_drawer_opens_by_itself_once() {
-    let typed = |page: Page, line: &str| page.after(PageEvent::Asked(line.into()));
-    let chosen = Page::default().after(PageEvent::Drawer(Some(Drawer::Events)));
-    assert_eq!(typed(chosen, "put a 1").drawer, Some(Drawer::Events));
-    let page = typed(Page::default(), "on n2 put get 1");
-    assert_eq!(page.drawer, Some(Drawer::WritePath));
-    let page = typed(page, "get put");
+fn drawer_of_the_console_opens_for_long_output_and_a_write_leaves_it_open() {
+    let answered = |page: Page, output: &'static str| {
+        let answer = ConsoleAnswer {
+            ok: true,
+            output: output.to_owned().into(),
+            error: None,
+            node: None,
+            took_ns: 0,
+        };
+        let line = ConsoleLine {
+            id: 7,
+            at: None,
+            line: "x".into(),
+            at_ns: 0,
+            answer: Some(answer.clone()),
+        };
+        let page = page.after(PageEvent::Worker(Event::Console(vec![line])));
+        page.after(PageEvent::Worker(Event::Reply { id: 7, result: Ok(Answer::Console(answer)) }))
+    };
+    assert_eq!(answered(Page::default(), "OK\n").drawer, None);
+    let page = answered(Page::default().after(PageEvent::Drawer(Some(Drawer::Events))), "a\n1\n");
     assert_eq!(page.drawer, Some(Drawer::Console));
-    assert_eq!(typed(typed(page.after(PageEvent::Drawer(None)), "put a 1"), "get a").drawer, None);
+    assert_eq!(answered(page, "OK\n").drawer, Some(Drawer::Console));
 }

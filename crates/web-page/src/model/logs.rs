@@ -2,14 +2,15 @@
 //!
 //! A column is a range of indices. It ends at every boundary in any log: the sentinel, the end of a term, or the
 //! stable, committed or applied index. The prefix that all servers have committed is one column. If there are too many
-//! columns, old columns are merged. If space remains, single entries get their own columns.
+//! columns, old columns are merged. If space remains, single entries get their own columns. The cluster's own
+//! bookkeeping is folded wherever it occurs.
 
-use sim_view::{EntryState, LogView};
+use sim_view::{Content, EntryState, LogView};
 
 /// Maximum number of columns.
 const COLUMNS: usize = 14;
-/// Columns when all logs are identical. Short logs are padded with empty columns.
-const CALM: usize = 6;
+/// Columns with an entry when all logs are identical. Short logs are padded with empty columns.
+const CALM: usize = 4;
 /// Columns when more entries differ than fit.
 const CROWDED: usize = 9;
 
@@ -29,19 +30,10 @@ pub(crate) enum Cell {
     Missing,
 }
 
-/// Constraints on the column layout.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Focus {
-    /// An entry that gets a column to itself.
-    pub(crate) entry: Option<u64>,
-    /// Identical entries up to this index stay collapsed.
-    pub(crate) collapsed: u64,
-}
-
-/// Divides the indices that any of the logs has into columns.
-pub(crate) fn columns(logs: &[&LogView], focus: Focus) -> Vec<Column> {
-    let mut columns = between_edges(logs, focus.entry);
-    let is_pointed = |(first, last): Column| first == last && focus.entry == Some(first);
+/// Divides the indices that any of the logs has into columns. The `pointed` entry gets a column to itself.
+pub(crate) fn columns(logs: &[&LogView], pointed: Option<u64>) -> Vec<Column> {
+    let mut columns = between_edges(logs, pointed);
+    let is_pointed = |(first, last): Column| first == last && pointed == Some(first);
     let is_settled = |column: &&Column| is_identical(logs, **column) && !is_pointed(**column);
     let settled = columns.iter().take_while(is_settled).count();
     if settled > 1 {
@@ -56,34 +48,87 @@ pub(crate) fn columns(logs: &[&LogView], focus: Focus) -> Vec<Column> {
         let at = pairs().position(is_plain).or_else(|| pairs().position(joins)).unwrap_or(0) + 1;
         columns[at].1 = columns.remove(at + 1).1;
     }
-    split(&mut columns, logs, focus.collapsed);
+    split(&mut columns, logs, pointed);
     columns
 }
 
 /// Gives entries a column each: those that differ, and then the newest ones.
-fn split(columns: &mut Vec<Column>, logs: &[&LogView], collapsed: u64) {
+fn split(columns: &mut Vec<Column>, logs: &[&LogView], pointed: Option<u64>) {
+    let is_fold = |column: &Column| is_folded(logs, *column) && pointed != Some(column.1);
     let hidden =
         columns.iter().filter(|one| differs(logs, **one)).map(|(first, last)| last - first);
     let needed = hidden.fold(columns.len() as u64, u64::saturating_add);
     let room = usize::try_from(needed).ok().filter(|needed| *needed <= COLUMNS).unwrap_or(CROWDED);
-    while columns.len() < room.max(CALM) {
-        let is_folded = |(first, last): &Column| first < last && *last > collapsed.max(1);
-        let differing = columns.iter().rposition(|one| is_folded(one) && differs(logs, *one));
-        let Some(&(_, end)) = columns.last() else { return };
-        match differing.or_else(|| columns.iter().rposition(is_folded)) {
-            Some(at) => {
-                let last = columns[at].1;
-                columns[at].1 -= 1;
-                columns.insert(at + 1, (last, last));
+    loop {
+        columns.dedup_by(|next, fold| {
+            let joins = is_fold(fold)
+                && is_fold(next)
+                && is_internal(logs, *next)
+                && !differs(logs, *fold)
+                && !differs(logs, *next);
+            fold.1 = if joins { next.1 } else { fold.1 };
+            joins
+        });
+        let is_calm =
+            columns.iter().filter(|one| !is_fold(one)).count() >= CALM || columns.len() >= COLUMNS;
+        let can_split = |one: &Column| one.0 < one.1 && !is_internal(logs, *one);
+        let differing = columns.iter().rposition(|one| can_split(one) && differs(logs, *one));
+        let newest = || columns.iter().rposition(|one| newest_command(logs, *one).is_some());
+        let (Some(&(_, end)), differing) =
+            (columns.last(), differing.filter(|_| columns.len() < room || !is_calm))
+        else {
+            return;
+        };
+        match (differing, newest()) {
+            (Some(at), _) => cut(columns, at, columns[at].1),
+            _ if is_calm || end == u64::MAX => return,
+            (None, Some(at)) => {
+                cut(columns, at, newest_command(logs, columns[at]).unwrap_or(columns[at].1));
             }
-            None if columns.len() < CALM && end < u64::MAX => columns.push((end + 1, end + 1)),
-            None => return,
+            (None, None) => columns.push((end + 1, end + 1)),
         }
     }
 }
 
+/// Gives an index in a column its own column.
+fn cut(columns: &mut Vec<Column>, at: usize, index: u64) {
+    let (first, last) = columns[at];
+    let parts = [(first, index - 1), (index, index), (index.saturating_add(1), last)];
+    let parts = parts
+        .into_iter()
+        .enumerate()
+        .filter(|(part, (first, last))| first <= last && (*part < 2 || index < *last));
+    columns.splice(at..=at, parts.map(|(_, column)| column));
+}
+
+fn content<'a>(logs: &[&'a LogView], index: u64) -> Option<&'a Content> {
+    logs.iter().find_map(|log| log.content(index))
+}
+
+/// Finds the newest entry of a wide column that is known and is no bookkeeping.
+fn newest_command(logs: &[&LogView], (first, last): Column) -> Option<u64> {
+    let known = (first..=last).rev().map_while(|index| Some((index, content(logs, index)?)));
+    known
+        .filter(|(_, content)| first < last && **content != Content::Internal)
+        .map(|(index, _)| index)
+        .next()
+}
+
+/// Returns whether every log has only the cluster's own bookkeeping in a column.
+fn is_internal(logs: &[&LogView], (first, last): Column) -> bool {
+    (first..=last).rev().all(|index| {
+        content(logs, index).is_some()
+            && logs.iter().filter_map(|log| log.content(index)).all(|own| *own == Content::Internal)
+    })
+}
+
+/// Returns whether a column is drawn as "…": it is bookkeeping, or many entries that all servers have committed.
+pub(crate) fn is_folded(logs: &[&LogView], column: Column) -> bool {
+    is_internal(logs, column) || column.0 < column.1 && is_identical(logs, column)
+}
+
 /// Returns whether every server has committed the entries of a column, and none has compacted or overwritten any.
-pub(crate) fn is_identical(logs: &[&LogView], column: Column) -> bool {
+fn is_identical(logs: &[&LogView], column: Column) -> bool {
     let is_same = |log: &&LogView| {
         log.committed >= column.1
             && log.sentinel.0 == 0
@@ -164,7 +209,7 @@ mod tests {
         let leader = log("1114455666");
         let logs =
             ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333"].map(log);
-        let columns = columns(&logs.each_ref(), Focus::default());
+        let columns = columns(&logs.each_ref(), None);
         assert!(
             columns
                 .into_iter()
@@ -180,11 +225,10 @@ mod tests {
     #[test]
     fn the_committed_prefix_is_one_column_unless_a_story_points_into_it() {
         let same = LogView { committed: 12, applied: 12, ..log("111222222222") };
-        let columns = |entry, collapsed| columns(&[&same, &same], Focus { entry, collapsed });
-        assert_eq!(columns(None, 0), [(1, 7), (8, 8), (9, 9), (10, 10), (11, 11), (12, 12)]);
-        assert_eq!(columns(None, 11), [(1, 11), (12, 12), (13, 13), (14, 14), (15, 15), (16, 16)]);
-        assert_eq!(columns(Some(5), 0), [(1, 4), (5, 5), (6, 9), (10, 10), (11, 11), (12, 12)]);
-        assert_eq!(columns(Some(u64::MAX), 0), columns(None, 0));
+        let columns = |entry| columns(&[&same, &same], entry);
+        assert_eq!(columns(None), [(1, 12), (13, 13), (14, 14), (15, 15), (16, 16)]);
+        assert_eq!(columns(Some(5))[..3], [(1, 4), (5, 5), (6, 12)]);
+        assert_eq!(columns(Some(u64::MAX)), columns(None));
     }
 
     #[test]
@@ -195,7 +239,7 @@ mod tests {
             ..LogView::default()
         };
         let logs: Vec<LogView> = (0..25).map(log).collect();
-        let columns = columns(&logs.iter().collect::<Vec<_>>(), Focus::default());
+        let columns = columns(&logs.iter().collect::<Vec<_>>(), None);
         assert_eq!(
             (columns.len(), columns[0], columns[COLUMNS - 1]),
             (COLUMNS, (1, 1), (9774, 9774))

@@ -4,6 +4,7 @@ pub(crate) mod address;
 pub(crate) mod card;
 pub(crate) mod completion;
 pub(crate) mod console;
+pub(crate) mod diagram;
 pub(crate) mod directory;
 pub(crate) mod engine;
 pub(crate) mod inspected;

@@ -10,7 +10,7 @@ use files::report::Piece;
 use ordered::Set;
 use phrase::Phrase;
 
-use sim_view::{MessageView, Node, NodeView, Stage, Tone, Window};
+use sim_view::{MessageCard, MessageView, Node, NodeView, Stage, Tone, Window};
 
 use web_protocol::search::Finding;
 use web_protocol::{
@@ -123,10 +123,6 @@ pub(crate) struct Page {
     pub(crate) is_embedded: bool,
     /// The open drawer of the workbench.
     pub(crate) drawer: Option<Drawer>,
-    /// The drawer that the user opened last.
-    pub(super) chosen_drawer: Option<Drawer>,
-    /// For each drawer, whether it has been open.
-    pub(super) offered: [bool; Drawer::ALL.len()],
     /// The user's place in the story.
     pub(crate) story: Story,
     /// The progress of Welcome's cluster.
@@ -180,8 +176,6 @@ impl Default for Page {
             navigation: Navigation::default(),
             is_embedded: false,
             drawer: None,
-            chosen_drawer: None,
-            offered: Default::default(),
             story: Story::default(),
             tour: Tour::default(),
             inspected: Inspected::new(Panel::Storage),
@@ -394,7 +388,7 @@ impl Page {
             PageEvent::Loading(origin, step) => self.load(origin, step),
             PageEvent::Loaded(origin) => self.loaded(&origin),
             PageEvent::Scripted => self.scripted(),
-            PageEvent::Drawer(drawer) => self.open_drawer(drawer),
+            PageEvent::Drawer(drawer) => self.drawer = drawer,
             PageEvent::Step(step) => (self.story.step, self.story.answer) = (step, None),
             PageEvent::Answer(answer) => self.story.answer = Some(answer),
         }
@@ -448,9 +442,13 @@ impl Page {
     pub(crate) fn selection(&self) -> Selection {
         let node = self.looked_at().map(|node| node.name.clone());
         match self.navigation.layout {
-            Layout::Welcome => Inspected::new(Panel::Logs).selection(node),
+            Layout::Welcome => {
+                Selection { has_logs: true, ..Inspected::new(Panel::Storage).selection(node) }
+            }
             Layout::Workbench | Layout::Gallery { .. } | Layout::Story => {
-                self.inspected.selection(node)
+                let skips_waits =
+                    self.navigation.layout == Layout::Workbench && !self.navigation.is_scripted;
+                Selection { message: self.picked, skips_waits, ..self.inspected.selection(node) }
             }
         }
     }
@@ -481,6 +479,7 @@ impl Page {
         match event {
             Event::Ready { .. } => self.worker = Worker::Running,
             Event::Engine { name, is_ensemble, version, verbs } => {
+                self.note_own_screen();
                 self.version = version.map(Rc::from);
                 self.run_engine(Engine::of(&name, is_ensemble), verbs);
             }
@@ -512,7 +511,7 @@ impl Page {
     fn opened(&mut self, opening: Opening) {
         if !matches!(opening, Opening::LinkRefused { .. }) {
             self.marked.clear();
-            self.selected = None;
+            (self.selected, self.picked) = (None, None);
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
             self.walk = Walk::default();
@@ -525,7 +524,8 @@ impl Page {
         }
         // When a link is rejected, another session opens instead. Keep the notice about the link.
         let refused = matches!(self.opening, Some(Opening::LinkRefused { .. }));
-        if !refused || !matches!(opening, Opening::Fresh | Opening::Recovered(_)) {
+        if !refused || !matches!(opening, Opening::Fresh | Opening::Recovered(_) | Opening::Resumed)
+        {
             self.opening = Some(opening);
         }
     }
@@ -533,6 +533,11 @@ impl Page {
     /// Returns the selected message while it is in flight.
     pub(crate) fn picked_message(&self) -> Option<&MessageView> {
         self.messages.iter().find(|message| Some(message.id) == self.picked)
+    }
+
+    /// Returns the selected message in words, also after it has arrived.
+    pub(crate) fn picked_card(&self) -> Option<&Rc<MessageCard>> {
+        self.scene.as_ref()?.card.as_ref().filter(|card| Some(card.hop.id) == self.picked)
     }
 
     /// Returns the message after the selected message.
@@ -600,6 +605,8 @@ impl Page {
             Err(refusal) if !self.console.knows(id) => {
                 self.refusal = Some(refusal.in_console());
             }
+            // The footer has room for one line.
+            Ok(_) | Err(_) if self.console.is_long(id) => self.drawer = Some(Drawer::Console),
             Ok(_) | Err(_) => {}
         }
     }
@@ -638,7 +645,6 @@ impl Page {
             matches!(opening, Opening::Recovered(recovery) if recovery.damaged.is_empty())
         });
         self.console_mut().asked(line);
-        self.offer(if self.engine.is_write(line) { Drawer::WritePath } else { Drawer::Console });
     }
 
     fn console_mut(&mut self) -> &mut Transcript {

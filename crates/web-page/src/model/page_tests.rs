@@ -194,5 +194,5 @@ fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
     assert!(page.scene.is_none(), "no server of etcd is described in ZooKeeper's words");
     assert_eq!(page.inspected.tab, Panel::Sessions);
     let page = speaks(page, "etcd");
-    assert_eq!(page.inspected.tab, Panel::Logs);
+    assert_eq!(page.inspected.tab, Panel::Storage);
 }

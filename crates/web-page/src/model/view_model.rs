@@ -6,9 +6,9 @@ use std::rc::Rc;
 
 use sim_view::invariant::Violation;
 use sim_view::{
-    ClientsView, ClusterView, Condition, ExpectationView, InvariantView, LogLine, LogView,
-    NarrationView, Node, NodeView, Role, ServerView, SideView, StorageView, Trail, View, WalView,
-    WriteView,
+    Annotations, ClientsView, ClusterView, Condition, DiagramView, ExpectationView, InvariantView,
+    LogLine, LogView, MessageCard, NarrationView, Node, NodeView, Role, ServerView, SideView,
+    StorageView, Trail, View, WalView, WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -30,6 +30,12 @@ pub(crate) struct ViewModel {
     pub(crate) tick_ns: u64,
     /// The servers, in the order of their numbers.
     pub(crate) nodes: Rc<Vec<NodeView>>,
+    /// The values, clients and votes in the cluster picture.
+    pub(crate) annotations: Rc<Annotations>,
+    /// The recent messages, if a panel shows them.
+    pub(crate) diagram: Option<Rc<DiagramView>>,
+    /// The selected message.
+    pub(crate) card: Option<Rc<MessageCard>>,
     /// The servers' logs, if a panel shows them.
     pub(crate) logs: Rc<Vec<LogView>>,
     /// This run and another one, while they are compared.
@@ -79,13 +85,27 @@ pub(crate) struct Depth {
 impl ViewModel {
     /// Splits a frame into parts, reusing the unchanged parts of `before`.
     pub(crate) fn after(before: Option<&ViewModel>, picture: ViewFrame) -> ViewModel {
-        let View { cluster, logs, sides, server, storage, writes, trail, whole_trail } =
-            picture.view;
+        let View {
+            cluster,
+            annotations,
+            diagram,
+            card,
+            logs,
+            sides,
+            server,
+            storage,
+            writes,
+            trail,
+            whole_trail,
+        } = picture.view;
         let trail_before = before.and_then(|scene| scene.trail.as_ref());
         let whole_before = before.and_then(|scene| scene.whole_trail.as_ref());
         let depth_before = before.and_then(|scene| scene.server.as_ref());
         ViewModel {
             logs: keep(before.map(|scene| &scene.logs), logs),
+            annotations: keep(before.map(|scene| &scene.annotations), annotations),
+            diagram: diagram.map(|now| keep(before.and_then(|scene| scene.diagram.as_ref()), now)),
+            card: card.map(|now| keep(before.and_then(|scene| scene.card.as_ref()), now)),
             sides: Rc::new(sides),
             server: server.map(|server| Depth::after(depth_before, server, storage)),
             writes: keep(before.map(|scene| &scene.writes), writes),
@@ -120,6 +140,9 @@ impl ViewModel {
             bugs: keep(before.map(|scene| &scene.bugs), cluster.bugs),
             voters: keep(before.map(|scene| &scene.voters), cluster.voters),
             logs: Rc::default(),
+            annotations: Rc::default(),
+            diagram: None,
+            card: None,
             sides: Rc::default(),
             server: None,
             writes: Rc::default(),

@@ -9,8 +9,6 @@ use super::view_model::{Part, ViewModel};
 /// What Welcome remembers of earlier frames.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Tour {
-    /// The last index before the first write.
-    pub(crate) bootstrap: Option<u64>,
     /// Whether a write was acknowledged before the last crash.
     has_written: bool,
     /// The server that crashed last.
@@ -28,6 +26,8 @@ pub(crate) enum Phase {
     /// This server is down, and there is no leader.
     Down(Node),
     Campaign(Node),
+    /// Only this server is up.
+    NoQuorum(Node),
     /// The new leader, and whether a write was acknowledged before the crash.
     NewLeader(Node, bool),
     Rejoining(Node),
@@ -37,8 +37,7 @@ pub(crate) enum Phase {
 impl Tour {
     pub(super) fn follow(&mut self, scene: &ViewModel) {
         let trail = scene.trail.as_deref();
-        self.bootstrap = self.bootstrap.or(trail.and_then(|trail| trail.index?.checked_sub(1)));
-        match down(scene) {
+        match down(scene).next() {
             Some(node) => self.crashed = Some(node),
             None => {
                 self.has_written |=
@@ -48,9 +47,14 @@ impl Tour {
     }
 
     pub(crate) fn phase(self, scene: &ViewModel) -> Phase {
+        if let (Some(_), Some(last)) =
+            (down(scene).nth(1), scene.nodes.iter().find(|node| !Part::of(node).is_gone()))
+        {
+            return Phase::NoQuorum(last.node);
+        }
         let Some(leader) = scene.leader.and_then(|leader| scene.node(leader)) else {
             let is_candidate = |node: &&NodeView| Part::of(node).class() == Part::Candidate.class();
-            return match (self.crashed, scene.nodes.iter().find(is_candidate), down(scene)) {
+            return match (self.crashed, scene.nodes.iter().find(is_candidate), down(scene).next()) {
                 (None, ..) => Phase::FirstElection,
                 (_, Some(candidate), _) => Phase::Campaign(candidate.node),
                 (_, _, Some(node)) => Phase::Down(node),
@@ -80,7 +84,7 @@ impl Phase {
     /// Returns a speed at which the phase lasts a few seconds.
     pub(crate) fn speed(self) -> Speed {
         let den = match self {
-            Phase::FirstElection => 2,
+            Phase::FirstElection | Phase::NoQuorum(_) => 2,
             Phase::Down(_) => 5,
             Phase::Writing(_) | Phase::Campaign(_) => 50,
             Phase::Rejoining(_) => 30,
@@ -90,7 +94,7 @@ impl Phase {
     }
 }
 
-/// Finds a server that has run and is down.
-pub(crate) fn down(scene: &ViewModel) -> Option<Node> {
-    scene.nodes.iter().find(|node| Part::of(node).is_gone()).map(|node| node.node)
+/// Lists the servers that have run and are down.
+pub(crate) fn down(scene: &ViewModel) -> impl Iterator<Item = Node> {
+    scene.nodes.iter().filter(|node| Part::of(node).is_gone()).map(|node| node.node)
 }

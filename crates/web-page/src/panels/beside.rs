@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim_view::SideView;
+use sim_view::{ClientView, SideView};
 use yew::prelude::*;
 
 use crate::actions::Actions;
@@ -15,6 +15,7 @@ use super::cluster_view::{ClusterDiagram, Purpose};
 use super::glyph::role_inline;
 use super::logs::Cluster;
 use super::text::{around, button, within};
+use super::tile::halves;
 
 /// Draws both runs with the same columns, if the frame has two. `point` adds what a story highlights.
 pub(crate) fn beside(
@@ -27,13 +28,14 @@ pub(crate) fn beside(
     let scenes = [here, there].map(|side| ViewModel {
         nodes: Rc::new(side.nodes.clone()),
         logs: Rc::new(side.logs.clone()),
+        annotations: Rc::new(side.annotations.clone()),
         leader: side
             .nodes
             .iter()
             .filter(|node| Part::of(node) == Part::Leader)
             .max_by_key(|node| node.term)
             .map(|node| node.node),
-        // Only the open run has clients, sessions and a network in the frame.
+        // Only the open run has sessions and a network in the frame.
         server: None,
         trail: None,
         clients: Rc::default(),
@@ -86,7 +88,7 @@ fn logs(
     twin: &Cluster,
 ) -> Html {
     if !columns.is_empty() {
-        return cluster.table(columns, None, Some(twin));
+        return cluster.table(columns, None, Some(twin), None);
     }
     let row = |node| {
         let name = around("span", "", vec![role_inline(Part::of(node)), (&node.name).into()]);
@@ -98,5 +100,16 @@ fn logs(
 fn verdict(side: &SideView) -> Html {
     let [requests, invariants] = words::side_facts(side);
     let class = if side.broken.is_empty() { "summary holds" } else { "summary violated" };
+    // Counts would mix the story's own reads with the write that it is about.
+    let clients = &side.annotations.clients;
+    let outcome = |one: &ClientView| {
+        format!("{} → {}", halves(&one.label).concat(), words::reply(&one.reply))
+    };
+    let is_few = !clients.is_empty() && clients.iter().all(|one| one.requests == 1);
+    let requests = if is_few {
+        clients.iter().map(outcome).collect::<Vec<_>>().join(" · ")
+    } else {
+        requests
+    };
     around("p", class, vec![within("b", "", invariants), within("span", "", requests)])
 }

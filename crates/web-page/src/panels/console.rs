@@ -51,7 +51,7 @@ pub(crate) fn Console(props: &Props) -> Html {
             <div class="transcript" ref={list} role="log" tabindex="0" aria-label={words::CONSOLE.spoken()}>
                 if lines == 0 && !props.is_story { <p class="quiet">{ with_code(engine.console_hello.spoken()) }</p> }
                 { for shown.map(|exchange| html! {
-                    <Said key={exchange.id} exchange={exchange.clone()} will_end={props.playing || exchange.answer.is_some()} />
+                    <Said key={exchange.id} exchange={exchange.clone()} is_paused={!props.playing && (Some(exchange.id) == last || exchange.answer.is_none())} />
                 }) }
             </div>
             { watches(engine, &props.clients) }
@@ -62,7 +62,7 @@ pub(crate) fn Console(props: &Props) -> Html {
 /// Draws the start of the last output, shown in the footer while the console is closed.
 pub(crate) fn last_answer(transcript: &Transcript, is_playing: bool) -> Html {
     let last = transcript.exchanges.back().filter(|_| transcript.has_asked);
-    html! { <output class="last exchange">{ last.map(|exchange| reply(exchange, is_playing)) }</output> }
+    html! { <output class="last exchange">{ last.map(|exchange| reply(exchange, !is_playing)) }</output> }
 }
 
 /// Summarizes the outcomes of all client operations.
@@ -81,12 +81,16 @@ fn outcomes(clients: &ClientsView) -> Html {
     }
 }
 
+/// Scrolls to the last command. Long output is shown from its beginning.
 #[hook]
 fn use_scroll_to_end(list: &NodeRef, changed: (usize, usize, Option<u32>)) {
     let list = list.clone();
     use_effect_with(changed, move |_| {
         if let Some(list) = list.cast::<web_sys::Element>() {
             list.set_scroll_top(list.scroll_height());
+            let top = |element: &web_sys::Element| element.get_bounding_client_rect().top();
+            let hidden = list.last_element_child().map_or(0.0, |last| top(&last) - top(&list));
+            list.scroll_by_with_x_and_y(0.0, hidden.min(0.0));
         }
     });
 }
@@ -94,8 +98,8 @@ fn use_scroll_to_end(list: &NodeRef, changed: (usize, usize, Option<u32>)) {
 #[derive(Properties, PartialEq)]
 struct SaidProps {
     exchange: Exchange,
-    /// Whether the response has arrived or will arrive as the run plays.
-    will_end: bool,
+    /// Whether the command's effect waits for the run to play.
+    is_paused: bool,
 }
 
 #[component]
@@ -110,20 +114,22 @@ fn Said(props: &SaidProps) -> Html {
                 <span class="prompt">{ words::prompt(*at) }{ ">" }</span><span>{ line }</span>
                 if let Some(told) = told { <span class="took">{ told }</span> }
             </div>
-            { reply(&props.exchange, props.will_end) }
+            { reply(&props.exchange, props.is_paused) }
         </div>
     }
 }
 
-fn reply(exchange: &Exchange, will_end: bool) -> Html {
+fn reply(exchange: &Exchange, is_paused: bool) -> Html {
     let Some(answer) = &exchange.answer else {
-        let said = if will_end { words::WAITING } else { words::WAITING_PAUSED };
+        let said = if is_paused { words::WAITING_PAUSED } else { words::WAITING };
         return html! { <div class="waiting">{ said.html() }</div> };
     };
     // Some commands only echo themselves as output.
     let output = answer.output.to_string();
     let said = output.trim_end();
-    let said = if said == exchange.line.trim() { words::DONE.spoken() } else { said };
+    let done =
+        if is_paused && said.starts_with("restart") { words::RESTARTS_PAUSED } else { words::DONE };
+    let said = if said == exchange.line.trim() { done.spoken() } else { said };
     html! {
         <>
             if !answer.output.is_empty() { <pre class="said">{ said }</pre> }

@@ -30,7 +30,7 @@ pub(crate) fn drawer(actions: &Actions, page: &Page) -> Html {
         Drawer::WritePath => write_path(page),
         Drawer::Invariants => invariants::drawer(actions, page, scene),
     };
-    html! { <section id="drawer" class="drawer" aria-label={words::drawer(drawer).spoken()}>{ inside }</section> }
+    html! { <section id="drawer" class="drawer" aria-label={words::drawer(drawer).spoken()}>{ inside }{ super::grip::grip() }</section> }
 }
 
 pub(crate) fn write_path(page: &Page) -> Html {

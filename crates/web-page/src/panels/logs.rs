@@ -1,25 +1,24 @@
-//! All logs side by side: a row for each server, a column for each index, and the term in each cell.
+//! All logs side by side: a row for each server, a column for each index, and the term and command in each tile.
 
 use std::rc::Rc;
 
-use sim_view::{EntryState, LogView, Node, NodeView};
+use sim_view::{Content, EntryState, Label, LogView, Node, NodeView, WriteView};
 use yew::prelude::*;
 
-use crate::actions::language::use_language;
-use crate::model::logs::{
-    Cell, Column, Focus, cell, columns, conflicts, differs, is_identical, would_vote,
-};
+use crate::actions::{Actions, use_actions};
+use crate::model::inspected::{Detail, Panel};
+use crate::model::logs::{Cell, Column, cell, columns, conflicts, differs, is_folded, would_vote};
+use crate::model::page::PageEvent;
 use crate::model::view_model::{Part, ViewModel};
 use crate::words;
 
-use super::glyph::{drawn, role_inline};
-use super::server::{explained, style};
-use super::text::{around, within};
+use super::glyph::role_inline;
+use super::server::explained;
+use super::text::{ToHtml as _, around, within};
+use super::tile::{color_of, command, tint};
 
-/// Tints for terms in the style sheet.
-const TINTS: u64 = 9;
-/// With more columns, a cell has room for the number of its term only.
-const ROOMY: usize = 7;
+/// With more columns that are not folded, a tile has room only for its term's number and its value.
+const ROOMY: usize = 5;
 
 type Row = (Node, Part, LogView);
 
@@ -33,7 +32,11 @@ pub(crate) struct Cluster {
     /// The leader, unless another server is already in a later term, in which case the leader's log is not
     /// authoritative.
     leader: Option<Node>,
-    pub(crate) focus: Focus,
+    writes: Rc<Vec<WriteView>>,
+    /// Whether a workload is running.
+    is_loaded: bool,
+    /// An entry that gets a column to itself.
+    pub(crate) focus: Option<u64>,
     /// The servers in whose logs the entry of `focus` is highlighted.
     pub(crate) pointed: Vec<Node>,
 }
@@ -58,7 +61,15 @@ impl Cluster {
         let term = scene.nodes.iter().map(|node| node.term).max();
         let leader =
             scene.leader.filter(|leader| scene.node(*leader).map(|node| node.term) == term);
-        Cluster { rows: rows.into(), cuts, leader, focus: Focus::default(), pointed: Vec::new() }
+        Cluster {
+            rows: rows.into(),
+            cuts,
+            leader,
+            writes: scene.writes.clone(),
+            is_loaded: !scene.clients.loads.is_empty(),
+            focus: None,
+            pointed: Vec::new(),
+        }
     }
 
     pub(crate) fn logs(&self) -> Vec<&LogView> {
@@ -69,101 +80,138 @@ impl Cluster {
         self.rows.iter().find(|row| Some(row.0) == node).map(|row| &row.2)
     }
 
-    /// Draws the logs in these columns. Entries that the log of the same server in `twin` does not have are marked.
+    /// Draws the logs in these columns. Entries that the log of the same server in `twin` does not have are marked. With
+    /// `actions`, a click on a tile opens its record.
     pub(crate) fn table(
         &self,
         columns: &[Column],
         selected: Option<Node>,
         twin: Option<&Cluster>,
+        actions: Option<&Actions>,
     ) -> Html {
-        let (logs, leading) = (self.logs(), self.log(self.leader));
-        let row = |(node, part, log): &Row| {
-            let pointed = self.focus.entry.filter(|_| self.pointed.contains(node));
-            let entry = |log: &LogView, index| (log.term(index), index <= log.committed);
+        let logs = [self.logs(), twin.map(Cluster::logs).unwrap_or_default()].concat();
+        let widths: Vec<(Column, Width)> =
+            columns.iter().map(|column| (*column, Width::of(&logs, *column, self.focus))).collect();
+        let row = |row @ (node, part, log): &Row| {
             let twin = twin.and_then(|twin| twin.log(Some(*node)));
-            let marks = |(first, last): Column| {
-                let is_pointed = pointed.is_some_and(|index| (first..=last).contains(&index));
-                let is_conflict = leading.is_some_and(|leading| conflicts(log, last, leading));
-                let is_other = twin.is_some_and(|twin| entry(twin, last) != entry(log, last));
-                [(is_pointed, " pointed"), (is_conflict, " conflict"), (is_other, " differs")]
-                    .map(|(is, class)| if is { class } else { "" })
-                    .concat()
-            };
-            let name = html! { <>{ role_inline(*part) }{ node.to_string() }</> };
-            let name = within("span", if selected == Some(*node) { "selected" } else { "" }, name);
-            let class = if self.cuts.contains(node) { "logs-row cut" } else { "logs-row" };
-            around("div", class, vec![name, self.cells(&logs, *part, log, columns, &marks)])
+            let label = words::log_outline(log);
+            html! {
+                <div class={classes!("logs-row", self.cuts.contains(node).then_some("cut"), part.is_gone().then_some("gone"))}>
+                    <span class={classes!((selected == Some(*node)).then_some("selected"))}>{ role_inline(*part) }{ node.to_string() }</span>
+                    <div class="terms" role="group" aria-label={label}>{ for widths.iter().map(|column| self.tile(row, *column, twin, actions)) }</div>
+                </div>
+            }
         };
-        let class = if columns.len() > ROOMY { "logs-table dense" } else { "logs-table" };
-        around("div", class, [head(columns)].into_iter().chain(self.rows.iter().map(row)).collect())
+        let is_dense = widths.iter().filter(|(_, width)| *width != Width::Fold).count() > ROOMY;
+        html! {
+            <div class={classes!("logs-table", is_dense.then_some("dense"))}>
+                { head(&logs, &widths) }
+                { for self.rows.iter().map(row) }
+                if twin.is_none() && !is_dense && self.rows.len() > 1 { { self.counts(&widths) } }
+            </div>
+        }
     }
 
-    fn cells(
+    fn tile(
         &self,
-        logs: &[&LogView],
-        part: Part,
-        log: &LogView,
-        columns: &[Column],
-        marks: &dyn Fn(Column) -> String,
+        (node, _, log): &Row,
+        ((first, end), width): (Column, Width),
+        twin: Option<&LogView>,
+        actions: Option<&Actions>,
     ) -> Html {
-        let draw = |&(first, end): &Column| {
-            let (class, text) = match cell(log, (first, end)) {
-                Cell::Missing if log.is_damaged && first == log.last().0 + 1 => {
-                    ("broken".to_owned(), "✖".to_owned())
-                }
-                Cell::Missing => ("none".to_owned(), String::new()),
-                Cell::Compacted => ("compacted".to_owned(), String::new()),
-                Cell::Sentinel(term) => ("compacted".to_owned(), format!("◇{term}")),
-                Cell::Entries { .. }
-                    if first < end && first == 1 && is_identical(logs, (first, end)) =>
-                {
-                    let word = if end <= self.focus.collapsed {
-                        words::BOOTSTRAP
-                    } else {
-                        words::IDENTICAL
-                    };
-                    ("applied same".to_owned(), format!("<i>{word}</i>"))
-                }
-                Cell::Entries { terms: (from, term), last, state } => {
-                    // A stopped server applies nothing, so do not highlight its unapplied entries.
-                    let state = if state == EntryState::Committed && part.is_gone() {
-                        EntryState::Applied
-                    } else {
-                        state
-                    };
-                    let class =
-                        format!("{} t{}{}", style(state), term % TINTS, marks((first, last)));
-                    let terms =
-                        if from == term { term.to_string() } else { format!("{from}–{term}") };
-                    let before =
-                        log.overwritten.iter().find(|(index, _)| (first..=last).contains(index));
-                    let before =
-                        before.map(|(_, term)| format!("<s>{term}</s>")).unwrap_or_default();
-                    (class, format!("<u>{} </u><b>{terms}</b>{before}", words::TERM))
-                }
-            };
-            format!(
-                "<span class=\"{class}{}\">{text}</span>",
-                if first < end { " range" } else { "" }
-            )
+        let (is_folded, width) = (width == Width::Fold, width.class());
+        let plain =
+            |class, text: String| html! { <span class={classes!(class, width)}>{ text }</span> };
+        let (terms, last, state) = match cell(log, (first, end)) {
+            Cell::Missing if log.is_damaged && first == log.last().0 + 1 => {
+                return plain("broken", "✖".into());
+            }
+            Cell::Missing => return plain("none", String::new()),
+            Cell::Compacted => return plain("compacted", String::new()),
+            Cell::Sentinel(_) => return plain("compacted", words::IN_SNAPSHOT.to_string()),
+            Cell::Entries { .. } if is_folded => return plain("same", "…".into()),
+            Cell::Entries { terms, last, state } => (terms, last, state),
         };
-        let (label, cells) =
-            (words::log_outline(log), columns.iter().map(draw).collect::<String>());
-        drawn(format!(
-            "<div class=\"terms\" role=\"img\" aria-label=\"{label}\" title=\"{label}\">{cells}</div>"
-        ))
+        let entry = |log: &LogView| (log.term(last), last <= log.decided);
+        let marks = [
+            (last <= log.decided, "done"),
+            (state == EntryState::Unstable || last > log.stable, "unstable"),
+            (
+                self.pointed.contains(node)
+                    && self.focus.is_some_and(|index| (first..=last).contains(&index)),
+                "pointed",
+            ),
+            (
+                self.log(self.leader).is_some_and(|leading| conflicts(log, last, leading)),
+                "conflict",
+            ),
+            (twin.is_some_and(|twin| entry(twin) != entry(log)), "differs"),
+        ];
+        let class = classes!(
+            "logged",
+            tint(terms.1),
+            width,
+            marks.into_iter().filter_map(|(is, class)| is.then_some(class)).collect::<Classes>()
+        );
+        let content = log.content(last).filter(|_| first == last);
+        let title = content.and_then(|content| {
+            if let Content::Command(label) = content { Some(label.to_string()) } else { None }
+        });
+        let before = log.overwritten.iter().find(|(index, _)| (first..=last).contains(index));
+        html! {
+            <span {class} {title} onclick={actions.map(|actions| opening(actions, *node, last))}>
+                <small>
+                    <u>{ words::TERM.html() }{ " " }</u>
+                    <b>{ if terms.0 == terms.1 { terms.1.to_string() } else { format!("{}–{}", terms.0, terms.1) } }</b>
+                    if let Some((_, term)) = before { <s>{ term }</s> }
+                </small>
+                <p>{ self.content(content, (last, terms.1), last + 1 - first.max(log.sentinel.0 + 1)) }</p>
+            </span>
+        }
     }
 
-    /// Draws the table and its legend. The style sheet hides the kinds of cells that the table does not have.
-    pub(crate) fn picture(&self, selected: Option<Node>) -> Html {
-        let kinds = words::LOGS_LEGEND.map(|(class, word)| format!("<span class=\"terms\" data-for=\"{class}\"><span class=\"{class}\"></span>{word}</span>"));
-        let legend = drawn(format!(
-            "<div class=\"legend-row\" aria-hidden=\"true\">{}</div>",
-            kinds.concat()
-        ));
-        [self.table(&columns(&self.logs(), self.focus), selected, None), legend]
-            .into_iter()
-            .collect()
+    fn content(&self, content: Option<&Content>, entry: (u64, u64), count: u64) -> Html {
+        let color = |label: &Label| {
+            let followed = self.writes.iter().find(|write| write.entry == Some(entry));
+            followed.map(|write| write.color).or_else(|| color_of(label, &[]))
+        };
+        match content {
+            Some(Content::Command(label)) => command(label, color(label)),
+            Some(Content::Empty) => {
+                html! { <em><u>{ words::EMPTY_ENTRY[0].html() }</u><i>{ words::EMPTY_ENTRY[1].html() }</i></em> }
+            }
+            _ if count > 1 => html! { <em>{ "×" }{ count }</em> },
+            Some(Content::Internal) | None => html! { <em>{ "…" }</em> },
+        }
+    }
+
+    /// Counts the disks that have each entry, if all of them have the same one.
+    fn counts(&self, widths: &[(Column, Width)]) -> Html {
+        let voters: Vec<&LogView> = self.logs().into_iter().filter(|log| log.is_voter).collect();
+        let count = |&((first, last), width): &(Column, Width)| {
+            let holders: Vec<Option<u64>> =
+                voters.iter().filter(|log| last <= log.stable).map(|log| log.term(last)).collect();
+            let is_one =
+                holders.iter().flatten().all(|term| holders.iter().flatten().next() == Some(term));
+            let is_counted = first == last && width != Width::Fold && is_one && !holders.is_empty();
+            html! {
+                <span class={classes!(width.class(), (holders.len() > voters.len() / 2).then_some("agreed"))}>
+                    if is_counted { { words::disks(holders.len(), voters.len()) } }
+                </span>
+            }
+        };
+        html! { <div class="logs-row counts"><span /><div>{ for widths.iter().map(count) }</div></div> }
+    }
+
+    /// Draws the table and its legend. The style sheet hides the kinds of tiles that the table does not have.
+    pub(crate) fn picture(&self, selected: Option<Node>, actions: Option<&Actions>) -> Html {
+        let kind = |(class, word): &(&'static str, phrase::Text)| html! { <span data-for={*class}><i class={*class} />{ word.html() }</span> };
+        html! {
+            <>
+                { self.table(&columns(&self.logs(), self.focus), selected, None, actions) }
+                <div class="logs-legend" aria-hidden="true">{ for words::LOGS_LEGEND.iter().map(kind) }</div>
+            </>
+        }
     }
 
     /// Groups the voters by a property of their logs.
@@ -181,8 +229,17 @@ impl Cluster {
         groups
     }
 
-    /// Draws the predicted election result for a server, based only on the logs.
-    fn election(&self, node: Node) -> Option<Html> {
+    /// Returns whether two servers are running and on the same side of any partition.
+    fn can_reach(&self, one: Node, other: Node) -> bool {
+        let side = |node| {
+            let at = self.rows.iter().position(|row| row.0 == node && row.1.is_up())?;
+            Some(self.rows[..=at].iter().filter(|row| self.cuts.contains(&row.0)).count())
+        };
+        side(one).is_some() && side(one) == side(other)
+    }
+
+    /// Draws the predicted election result for a server. A story asks only what the logs allow.
+    fn election(&self, node: Node, is_story: bool) -> Option<Html> {
         let candidate = self.log(Some(node))?;
         let groups = self.grouped(&|log| log.is_voter.then(|| log.last()));
         let grants = |nodes: &[Node]| {
@@ -191,7 +248,11 @@ impl Cluster {
         let voters = groups.iter().map(|(_, nodes)| nodes.len()).sum();
         let granted =
             groups.iter().filter(|(_, nodes)| grants(nodes)).map(|(_, nodes)| nodes.len()).sum();
-        let (can_win, verdict, why) = words::election(node, candidate.is_voter, granted, voters);
+        let reachable =
+            groups.iter().filter(|(_, nodes)| grants(nodes)).flat_map(|(_, nodes)| nodes);
+        let reachable = reachable.filter(|voter| is_story || self.can_reach(node, **voter)).count();
+        let (can_win, verdict, why) =
+            words::election(node, candidate.is_voter, [granted, reachable], voters);
         let row = |((index, term), nodes): &((u64, u64), Vec<Node>)| {
             let vote = if grants(nodes) {
                 within("td", "agreed", words::GRANT)
@@ -258,50 +319,92 @@ impl Cluster {
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) cluster: Cluster,
+    pub(crate) title: Html,
     pub(crate) selected: Node,
     pub(crate) is_story: bool,
 }
 
-/// The tab. A story explains the entry that it points at, and an election only where the logs would decide it.
+/// The tab. It explains the entry that a story points at, or an election where the logs would decide it.
 #[component]
-pub(crate) fn Logs(Props { cluster, selected, is_story }: &Props) -> Html {
-    use_language();
-    let logs = cluster.logs();
+pub(crate) fn Logs(Props { cluster, title, selected, is_story }: &Props) -> Html {
+    let (actions, logs) = (use_actions(), cluster.logs());
     if logs.is_empty() {
         return within("p", "empty", words::NOT_STARTED);
     }
     let is_uneven = logs.iter().any(|log| differs(&logs, (0, log.last().0)));
-    let below = match cluster.focus.entry {
+    // Behind a leader, logs differ whenever a write is on its way.
+    let is_open = cluster.leader.is_none_or(|leader| leader != *selected && !cluster.is_loaded);
+    let below = match cluster.focus {
         Some(index) => cluster.holders(index),
-        None => cluster.election(*selected).filter(|_| is_uneven || !is_story),
+        None => {
+            cluster.election(*selected, *is_story).filter(|_| is_uneven && (is_open || *is_story))
+        }
     };
-    let title = [within("h3", "", words::RAFT_LOGS)]
-        .into_iter()
-        .chain((!is_story).then(|| explained(&words::LOGS_EXPLAINED)));
-    around(
-        "div",
-        "logs",
-        vec![
-            around("header", "", title.collect()),
-            cluster.picture(Some(*selected)),
-            below.unwrap_or_default(),
-        ],
-    )
+    html! {
+        <div class="logs">
+            <header>{ title.clone() }{ (!is_story).then(|| explained(&words::LOGS_EXPLAINED)) }</header>
+            { cluster.picture(Some(*selected), (!is_story).then_some(&actions)) }
+            { below }
+        </div>
+    }
+}
+
+fn opening(actions: &Actions, node: Node, index: u64) -> Callback<MouseEvent> {
+    actions.clicking(move |actions| {
+        actions.dispatch(PageEvent::Select(node));
+        actions.dispatch(PageEvent::OpenDetail(Detail {
+            panel: Panel::Wal,
+            entry: Some(index),
+            key: None,
+        }));
+    })
+}
+
+/// How wide a column is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Width {
+    Entry,
+    Range,
+    /// Wide enough for the word "snapshot".
+    Sentinel,
+    Fold,
+}
+
+impl Width {
+    fn of(logs: &[&LogView], column @ (first, last): Column, focus: Option<u64>) -> Width {
+        if logs.iter().any(|log| log.sentinel.0 == last) {
+            Width::Sentinel
+        } else if is_folded(logs, column) && focus != Some(last) {
+            Width::Fold
+        } else if first < last {
+            Width::Range
+        } else {
+            Width::Entry
+        }
+    }
+
+    fn class(self) -> Option<&'static str> {
+        match self {
+            Width::Entry => None,
+            Width::Range => Some("range"),
+            Width::Sentinel => Some("at-snapshot"),
+            Width::Fold => Some("fold"),
+        }
+    }
 }
 
 /// Draws the indices over the columns. Long ones lose their leading digits where a dense table has no room.
-fn head(columns: &[Column]) -> Html {
-    let index = |&(first, last): &Column| match last / 100 {
-        _ if first < last && last < 1_000 => format!("<span class=\"range\">{first}–{last}</span>"),
-        _ if first < last => format!("<span class=\"range\">…{last}</span>"),
-        0..10 => format!("<span>{last}</span>"),
-        hundreds => {
-            let class = if hundreds < 100 { "" } else { "long" };
-            format!("<span><i class=\"{class}\">{hundreds}</i>{:02}</span>", last % 100)
-        }
+fn head(logs: &[&LogView], widths: &[(Column, Width)]) -> Html {
+    let index = |&((first, last), width): &(Column, Width)| {
+        let text = match last / 100 {
+            _ if logs.iter().all(|log| log.last().0 < first) => Html::default(),
+            _ if first < last && last < 100 => format!("{first}–{last}").into(),
+            _ if first < last => format!("…{last}").into(),
+            _ if width == Width::Fold => last.into(),
+            0..10 => html! { <><u>{ words::ENTRY.html() }{ " " }</u>{ last }</> },
+            hundreds => html! { <><i>{ hundreds }</i>{ format!("{:02}", last % 100) }</> },
+        };
+        html! { <span class={width.class()}>{ text }</span> }
     };
-    let (name, indices) = (words::LOGS_INDEX, columns.iter().map(index).collect::<String>());
-    drawn(format!(
-        "<div class=\"logs-row logs-head\" aria-hidden=\"true\"><span>{name}</span><div>{indices}</div></div>"
-    ))
+    html! { <div class="logs-row logs-head" aria-hidden="true"><span /><div>{ for widths.iter().map(index) }</div></div> }
 }

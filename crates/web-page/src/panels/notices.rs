@@ -79,6 +79,7 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
             "undecided"
         }
         Opening::Fresh
+        | Opening::Resumed
         | Opening::Link { .. }
         | Opening::Scenario
         | Opening::Live

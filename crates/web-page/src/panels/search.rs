@@ -1,15 +1,16 @@
 //! Shows the progress and result of a search that starts from a violated invariant or a failed expectation.
 
-use phrase::Text;
+use phrase::{Say as _, Text};
 use sim_view::search::{Failure, steepest};
 use yew::prelude::*;
 
-use crate::actions::{Actions, navigation, scenarios, searcher};
+use crate::actions::{Actions, navigation, searcher};
+use crate::model::console::lines;
 use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
 use crate::words;
-use web_protocol::Other;
 use web_protocol::search::Question;
+use web_protocol::{Command, Other};
 
 use super::notices::notice;
 use super::text::{ToHtml as _, button};
@@ -47,8 +48,8 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
         html! { <button onclick={end}>{ word.html() }</button> }
     };
     if !found.is_done {
-        let lines = found.scenario.as_deref().map(steps);
-        let said = words::searching(name, found.runs, lines);
+        let steps = found.scenario.as_deref().map(|text| lines(text).len());
+        let said = words::searching(name, found.runs, steps);
         return notice("plain", &said, end(words::STOP, Some(search.stopped())));
     }
     let (said, way) = match (question, &found.scenario, steepest(&found.moments)) {
@@ -63,27 +64,35 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
             };
             let way =
                 html! { <button class="strong" onclick={go}>{ words::GO_THERE.html() }</button> };
-            (words::cause(name, &before, &after), way)
+            (words::cause(name, &before, &after, found.cause.as_ref()), way)
         }
         (Question::Cause, _, None) => (words::no_cause(name, &found.moments), html! {}),
         (Question::Fewest, Some(text), _) => {
-            (words::fewest(name, steps(text)), opens(actions, text))
+            let said = html! { <>{ words::fewest(name, lines(text).len()) }<code class="reproduction">{ lines(text).join("\n") }</code></> };
+            return notice(
+                "plain",
+                said,
+                html! { <>{ opens(actions, search) }{ end(words::DISMISS, None) }</> },
+            );
         }
         (Question::Fewest, None, _) => (words::no_cause(name, &[]), html! {}),
     };
     notice("plain", &said, html! { <>{ way }{ end(words::DISMISS, None) }</> })
 }
 
-/// Counts the lines that are neither empty nor comments.
-fn steps(scenario: &str) -> usize {
-    scenario.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).count()
-}
-
-fn opens(actions: &Actions, text: &str) -> Html {
-    let (actions, text) = (actions.clone(), text.to_owned());
-    let open = Callback::from(move |_| {
-        actions.dispatch(PageEvent::Search(None));
-        scenarios::run(&actions, text.clone());
+/// Draws the button that opens the reproduction at its violation. The steps stay listed.
+fn opens(actions: &Actions, search: &RunSearch) -> Html {
+    let search = search.clone();
+    let open = actions.clicking(move |actions| {
+        let (actions, search) = (actions.clone(), search.clone());
+        let text = search.found.scenario.clone().unwrap_or_default();
+        wasm_bindgen_futures::spawn_local(async move {
+            if let Err(refusal) = actions.request(|id| Command::Load { id, text }).await {
+                return actions.dispatch(PageEvent::Refused(refusal.say()));
+            }
+            search.found.fails_at.into_iter().for_each(|event| actions.go_to(event));
+            actions.dispatch(PageEvent::Search(Some(search)));
+        });
     });
     html! { <button class="strong" onclick={open}>{ words::OPEN_FEWEST.html() }</button> }
 }

@@ -25,11 +25,43 @@ pub(crate) fn hue(color: Color) -> &'static str {
     }
 }
 
+pub(crate) fn short_value(value: &str) -> String {
+    shortened(value, VALUE_CHARS)
+}
+
+/// Returns the color of a command: that of the followed write that it is, or the one that its value names.
+pub(crate) fn color_of(label: &Label, writes: &[WriteView]) -> Option<Color> {
+    let named = || if let Label::Put { value, .. } = label { Color::named(value) } else { None };
+    writes.iter().rfind(|write| write.label == *label).map(|write| write.color).or_else(named)
+}
+
+/// Draws a value on its color.
+pub(crate) fn pill(value: &str, color: Option<Color>) -> Html {
+    html! { <span class={classes!("pill", color.map(hue))}>{ short_value(value) }</span> }
+}
+
+/// Draws a command within a line of text. A narrow place hides the part with the class `subject`.
+pub(crate) fn command(label: &Label, color: Option<Color>) -> Html {
+    match label {
+        Label::Put { key, value } => html! {
+            <span class="command"><span class="subject">{ shortened(key, KEY_CHARS) }{ "=" }</span>{ pill(value, color) }</span>
+        },
+        Label::Other(_) => {
+            html! { <span class="command"><span class="subject other">{ halves(label).concat() }</span></span> }
+        }
+    }
+}
+
+/// Returns the class that tints a term. It only tells neighboring terms apart.
+pub(crate) fn tint(term: u64) -> String {
+    format!("term t{}", term % 9)
+}
+
 /// Shortens a label, and splits it where it may wrap.
 pub(crate) fn halves(label: &Label) -> [String; 2] {
     match label {
         Label::Put { key, value } => {
-            [shortened(key, KEY_CHARS), format!("={}", shortened(value, VALUE_CHARS))]
+            [shortened(key, KEY_CHARS), format!("={}", short_value(value))]
         }
         Label::Other(text) => {
             let text = shortened(text, COMMAND_CHARS);

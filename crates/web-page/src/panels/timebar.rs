@@ -43,6 +43,7 @@ fn note(playback: Playback) -> Option<String> {
     match playback {
         Playback { stalled: true, .. } => Some(words::STALLED.to_string()),
         Playback { behind: true, .. } => Some(words::BEHIND.to_string()),
+        Playback { is_skipping: true, .. } => Some(words::SKIPPING.to_string()),
         Playback { replaying_to, .. } => replaying_to.map(words::replaying),
     }
 }

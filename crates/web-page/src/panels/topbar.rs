@@ -92,10 +92,10 @@ pub(crate) fn TopBar(props: &Props) -> Html {
         layout => {
             let class = if matches!(layout, Some(Layout::Gallery { .. })) { "current" } else { "" };
             (
-                vec![
-                    stories(class, words::STORIES),
-                    link("", &Address::Workbench, words::WORKBENCH),
-                ],
+                [stories(class, words::STORIES), link("", &Address::Workbench, words::WORKBENCH)]
+                    .into_iter()
+                    .chain(manual("wide").filter(|_| layout.is_some()))
+                    .collect(),
                 vec![directory],
             )
         }
@@ -135,7 +135,7 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     };
     let if_open = |click| props.cluster.as_ref().map(|_| click);
     let card = |card: fn() -> Card| actions.changing(move || PageEvent::Open(card()));
-    let mut items = vec![heading(words::SESSIONS)];
+    let mut items = Vec::new();
     if props.possible.has(Action::Home) {
         items.push(action_item(actions, props.possible, Action::Home));
     }
@@ -183,8 +183,15 @@ fn page_menu(actions: &Actions, props: &Props, wide: &[(Text, Callback<MouseEven
             Some(actions.changing(move || PageEvent::Theme(theme.next()))),
         ),
     ]);
-    items.extend(project().map(|link| within("li", "", link)));
+    items.extend(manual("").chain(project()).map(|link| within("li", "", link)));
     menu("page-menu", "plain", Some(words::MORE), "•••".into(), items)
+}
+
+/// Draws the links to the documentation. They open a new tab, since leaving the page would stop the cluster.
+pub(crate) fn manual(class: &'static str) -> impl Iterator<Item = Html> {
+    words::MANUAL
+        .into_iter()
+        .map(move |(word, href)| html! { <a {class} {href} target="_blank">{ word.spoken() }</a> })
 }
 
 /// Draws the link to the project, if the site was built with its address.

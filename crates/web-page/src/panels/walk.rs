@@ -34,8 +34,7 @@ pub(super) fn caption(
 
 fn key(kind: RequestKind, passed: &Passed) -> &'static str {
     match kind {
-        RequestKind::Act => "",
-        RequestKind::Read => "@read",
+        RequestKind::Read | RequestKind::Act => "",
         RequestKind::Write => passed.source(),
     }
 }

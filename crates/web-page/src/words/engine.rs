@@ -3,7 +3,7 @@
 //! Text that all engines share, such as "crash" or "synced", is in [`words`](super).
 
 use phrase::{Text, text};
-use sim_view::{Node, NodeView, WalRow, ZabPhase};
+use sim_view::{NodeView, WalRow, ZabPhase};
 
 use crate::model::engine::{Consensus, ENGINES, Engine};
 use crate::model::inspected::Panel;
@@ -32,8 +32,6 @@ pub(crate) struct EngineText {
     stage_names: &'static [(WriteStep, Text)],
     /// The label for the apply target of an engine without revisions.
     pub(crate) applied_to: Option<Text>,
-    /// An example write command.
-    pub(crate) first_write: &'static str,
     /// The empty console's placeholder.
     pub(crate) console_hello: Text,
     /// The empty write path's placeholder.
@@ -58,6 +56,9 @@ const REQUEST: (&str, bool, char, Text) = ("client", false, 'Q', text!("a client
 const REPLY: (&str, bool, char, Text) = ("client", true, 'R', text!("reply"));
 const LOST: (&str, bool, char, Text) = ("lost", false, '✕', text!("lost message"));
 
+/// Welcome's writes, in turn. Their values differ, so that a write without a quorum visibly changes nothing.
+pub(crate) const GREETINGS: [&str; 4] =
+    ["put greeting hello", "put greeting hola", "put greeting salut", "put greeting ciao"];
 pub(crate) const HEADLINE: Text = text!("Crash an etcd cluster and watch it recover.");
 pub(crate) const INTRODUCTION: Text = text!(
     "Quorarium simulates etcd and ZooKeeper in your browser. The servers are reimplementations that use the same algorithms and file formats."
@@ -69,11 +70,13 @@ pub(crate) const TO_DISK: [Text; 3] = [
     text!("One flipped bit turned “hello” into “jello”, and etcd refuses to start."),
 ];
 pub(crate) const FLIPPED_SAMPLE: &str = "etcd-flipped";
-
-/// Names the server whose record Welcome shows.
-pub(crate) fn record_text(node: Node) -> String {
-    said!("The bytes on {node}’s disk, in etcd’s write-ahead log format.")
-}
+/// Welcome's third entry point, and its sample.
+pub(crate) const TO_KUBERNETES: [Text; 3] = [
+    text!("Kubernetes · 1 min"),
+    text!("Recover a deleted object"),
+    text!("An etcd snapshot still has it. Find it and download its YAML."),
+];
+pub(crate) const KUBERNETES_FOLDER: &str = "kubernetes-snapshot";
 
 /// The engines of which a new cluster can be set up, each with its settings.
 pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
@@ -97,7 +100,6 @@ const STANDALONE: EngineText = EngineText {
         (WriteStep::Revision, text!("Applied")),
     ],
     applied_to: Some(text!("to the tree")),
-    first_write: "create /greeting hello",
     console_hello: text!(
         "Type zkCli commands, such as `create /greeting hello`, or inject faults, such as `crash n1`. `as worker create -e /lock` runs as another client. Tab completes, and `help` lists all commands."
     ),
@@ -138,7 +140,6 @@ pub(crate) static TEXTS: [EngineText; 3] = [
             (WriteStep::Revision, text!("Revision")),
         ],
         applied_to: None,
-        first_write: "put greeting hello",
         console_hello: text!(
             "Type etcdctl commands, such as `put greeting hello`, or inject faults, such as `crash n1`. Tab completes, and `help` lists all commands."
         ),
@@ -150,7 +151,7 @@ pub(crate) static TEXTS: [EngineText; 3] = [
         watch: |command| command,
         stage_text: walk::raft,
         about: text!(
-            "An etcd 3.4 cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
+            "An etcd cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
         ),
         shapes: &[
             (Part::Leader, text!("leader")),
@@ -244,6 +245,7 @@ impl EngineText {
         named(self.panel_names, &panel).unwrap_or(match panel {
             Panel::Storage => text!("Storage"),
             Panel::Logs => text!("Logs"),
+            Panel::Messages => text!("Messages"),
             Panel::Ensemble => text!("Ensemble"),
             Panel::Leader => text!("Leader and quorum"),
             Panel::Loop => text!("Ready loop"),

@@ -183,7 +183,7 @@ pub(crate) fn watch_state(ended: Option<String>, is_connected: bool, server: Nod
     }
 }
 
-/// Says what a client knows about its request.
+/// Says what a client knows about its write.
 pub(crate) fn client_outcome(outcome: Option<sim_view::Outcome>) -> Text {
     match outcome {
         None => text!("client" => "waiting…"),

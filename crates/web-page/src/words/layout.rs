@@ -17,6 +17,21 @@ pub(crate) const MORE: Text = text!("More");
 pub(crate) const MORE_SERVER: Text = text!("More server actions");
 pub(crate) const OPEN_SERVER_DISK: Text = text!("Open data directory");
 pub(crate) const INTERNALS: Text = text!("Internals");
+pub(crate) const RESIZE: Text = text!("Resize the drawer: drag, or press the arrow keys");
+pub(crate) const RESTARTS_PAUSED: Text = text!("The server starts when you press Play.");
+pub(crate) const SKIPPING: Text = text!("skipping ahead");
+pub(crate) const BEFORE_FSYNC: (Text, Text) = (
+    text!("Crash before the next fsync"),
+    text!("Cut the power when the server has appended its next write, but has not synced it"),
+);
+pub(crate) const REPLACE_MEMBER: (Text, Text) = (
+    text!("Replace this member"),
+    text!("Empty its disk and let it join again. It gets its data from the other servers."),
+);
+pub(crate) const START_EMPTY: (Text, Text) = (
+    text!("Start with an empty disk"),
+    text!("No other server has the data, so all of it is lost."),
+);
 pub(crate) const DISK_FAULTS: Text = text!("Disk faults");
 pub(crate) const SELECTED_RECORD: Text = text!("Selected record");
 pub(crate) const THIS_DISK: Text = text!("This disk");
@@ -53,7 +68,6 @@ pub(crate) fn replaying(event: u64) -> String {
 
 pub(crate) const PARTITION: Text = text!("Network partition");
 pub(crate) const HEAL_PARTITION: Text = text!("Heal partition");
-pub(crate) const CLIENT_TAG: Text = text!("client");
 
 /// Names a side of a partition by its share of the voters, and says whether enough of them are up.
 pub(crate) fn side(voters: usize, all: usize, has_quorum: bool) -> (Text, String, Text) {

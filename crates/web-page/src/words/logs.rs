@@ -1,34 +1,33 @@
 //! UI text for the Logs panel and for the comparison of two runs.
 
 use phrase::{Text, text};
+use sim_view::invariant::Invariant;
 use sim_view::{LogView, Node, SideView};
 
 use super::list;
 use super::quantity::count;
 
 pub(crate) const RAFT_LOGS: Text = text!("Raft logs");
-pub(crate) const IDENTICAL: Text = text!("identical");
-pub(crate) const BOOTSTRAP: Text = text!("bootstrap");
+pub(crate) const IN_SNAPSHOT: Text = text!("log tile" => "snapshot");
+/// The long and the short form.
+pub(crate) const EMPTY_ENTRY: [Text; 2] = [text!("empty entry"), text!("log tile" => "empty")];
 pub(crate) const GRANT: Text = text!("✓ grant");
 pub(crate) const REJECT: Text = text!("✗ reject");
-pub(crate) const LOGS_INDEX: Text = text!("index");
-/// Class in the style sheet and meaning of each kind of cell.
-pub(crate) const LOGS_LEGEND: [(&str, Text); 5] = [
-    ("applied", text!("committed")),
-    ("committed", text!("committed, not applied")),
-    ("stable", text!("on disk, not committed")),
-    ("unstable", text!("in memory only")),
-    ("stable conflict", text!("not in the leader’s log")),
+/// Class in the style sheet and meaning of each kind of tile.
+pub(crate) const LOGS_LEGEND: [(&str, Text); 3] = [
+    ("done", text!("committed")),
+    ("unstable", text!("not on disk yet")),
+    ("conflict", text!("not in the leader’s log")),
 ];
 pub(crate) const LOGS_EXPLAINED: [Text; 3] = [
     text!(
-        "Each cell shows the term of an entry. Logs with the same term at an index are identical up to that index. A wide column stands for several entries."
+        "Each tile shows the term and the command of an entry. Logs with the same term at an index are identical up to that index. “…” stands for identical entries, or for the cluster’s own bookkeeping."
     ),
     text!(
-        "◇ is the sentinel entry: a snapshot covers the log up to it. A server that is down shows the log on its disk."
+        "✓ means that a leader has committed the entry, whether or not this server knows. A server that is down shows the log on its disk."
     ),
     text!(
-        "A leader never changes its own log. A follower overwrites conflicting entries when the leader’s entries arrive (`raftLog.findConflict`). The old term stays in the corner of the cell."
+        "A leader never changes its own log. A follower overwrites conflicting entries when the leader’s entries arrive (`raftLog.findConflict`). The old term stays in the tile, struck through."
     ),
 ];
 pub(crate) const BESIDE: Text = text!("Side by side");
@@ -52,23 +51,32 @@ pub(crate) fn could_win(candidate: Node) -> String {
     said!("Could {candidate} win an election?")
 }
 
-/// Predicts from the logs only whether a server could win an election. Returns the result, a label and the reason.
+pub(crate) fn disks(holders: usize, voters: usize) -> String {
+    said!("disks" => "{holders} of {voters}")
+}
+
+/// Predicts whether a server could win an election, from the votes that its log earns and those that can reach it.
+/// Returns the result, a label and the reason.
 pub(crate) fn election(
     candidate: Node,
     is_voter: bool,
-    votes: usize,
+    [votes, reachable]: [usize; 2],
     all: usize,
 ) -> (bool, Text, String) {
     let quorum = all / 2 + 1;
     let why = match votes {
         _ if !is_voter => said!("{candidate} is not a voting member."),
+        _ if votes >= quorum && reachable == 0 => said!("{candidate} is down."),
+        _ if votes >= quorum && reachable < quorum => said!(
+            "Its log is recent enough, but it can reach only {reachable} of the {quorum} votes it needs."
+        ),
         _ if votes == all => said!("By log comparison, it gets every vote."),
         _ if votes < quorum => {
             said!("By log comparison, it gets {votes} of the {quorum} votes it needs.")
         }
         _ => said!("By log comparison, it gets {votes} votes and needs {quorum}."),
     };
-    let can_win = is_voter && votes >= quorum;
+    let can_win = is_voter && reachable >= quorum;
     (can_win, if can_win { text!("Yes.") } else { text!("No.") }, why)
 }
 
@@ -99,7 +107,12 @@ pub(crate) fn side_facts(side: &SideView) -> [String; 2] {
     let broken = if side.broken.is_empty() {
         said!("✓ No invariant is violated.")
     } else {
-        said!("✗ Violated: {}.", list(&side.broken))
+        let names = side
+            .broken
+            .iter()
+            .filter_map(|id| Invariant::find(id))
+            .map(|one| super::invariant(one.info()));
+        said!("✗ Violated: {}.", list(&names.collect::<Vec<_>>()))
     };
     [
         said!(

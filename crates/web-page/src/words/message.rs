@@ -1,9 +1,7 @@
-//! Texts for the selected message.
+//! UI text for messages, clients and votes.
 
 use phrase::{Text, text};
-use sim_view::Endpoint;
-
-use super::EngineText;
+use sim_view::{Client, ClientView, Outcome, Party, Reply, Tally};
 
 pub(crate) const HOLD: Text = text!("Hold");
 pub(crate) const DELIVER: Text = text!("Deliver now");
@@ -12,14 +10,64 @@ pub(crate) const BREAK: Text = text!("Break the connection");
 pub(crate) const DOUBLE: Text = text!("Duplicate");
 pub(crate) const PUT_DOWN: Text = text!("Deselect");
 
-/// Names the sender, the receiver and the term of a message.
-pub(crate) fn way(engine: &EngineText, from: Endpoint, to: Endpoint, term: u64) -> String {
-    let name = |end| match end {
-        Endpoint::Node(node) => node.to_string(),
-        Endpoint::Client(_) | Endpoint::External(_) => said!("client"),
+pub(crate) const LOST: Text = text!("message" => "lost");
+pub(crate) const TIME_ARROW: Text = text!("time →");
+pub(crate) const PICK_MESSAGE: Text = text!("Click an arrow to read the message.");
+pub(crate) const DIAGRAM: Text =
+    text!("Messages over time. The arrow keys select a message, and Enter goes to its moment.");
+pub(crate) const NOT_SET: Text = text!("value" => "not set");
+/// The kinds of arrows, each with its class in the style sheet.
+pub(crate) const ARROW_KINDS: [(&str, Text); 3] = [
+    ("m-vote", text!("arrows" => "votes")),
+    ("m-append", text!("arrows" => "entries")),
+    ("m-beat", text!("arrows" => "heartbeats")),
+];
+
+/// Names a client or a server.
+pub(crate) fn party(party: Party) -> String {
+    match party {
+        Party::Server(node) => node.to_string(),
+        Party::Client(Client::Console) => said!("client"),
+        Party::Client(Client::Load(_)) => said!("a client" => "load"),
+        Party::Client(Client::External(number)) => super::program(number),
+    }
+}
+
+/// Names a client on its card. A workload of one request is no different from a typed one.
+pub(crate) fn client(view: &ClientView) -> String {
+    let client = if matches!(view.client, Client::Load(_)) && view.requests == 1 {
+        Client::Console
+    } else {
+        view.client
     };
-    let way = [name(from), name(to)].join(" → ");
-    if term == 0 { way } else { said!("{way}, {}", engine.term_named(term)) }
+    view.name.clone().unwrap_or_else(|| party(Party::Client(client)))
+}
+
+pub(crate) fn requests(requests: u64) -> String {
+    said!("{} requests", super::quantity::count(requests))
+}
+
+/// Says what a client knows about its request, unless that is a value.
+pub(crate) fn reply(reply: &Reply) -> Text {
+    match reply {
+        Reply::Waiting => super::client_outcome(None),
+        Reply::Ok | Reply::Read(Some(_)) => super::client_outcome(Some(Outcome::Acknowledged)),
+        Reply::Read(None) => NOT_SET,
+        Reply::Failed => super::client_outcome(Some(Outcome::Failed)),
+        Reply::TimedOut => text!("client" => "timed out"),
+        Reply::Lost => super::client_outcome(Some(Outcome::Unknown)),
+    }
+}
+
+/// Counts a candidate's votes.
+pub(crate) fn tally(tally: &Tally) -> String {
+    let (all, granted) =
+        (tally.votes.len(), tally.votes.iter().filter(|(_, vote)| *vote == Some(true)).count());
+    if tally.is_pre_vote {
+        said!("{granted} of {all} pre-votes")
+    } else {
+        said!("{granted} of {all} votes")
+    }
 }
 
 /// Names the rafthttp channel that carries a raft message of this type. Other messages have none.

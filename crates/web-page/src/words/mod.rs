@@ -45,7 +45,8 @@ use web_protocol::BranchView;
 pub(crate) use actions::*;
 pub(crate) use directory::*;
 pub(crate) use engine::{
-    EngineText, FLIPPED_SAMPLE, FORMS, HEADLINE, INTRODUCTION, TO_DISK, record_text,
+    EngineText, FLIPPED_SAMPLE, FORMS, GREETINGS, HEADLINE, INTRODUCTION, KUBERNETES_FOLDER,
+    TO_DISK, TO_KUBERNETES,
 };
 pub(crate) use ensemble::*;
 pub(crate) use external_clients::*;
@@ -157,7 +158,8 @@ pub(crate) fn invariant(info: &InvariantInfo) -> String {
         "R2" => said!("Leader Append-Only (R2)"),
         "R3" => said!("Log Matching (R3)"),
         "R4" => said!("Leader Completeness (R4)"),
-        id => id.to_owned(),
+        id if id == info.name => id.to_owned(),
+        id => format!("{} ({id})", info.name),
     }
 }
 
@@ -298,8 +300,7 @@ pub(crate) fn theme(theme: Theme) -> Text {
 pub(crate) fn trail(kind: RequestKind) -> Text {
     match kind {
         RequestKind::Write => text!("Write path"),
-        RequestKind::Read => text!("Read path"),
-        RequestKind::Act => text!("Request path"),
+        RequestKind::Read | RequestKind::Act => text!("Request path"),
     }
 }
 

@@ -33,10 +33,17 @@ pub(crate) fn searching(name: &str, runs: u32, lines: Option<usize>) -> String {
 }
 
 /// Describes the point at which the failure became likely.
-pub(crate) fn cause(name: &str, before: &Sample, after: &Sample) -> String {
+pub(crate) fn cause(
+    name: &str,
+    before: &Sample,
+    after: &Sample,
+    what: Option<&phrase::Phrase>,
+) -> String {
     let (from, to) = (before.alike, after.alike);
     let (event, earlier, at) = (count(after.event), time(before.at_ns), time(after.at_ns));
-    let since = if after.event == before.event + 1 {
+    let since = if let Some(what) = what {
+        said!("After event {event} at {at} (“{what}”), {to} of {FUTURES} do.")
+    } else if after.event == before.event + 1 {
         said!("From event {event} at {at}, {to} of {FUTURES} do.")
     } else {
         said!("That changes between {earlier} and {at}. After that, {to} of {FUTURES} do.")

@@ -104,7 +104,7 @@ pub(crate) const KEEP: Text = text!("Save it again");
 /// Returns the notice about how the session opened, if one is needed.
 pub(crate) fn opening(opening: &Opening) -> Option<String> {
     match opening {
-        Opening::Fresh | Opening::Scenario | Opening::Waiting => None,
+        Opening::Fresh | Opening::Resumed | Opening::Scenario | Opening::Waiting => None,
         Opening::Recovered(recovery) | Opening::File(recovery) => Some(recovered(recovery)),
         Opening::Directories(booted) => Some(booted.said.to_string()),
         Opening::Link { differs: false, .. } => Some(said!("This is a shared run.")),

@@ -5,12 +5,15 @@ use sim_view::Node;
 
 use crate::model::welcome::Phase;
 
-pub(crate) const PROJECT: Text = text!("Documentation, source code and license");
+pub(crate) const PROJECT: Text = text!("Source code and license");
+/// Pages of the documentation, with their paths in the site.
+pub(crate) const MANUAL: [(Text, &str); 2] =
+    [(text!("Documentation"), "docs/README.html"), (text!("CLI"), "docs/reference/cli.html")];
+pub(crate) const CRASH_ANOTHER: Text = text!("Crash another");
 pub(crate) const CRASH_LEADER: Text = text!("Crash the leader");
 pub(crate) const WRITE_KEY: Text = text!("Write a key");
 pub(crate) const COMMIT_RULE: Text =
     text!("A write commits once two of three servers have it on disk.");
-pub(crate) const NO_RECORD_YET: Text = text!("The bytes of the first write appear here.");
 
 /// Labels in the cluster view: a name and what it means.
 pub(crate) const LEADER_LABEL: [Text; 2] = [text!("Leader"), text!("Every write goes through it")];
@@ -27,17 +30,17 @@ pub(crate) const TO_STORY: [Text; 3] = [
 pub(crate) const TO_BROKEN: [Text; 3] = [
     text!("Injected bug · 2 min"),
     text!("Catch a consensus bug"),
-    text!("An injected bug skips one Raft check. See which invariant fails."),
+    text!("One Raft check is skipped, and an acknowledged write is lost."),
 ];
-/// The story behind the third entry point.
-pub(crate) const BROKEN: &str = "weak-spot";
+/// The story behind that entry point.
+pub(crate) const BROKEN: &str = "shorter-log";
 
 pub(crate) fn restart(node: Node) -> String {
     said!("Restart {node}")
 }
 
-pub(crate) fn record_title(index: Option<u64>) -> String {
-    index.map_or_else(|| said!("WAL record"), |index| said!("WAL record for entry {index}"))
+pub(crate) fn inside_of(node: Node) -> String {
+    said!("Inside {node}")
 }
 
 /// Describes what is happening in the cluster.
@@ -57,6 +60,9 @@ pub(crate) fn phase(phase: Phase) -> String {
             said!("{node} is down and heartbeats have stopped. The election timers are running.")
         }
         Phase::Campaign(node) => said!("{node} times out and requests votes."),
+        Phase::NoQuorum(node) => {
+            said!("Only {node} is up. Without a quorum, no leader is elected and no write commits.")
+        }
         Phase::NewLeader(node, true) => said!(
             "{node} is the new leader. The write survived, because a majority had it on disk."
         ),

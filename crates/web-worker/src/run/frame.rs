@@ -6,7 +6,7 @@ use sim::link::Link;
 use sim::scenario::Node;
 use sim::timeline::Wanted;
 use sim::view::{Condition, Query, Role, Trail, View, Window};
-use sim::viewer::{Viewer, contents};
+use sim::viewer::{Viewer, card, contents, diagram};
 
 use super::Run;
 use super::mode::Goal;
@@ -21,9 +21,12 @@ impl Run {
     /// Sets the data that frames contain.
     pub fn select(&mut self, selection: &Selection) {
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
+        self.skips_waits = selection.skips_waits;
         self.query = Query {
             node: selection.node.as_deref().and_then(|name| self.node_named(name)),
             has_logs: selection.has_logs,
+            has_diagram: selection.has_diagram,
+            message: selection.message,
             has_loop: selection.has_loop,
             has_storage: selection.has_storage,
             stage: selection.stage,
@@ -50,6 +53,15 @@ impl Run {
         view.cluster.now_ns = self.clock_ns();
         view.cluster.narration = self.shown().narrate(self.clock_ns(), &self.guesses);
         view.whole_trail = self.whole_trail(view.trail.as_ref());
+        // A story must not give away what comes next.
+        if view.diagram.is_some() && self.timeline.is_earlier() && view.cluster.narration.is_none()
+        {
+            let whole = diagram(self.world());
+            if whole.since_ns <= view.cluster.now_ns {
+                view.diagram = Some(whole);
+                view.card = view.card.or_else(|| card(self.world(), self.query.message?));
+            }
+        }
         if let Some(beside) = &mut self.beside {
             let name = Some(self.timeline.branch().name.clone());
             view.sides = vec![
@@ -78,7 +90,8 @@ impl Run {
             is_earlier: self.timeline.is_earlier(),
         };
         let (playing, behind) = (self.mode.is_playing(), self.mode.is_behind());
-        Playback { playing, speed, stalled, behind, replaying_to, span }
+        let is_skipping = self.mode.is_skipping();
+        Playback { playing, speed, stalled, behind, is_skipping, replaying_to, span }
     }
 
     /// Returns a server's disk contents at the displayed point in time.
@@ -93,7 +106,7 @@ impl Run {
 
     /// Finds the traced request's first log record. When viewing the past, only the latest world may have it.
     pub fn record(&self) -> Option<Box<Piece>> {
-        let trail = self.world().trails().of(self.trail()?.request)?;
+        let trail = self.world().trails().of(self.shown().trails().changes().last()?.request)?;
         let (node, place) = trail.steps.iter().find_map(|step| step.node.zip(step.record))?;
         Viewer::new().record(self.world(), node, place, trail.index?).map(Box::new)
     }
@@ -104,7 +117,7 @@ impl Run {
         let whole = match trail {
             _ if !self.timeline.is_earlier() => None,
             Some(trail) => trails.of(trail.request),
-            None => trails.all().next(),
+            None => trails.changes().next(),
         };
         whole.cloned()
     }
@@ -139,6 +152,12 @@ impl Run {
     /// Returns the trace of the console's last request.
     pub fn trail(&self) -> Option<&Trail> {
         self.shown().trails().last()
+    }
+
+    /// Makes the next frame and the next news complete, for a UI that has shown another run.
+    pub fn forget_what_was_told(&mut self) {
+        (self.viewer, self.told) = (Viewer::new(), None);
+        self.journal.forget_what_was_told();
     }
 
     /// Returns the fingerprint as 16 hexadecimal digits.

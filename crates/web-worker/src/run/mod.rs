@@ -58,6 +58,8 @@ pub struct Run {
     live: Option<Live>,
     viewer: Viewer,
     query: Query,
+    /// Whether playback speeds up while the user would wait for a timer.
+    skips_waits: bool,
     playhead: Playhead,
     mode: Mode,
     /// The playback mode when the user left the latest event.
@@ -89,6 +91,7 @@ impl Run {
             live: None,
             viewer: Viewer::new(),
             query: Query::default(),
+            skips_waits: false,
             mode: Mode::of(playing.then_some(Until::Question)),
             at_newest: None,
             after_question: Until::Stop,

@@ -89,6 +89,11 @@ impl Mode {
         matches!(self, Mode::Playing(Play { is_behind: true, .. }))
     }
 
+    /// Whether a wait for a timer is passing in real time.
+    pub(super) fn is_skipping(&self) -> bool {
+        matches!(self, Mode::Playing(Play { is_quick: true, until: Until::Question, .. }))
+    }
+
     pub(super) fn goal(&self) -> Option<&Goal> {
         if let Mode::Seeking(goal) = self { Some(goal) } else { None }
     }

@@ -108,14 +108,26 @@ impl Run {
         let stop_ns = self.shown().next_stop_ns(self.clock_ns()).filter(|_| to_stop);
         let live_ns = self.live.as_ref().map(|live| live.until_ns);
         let end_ns = self.question_ns().into_iter().chain(stop_ns).chain(live_ns).min();
-        let is_quick = to_stop && self.shown().is_quiet();
+        let is_quick = self.can_hurry(to_stop);
         self.mode = Mode::Playing(Play { is_quick, ..play });
-        for _ in 0..if is_quick { QUIET_PACE } else { 1 } {
-            self.playhead.advance(elapsed_ns);
+        if is_quick && !to_stop {
+            self.playhead.advance_in_real_time(elapsed_ns);
+        } else {
+            (0..if is_quick { QUIET_PACE } else { 1 })
+                .for_each(|_| self.playhead.advance(elapsed_ns));
         }
         if let Some(end_ns) = end_ns.filter(|end_ns| *end_ns <= self.playhead.now_ns()) {
             self.playhead.move_to(end_ns);
         }
+    }
+
+    /// Returns whether time may pass faster than the selected speed. A slow run waits for a timer in real time.
+    fn can_hurry(&self, to_stop: bool) -> bool {
+        let Speed { num, den } = self.playhead.speed();
+        if to_stop {
+            return self.shown().is_quiet();
+        }
+        self.skips_waits && num < den && self.live.is_none() && self.shown().waits_for_timer()
     }
 
     /// Pauses at a stop or a question, and keeps the playhead in step with the events. `stops` is the count at the
@@ -176,7 +188,7 @@ impl Run {
         let now_ns = self.shown().now_ns();
         let is_asked = || self.shown().question(now_ns, &self.guesses).is_some();
         let is_stop = self.shown().stops(now_ns) > stops && (to_stop || is_asked());
-        let begins = is_quick && !self.shown().is_quiet();
+        let begins = is_quick && !self.can_hurry(to_stop);
         if is_stop || begins {
             self.playhead.move_to(now_ns);
         }

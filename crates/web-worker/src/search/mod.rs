@@ -6,9 +6,12 @@
 #[cfg(target_arch = "wasm32")]
 mod shell;
 
-use sim::Scenario;
+use phrase::{Phrase, say};
 use sim::seed_search::{FUTURES, Failure, Inevitable};
 use sim::shrink::Shrink;
+use sim::trace::describe_record;
+use sim::view::search::{Sample, steepest};
+use sim::{Scenario, World};
 use web_protocol::search::{Finding, Question, Search};
 
 #[cfg(target_arch = "wasm32")]
@@ -36,8 +39,9 @@ fn cause(scenario: &Scenario, fate: &Failure, say: &mut dyn FnMut(Finding)) {
         is_done = !search.step();
         runs += u32::from(!is_done);
         if is_done || runs % FUTURES == 0 {
-            let moments = search.samples().collect();
-            say(Finding { runs, is_done, moments, scenario: None });
+            let moments: Vec<Sample> = search.samples().collect();
+            let cause = is_done.then(|| deciding(scenario, &moments)).flatten();
+            say(Finding { runs, is_done, moments, cause, ..Finding::default() });
         }
     }
 }
@@ -53,9 +57,23 @@ fn fewest(scenario: &Scenario, fate: &Failure, say: &mut dyn FnMut(Finding)) {
         if is_done || is_news || search.runs() - said_runs >= RUNS_PER_FINDING {
             (said, said_runs) = (Some(found.clone()), search.runs());
             let (runs, scenario) = (search.runs(), Some(found.to_string()));
-            say(Finding { runs, is_done, moments: Vec::new(), scenario });
+            let fails_at = Some(search.fails_at());
+            say(Finding { runs, is_done, scenario, fails_at, ..Finding::default() });
         }
     }
+}
+
+/// Describes the one event after which most reruns fail.
+fn deciding(scenario: &Scenario, moments: &[Sample]) -> Option<Phrase> {
+    let (_, after) = steepest(moments).filter(|(before, after)| before.event + 1 == after.event)?;
+    let mut world = World::of_scenario(scenario);
+    world.run_to_event(after.event);
+    let (node, what) = world
+        .trace()
+        .of_event(after.event)
+        .iter()
+        .find_map(|record| describe_record(&record.what))?;
+    Some(node.map_or_else(|| what.clone(), |node| say!("{node}: {what}")))
 }
 
 fn nothing(say: &mut dyn FnMut(Finding)) {
@@ -91,6 +109,7 @@ cluster etcd nodes=3 seed=1
         assert!(last.is_done && findings.iter().filter(|one| one.is_done).count() == 1);
         let text = last.scenario.as_deref().expect("the run breaks it");
         assert!(!text.contains("crash"), "it breaks before: {text}");
+        assert!(last.fails_at.is_some_and(|event| event > 0), "{last:?}");
         assert!(!all(text, Failure::Broken(Invariant::R7), Question::Cause)[0].moments.is_empty());
     }
 

@@ -32,6 +32,21 @@ struct LoadedSession {
     opening: Opening,
 }
 
+/// A stored session that was closed to show another run. It can go on as it was, unless its store has changed since.
+pub(super) struct Parked {
+    number: u32,
+    /// The store's writer record and checkpoint at that time.
+    stamp: Stamp,
+    session: Session,
+    was_playing: bool,
+}
+
+type Stamp = (Option<Vec<u8>>, Vec<(u32, Vec<u8>)>);
+
+fn stamp(records: &Records) -> Stamp {
+    (records.writer.clone(), records.checkpoint.clone())
+}
+
 impl Shell {
     pub(super) async fn hello(self: &Rc<Self>, link: Option<String>) -> Result<Answer, Refusal> {
         if let Some(link) = link.filter(|link| link.len() > 1) {
@@ -66,11 +81,11 @@ impl Shell {
         if is_link {
             let link =
                 read_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
-            self.close().await;
+            self.park().await;
             self.visit(&link).await;
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
-            self.close().await;
+            self.park().await;
             let run = Run::of_scenario(&scenario);
             self.stage(Session::in_memory(run, MemoryReason::Visiting), Opening::Scenario);
         }
@@ -191,18 +206,27 @@ impl Shell {
         ask: Ask,
     ) -> Result<LoadedSession, StorageStatus> {
         let (database, lock) = self.open_database(number, ask).await?;
-        let (writer, revived) = match database.claim(stored).await {
+        let parked = self.parked.take().filter(|parked| parked.number == number);
+        let is_parked = |records: &Records| {
+            parked.as_ref().is_some_and(|parked| parked.stamp == stamp(records))
+        };
+        let open = |records: &Records| Ok((is_parked(records), stored(records)?));
+        let (writer, (is_parked, revived)) = match database.claim(open).await {
             // There is no space to record the new writer. The session opens, and its next slice reports the error.
             Err(StorageStatus::Full { .. }) => {
                 let records = database.read().await?;
                 let writer = records.writer.as_deref().map(Writer::decode).transpose();
-                (writer.map_err(StoreError::from)?.unwrap_or_default(), stored(&records)?)
+                (writer.map_err(StoreError::from)?.unwrap_or_default(), open(&records)?)
             }
             claimed => claimed?,
         };
-        let (session, opening) = match revived {
-            None => (fresh_session(FIRST_VISIT), Opening::Fresh),
-            Some(revived) => {
+        let (session, opening) = match (parked.filter(|_| is_parked), revived) {
+            (Some(Parked { mut session, was_playing, .. }), _) => {
+                session.resume(was_playing);
+                (session, Opening::Resumed)
+            }
+            (None, None) => (fresh_session(FIRST_VISIT), Opening::Fresh),
+            (None, Some(revived)) => {
                 let session = Session::kept(revived.run, revived.keeper);
                 (session, Opening::Recovered(revived.recovery))
             }
@@ -356,6 +380,34 @@ impl Shell {
 
     /// Closes the session after storing all its changes.
     pub(super) async fn close(self: &Rc<Self>) {
+        self.come_to_rest().await;
+        self.discard();
+    }
+
+    /// Closes the session, and keeps it in memory if it is stored. Other tabs may open it meanwhile.
+    async fn park(self: &Rc<Self>) {
+        let was_playing = self
+            .session
+            .borrow()
+            .as_ref()
+            .is_some_and(|session| session.run().playback(false).playing);
+        self.come_to_rest().await;
+        self.flush_words();
+        let (session, store) = (self.session.take(), self.store.take());
+        let Some((session, store)) = session.filter(Session::is_stored).zip(store) else { return };
+        // A store that cannot be read now is read again on return, which reports the error.
+        if let Ok(records) = store.database.read().await {
+            self.parked.replace(Some(Parked {
+                number: store.number,
+                stamp: stamp(&records),
+                session,
+                was_playing,
+            }));
+        }
+    }
+
+    /// Pauses the session and stores all its changes.
+    async fn come_to_rest(self: &Rc<Self>) {
         if let Some(session) = self.session.borrow_mut().as_mut() {
             session.run_mut().pause();
             session.leave();
@@ -365,7 +417,6 @@ impl Shell {
             pause(TURN_MS).await;
         }
         self.enlist(None);
-        self.discard();
     }
 
     /// Closes the session without waiting for the store.

@@ -319,3 +319,28 @@ fn who_waits_for_a_moment_is_told_when_another_one_is_asked_for() {
     assert_eq!(tab.answer(near), Ok(Answer::Done));
     assert!(matches!(tab.answer(far), Err(Refusal::NotPossible { .. })));
 }
+
+#[test]
+fn waits_for_a_timer_pass_in_real_time_and_the_rest_at_the_selected_speed() {
+    let mut tab = Tab::fresh(SCENARIO);
+    tab.command(Command::Select(web_protocol::Selection {
+        skips_waits: true,
+        ..Default::default()
+    }));
+    tab.command(Command::Play { speed: Some(Speed { num: 1, den: 10 }) });
+    tab.play(300);
+    let passed_ns = |tab: &mut Tab| {
+        let before_ns = tab.shown_ns;
+        tab.play(100);
+        tab.shown_ns - before_ns
+    };
+    assert!(tab.session.run().world().leader().is_some());
+    assert!(passed_ns(&mut tab) < 11 * TURN_NS, "a healthy cluster is not hurried");
+    tab.output("isolate n2");
+    let id =
+        tab.ask(|id| Command::Console { id, at: None, line: "on n2 put x 1".into(), drive: false });
+    // At the selected speed, the timeout would take more than 4,000 turns.
+    tab.play(900);
+    assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if !answer.ok));
+    assert!(passed_ns(&mut tab) < 11 * TURN_NS, "the wait is over");
+}

@@ -77,6 +77,11 @@ impl engine::Event for Event {
         }
     }
 
+    fn role(&self) -> Option<(crate::base::Role, u64)> {
+        let Event::BecameRole { role, term } = self else { return None };
+        Some((super::process::role(*role), *term))
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "the state shows the other events")]
     fn storage_change(&self) -> Option<StorageChange> {
         Some(match self {

@@ -10,10 +10,11 @@ use phrase::Phrase;
 use raft::MessageType;
 use serde::Serialize;
 
-use super::describe;
-use crate::engine::{Packet, Part};
+use super::{describe, wording};
+use crate::engine::{Ballot, Packet, Part};
 use crate::machine::Milestone;
 use crate::rule::MessageKind;
+use crate::view::{Content, Label};
 
 /// A message between servers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -137,6 +138,58 @@ impl Packet for Message {
 
     fn describe(&self) -> (String, u64, Phrase) {
         describe::message(self)
+    }
+
+    fn wording(&self) -> Option<(Phrase, Phrase)> {
+        wording::message(self)
+    }
+
+    fn command(&self) -> Option<Label> {
+        let message = self
+            .raft()
+            .filter(|message| matches!(message.msg_type, MessageType::App | MessageType::Prop))?;
+        let [entry] = &message.entries[..] else { return None };
+        if let Content::Command(label) = wording::content(entry) { Some(label) } else { None }
+    }
+
+    fn is_routine(&self) -> bool {
+        let Some(message) = self.raft() else {
+            return matches!(self, Message::Dial(_) | Message::Hash(_));
+        };
+        let is_internal = |entry| wording::content(entry) == Content::Internal;
+        message.msg_type == MessageType::Heartbeat
+            || matches!(message.msg_type, MessageType::App | MessageType::Prop)
+                && message.entries.iter().all(is_internal)
+    }
+
+    fn last_entry(&self) -> Option<u64> {
+        Some(
+            self.raft()
+                .filter(|message| message.msg_type == MessageType::App)?
+                .entries
+                .last()?
+                .index,
+        )
+    }
+
+    fn acknowledged(&self) -> Option<u64> {
+        self.raft()
+            .filter(|message| message.msg_type == MessageType::AppResp && !message.reject)
+            .map(|message| message.index)
+    }
+
+    fn ballot(&self) -> Option<Ballot> {
+        let message =
+            self.raft().filter(|message| kind_of(message) == MessageKind::VoteResponse)?;
+        let (is_pre_vote, is_granted) =
+            (message.msg_type == MessageType::PreVoteResp, !message.reject);
+        // A granted pre-vote names the next term, and a refused one the voter's own.
+        let term = if is_pre_vote {
+            is_granted.then(|| message.term.saturating_sub(1))
+        } else {
+            Some(message.term)
+        };
+        Some(Ballot { is_pre_vote, term, is_granted })
     }
 
     fn source(&self) -> &'static str {

@@ -21,6 +21,7 @@ mod settings;
 mod source;
 mod view;
 mod watch;
+mod wording;
 
 pub use ::etcd::request::{Event as WatchEvent, Reply, WatchResponse as WatchAnswer};
 pub use ::etcd::server::ServerEvent as Event;
@@ -39,7 +40,7 @@ pub(crate) use print::print;
 pub use process::Server;
 pub use request::call;
 pub(crate) use request::watched;
-pub(crate) use responses::{renewed_s, seen};
+pub(crate) use responses::{renewed_s, reply, seen};
 pub use settings::{PreVote, Settings};
 
 pub(crate) use view::Cache;

@@ -9,10 +9,12 @@ use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::quorum;
+use crate::base::Role;
 use crate::base::{MarkKind, RecordPosition, Tone};
 use crate::engine::{self, LogStep, Warning};
 use crate::machine::Milestone;
 use crate::view::StorageChange;
+use ::zookeeper::server::quorum::PeerState;
 
 /// A server event, with the simulator's request number, which the server does not have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -73,6 +75,17 @@ fn number(zxid: Zxid) -> u64 {
 }
 
 impl engine::Event for Event {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other events keep the role")]
+    fn role(&self) -> Option<(Role, u64)> {
+        let EventDetail::Server(ServerEvent::Quorum(event)) = &self.what else { return None };
+        match event {
+            QuorumEvent::Looking { round, .. } => Some((Role::Candidate, round.cast_unsigned())),
+            QuorumEvent::Elected { state: PeerState::Leading, .. } => Some((Role::Leader, 0)),
+            QuorumEvent::Elected { .. } => Some((Role::Follower, 0)),
+            _ => None,
+        }
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "the state shows the other events")]
     fn storage_change(&self) -> Option<StorageChange> {
         let EventDetail::Server(event) = &self.what else { return None };

@@ -9,10 +9,12 @@ use phrase::{Phrase, say, text};
 use serde::Serialize;
 
 use super::quorum::{name_of, vote};
+use super::wording;
 use crate::base::Node;
-use crate::engine::{self, Ending, Flag, Packet, Part};
+use crate::engine::{self, Ballot, Ending, Flag, Packet, Part};
 use crate::machine::Milestone;
 use crate::rule::MessageKind;
+use crate::view::Label;
 
 /// A segment on a connection between two servers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -105,6 +107,36 @@ impl Packet for Message {
 
     fn sign(&self) -> Option<(char, Phrase)> {
         super::view::summary::sign(&self.segment)
+    }
+
+    fn wording(&self) -> Option<(Phrase, Phrase)> {
+        wording::message(&self.segment.body)
+    }
+
+    fn command(&self) -> Option<Label> {
+        self.packet().and_then(proposal).map(|proposal| wording::label(&proposal.0.txn))
+    }
+
+    fn is_routine(&self) -> bool {
+        match self.packet() {
+            Some(packet) => matches!(packet, QuorumPacket::Ping(_) | QuorumPacket::Commit(_)),
+            None => !matches!(self.segment.body, Body::Notification(_)),
+        }
+    }
+
+    fn last_entry(&self) -> Option<u64> {
+        self.packet().and_then(proposal).map(|proposal| proposal.zxid().0.cast_unsigned())
+    }
+
+    fn acknowledged(&self) -> Option<u64> {
+        let Some(QuorumPacket::Ack(zxid)) = self.packet() else { return None };
+        Some(zxid.0.cast_unsigned())
+    }
+
+    fn ballot(&self) -> Option<Ballot> {
+        let Body::Notification(notification) = &self.segment.body else { return None };
+        let is_granted = notification.vote.leader == i64::from(self.to.0);
+        Some(Ballot { is_pre_vote: false, term: None, is_granted })
     }
 
     fn source(&self) -> &'static str {

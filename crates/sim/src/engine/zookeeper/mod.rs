@@ -16,6 +16,7 @@ mod quorum;
 mod rot;
 mod settings;
 mod view;
+mod wording;
 mod words;
 
 pub use ::zookeeper::server::WatchEvent;
@@ -28,7 +29,7 @@ pub use layout::{DATA_DIR, LOG_DIR};
 pub use load::Sessions;
 pub use message::Message;
 pub use print::Reply;
-pub(crate) use print::{print, renewed_s};
+pub(crate) use print::{print, renewed_s, reply};
 pub use process::Server;
 pub use settings::Settings;
 pub(crate) use view::Cache;

@@ -6,6 +6,7 @@ use phrase::Phrase;
 
 use super::command::{Ask, Command};
 use crate::base::Node;
+use crate::view;
 
 const NO_QUORUM: &str = "No quorum of new config is connected and up-to-date with the leader of last committed config \
                          - try invoking reconfiguration after new servers are connected and synced";
@@ -38,6 +39,18 @@ pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<Phrase,
         Reply::Refused(why) => Err(why.clone()),
     };
     printed.map(Phrase::from)
+}
+
+/// Returns what the pictures show of a response.
+pub(crate) fn reply(reply: &Reply) -> view::Reply {
+    match reply {
+        Reply::Answer(Answer::Data { data, .. }) => {
+            let text = view::Label::value(data.as_deref().unwrap_or_default());
+            view::Reply::Read(Some(view::Value { text, color: None }))
+        }
+        Reply::Answer(_) | Reply::Text(_) => view::Reply::Ok,
+        Reply::Failed(_) | Reply::Refused(_) => view::Reply::Failed,
+    }
 }
 
 /// Always returns `None`, since every client message renews the session.

@@ -23,8 +23,6 @@ pub(crate) struct Engine {
     /// The first and last log record fields that hold the request, and likewise for the enclosing entry.
     pub(crate) wrapped: [(&'static str, &'static str); 2],
     pub(crate) consensus: Consensus,
-    /// The client commands that write.
-    pub(crate) writes: &'static [&'static str],
 }
 
 /// The replication protocol.
@@ -47,6 +45,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Logs,
             Panel::Wal,
             Panel::Keys,
+            Panel::Messages,
             Panel::Raft,
             Panel::Loop,
             Panel::Recovery,
@@ -55,7 +54,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
         log_folder: "member/wal",
         wrapped: [("data.data", "data.data"), ("data", "data")],
         consensus: Consensus::Raft,
-        writes: &["put", "del", "txn", "compact"],
     },
     Engine {
         name: "zookeeper",
@@ -64,6 +62,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Wal,
             Panel::Keys,
             Panel::Sessions,
+            Panel::Messages,
             Panel::Raft,
             Panel::Recovery,
         ],
@@ -71,7 +70,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
         log_folder: "version-2",
         wrapped: [("path", "data"), ("TxnHeader", "treeDigest")],
         consensus: Consensus::Standalone,
-        writes: &["create", "set", "delete"],
     },
     Engine {
         name: "zookeeper",
@@ -81,6 +79,7 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Wal,
             Panel::Keys,
             Panel::Sessions,
+            Panel::Messages,
             Panel::Raft,
             Panel::Recovery,
             Panel::Leader,
@@ -89,7 +88,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
         log_folder: "version-2",
         wrapped: [("path", "data"), ("TxnHeader", "treeDigest")],
         consensus: Consensus::Zab,
-        writes: &["create", "set", "delete"],
     },
 ];
 
@@ -103,8 +101,9 @@ pub(crate) struct Welcome {
 }
 
 /// The presets in the cluster menu.
-pub(crate) static WELCOMES: [Welcome; 4] = [
+pub(crate) static WELCOMES: [Welcome; 5] = [
     Welcome { name: "etcd", engine: &ENGINES[0], servers: 3 },
+    Welcome { name: "etcd-5", engine: &ENGINES[0], servers: 5 },
     Welcome { name: "zookeeper", engine: &ENGINES[1], servers: 1 },
     Welcome { name: "ensemble-3", engine: &ENGINES[2], servers: 3 },
     Welcome { name: "ensemble-5", engine: &ENGINES[2], servers: 5 },
@@ -115,14 +114,6 @@ impl Engine {
     pub(crate) fn of(name: &str, is_ensemble: bool) -> &'static Engine {
         let is_it = |engine: &&Engine| engine.name == name && engine.is_ensemble() == is_ensemble;
         ENGINES.iter().find(is_it).unwrap_or(&ENGINES[0])
-    }
-
-    /// Returns whether a console line is a write, at any server and by any client.
-    pub(crate) fn is_write(&self, line: &str) -> bool {
-        let mut verbs = line.split_whitespace().step_by(2);
-        verbs
-            .find(|word| !["on", "as"].contains(word))
-            .is_some_and(|verb| self.writes.contains(&verb))
     }
 
     /// Returns whether its servers are an ensemble.

@@ -1,12 +1,9 @@
-//! Accepts commands pasted from a shell, by stripping the client program and its options.
+//! Accepts commands pasted from a shell, by stripping the client program. The console refuses its options.
 
 /// Client programs that may precede a command.
 const PROGRAMS: [&str; 4] = ["etcdctl", "zkCli.sh", "zkcli", "./zkCli.sh"];
-/// Options whose value is a separate word.
-const IN_TWO_WORDS: [&str; 8] =
-    ["--endpoints", "--cacert", "--cert", "--key", "--user", "--write-out", "-w", "-server"];
 
-/// Extracts the command from a shell line: `$ etcdctl --endpoints=:2379 put a b` yields `put a b`.
+/// Extracts the command from a shell line: `$ etcdctl put a b` yields `put a b`.
 pub(crate) fn command_in(line: &str) -> &str {
     let mut rest = line.trim_start_matches(['$', ' ']);
     rest = rest.strip_prefix("ETCDCTL_API=3").unwrap_or(rest).trim_start();
@@ -15,12 +12,6 @@ pub(crate) fn command_in(line: &str) -> &str {
         return line;
     }
     rest = rest[next(rest)..].trim_start();
-    while rest.starts_with('-') {
-        let words = if IN_TWO_WORDS.contains(&&rest[..next(rest)]) { 2 } else { 1 };
-        for _ in 0..words {
-            rest = rest[next(rest)..].trim_start();
-        }
-    }
     if rest.is_empty() { "help" } else { rest }
 }
 
@@ -32,9 +23,9 @@ mod tests {
     fn a_line_from_a_shell_asks_the_same_here() {
         for (line, command) in [
             ("etcdctl put a b", "put a b"),
-            ("$ ETCDCTL_API=3 etcdctl --endpoints=:2379 --debug get a --prefix", "get a --prefix"),
-            ("etcdctl --endpoints 127.0.0.1:2379 get a", "get a"),
-            ("zkCli.sh -server localhost:2181 ls /", "ls /"),
+            ("$ ETCDCTL_API=3 etcdctl get a --prefix", "get a --prefix"),
+            ("etcdctl --endpoints n2:2379 get a", "--endpoints n2:2379 get a"),
+            ("zkCli.sh ls /", "ls /"),
             ("etcdctl", "help"),
             ("put etcdctl 1", "put etcdctl 1"),
             ("  put a 'b  c'", "  put a 'b  c'"),

@@ -6,13 +6,14 @@ use crate::actions::table;
 use crate::panels::glyph::{message_path, role_path};
 use crate::panels::source::{DetailLevel, source};
 use crate::panels::text::ToHtml as _;
-use crate::panels::topbar::project;
+use crate::panels::topbar::{manual, project};
 use crate::words::{self, EngineText};
 
 pub(super) fn help(engine: &EngineText) -> Html {
     html! {
         <>
-            <p>{ words::about(engine) }{ " " }{ project() }</p>
+            <p>{ words::about(engine) }</p>
+            <p>{ for manual("").chain(project()).enumerate().map(|(at, link)| html! { <>if at > 0 { { " · " } }{ link }</> }) }</p>
             <div class="columns">
                 <div>
                     <h3>{ words::HELP_KEYS.html() }</h3>

@@ -104,13 +104,20 @@ fn Shared(props: &Props) -> Html {
     let is_copied = props.copied == Some(true) && *copied == text;
     let copy = {
         let (actions, text) = (actions.clone(), text.clone());
-        Callback::from(move |_| {
+        Callback::from(move |()| {
             copied.set(text.clone());
             if let Some(text) = &text {
                 actions.copy(text.clone());
             }
         })
     };
+    // The link was copied when the dialog opened. A caption changes it.
+    let (again, is_new) = (copy.clone(), **hash != *props.hash);
+    use_effect_with(hash.clone(), move |_| {
+        if is_new {
+            again.emit(());
+        }
+    });
     let choice = |(one, word): (Form, Text)| {
         let chosen = form.clone();
         let choose = Callback::from(move |_| chosen.set(one));
@@ -122,7 +129,7 @@ fn Shared(props: &Props) -> Html {
             <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
-                <button class="strong" onclick={copy}>{ if is_copied { words::COPIED.html() } else { words::COPY.html() } }</button>
+                <button class="strong" onclick={copy.reform(drop)}>{ if is_copied { words::COPIED.html() } else { words::COPY.html() } }</button>
             </div>
             if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND.html() }</p> }
         </>

@@ -14,13 +14,7 @@ use super::Controls;
 use super::geometry::Point;
 use super::ring::Ring;
 
-pub(super) fn acts(
-    actions: &Actions,
-    ring: &Ring,
-    selected: Node,
-    controls: &Controls,
-    has_client: bool,
-) -> Html {
+pub(super) fn acts(actions: &Actions, ring: &Ring, selected: Node, controls: &Controls) -> Html {
     let Controls { marked, possible, .. } = controls;
     let button =
         |action: Action, class, word| action_button(actions, *possible, action, class, word);
@@ -34,7 +28,7 @@ pub(super) fn acts(
             Some(actions.clicking(move |actions| actions.open_disk(selected, None))),
         ),
     ];
-    let beside = ring.toolbar(selected.index(), has_client);
+    let beside = ring.toolbar(selected.index());
     html! {
         <>
             <Placed class="acts" label={selected.to_string()} at={ring.share(beside.unwrap_or_else(|| ring.dock()))}>
@@ -51,17 +45,17 @@ pub(super) fn acts(
 }
 
 #[derive(Properties, PartialEq)]
-struct Props {
-    class: &'static str,
-    label: String,
+pub(super) struct Props {
+    pub(super) class: Classes,
+    pub(super) label: String,
     /// The center, as fractions of the view's width and height.
-    at: Point,
-    children: Html,
+    pub(super) at: Point,
+    pub(super) children: Html,
 }
 
-/// Draws buttons on top of the cluster view.
+/// Draws an element on top of the cluster view.
 #[component]
-fn Placed(props: &Props) -> Html {
+pub(super) fn Placed(props: &Props) -> Html {
     let (_, element) = (use_actions(), use_node_ref());
     let placed = element.clone();
     use_effect_with(props.at, move |at| {
@@ -70,5 +64,5 @@ fn Placed(props: &Props) -> Html {
             browser::set_style(&element, "--y", &format!("{:.1}%", at.y * 100.0));
         }
     });
-    html! { <div ref={element} class={props.class} role="group" aria-label={props.label.clone()}>{ props.children.clone() }</div> }
+    html! { <div ref={element} class={props.class.clone()} role="group" aria-label={props.label.clone()}>{ props.children.clone() }</div> }
 }

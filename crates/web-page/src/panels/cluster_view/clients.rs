@@ -1,51 +1,136 @@
-//! Draws clients in the cluster view: the console and a tag for each running load.
+//! Draws each client beside its server, with its request and what it knows about it, and the votes beside each candidate.
 
-use std::rc::Rc;
-
-use sim_view::{ClientsView, Node};
+use sim_view::{Annotations, ClientView, Color, Label, Party, Reply, Tally, WriteView};
 use yew::prelude::*;
 
-use crate::actions::language::use_language;
+use crate::model::view_model::Part;
+use crate::panels::text::ToHtml as _;
+use crate::panels::tile::{color_of, ems, halves, hue, short_value};
 use crate::words;
 
+use super::geometry::{Area, Extent, px};
 use super::ring::Ring;
+use super::seats::{TINY_CARD, VOTE, VOTERS_MAX};
 
-#[derive(Properties, PartialEq)]
-pub(super) struct Props {
-    pub(super) ring: Rc<Ring>,
-    pub(super) clients: Rc<ClientsView>,
-    /// Whether the console has sent a request.
-    pub(super) has_client: bool,
-    /// The server that received the console's last request.
-    pub(super) contact: Option<Node>,
-}
-
-#[component]
-pub(super) fn Clients(props: &Props) -> Html {
-    use_language();
-    let at = props.ring.client(0);
-    // Omit a line that would cross a partition wall, since partitions do not block clients.
-    let server = props
-        .contact
-        .filter(|_| props.ring.zones.is_empty())
-        .and_then(|node| props.ring.rim(node.index(), at));
+/// Draws a value on its color, centered on a point. `font` is the size of the text.
+pub(super) fn pill(text: &str, color: Option<Color>, (x, y): (f64, f64), font: f64) -> Html {
+    let (width, height) = (pill_width(text, font), font * 1.4);
     html! {
-        <g aria-hidden="true">
-            <path class="link" d={server.map(|to| format!("M{:.1} {:.1}L{:.1} {:.1}", at.x, at.y, to.x, to.y))} />
-            { props.has_client.then(|| tag(&props.ring, 0, words::CLIENT_TAG.to_string(), None)) }
-            { for props.clients.loads.iter().map(|load| {
-                tag(&props.ring, load.client, words::load(load.client), Some(&load.command))
-            }) }
+        <g class={classes!("value", color.map(hue))} transform={format!("translate({} {})", px(x), px(y))}>
+            <rect x={px(-width / 2.0)} y={px(-height / 2.0)} width={px(width)} height={px(height)} rx={px(height / 2.0)} />
+            <text font-size={px(font)}>{ text }</text>
         </g>
     }
 }
 
-fn tag(ring: &Ring, client: u32, word: String, title: Option<&String>) -> Html {
-    let at = ring.client(client);
+pub(super) fn pill_width(text: &str, font: f64) -> f64 {
+    (ems(text) * 1.08 + 0.9).max(1.6) * font
+}
+
+pub(super) fn cards(ring: &Ring, annotations: &Annotations, writes: &[WriteView]) -> Html {
+    let draw = |view: &ClientView| {
+        let area = ring.card(view.client)?;
+        let link =
+            view.node.and_then(|node| ring.way(Party::Client(view.client), Party::Server(node)));
+        let link = link
+            .map(|(from, to)| format!("M{} {}L{} {}", px(from.x), px(from.y), px(to.x), px(to.y)));
+        Some(
+            html! { <g key={format!("{:?}", view.client)}><path class="link" d={link} />{ card(view, area, writes) }</g> },
+        )
+    };
+    html! { <g>{ for annotations.clients.iter().filter_map(draw) }</g> }
+}
+
+fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
+    let Extent { width, height } = area.extent;
+    let is_tiny = area.extent == TINY_CARD;
+    // The height of the reply, and its middle.
+    let (font, line, reply_y) = if is_tiny {
+        (11.0, height, 0.0)
+    } else {
+        (height / 5.0 + 0.5, height / 3.0, height / 3.0)
+    };
+    let class = match view.reply {
+        Reply::Waiting | Reply::Read(_) => "reply",
+        Reply::Ok => "reply good",
+        Reply::Failed | Reply::TimedOut | Reply::Lost => "reply bad",
+    };
+    let [left, top] = [-width / 2.0, -height / 2.0].map(px);
     html! {
-        <g class="client" key={client} transform={format!("translate({:.1} {:.1})", at.x, at.y)}>
-            if let Some(title) = title { <title>{ title }</title> }
-            <rect x="-30" y="-11" width="60" height="22" rx="4" /><text>{ word }</text>
+        <g class="client-card" font-size={px(font)} data-server={view.node.map(|node| node.to_string())}
+            transform={format!("translate({} {})", px(area.middle.x), px(area.middle.y))}>
+            <rect class="sheet" x={left.clone()} y={top.clone()} width={px(width)} height={px(height)} rx="8" />
+            if !is_tiny {
+                <text class="who" y={px(2.0 - line)}>{ words::shortened(&words::client(view), 12) }</text>
+                if view.requests > 1 {
+                    <text>{ words::requests(view.requests) }</text>
+                } else {
+                    { request(&view.label, color_of(&view.label, writes), width - 8.0, font) }
+                }
+            }
+            <g {class}>
+                <path d={format!("M{left} {}h{}v{}q0 8-8 8h{}q-8 0-8-8z", px(reply_y - line / 2.0), px(width), px(line - 8.0), px(16.0 - width))} />
+                if let Reply::Read(Some(value)) = &view.reply {
+                    { pill(&short_value(&value.text), value.color, (0.0, reply_y), font - 1.5) }
+                } else {
+                    <text y={px(reply_y)}>{ words::reply(&view.reply).html() }</text>
+                }
+            </g>
+            <rect class="edge" x={left} y={top} width={px(width)} height={px(height)} rx="8" />
+        </g>
+    }
+}
+
+/// Draws a command in the middle of a card. A key that does not fit is shortened.
+fn request(label: &Label, color: Option<Color>, width: f64, font: f64) -> Html {
+    let fitted = |text: &str, room: f64| {
+        let forms = (1..=text.chars().count()).rev().map(|count| words::shortened(text, count));
+        forms.into_iter().find(|form| ems(form) * font <= room).unwrap_or_default()
+    };
+    let Label::Put { key, value } = label else {
+        return html! { <text>{ fitted(&halves(label).concat(), width) }</text> };
+    };
+    let (value, size) = (short_value(value), font - 1.5);
+    let value_width = pill_width(&value, size);
+    let key = format!("{}=", fitted(key, width - value_width - font));
+    let edge = (ems(&key) * font - value_width) / 2.0;
+    html! { <><text class="key" x={px(edge)}>{ key }</text>{ pill(&value, color, (edge + 1.0 + value_width / 2.0, 0.0), size) }</> }
+}
+
+pub(super) fn tallies(
+    ring: &Ring,
+    annotations: &Annotations,
+    part: impl Fn(&Tally) -> Part,
+) -> Html {
+    let draw = |tally: &Tally| {
+        let (_, area) = ring.tallies.iter().find(|(candidate, _)| *candidate == tally.candidate)?;
+        let has_votes = tally.votes.len() <= VOTERS_MAX && area.extent.height > VOTE.height;
+        let refused = tally.votes.iter().filter(|(_, vote)| *vote == Some(false)).count();
+        let corner = area.corner();
+        Some(html! {
+            <g key={tally.candidate.0} class={classes!("tally", part(tally).class(), tally.is_pre_vote.then_some("pre"))}
+                transform={format!("translate({} {})", px(corner.x), px(corner.y))}>
+                if has_votes { { for (0..).zip(&tally.votes).map(|(at, (voter, vote))| one_vote(at, &voter.to_string(), *vote)) } }
+                <text class="sum" y={px(area.extent.height - 8.0)}>
+                    { words::tally(tally) }
+                    if !has_votes && refused > 0 { <tspan class="no">{ format!(" ✕{refused}") }</tspan> }
+                </text>
+            </g>
+        })
+    };
+    html! { <g>{ for annotations.tallies.iter().filter_map(draw) }</g> }
+}
+
+fn one_vote(at: u32, voter: &str, vote: Option<bool>) -> Html {
+    let (class, sign) = match vote {
+        Some(true) => ("vote yes", "✓"),
+        Some(false) => ("vote no", "✕"),
+        None => ("vote", ""),
+    };
+    html! {
+        <g {class} transform={format!("translate({} 0)", VOTE.width * f64::from(at))}>
+            <rect width={px(VOTE.width - 4.0)} height={px(VOTE.height)} rx="5" />
+            <text x={px(VOTE.width / 2.0 - 2.0)} y={px(VOTE.height / 2.0)}>{ format!("{sign}{voter}") }</text>
         </g>
     }
 }

@@ -2,15 +2,18 @@
 //!
 //! Each is a tag with its remaining time, a line to its server, and the keys or nodes it owns.
 
-use sim_view::{ExternalClientView, LeaseView, Node, SessionClient, SessionView};
+use sim_view::{Client, ExternalClientView, LeaseView, Node, SessionClient, SessionView};
 use yew::prelude::*;
 
 use crate::model::view_model::ViewModel;
 use crate::words;
 
-use super::geometry::Point;
+use super::geometry::{Area, Extent, Point, px};
 use super::labels::lines;
-use super::ring::{GUEST, Ring};
+use super::ring::Ring;
+
+/// The most tags in a column.
+const ROWS: u32 = 12;
 
 #[derive(Default)]
 struct ExternalClient {
@@ -22,21 +25,25 @@ struct ExternalClient {
     is_gone: bool,
 }
 
-/// Draws clients below the console and leases below the loads. A session represents its client's connection. In an
-/// ensemble, it is drawn next to its server if there is room.
+/// Draws clients at the left edge and leases at the right edge. A session represents its client's connection. In an
+/// ensemble, it is drawn next to its server if there is room. A client that has a card gets no second tag.
 pub(super) fn guests(ring: &Ring, scene: &ViewModel, is_ensemble: bool) -> Html {
-    let (mut all, mut rows) = (Vec::new(), (0..).map(|row| ring.guest(row)));
-    let (mut seats, mut drawn) = (Vec::new(), Vec::new());
+    let column = |is_right| {
+        (0..ROWS).map(move |row| ring.guest(row, is_right)).filter(|at| ring.has_room(*at))
+    };
+    let (mut rows, mut seats, mut drawn) = (column(false), Vec::new(), Vec::new());
+    let cards = &scene.annotations.clients;
     if let Some(sessions) = scene.server.as_ref().and_then(|depth| depth.inside.sessions()) {
+        let console = cards.iter().find(|card| card.client == Client::Console);
+        let shown = console
+            .map(|card| card.name.clone().map_or(SessionClient::Console, SessionClient::Named));
         for one in sessions.iter().filter(|one| !matches!(one.client, Some(SessionClient::Load(_))))
         {
             let mut guest = session(one);
-            if one.client == Some(SessionClient::Console) {
-                let at = ring.client(0);
-                guest.holds.retain(|_| ring.has_room(at));
-                drawn.push(tag(ring, at, &guest, true));
+            if let Some(card) = ring.card(Client::Console).filter(|_| one.client == shown) {
+                drawn.push(under_card(card, &guest));
             } else if !is_ensemble {
-                all.extend(rows.next().map(|at| (at, guest)));
+                drawn.extend(rows.next().map(|at| tag(ring, at, &guest, true)));
             } else if let Some((at, runs_right)) = ring.seat(one.server.map(Node::index), &seats) {
                 seats.push(at);
                 guest.holds.truncate(1);
@@ -44,15 +51,30 @@ pub(super) fn guests(ring: &Ring, scene: &ViewModel, is_ensemble: bool) -> Html 
             }
         }
     } else {
-        all.extend(rows.zip(scene.clients.external.iter().map(program)));
+        let has_card =
+            |one: &&ExternalClientView| ring.card(Client::External(one.number)).is_some();
+        let programs = scene.clients.external.iter().filter(|one| !has_card(one));
+        drawn.extend(rows.zip(programs).map(|(at, one)| tag(ring, at, &program(one), true)));
     }
-    let first =
-        ring.client(scene.clients.loads.iter().map(|load| load.client).max().unwrap_or(0) + 1);
-    let rows = (0..).map(|row| Point { y: first.y + GUEST.height * f64::from(row), ..first });
-    all.extend(rows.zip(scene.clients.leases.iter().map(lease)));
-    let shown = all.iter().filter(|(at, _)| ring.has_room(*at));
-    drawn.extend(shown.map(|(at, guest)| tag(ring, *at, guest, guest.server.is_some())));
+    drawn.extend(
+        column(true).zip(&scene.clients.leases).map(|(at, one)| tag(ring, at, &lease(one), false)),
+    );
     drawn.into_iter().collect()
+}
+
+/// Adds a session's remaining time and what it owns to its client's card.
+fn under_card(card: Area, guest: &ExternalClient) -> Html {
+    let ((left, whole), Extent { width, height }) = (guest.time, card.extent);
+    let share =
+        f64::from(u32::try_from(1_000 * left.min(whole) / whole.max(1)).unwrap_or(0)) / 1_000.0;
+    let corner = card.corner();
+    html! {
+        <g class={classes!("guest", guest.is_gone.then_some("gone"))} transform={format!("translate({:.1} {:.1})", corner.x, corner.y)}>
+            if guest.is_gone { <rect class="over" width={px(width)} height={px(height)} rx="8" /> }
+            <path class="left" d={format!("M8 {}h{}", px(height), px((width - 16.0) * share))} />
+            { lines("label", Point { x: 2.0, y: height + 13.0 }, &guest.holds) }
+        </g>
+    }
 }
 
 fn session(session: &SessionView) -> ExternalClient {

@@ -74,6 +74,16 @@ impl Area {
         Point::default().distance(Point { x: across.max(0.0), y: down.max(0.0) })
     }
 
+    /// Moves another rectangle until it is inside this one, with a small margin.
+    pub(super) fn clamp(self, other: Area) -> Area {
+        let within = |at: f64, middle: f64, room: f64| {
+            at.clamp(middle - (room / 2.0 - 3.0).max(0.0), middle + (room / 2.0 - 3.0).max(0.0))
+        };
+        let x = within(other.middle.x, self.middle.x, self.extent.width - other.extent.width);
+        let y = within(other.middle.y, self.middle.y, self.extent.height - other.extent.height);
+        Area::new(Point { x, y }, other.extent)
+    }
+
     pub(super) fn overlaps(self, other: Area) -> bool {
         let (one, two) = (self.extent, other.extent);
         (self.middle.x - other.middle.x).abs() < one.width.midpoint(two.width)
@@ -99,6 +109,11 @@ pub(super) fn around(servers: usize, across: f64, down: f64) -> Vec<Point> {
         passed += length;
     }
     places
+}
+
+/// Formats a length for an SVG attribute.
+pub(super) fn px(length: f64) -> String {
+    format!("{length:.1}")
 }
 
 pub(super) fn real(count: usize) -> f64 {

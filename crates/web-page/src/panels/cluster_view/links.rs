@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 
-use super::geometry::Point;
+use super::geometry::{Point, px};
 use super::ring::Ring;
 
 #[derive(Properties, PartialEq)]
@@ -79,8 +79,4 @@ fn cross(at: Point) -> Html {
             <path class="cut-mark" d="M-4 -4L4 4M4 -4L-4 4" />
         </g>
     }
-}
-
-fn px(length: f64) -> String {
-    format!("{length:.1}")
 }

@@ -12,34 +12,35 @@ pub(crate) mod motion;
 mod moving;
 mod node;
 mod ring;
+mod seats;
 
 use std::rc::Rc;
 
 use ordered::Set;
-use sim_view::{MessageView, Node, NodeView};
+use sim_view::{Annotations, MessageCard, MessageView, Node, NodeView, Tally};
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::table::Possible;
 use crate::actions::{Actions, navigation, use_actions, use_engine};
 use crate::model::page::PageEvent;
-use crate::model::view_model::ViewModel;
+use crate::model::view_model::{Part, ViewModel};
 use crate::words;
 
-use clients::Clients;
 use extent::use_extent;
 use links::Links;
 use motion::SharedMotion;
 use moving::{Moving, picking};
 use node::ServerDisc;
 use ring::{Detail, Ring};
+use seats::Wanted;
 
 /// What the view is for, which decides what can be done in it.
 #[derive(Clone, PartialEq)]
 pub(crate) enum Purpose {
     /// Servers have actions, and a click selects a message.
     Work(Box<Controls>),
-    /// A click on a server selects it.
+    /// A click selects a server or a message.
     Story,
     /// A click on a server opens the workbench.
     Welcome { has_labels: bool },
@@ -52,7 +53,7 @@ pub(crate) struct Controls {
     /// Servers that the next partition cuts off.
     pub(crate) marked: Set<Node>,
     pub(crate) possible: Possible,
-    /// The selected message.
+    /// The selected message, while it is in flight.
     pub(crate) picked: Option<MessageView>,
 }
 
@@ -62,6 +63,9 @@ pub(crate) struct Props {
     pub(crate) purpose: Purpose,
     #[prop_or_default]
     pub(crate) selected: Option<Node>,
+    /// The selected message in words.
+    #[prop_or_default]
+    pub(crate) card: Option<Rc<MessageCard>>,
     /// The messages in flight; a run that has none in the frames is drawn without them.
     pub(crate) motion: Option<SharedMotion>,
 }
@@ -74,37 +78,53 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let (actions, engine, place) = (use_actions(), use_engine(), use_node_ref());
     let (Props { scene, purpose, selected, .. }, extent) = (props, use_extent(&place));
     let controls = if let Purpose::Work(controls) = purpose { Some(&**controls) } else { None };
-    let shape = (scene.nodes.len(), scene.groups.clone(), extent, controls.is_some());
-    let ring = use_memo(shape, |(servers, groups, extent, has_toolbar)| {
-        Ring::new(*servers, groups, *extent, *has_toolbar)
+    let Annotations { clients, tallies, .. } = &*scene.annotations;
+    let has_labels = *purpose == Purpose::Welcome { has_labels: true };
+    let wanted = Wanted {
+        clients: clients.iter().map(|one| (one.client, one.node)).collect(),
+        // Welcome's labels take the place of the votes.
+        tallies: tallies
+            .iter()
+            .filter(|_| !has_labels)
+            .map(|one| (one.candidate, one.votes.len()))
+            .collect(),
+    };
+    let shape = (scene.nodes.len(), scene.groups.clone(), extent, controls.is_some(), wanted);
+    let ring = use_memo(shape, |(servers, groups, extent, has_toolbar, wanted)| {
+        Ring::new(*servers, groups, *extent, *has_toolbar).seat_all(wanted)
     });
-    let is_brief = matches!(purpose, Purpose::Welcome { .. }) && ring.detail == Detail::Full;
+    let is_brief = controls.is_none() && !engine.facts.is_ensemble() && ring.detail == Detail::Full;
     let detail = if is_brief { Detail::Short } else { ring.detail };
     let still = use_state(SharedMotion::default);
     let class = classes!(
         (scene.nodes.len() > MANY).then_some("many"),
         (*purpose == Purpose::Picture).then_some("picture")
     );
-    let has_client = scene.trail.is_some();
-    let contact =
-        scene.trail.as_ref().and_then(|trail| trail.steps.iter().find_map(|step| step.node));
+    let flight = controls.and_then(|controls| controls.picked.as_ref());
+    // A message that has arrived is no longer in the picture. One that was never in flight is there for a moment.
+    let card = props.card.as_ref().filter(|card| {
+        (card.hop.sent_ns..=card.hop.ends_ns).contains(&scene.now_ns) || flight.is_some()
+    });
+    let part = |tally: &Tally| scene.node(tally.candidate).map_or(Part::Candidate, Part::of);
     html! {
         <section class="stage" aria-label={(*purpose != Purpose::Picture).then(|| words::STAGE.spoken())}>
             <svg ref={place} {class} onclick={clicking(&actions, purpose)} viewBox={format!("0 0 {} {}", extent.width, extent.height)}>
                 { labels::sides(&ring, scene) }
                 <Links ring={ring.clone()} groups={scene.groups.clone()} />
-                <Clients ring={ring.clone()} clients={scene.clients.clone()} {has_client} {contact} />
+                { clients::cards(&ring, &scene.annotations, &scene.writes) }
+                { clients::tallies(&ring, &scene.annotations, part) }
+                if let Some(card) = card { { message::arrow(&ring, card, flight.is_some()) } }
                 { links::votes(&ring, &scene.nodes) }
                 { external_clients::guests(&ring, scene, engine.facts.is_ensemble()) }
-                if *purpose == (Purpose::Welcome { has_labels: true }) { { labels::callouts(&ring, &scene.nodes) } }
-                <Moving ring={ring.clone()} motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()} tick_ns={scene.tick_ns}>
-                    <Servers ring={ring.clone()} {detail} nodes={scene.nodes.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
+                if has_labels { { labels::callouts(&ring, &scene.nodes) } }
+                <Moving ring={ring.clone()} clients={scene.clients.clone()} motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()} tick_ns={scene.tick_ns}>
+                    <Servers ring={ring.clone()} {detail} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
                 </Moving>
             </svg>
             if let Some((controls, selected)) = controls.zip(*selected) {
-                { acts::acts(&actions, &ring, selected, controls, has_client) }
-                { controls.picked.as_ref().map(|picked| message::picked(&actions, engine, picked)) }
+                { acts::acts(&actions, &ring, selected, controls) }
             }
+            if let Some(card) = card { { message::card(&actions, engine, &ring, (card, flight), &scene.writes) } }
         </section>
     }
 }
@@ -112,13 +132,13 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
 fn clicking(actions: &Actions, purpose: &Purpose) -> Option<Callback<MouseEvent>> {
     let opener = actions.clone();
     match purpose {
-        Purpose::Work(_) => Some(picking(actions)),
+        Purpose::Work(_) | Purpose::Story => Some(picking(actions)),
         Purpose::Welcome { .. } => Some(Callback::from(move |event: MouseEvent| {
             if matches!(event.target_unchecked_into::<Element>().closest(".node"), Ok(Some(_))) {
                 navigation::open_workbench(&opener);
             }
         })),
-        Purpose::Story | Purpose::Picture => None,
+        Purpose::Picture => None,
     }
 }
 
@@ -127,6 +147,7 @@ struct ServersProps {
     detail: Detail,
     ring: Rc<Ring>,
     nodes: Rc<Vec<NodeView>>,
+    annotations: Rc<Annotations>,
     selected: Option<Node>,
     marked: Set<Node>,
 }
@@ -141,7 +162,7 @@ fn Servers(props: &ServersProps) -> Html {
         <g role="listbox" aria-label={words::SERVERS.spoken()}>
             { for props.nodes.iter().zip(&props.ring.places).map(|(view, place)| html! {
                 <ServerDisc key={view.node.0} place={*place} radius={props.ring.radius}
-                    detail={props.detail} is_above={props.ring.is_above[view.node.index()]} standing={node::DiscState::of(engine, view)}
+                    detail={props.detail} is_above={props.ring.is_above[view.node.index()]} standing={node::DiscState::of(engine, view, &props.annotations)} servers={props.nodes.len()}
                     selected={props.selected == Some(view.node)}
                     marked={props.marked.contains(&view.node)}
                     choose={choose.clone()} mark={mark.clone()} />

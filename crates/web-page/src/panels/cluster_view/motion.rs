@@ -277,7 +277,9 @@ pub(crate) fn run_out(timer: Timer, next_tick_ns: u64, tick_ns: u64, display_ns:
 }
 
 fn rate(playback: Playback) -> f64 {
-    if playback.playing && !playback.stalled {
+    if playback.is_skipping && !playback.stalled {
+        1e6
+    } else if playback.playing && !playback.stalled {
         f64::from(playback.speed.num) / f64::from(playback.speed.den.max(1)) * 1e6
     } else {
         0.0

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use ordered::Map;
 
-use sim_view::{Endpoint, NodeView};
+use sim_view::{Client, ClientsView, Endpoint, NodeView, Party};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{
@@ -30,6 +30,7 @@ use super::ring::Ring;
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) ring: Rc<Ring>,
+    pub(super) clients: Rc<ClientsView>,
     pub(super) motion: SharedMotion,
     pub(super) nodes: Rc<Vec<NodeView>>,
     pub(super) tick_ns: u64,
@@ -45,6 +46,7 @@ pub(super) fn Moving(props: &Props) -> Html {
     {
         let mut cast = cast.borrow_mut();
         cast.ring = Rc::clone(&props.ring);
+        cast.clients = Rc::clone(&props.clients);
         cast.nodes = Rc::clone(&props.nodes);
         cast.tick_ns = props.tick_ns;
         cast.changed = true;
@@ -67,6 +69,7 @@ pub(super) fn Moving(props: &Props) -> Html {
 /// The servers' positions from the last render.
 struct Positions {
     ring: Rc<Ring>,
+    clients: Rc<ClientsView>,
     nodes: Rc<Vec<NodeView>>,
     tick_ns: u64,
     changed: bool,
@@ -75,7 +78,7 @@ struct Positions {
 impl Default for Positions {
     fn default() -> Self {
         let ring = Rc::new(Ring::new(0, &[], Extent::default(), false));
-        Positions { ring, nodes: Rc::default(), tick_ns: 0, changed: true }
+        Positions { ring, clients: Rc::default(), nodes: Rc::default(), tick_ns: 0, changed: true }
     }
 }
 
@@ -212,7 +215,7 @@ impl SvgGroups {
         let seen = |flight| !still || motion.visible_ms(flight) >= FLASH_MS;
         let mut captions: Vec<Point> = Vec::new();
         for (flight, share) in motion.flying().filter(|(flight, _)| seen(flight)) {
-            let Some((from, to)) = way(&cast.ring, flight.from, flight.to) else { continue };
+            let Some((from, to)) = cast.way(flight.from, flight.to) else { continue };
             let Some(token) = self.token(flight.id) else { break };
             let share = if still { 0.5 } else { share };
             let (look, at) = (motion.look(flight), from.towards(to, share));
@@ -246,32 +249,20 @@ impl SvgGroups {
     }
 }
 
-fn way(ring: &Ring, from: Endpoint, to: Endpoint) -> Option<(Point, Point)> {
-    match (from, to) {
-        (Endpoint::Node(from), Endpoint::Node(to)) => ring.lane(from.index(), to.index()),
-        (client, Endpoint::Node(node)) => {
-            let tag = tag(ring, client)?;
-            Some((tag, ring.rim(node.index(), tag)?))
-        }
-        (_, client) => {
-            let tag = tag(ring, client)?;
-            Some((ring.rim(server(from)?, tag)?, tag))
-        }
+impl Positions {
+    fn party(&self, endpoint: Endpoint) -> Option<Party> {
+        Some(match endpoint {
+            Endpoint::Node(node) => Party::Server(node),
+            Endpoint::Client(0) => Party::Client(Client::Console),
+            Endpoint::Client(load) => Party::Client(Client::Load(load)),
+            Endpoint::External(row) => Party::Client(Client::External(
+                self.clients.external.get(usize::try_from(row).ok()?)?.number,
+            )),
+        })
     }
-}
 
-fn tag(ring: &Ring, endpoint: Endpoint) -> Option<Point> {
-    match endpoint {
-        Endpoint::Client(client) => Some(ring.client(client)),
-        Endpoint::External(row) => Some(ring.guest(row)),
-        Endpoint::Node(_) => None,
-    }
-}
-
-fn server(endpoint: Endpoint) -> Option<usize> {
-    match endpoint {
-        Endpoint::Node(node) => Some(node.index()),
-        Endpoint::Client(_) | Endpoint::External(_) => None,
+    fn way(&self, from: Endpoint, to: Endpoint) -> Option<(Point, Point)> {
+        self.ring.way(self.party(from)?, self.party(to)?)
     }
 }
 

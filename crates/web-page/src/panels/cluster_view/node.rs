@@ -1,14 +1,17 @@
-//! Draws a server in the cluster view: a disc with its role's glyph, its name and its status.
+//! Draws a server in the cluster view: a disc with its role's glyph, its name, its value of the followed key, and its
+//! status.
 
-use sim_view::{Node, NodeView};
+use sim_view::{Annotations, Node, NodeView, Value};
 use yew::prelude::*;
 
 use crate::actions::use_engine;
 use crate::model::view_model::Part;
 use crate::panels::glyph::role_path;
-use crate::words::EngineText;
+use crate::panels::tile::{ems, short_value, tint};
+use crate::words::{self, EngineText};
 
-use super::geometry::Point;
+use super::clients::{pill, pill_width};
+use super::geometry::{Point, px};
 use super::ring::Detail;
 
 /// The server state that the disc shows. Timers are animated separately.
@@ -22,10 +25,14 @@ pub(super) struct DiscState {
     fine: String,
     commit: u64,
     applied: u64,
+    /// The followed key.
+    key: Option<String>,
+    /// The server's own value of that key.
+    value: Option<Value>,
 }
 
 impl DiscState {
-    pub(super) fn of(engine: &EngineText, view: &NodeView) -> DiscState {
+    pub(super) fn of(engine: &EngineText, view: &NodeView, annotations: &Annotations) -> DiscState {
         DiscState {
             node: view.node,
             name: AttrValue::from(view.name.clone()),
@@ -34,6 +41,8 @@ impl DiscState {
             fine: engine.server_fine(view),
             commit: view.commit,
             applied: view.applied,
+            key: annotations.key.clone(),
+            value: annotations.values.get(view.node.index()).cloned().flatten(),
         }
     }
 }
@@ -46,6 +55,8 @@ pub(super) struct Props {
     pub(super) detail: Detail,
     /// Whether its labels are above the disc.
     pub(super) is_above: bool,
+    /// The number of servers. With many, the discs do not name the key.
+    pub(super) servers: usize,
     pub(super) selected: bool,
     pub(super) marked: bool,
     pub(super) choose: Callback<Node>,
@@ -67,10 +78,11 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
     html! {
         <g class={classes!("node", part.class(), (props.radius < TINY).then_some("tiny"))} role="option" id={format!("server-{node}")}
             aria-selected={props.selected.to_string()} tabindex={if props.selected { "0" } else { "-1" }}
-            aria-label={engine.server_label(name, part, term, [commit, applied])}
+            aria-description={engine.server_label(name, part, term, [commit, applied])}
             transform={format!("translate({:.1} {:.1})", props.place.x, props.place.y)}
             onclick={click} onfocus={focus}>
             { disc(props) }
+            { contents(props) }
             { labels(engine, props) }
         </g>
     }
@@ -78,6 +90,7 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
 
 /// Smaller discs fit only a number, so the disc itself takes the role's shape.
 const TINY: f64 = 18.0;
+const FEW: usize = 5;
 
 fn disc(props: &Props) -> Html {
     let Props { radius, standing, .. } = props;
@@ -90,37 +103,69 @@ fn disc(props: &Props) -> Html {
                 <path class="body" d={role_path(standing.part, radius * 1.12)} />
             } else {
                 <circle class="body" r={px(*radius)} />
-                <path class="glyph" d={role_path(standing.part, (radius * 0.26).clamp(5.0, 11.0))}
-                    transform={format!("translate(0 {:.1})", radius * -0.34)} />
             }
         </>
     }
 }
 
-fn labels(engine: &EngineText, props: &Props) -> Html {
-    let Props { radius, standing, detail, .. } = props;
-    let tiny = *radius < TINY;
-    let name = if tiny { standing.node.0.to_string() } else { standing.name.to_string() };
-    let below = if tiny { 3.5 } else { radius * 0.46 };
-    let has_fine = *detail == Detail::Full && standing.part.is_up();
-    let first = match (props.is_above, has_fine) {
-        (true, true) => -radius - 34.0,
-        (true, false) => -radius - 18.0,
-        (false, _) => radius + 26.0,
+/// Draws what is inside the disc.
+fn contents(props: &Props) -> Html {
+    let Props { radius, standing: DiscState { node, name, part, key, value, .. }, .. } = props;
+    if *radius < TINY {
+        return html! { <text class="name" y="0" font-size="10">{ node.0 }</text> };
+    }
+    let font = (radius * 0.34).clamp(11.0, 18.0);
+    let glyph = |size: f64, x: f64, y: f64| html! { <path class="glyph" d={role_path(*part, size)} transform={format!("translate({} {})", px(x), px(y))} /> };
+    let Some(key) = key.as_ref().filter(|_| part.is_up()) else {
+        return html! { <>{ glyph((radius * 0.26).clamp(5.0, 11.0), 0.0, radius * -0.34) }<text class="name" y={px(radius * 0.34)} font-size={px(font)}>{ name }</text></> };
     };
+    let has_key = props.servers <= FEW && *radius >= 40.0;
+    let (top, bottom) =
+        if has_key { (radius * -0.44, radius * 0.42) } else { (radius * -0.34, radius * 0.3) };
+    let text =
+        value.as_ref().map_or_else(|| words::NOT_SET.to_string(), |value| short_value(&value.text));
+    // A long value first gets a smaller font, and then loses its end.
+    let room = radius * 1.65;
+    let size = (room / pill_width(&text, 1.0)).clamp(9.0, font * 0.92);
+    let mut forms = (1..=text.chars().count()).rev().map(|count| words::shortened(&text, count));
+    let text = forms.find(|form| pill_width(form, size) <= room + 6.0).unwrap_or_default();
     html! {
         <>
-            <text class="name" y={px(below)}>{ name }</text>
-            if *detail != Detail::Name {
-                <text class="under" y={px(first)}>{ engine.server_line(standing.part, standing.term) }</text>
-            }
-            if has_fine {
-                <text class="under fine" y={px(first + 16.0)}>{ &standing.fine }</text>
-            }
+            { glyph(font * 0.34, -font * ems(name) / 2.0 - 1.0, top) }
+            <text class="name" x={px(font * 0.42)} y={px(top)} font-size={px(font)}>{ name }</text>
+            if has_key { <text class="key" y={px(radius * -0.04)}>{ words::shortened(key, 12) }</text> }
+            <g class={classes!(value.is_none().then_some("unset"))}>{ pill(&text, value.as_ref().and_then(|value| value.color), (0.0, bottom), size) }</g>
         </>
     }
 }
 
-fn px(length: f64) -> String {
-    format!("{length:.1}")
+/// Draws the role and the term above or below the disc.
+fn labels(engine: &EngineText, props: &Props) -> Html {
+    const FONT: f64 = 13.0;
+    let Props { radius, standing, detail, .. } = props;
+    let has_fine = *detail == Detail::Full && standing.part.is_up();
+    let first = match (props.is_above, has_fine) {
+        (true, true) => -radius - 38.0,
+        (true, false) => -radius - 22.0,
+        (false, _) => radius + 22.0,
+    };
+    let line = engine.server_line(standing.part, standing.term);
+    let (role, term) = line.split_once(" · ").unwrap_or((&line, ""));
+    let (role_width, term_width) = (ems(role) * FONT, ems(term) * FONT + 6.0);
+    let edge = (role_width - term_width) / 2.0;
+    html! {
+        <>
+            if *detail != Detail::Name && term.is_empty() {
+                <text class="under role" y={px(first)}>{ role }</text>
+            } else if *detail != Detail::Name {
+                <rect class={tint(standing.term)} x={px(edge + 3.0)} y={px(first - 9.0)} width={px(term_width)} height="18" rx="4" />
+                <text class="under" y={px(first)}>
+                    <tspan class="role" x={px(edge - 2.0)} text-anchor="end">{ role }</tspan>
+                    <tspan class="between" x={px(edge)}>{ " · " }</tspan>
+                    <tspan class="number" x={px(edge + 3.0 + term_width / 2.0)}>{ term }</tspan>
+                </text>
+            }
+            if has_fine { <text class="under fine" y={px(first + 17.0)}>{ &standing.fine }</text> }
+        </>
+    }
 }

@@ -3,10 +3,10 @@
 //! Servers are placed clockwise from the top, on an ellipse that fills the view. During a partition, each side gets a
 //! zone with its own ellipse or row.
 //!
-//! Lengths are CSS pixels, except on very large screens (see `stage/extent.rs`). The font size is fixed, so the disc
+//! Lengths are CSS pixels, except on very large screens (see `extent.rs`). The font size is fixed, so the disc
 //! size and the amount of text adapt to keep labels from overlapping.
 
-use sim_view::Node;
+use sim_view::{Client, Node, Party};
 
 use super::geometry::{Area, Extent, Point, around, real};
 
@@ -59,6 +59,10 @@ pub(crate) struct Ring {
     /// The sides of a partition, in the order of their groups; none without a partition.
     pub(super) zones: Vec<Area>,
     pub(super) stage: Extent,
+    /// The places of the clients' cards.
+    pub(super) cards: Vec<(Client, Area)>,
+    /// The places of the candidates' votes.
+    pub(super) tallies: Vec<(Node, Area)>,
 }
 
 /// A partition with more sides is drawn as one ring with crosses on its links.
@@ -73,7 +77,7 @@ const GAP: f64 = 14.0;
 const ZONE_LABEL: f64 = 30.0;
 /// The size of the selected server's toolbar.
 const TOOLBAR: Extent = Extent { width: 220.0, height: 42.0 };
-const RADIUS_MAX: f64 = 50.0;
+const RADIUS_MAX: f64 = 58.0;
 /// The smallest disc that fits a number.
 const RADIUS_MIN: f64 = 10.0;
 /// From a disc to the outside of its timer.
@@ -84,7 +88,7 @@ const HALO: f64 = 12.0;
 const TAG: Extent = Extent { width: 60.0, height: 22.0 };
 
 /// The size of a tag with two lines of text below it.
-pub(super) const GUEST: Extent = Extent { width: 100.0, height: 56.0 };
+const GUEST: Extent = Extent { width: 100.0, height: 56.0 };
 
 /// The size of a tag with one line of text below it.
 const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
@@ -118,27 +122,33 @@ impl Ring {
         }
         let ring = |radius, detail| {
             let (places, is_above) = (vec![Point::default(); servers], vec![false; servers]);
-            let mut ring = Ring { places, radius, detail, is_above, zones: zones.clone(), stage };
+            let mut ring = Ring {
+                places,
+                radius,
+                detail,
+                is_above,
+                zones: zones.clone(),
+                stage,
+                cards: Vec::new(),
+                tallies: Vec::new(),
+            };
             let fits = sides
                 .iter()
                 .fold(true, |fits, (servers, area)| ring.arrange(servers, *area) && fits);
             (ring, fits)
         };
-        let largest = (0.085 * stage.width.min(stage.height)).round().clamp(28.0, RADIUS_MAX);
+        let largest = (0.095 * stage.width.min(stage.height)).round().clamp(34.0, RADIUS_MAX);
         let radii = |detail: Detail| {
             let smaller =
                 move |radius: &f64| Some(radius - 2.0).filter(|it| *it >= detail.radius_min());
             std::iter::successors(Some(largest), smaller).map(move |radius| (radius, detail))
         };
-        let rings = || {
-            let choices = Detail::ALL.into_iter().flat_map(radii);
-            let rings = choices.map(|(radius, detail)| ring(radius, detail));
-            rings.filter(|(ring, fits)| *fits && ring.is_clear()).map(|(ring, _)| ring)
-        };
-        rings()
-            .find(|ring| ring.is_clear_of(Area::new(ring.client(0), TAG)))
-            .or_else(|| rings().next())
-            .unwrap_or_else(|| ring(RADIUS_MIN, Detail::Name).0)
+        let mut rings =
+            Detail::ALL.into_iter().flat_map(radii).map(|(radius, detail)| ring(radius, detail));
+        rings
+            .find(|(ring, fits)| *fits && ring.is_clear())
+            .unwrap_or_else(|| ring(RADIUS_MIN, Detail::Name))
+            .0
     }
 
     /// Places some of the servers in an area; returns whether they have room between them.
@@ -185,8 +195,21 @@ impl Ring {
         })
     }
 
-    /// Returns whether no server overlaps an area.
-    fn is_clear_of(&self, area: Area) -> bool {
+    /// Returns whether nothing that has a place overlaps an area.
+    pub(super) fn is_clear_of(&self, area: Area) -> bool {
+        self.misses_servers(area) && self.misses_seats(area)
+    }
+
+    pub(super) fn misses_seats(&self, area: Area) -> bool {
+        let mut seats = self
+            .cards
+            .iter()
+            .map(|(_, card)| card)
+            .chain(self.tallies.iter().map(|(_, tally)| tally));
+        !seats.any(|seat| seat.overlaps(area))
+    }
+
+    pub(super) fn misses_servers(&self, area: Area) -> bool {
         !(0..self.places.len()).any(|server| self.covers(server, area))
     }
 
@@ -208,8 +231,8 @@ impl Ring {
     }
 
     /// Finds the center of a server's toolbar: beyond its labels, or else beside it. Between the servers, it would hide
-    /// messages.
-    pub(super) fn toolbar(&self, server: usize, has_client: bool) -> Option<Point> {
+    /// messages. It may cover votes.
+    pub(super) fn toolbar(&self, server: usize) -> Option<Point> {
         let place = *self.places.get(server).filter(|_| self.stage.width >= NARROW)?;
         let beyond = self.radius + self.detail.below().max(HALO) + TOOLBAR.height / 2.0 + 2.0;
         let outwards = if place.x < self.stage.width / 2.0 - 1.0 { -1.0 } else { 1.0 };
@@ -222,8 +245,8 @@ impl Ring {
         let fits = |at: &Point| {
             let buttons = Area::new(*at, Extent { height: TOOLBAR.height - 8.0, ..TOOLBAR });
             tops.contains(&(at.y - TOOLBAR.height / 2.0))
-                && self.is_clear_of(buttons)
-                && !(has_client && buttons.overlaps(Area::new(self.client(0), TAG)))
+                && self.misses_servers(buttons)
+                && !self.cards.iter().any(|(_, card)| card.overlaps(buttons))
         };
         [self.outside(server, beyond)]
             .into_iter()
@@ -261,28 +284,17 @@ impl Ring {
         })
     }
 
-    /// Returns a client's position: the console at the upper left, loads stacked at the right.
-    pub(crate) fn client(&self, client: u32) -> Point {
-        let inset = if self.stage.width < NARROW { 0.0 } else { 16.0 };
-        let y = 16.0 + if self.zones.is_empty() { inset } else { GAP + ZONE_LABEL + 4.0 };
-        let x = 38.0 + inset;
-        match client {
-            0 => Point { x, y },
-            load => {
-                // Tags that do not fit overlap in the last position.
-                let lowest = (self.stage.height - 16.0).max(y);
-                Point { x: self.stage.width - x, y: (y + 34.0 * f64::from(load - 1)).min(lowest) }
-            }
-        }
+    /// Returns the place of a client's card.
+    pub(super) fn card(&self, client: Client) -> Option<Area> {
+        self.cards.iter().find(|(own, _)| *own == client).map(|(_, area)| *area)
     }
 
-    /// Returns the position of a tag in the column below the console. Tags that do not fit overlap at the bottom.
-    pub(crate) fn guest(&self, row: u32) -> Point {
-        let console = self.client(0);
-        Point {
-            y: (console.y + GUEST.height * f64::from(row + 1)).min(self.stage.height),
-            ..console
-        }
+    /// Returns the position of a tag in the column at the left or right edge. Tags that do not fit overlap at the bottom.
+    pub(crate) fn guest(&self, row: u32, is_right: bool) -> Point {
+        let inset = if self.stage.width < NARROW { 0.0 } else { 16.0 };
+        let y = 16.0 + if self.zones.is_empty() { inset } else { GAP + ZONE_LABEL + 4.0 };
+        let x = if is_right { self.stage.width - 38.0 - inset } else { 38.0 + inset };
+        Point { x, y: (y + GUEST.height * f64::from(row)).min(self.stage.height) }
     }
 
     /// Returns whether a tag and its text fit in the view without overlapping a server.
@@ -294,7 +306,7 @@ impl Ring {
     }
 
     /// Finds a free center for a tag, and whether its text extends to the right. Prefers the outer side of its server,
-    /// and falls back to the console's row.
+    /// and falls back to the top row.
     pub(crate) fn seat(&self, server: Option<usize>, taken: &[Point]) -> Option<(Point, bool)> {
         let mut seats = Vec::new();
         if let Some(place) = server.and_then(|server| self.places.get(server)) {
@@ -305,20 +317,20 @@ impl Ring {
                 seats.push((Point { x, y: place.y - up * SEAT.height }, side));
             }
         }
-        let console = self.client(0);
+        let corner = self.guest(0, false);
         seats.extend(
-            [1.0, 2.0, 3.0].map(|n| (Point { x: console.x + n * SEAT.width, ..console }, 1.0)),
+            [0.0, 1.0, 2.0, 3.0].map(|n| (Point { x: corner.x + n * SEAT.width, ..corner }, 1.0)),
         );
         let area = |at: Point, side: f64| {
             let x = at.x + side * (SEAT.width - TAG.width) / 2.0;
             Area::new(Point { x, y: at.y + (SEAT.height - TAG.height) / 2.0 }, SEAT)
         };
         let is_free = |&(at, side): &(Point, f64)| {
-            let (own, clients) = (area(at, side), [console, self.client(1)]);
+            let own = area(at, side);
             own.middle.x.min(self.stage.width - own.middle.x) >= SEAT.width / 2.0
                 && at.y >= TAG.height / 2.0
                 && self.is_clear_of(own)
-                && !taken.iter().chain(&clients).any(|other| area(*other, 0.0).overlaps(own))
+                && !taken.iter().any(|other| area(*other, 0.0).overlaps(own))
         };
         seats.into_iter().find(is_free).map(|(at, side)| (at, side > 0.0))
     }
@@ -327,6 +339,33 @@ impl Ring {
     pub(crate) fn rim(&self, server: usize, towards: Point) -> Option<Point> {
         let place = *self.places.get(server)?;
         Some(place.towards(towards, (self.radius + 4.0) / place.distance(towards).max(1.0)))
+    }
+
+    /// The place on a card's edge that faces a point.
+    pub(super) fn edge(card: Area, towards: Point) -> Point {
+        let share = |half: f64, way: f64| (half + 3.0) / way.abs().max(1e-6);
+        let across = share(card.extent.width / 2.0, towards.x - card.middle.x);
+        card.middle.towards(
+            towards,
+            across.min(share(card.extent.height / 2.0, towards.y - card.middle.y)).min(1.0),
+        )
+    }
+
+    /// Where a message starts and ends. A client without a card is at the corner.
+    pub(super) fn way(&self, from: Party, to: Party) -> Option<(Point, Point)> {
+        let client = |client, server: Node| {
+            let card = self.card(client).unwrap_or(Area::new(self.guest(0, false), TAG));
+            let place = *self.places.get(server.index())?;
+            Some((Ring::edge(card, place), self.rim(server.index(), card.middle)?))
+        };
+        match (from, to) {
+            (Party::Server(from), Party::Server(to)) => self.lane(from.index(), to.index()),
+            (Party::Client(from), Party::Server(to)) => client(from, to),
+            (Party::Server(from), Party::Client(to)) => {
+                client(to, from).map(|(card, server)| (server, card))
+            }
+            (Party::Client(_), Party::Client(_)) => None,
+        }
     }
 
     /// Where a message between two servers starts and ends: at the rims of their discs.
@@ -339,6 +378,17 @@ impl Ring {
 /// Returns on how many lines a zone has its name, its share of the voters and whether they are a quorum.
 pub(super) fn label_lines(zone: Area) -> u8 {
     1 + u8::from(zone.extent.width < 250.0) + u8::from(zone.extent.width < 170.0)
+}
+
+/// Returns the area of a zone's label.
+pub(super) fn zone_label(zone: Area) -> Area {
+    let Point { x, y } = zone.corner();
+    Area::between(
+        x,
+        y,
+        x + zone.extent.width.min(250.0),
+        y + 13.0 + 17.0 * f64::from(label_lines(zone)),
+    )
 }
 
 /// Divides the stage among the sides of a partition. A larger side gets more room.
@@ -431,7 +481,7 @@ mod tests {
                 [Extent { width: 880.0, height: 760.0 }, Extent { width: 790.0, height: 580.0 }]
             {
                 let ring = Ring::new(5, &groups, stage, true);
-                assert!((0..5).all(|server| ring.toolbar(server, false).is_some()), "{ring:?}");
+                assert!((0..5).all(|server| ring.toolbar(server).is_some()), "{ring:?}");
             }
         }
     }

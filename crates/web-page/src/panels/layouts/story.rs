@@ -26,6 +26,9 @@ use crate::panels::text::{around, slotted, with_code, within};
 use crate::words::{self, EngineText};
 use web_protocol::{Command, Other};
 
+/// The element that gets the focus when a story opens.
+const SENTENCE: &str = "sentence";
+
 pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let (Some(scene), Some(narration)) = (&page.scene, page.narration()) else {
         return [notices(actions, page), super::starting(page)].into_iter().collect();
@@ -46,7 +49,7 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
             { notices(actions, page) }
             <Effects title={words::story_title(&narration.title)} {is_split} shown={(page.story.clone(), scene.server.clone())} />
             { steps(actions, &page.story, narration.of) }
-            <section class="say">
+            <section class="say" id={SENTENCE} tabindex="-1">
                 <div aria-live="polite">{ sentence(actions, &page.story, narration, is_there) }</div>
                 { buttons(actions, page, is_there && narration.number == narration.of) }
             </section>
@@ -75,7 +78,7 @@ fn one_run(
     }
     html! {
         <>
-            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} purpose={Purpose::Story} />
+            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} card={page.picked_card().cloned()} purpose={Purpose::Story} />
             if panel == "console" {
                 <section class="server"><Console transcript={page.console.clone()} clients={scene.clients.clone()} playing=true is_story=true /></section>
             } else {
@@ -182,6 +185,12 @@ struct EffectsProps {
 fn Effects(props: &EffectsProps) -> Html {
     let actions = use_actions();
     browser::use_title(props.title.clone());
+    let is_embedded = actions.page().is_embedded;
+    use_effect_with(props.title.clone(), move |_| {
+        if !is_embedded {
+            browser::focus_element(SENTENCE);
+        }
+    });
     use_effect_with(props.is_split, move |&is_split| {
         let show = move |other| drop(actions.request(|id| Command::Beside { id, other }));
         if is_split {

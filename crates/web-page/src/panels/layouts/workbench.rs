@@ -57,5 +57,5 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         possible: Possible::on(page),
         picked: page.picked_message().cloned(),
     };
-    html! { <ClusterDiagram {scene} motion={motion.clone()} selected={page.looked_at().map(|node| node.node)} purpose={Purpose::Work(Box::new(controls))} /> }
+    html! { <ClusterDiagram {scene} card={page.picked_card().cloned()} motion={motion.clone()} selected={page.looked_at().map(|node| node.node)} purpose={Purpose::Work(Box::new(controls))} /> }
 }

@@ -208,6 +208,7 @@ pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
         fault(words::FAIL_SYNC, Some(format!("disk fail-sync {node}"))),
         fault(words::FAKE_SYNC, Some(format!("disk lie {node}"))),
         fault(words::TEAR, Some(format!("crash {node} torn"))),
+        fault(words::BEFORE_FSYNC, Some(format!("crash {node} torn during wal-append"))),
     ];
     menu("faults-menu", "", None, dropping(words::DISK_FAULTS), items)
 }

@@ -27,6 +27,7 @@ use crate::words::{self, EngineText};
 use super::glyph::role_inline;
 use super::logs::{Cluster, Logs};
 use super::menu::{dropping, item, menu};
+use super::messages::{self, Messages};
 use super::position::linked;
 use super::source::{DetailLevel, source};
 use super::storage::{self, Storage};
@@ -37,7 +38,7 @@ pub(crate) use acts::explained;
 pub(crate) use etcd::keys;
 use etcd::rebuilt;
 use recovery::Recovery;
-pub(crate) use strip::{struck, style};
+pub(crate) use strip::struck;
 use wal::Wal;
 
 #[derive(Properties, PartialEq)]
@@ -52,6 +53,9 @@ pub(crate) struct Props {
     pub(crate) logs: Option<Cluster>,
     /// The picture of the storage, while it is shown.
     pub(crate) storage: Option<storage::Props>,
+    /// The diagram of messages, while it is shown.
+    pub(crate) messages: Option<messages::Props>,
+    pub(crate) writes: Rc<Vec<sim_view::WriteView>>,
     /// A story chooses the tab.
     pub(crate) is_story: bool,
 }
@@ -67,6 +71,8 @@ impl Props {
             depth: page.depth().cloned(),
             inspected: page.inspected.clone(),
             logs,
+            writes: page.scene.as_ref().map(|scene| scene.writes.clone()).unwrap_or_default(),
+            messages: messages::Props::of(page),
             storage: storage::Props::of(page),
             is_story: page.navigation.layout == Layout::Story,
         }
@@ -79,7 +85,7 @@ pub(crate) fn point(cluster: &mut Cluster, page: &Page) {
     if let Some(look) =
         look.filter(|look| look.index == page.inspected.entry && page.story.has_arrived())
     {
-        cluster.focus.entry = look.index;
+        cluster.focus = look.index;
         cluster.pointed = [&look.holders[..], &[look.node]].concat();
     }
 }
@@ -89,7 +95,7 @@ pub(crate) fn Server(props: &Props) -> Html {
     let (actions, engine, tab) = (use_actions(), use_engine(), props.inspected.tab);
     let Some(node) = &props.node else { return html! { <section class="server" /> } };
     let head = match props.is_story {
-        true if tab == Panel::Logs => Html::default(),
+        true if matches!(tab, Panel::Logs | Panel::Messages) => Html::default(),
         true => around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))]),
         false => around("div", "server-head", vec![who(node), tabs(&actions, engine, tab)]),
     };
@@ -98,13 +104,23 @@ pub(crate) fn Server(props: &Props) -> Html {
             { head }
             <div class="server-body" data-tab={tab.id()} role="tabpanel" tabindex="0" aria-label={engine.panel(tab).spoken()}>
                 if let Condition::Failed { reason } = &node.condition {
-                    <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
+                    <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }{ (!props.is_story).then(|| way_back(&actions, engine, node)) }</p>
                 }
                 if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
                 { source(tab.source(), DetailLevel::List) }
             </div>
         </section>
     }
+}
+
+/// Draws the button that brings back a server that has exited.
+fn way_back(actions: &Actions, engine: &EngineText, node: &NodeView) -> Html {
+    let (node, has_peers) = (node.node, actions.page().servers.len() > 1);
+    let rejoins = has_peers && !engine.facts.is_ensemble();
+    let (word, title) = if has_peers { words::REPLACE_MEMBER } else { words::START_EMPTY };
+    let onclick =
+        actions.clicking(move |actions| crate::actions::replace::replace(actions, node, rejoins));
+    html! { <>{ " " }<button title={title.spoken()} {onclick}>{ word.html() }</button></> }
 }
 
 fn tabs(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {
@@ -125,6 +141,18 @@ fn tabs(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {
     }
 }
 
+/// Draws the title of Logs or Messages. The two pictures of the whole cluster lead to each other.
+fn pair(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {
+    let title = |panel: Panel| match engine.panel(panel) {
+        name if panel == shown => html! { <h3>{ name.html() }</h3> },
+        _ if !engine.facts.inside.contains(&panel) => Html::default(),
+        name => {
+            html! { <button class="plain" onclick={actions.changing(move || PageEvent::Show(panel))}>{ name.html() }</button> }
+        }
+    };
+    html! { <div class="pair">{ title(Panel::Logs) }{ title(Panel::Messages) }</div> }
+}
+
 fn who(node: &NodeView) -> Html {
     around("h2", "who", vec![role_inline(Part::of(node)), (&node.name).into()])
 }
@@ -141,8 +169,14 @@ fn inside(
         _ if tab == Panel::Storage => {
             html! { if let Some(props) = props.storage.clone() { <Storage ..props /> } }
         }
+        _ if tab == Panel::Messages => html! {
+            <div class="messages">
+                <header>{ pair(actions, engine, tab) }{ messages::legend() }</header>
+                if let Some(props) = props.messages.clone() { <Messages ..props /> }
+            </div>
+        },
         _ if tab == Panel::Logs => html! {
-            if let Some(cluster) = props.logs.clone() { <Logs {cluster} selected={node.node} is_story={props.is_story} /> }
+            if let Some(cluster) = props.logs.clone() { <Logs {cluster} title={pair(actions, engine, tab)} selected={node.node} is_story={props.is_story} /> }
         },
         inside if tab == Panel::Wal => html! {
             <>

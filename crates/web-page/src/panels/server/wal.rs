@@ -112,6 +112,8 @@ struct RowFacts {
     synced: bool,
     is_damaged: bool,
     summary: Phrase,
+    /// What an entry or transaction does.
+    command: Option<Phrase>,
 }
 
 impl RowFacts {
@@ -123,6 +125,10 @@ impl RowFacts {
             crc_ok: (!row.is_header).then_some(row.crc_ok),
             synced: row.synced,
             is_damaged: row.piece.damage.is_some(),
+            command: (row.index.is_some()
+                && row.piece.damage.is_none()
+                && row.piece.kind != "snapshot")
+                .then(|| row.piece.summary.clone()),
             summary: row.piece.damage.as_ref().unwrap_or(&row.piece.summary).clone(),
         }
     }
@@ -145,7 +151,7 @@ fn Row(props: &RowProps) -> Html {
     html! {
         <tr class={classes!(facts.is_damaged.then_some("damaged"))} aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={facts.summary.spoken()} onclick={pick}>
             <td class="offset">{ at.offset }</td>
-            <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button></td>
+            <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button>if let Some(command) = &facts.command { <span class="holds">{ command.html() }</span> }</td>
             <td class="number">{ &facts.numbers }</td>
             <td>{ facts.crc_ok.map(crc) }</td>
             <td>{ synced(facts.synced) }</td>

@@ -10,7 +10,7 @@ use crate::panels::text::{ToHtml as _, slotted};
 use crate::panels::tile::{code, ems, hue};
 use crate::words::inside::{self as words, Unit};
 
-use super::parts::{Canvas, Row, Side, at, position, whole, with_number};
+use super::parts::{Canvas, Row, Side, at, position, title, whole, with_number};
 
 pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
     let view = &canvas.picture.view;
@@ -57,7 +57,7 @@ fn memory(canvas: &Canvas<'_>, log: Option<&MemoryLog>) -> Html {
     let hint = (canvas.consensus == Consensus::Raft).then(|| words::IN_ORDER.to_string());
     html! {
         <div {class} onclick={canvas.opening(whole(Panel::Raft))}>
-            { canvas.title(words::logs(canvas.consensus)[0], hint) }
+            { title(words::logs(canvas.consensus)[0], hint) }
             if let Some(log) = log {
                 { markers(canvas, log) }
                 { canvas.gaps(Side::Log, |gap| gap == Gap::Dropped) }
@@ -124,7 +124,7 @@ fn disk(canvas: &Canvas<'_>, wal: &DiskLog) -> Html {
     let last = wal.synced.last().filter(|_| canvas.consensus == Consensus::Raft);
     html! {
         <div {class} onclick={canvas.opening(whole(Panel::Wal))}>
-            { canvas.title(words::logs(canvas.consensus)[1], (wal.files > 1).then(|| words::files(wal.files))) }
+            { title(words::logs(canvas.consensus)[1], (wal.files > 1).then(|| words::files(wal.files))) }
             { canvas.gaps(Side::Log, |gap| matches!(gap, Gap::FilesDeleted(_) | Gap::CutOff)) }
             { tiles(canvas, Panel::Wal, &wal.synced, false, &|tile| canvas.moves(tile, Transfer::Fsync)) }
             { wal.damaged.map(|tile| damaged(canvas, tile)) }

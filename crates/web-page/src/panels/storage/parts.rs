@@ -96,17 +96,6 @@ impl Canvas<'_> {
         }))
     }
 
-    /// Draws a part's title. A hint that does not fit is left out.
-    pub(super) fn title(&self, (name, source): Name, hint: Option<String>) -> Html {
-        html! {
-            <h3>
-                <b>{ name.html() }</b>
-                <small>{ source }</small>
-                if let Some(hint) = hint { <span>{ hint }</span> }
-            </h3>
-        }
-    }
-
     /// Returns the value of `grid-column` for some positions, and their width in ems.
     pub(super) fn span(&self, side: Side, first: u64, last: u64) -> (String, f64) {
         let span = self.columns(side).span(first, last);
@@ -156,6 +145,17 @@ impl Canvas<'_> {
 pub(super) fn at(side: Side, span: &Range<usize>) -> String {
     let name = if side == Side::Log { "log" } else { "state" };
     format!("{name} {} / {name} {}", span.start + 1, span.end + 1)
+}
+
+/// Draws a part's title. A hint that does not fit is left out.
+pub(super) fn title((name, source): Name, hint: Option<String>) -> Html {
+    html! {
+        <h3>
+            <b>{ name.html() }</b>
+            <small>{ source }</small>
+            if let Some(hint) = hint { <span>{ hint }</span> }
+        </h3>
+    }
 }
 
 /// Returns a panel without a selected row.

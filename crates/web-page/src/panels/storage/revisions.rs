@@ -10,7 +10,7 @@ use crate::model::storage::Gap;
 use crate::panels::text::ToHtml as _;
 use crate::words::inside::{self as words, Unit};
 
-use super::parts::{Canvas, Row, Side, whole, with_number};
+use super::parts::{Canvas, Row, Side, title, whole, with_number};
 
 const CONSISTENT_INDEX: &str = "consistent_index";
 
@@ -32,19 +32,19 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions) -> Html {
         <>
             <div class="state right">
                 <div class={classes!("part", "index", state.index.is_none().then_some("vacant"), is_compacting.then_some("changed"))} onclick={keys()}>
-                    { canvas.title(words::KEY_INDEX, Some(words::NO_VALUES.to_string())) }
+                    { title(words::KEY_INDEX, Some(words::NO_VALUES.to_string())) }
                     if canvas.has_changed(StorageChange::KeysCompacted) || is_compacting { <p class="tile ghost flat">{ words::REVISIONS_REMOVED.html() }</p> }
                     { for state.index.iter().flatten().map(|row| key(canvas, row)) }
                 </div>
                 <div class={classes!("part", "batch", state.batch.is_none().then_some("vacant"))} onclick={keys()}>
-                    { canvas.title(words::BATCH, Some(words::saved_every(state.batch_interval_ns))) }
+                    { title(words::BATCH, Some(words::saved_every(state.batch_interval_ns))) }
                     { rows(state.batch.as_deref().unwrap_or_default(), false, &is_applied) }
                 </div>
             </div>
             <div class="pending right">{ rows(&state.unsynced, true, &is_committed) }</div>
             <div class="files right">
                 <div class={classes!("file", "database", is_changed(canvas).then_some("changed"))} onclick={keys()}>
-                    { canvas.title(words::DATABASE, canvas.has_changed(StorageChange::SnapshotInstalled).then(|| words::FROM_LEADER.to_string())) }
+                    { title(words::DATABASE, canvas.has_changed(StorageChange::SnapshotInstalled).then(|| words::FROM_LEADER.to_string())) }
                     { canvas.gaps(Side::State, |gap| gap == Gap::FreeSpace) }
                     { rows(saved, false, &is_committed) }
                     { facts(canvas, state.database.as_ref()) }

@@ -9,7 +9,7 @@ use crate::panels::text::ToHtml as _;
 use crate::panels::tile::{code, hue};
 use crate::words::inside::{self as words, Unit};
 
-use super::parts::{Canvas, Row, Side, at, position, whole};
+use super::parts::{Canvas, Row, Side, at, position, title, whole};
 
 const ROOT: &str = "/";
 
@@ -25,13 +25,13 @@ pub(super) fn draw(
         <>
             <div class="state right">
                 <div class={classes!("part", "tree", memory.is_none().then_some("vacant"), is_received.then_some("changed"))} onclick={canvas.opening(whole(Panel::Keys))}>
-                    { canvas.title(words::DATA_TREE, Some(words::KEYS_AND_VALUES.to_string())) }
+                    { title(words::DATA_TREE, Some(words::KEYS_AND_VALUES.to_string())) }
                     if let Some(tree) = memory { { branches(canvas, tree, &paths) }{ nodes(canvas, tree, &paths, true) } }
                 </div>
             </div>
             <div class="files right">
                 <div class={classes!("file", "saved", is_saved.then_some("changed"))} onclick={canvas.opening(whole(Panel::Raft))}>
-                    { canvas.title(words::TREE_SNAPSHOT, is_received.then(|| words::FROM_LEADER.to_string())) }
+                    { title(words::TREE_SNAPSHOT, is_received.then(|| words::FROM_LEADER.to_string())) }
                     { snapshot.map(|tree| nodes(canvas, tree, &paths, false)) }
                     <p class="note">{ if snapshot.is_some() { words::WHOLE_TREE } else { words::NO_SNAPSHOT }.html() }</p>
                 </div>

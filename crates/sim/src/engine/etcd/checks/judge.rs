@@ -36,6 +36,11 @@ impl Checks {
         }
     }
 
+    /// Returns the term of the entry that a leader has committed at an index, if it is still remembered.
+    pub(crate) fn committed_term(&self, index: u64) -> Option<u64> {
+        Some(self.facts.shadows.committed.term(index)).filter(|term| *term > 0)
+    }
+
     fn check(&mut self, run: impl FnOnce(&mut Every, &Facts, &mut CheckResults)) {
         run(&mut self.every, &self.facts, &mut self.results);
         if self.results.has_unexplained() {

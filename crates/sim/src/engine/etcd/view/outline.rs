@@ -2,15 +2,65 @@
 
 use ::etcd::server::{DroppedBy, View};
 
-use crate::engine::Caches;
+use crate::engine::etcd::wording::content;
+use crate::engine::{Caches, Checks};
 use crate::machine::Machine;
-use crate::view::LogView;
+use crate::view::{Content, LogView};
 
-pub(crate) fn outline(caches: &mut Caches, machine: &Machine) -> LogView {
-    match machine.server().filter(|server| !server.is_booting()) {
-        Some(server) => in_memory(server.etcd().server().view()),
-        None => caches.etcd.outline(machine.node(), &machine.disk),
+/// The number of newest entries whose contents an outline has.
+const CONTENTS: u64 = 14;
+
+pub(crate) fn outline(
+    caches: &mut Caches,
+    checks: &Checks,
+    machine: &Machine,
+    selected: Option<u64>,
+) -> LogView {
+    let (node, disk) = (machine.node(), &machine.disk);
+    let server = machine
+        .server()
+        .filter(|server| !server.is_booting())
+        .map(|server| server.etcd().server().view());
+    let mut log = server.map_or_else(|| caches.etcd.outline(node, disk), in_memory);
+    let (last, sentinel) = (log.last().0, log.sentinel.0);
+    let newest = last.saturating_sub(CONTENTS).max(sentinel) + 1..=last;
+    let selected = selected.filter(|index| (sentinel + 1..*newest.start()).contains(index));
+    let read = |index| match server {
+        Some(server) => server.entries(index..index + 1).first().map(content),
+        None => caches.etcd.content(node, disk, index),
+    };
+    log.contents = selected
+        .into_iter()
+        .chain(newest)
+        .filter_map(|index| Some((index, read(index)?)))
+        .collect();
+    // The first leader's empty entry ends the bootstrap.
+    let first = log
+        .terms
+        .first()
+        .filter(|(end, term)| *term == 1 && log.content(*end) == Some(&Content::Internal));
+    if let Some((end, _)) = first.copied() {
+        log.contents
+            .iter_mut()
+            .filter(|(index, own)| *index == end + 1 && *own == Content::Empty)
+            .for_each(|(_, own)| *own = Content::Internal);
     }
+    log.decided = decided(&log, checks);
+    log
+}
+
+/// Finds the last entry of a log that a leader has committed. Logs that have one entry in common agree up to it.
+fn decided(log: &LogView, checks: &Checks) -> u64 {
+    let (mut low, mut high) = (log.committed.min(log.last().0), log.last().0);
+    while low < high {
+        let middle = low.midpoint(high + 1);
+        if checks.etcd().committed_term(middle) == log.term(middle) {
+            low = middle;
+        } else {
+            high = middle - 1;
+        }
+    }
+    low
 }
 
 fn in_memory(view: View<'_>) -> LogView {

@@ -38,6 +38,7 @@ pub(super) fn draw(
         }
         Panel::Storage
         | Panel::Logs
+        | Panel::Messages
         | Panel::Ensemble
         | Panel::Leader
         | Panel::Raft

@@ -1,10 +1,11 @@
 //! The ensemble panels, which render the protocol tables computed by the worker, with titles and explanations.
 
 use phrase::Phrase;
-use sim_view::{Sheet, SheetKind, Tone};
+use sim_view::{Sheet, SheetKind, Tone, WriteView};
 use yew::prelude::*;
 
 use crate::panels::text::{around, within};
+use crate::panels::tile::command;
 use crate::words;
 
 /// What a story's step highlights.
@@ -17,31 +18,37 @@ pub(super) enum Pointed<'a> {
     Transaction(u64),
 }
 
-/// Draws the phases, the log tails and the election.
-pub(super) fn overview(sheets: &[Sheet], pointed: Pointed<'_>) -> Html {
-    draw(sheets, false, pointed)
+/// Draws the phases, the log tails and the election. The tails show the values of the followed writes.
+pub(super) fn overview(sheets: &[Sheet], pointed: Pointed<'_>, writes: &[WriteView]) -> Html {
+    draw(sheets, false, pointed, writes)
 }
 
 /// Draws the leader's learners and proposals, and the configuration.
 pub(super) fn internals(sheets: &[Sheet]) -> Html {
-    draw(sheets, true, Pointed::Nothing)
+    draw(sheets, true, Pointed::Nothing, &[])
 }
 
-fn draw(sheets: &[Sheet], are_internal: bool, pointed: Pointed<'_>) -> Html {
+fn draw(sheets: &[Sheet], are_internal: bool, pointed: Pointed<'_>, writes: &[WriteView]) -> Html {
     use SheetKind::{Configuration, Learners, Proposals};
     let shown = sheets
         .iter()
         .filter(|one| matches!(one.kind, Learners | Proposals | Configuration) == are_internal);
-    within("div", "sheets", shown.map(|one| sheet(one, pointed)).collect::<Html>())
+    within("div", "sheets", shown.map(|one| sheet(one, pointed, writes)).collect::<Html>())
 }
 
-fn sheet(Sheet { kind, rows, remarks, zxids }: &Sheet, pointed: Pointed<'_>) -> Html {
+fn sheet(
+    Sheet { kind, rows, remarks, zxids }: &Sheet,
+    pointed: Pointed<'_>,
+    writes: &[WriteView],
+) -> Html {
     let (class, title, columns) = words::sheet(*kind);
     let mut parts = vec![within("h3", "", title)];
     if !rows.is_empty() {
         let names = columns.iter().map(|name| within("th", "", *name));
         let head = within("tr", "", names.chain(epochs(zxids)).collect::<Html>());
         let column = zxids.iter().position(|zxid| pointed == Pointed::Transaction(*zxid));
+        let write = |zxid: &u64| writes.iter().find(|write| write.entry == Some((*zxid, 0)));
+        let written: Vec<_> = [None].into_iter().chain(zxids.iter().map(write)).collect();
         let rows = rows.iter().map(|cells| {
             // Outside the phases, only the winner of an election has an agreed name.
             let (tone, name) = &cells[0];
@@ -50,7 +57,7 @@ fn sheet(Sheet { kind, rows, remarks, zxids }: &Sheet, pointed: Pointed<'_>) -> 
             within(
                 "tr",
                 if is_pointed { "pointed" } else { "" },
-                row(cells, column.map(|at| at + 1)),
+                row(cells, column.map(|at| at + 1), &written),
             )
         });
         let all = std::iter::once(head).chain(rows);
@@ -70,7 +77,7 @@ fn epochs(zxids: &[u64]) -> impl Iterator<Item = Html> {
     })
 }
 
-fn row(cells: &[(Tone, Phrase)], pointed: Option<usize>) -> Html {
+fn row(cells: &[(Tone, Phrase)], pointed: Option<usize>, written: &[Option<&WriteView>]) -> Html {
     let cell = |(at, (tone, text)): (usize, &(Tone, Phrase))| {
         let classes = match tone {
             Tone::Plain => ["", "pointed"],
@@ -78,11 +85,12 @@ fn row(cells: &[(Tone, Phrase)], pointed: Option<usize>) -> Html {
             Tone::Undecided => ["undecided", "undecided pointed"],
             Tone::Broken => ["broken", "broken pointed"],
         };
-        within(
-            "td",
-            classes[usize::from(pointed == Some(at) && !text.is_empty())],
-            text.to_string(),
-        )
+        let write = written.get(at).copied().flatten().filter(|_| !text.is_empty());
+        html! {
+            <td class={classes[usize::from(pointed == Some(at) && !text.is_empty())]} title={write.map(|write| write.label.to_string())}>
+                { text.to_string() }{ write.map(|write| command(&write.label, Some(write.color))) }
+            </td>
+        }
     };
     cells.iter().enumerate().map(cell).collect()
 }

@@ -25,7 +25,7 @@ use transactions::Transactions;
 pub(super) fn draw(
     actions: &Actions,
     engine: &EngineText,
-    Props { inspected, is_story, .. }: &Props,
+    Props { inspected, is_story, writes, .. }: &Props,
     node: &NodeView,
     inside: &Zookeeper,
 ) -> Html {
@@ -39,7 +39,7 @@ pub(super) fn draw(
                 None if Part::of(node).is_up() => Pointed::Server(&node.name),
                 None => Pointed::Nothing,
             };
-            (ensemble::overview(&inside.ensemble, pointed), &words::ENSEMBLE_EXPLAINED[..])
+            (ensemble::overview(&inside.ensemble, pointed, writes), &words::ENSEMBLE_EXPLAINED[..])
         }
         Panel::Leader => (ensemble::internals(&inside.ensemble), &words::PROPOSALS_EXPLAINED[..]),
         Panel::Sessions if is_ensemble => {
@@ -53,7 +53,13 @@ pub(super) fn draw(
             tree::draw(actions, &inside.tree, &inspected.open_keys, key, inspected.key_row),
             &words::TREE_EXPLAINED[..],
         ),
-        Panel::Storage | Panel::Logs | Panel::Raft | Panel::Loop | Panel::Wal | Panel::Recovery => {
+        Panel::Storage
+        | Panel::Messages
+        | Panel::Logs
+        | Panel::Raft
+        | Panel::Loop
+        | Panel::Wal
+        | Panel::Recovery => {
             let picture = html! {
                 <>
                     <Transactions transactions={inside.transactions.clone()} mode={engine.part(Part::of(node))} {is_ensemble}

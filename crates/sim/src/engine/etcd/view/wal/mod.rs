@@ -21,9 +21,11 @@ use prost::Message as _;
 use super::directory::{self, Pages};
 use super::{recovery, revisions};
 use crate::base::Node;
+use crate::engine::etcd::wording::content_of;
 use crate::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
 use crate::view::{
-    DamageView, LogView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow, WalView,
+    Content, DamageView, LogView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow,
+    WalView,
 };
 
 /// The maximum number of records drawn per segment.
@@ -86,6 +88,14 @@ struct KnownRecord {
 }
 
 impl Cache {
+    /// Returns what an entry holds in the WAL that [`Cache::outline`] has read.
+    pub(super) fn content(&self, node: Node, disk: &Disk, index: u64) -> Option<Content> {
+        let log = self.logs.get(&node)?;
+        let record = log.record(disk, log.places.iter().rfind(|place| place.index == index)?)?;
+        let entry = raftpb::Entry::decode(record.data?).ok()?;
+        Some(content_of(entry.r#type, entry.term, &entry.data.unwrap_or_default()))
+    }
+
     /// Outlines the log that a startup would read: the entries after the newest snapshot that is committed and has a
     /// file.
     pub(super) fn outline(&mut self, node: Node, disk: &Disk) -> LogView {

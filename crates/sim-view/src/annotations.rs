@@ -1,0 +1,84 @@
+//! The data that the cluster picture draws on and beside the servers: values, clients and votes.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::Node;
+use crate::{Color, Label};
+
+/// What the cluster picture adds to the servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Annotations {
+    /// The followed key: the one that a story's step names, or else the one that was written last.
+    pub key: Option<String>,
+    /// Each server's own applied value of that key. Empty if no key is followed.
+    pub values: Vec<Option<Value>>,
+    /// The few clients that were active last, in a fixed order.
+    pub clients: Vec<ClientView>,
+    /// The votes of the candidates, and of the leaders that they became.
+    pub tallies: Vec<Tally>,
+}
+
+/// A value of a key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Value {
+    /// The start of the value, with unprintable bytes escaped.
+    pub text: String,
+    /// The color of the followed write that set it, or the color that it names.
+    pub color: Option<Color>,
+}
+
+/// A client as the pictures draw it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Client {
+    /// The console, which also sends a scenario's commands.
+    Console,
+    /// All clients of a workload, by the number of the first.
+    Load(u32),
+    /// A connection of an external client.
+    External(u32),
+}
+
+/// A client with its latest request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientView {
+    /// The client.
+    pub client: Client,
+    /// The name after `as`, if the request had one.
+    pub name: Option<String>,
+    /// The server of the request; `None` for a workload that spreads its requests.
+    pub node: Option<Node>,
+    /// The request.
+    pub label: Label,
+    /// The number of requests so far.
+    pub requests: u64,
+    /// What the client knows about the request. A busy workload keeps its last reply until replies stop.
+    pub reply: Reply,
+}
+
+/// What a client knows about a request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reply {
+    /// It has no reply yet.
+    Waiting,
+    /// The request succeeded.
+    Ok,
+    /// A read returned this value, or found no key.
+    Read(Option<Value>),
+    /// The request had no effect.
+    Failed,
+    /// The client or the server gave up waiting.
+    TimedOut,
+    /// The connection ended without a reply.
+    Lost,
+}
+
+/// The votes that have reached a candidate.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    /// The candidate.
+    pub candidate: Node,
+    /// Whether these are pre-votes.
+    pub is_pre_vote: bool,
+    /// Every voter: those that granted, in order of arrival, then those that refused, then those not heard from.
+    pub votes: Vec<(Node, Option<bool>)>,
+}

@@ -1,0 +1,205 @@
+//! What the pictures need to remember of a run: roles, partitions, votes and each client's latest request.
+//!
+//! Only a timeline keeps this. It is for display: nothing in the world depends on it, and a reload discards it.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use ordered::Map;
+
+use crate::base::{ClientId, Node, Role};
+use crate::engine::{Ballot, Command, Ended};
+use crate::trace::{Record, TraceEvent};
+use crate::view::Client;
+
+/// The number of role changes kept for each server, of partitions, and of clients.
+const KEPT: usize = 32;
+
+/// The recent past of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Activity {
+    /// When each server took its roles. `None` means that it went down.
+    pub(crate) roles: Map<Node, VecDeque<(u64, Option<Role>)>>,
+    /// When the groups of connected servers changed.
+    pub(crate) partitions: VecDeque<(u64, Vec<Vec<Node>>)>,
+    /// The last campaign of each server that is a candidate or leader.
+    pub(crate) campaigns: Map<Node, Campaign>,
+    /// The votes in flight.
+    ballots: Map<u64, Ballot>,
+    /// The clients, the one that sent a request last at the end.
+    pub(crate) clients: VecDeque<Requests>,
+    /// The first client of each workload, with its number of clients.
+    pub(crate) loads: Map<u32, u32>,
+    /// Whether the current event is an action.
+    has_acted: bool,
+}
+
+/// A server's attempt to become leader.
+#[derive(Clone, Debug)]
+pub(crate) struct Campaign {
+    pub(crate) is_pre_vote: bool,
+    term: u64,
+    is_won: bool,
+    /// The votes in order of arrival, with the candidate's own first.
+    pub(crate) votes: Vec<(Node, bool)>,
+}
+
+/// The requests of one client.
+#[derive(Clone, Debug)]
+pub(crate) struct Requests {
+    pub(crate) client: Client,
+    /// The ID of the latest request.
+    pub(crate) request: u64,
+    pub(crate) command: Arc<Command>,
+    pub(crate) node: Node,
+    pub(crate) count: u64,
+    /// How many of the latest requests went to that server.
+    pub(crate) at_node: u64,
+    /// Whether all requests were about one key.
+    pub(crate) has_one_key: bool,
+    /// The request that ended last.
+    pub(crate) ended: Option<Arc<Ended>>,
+}
+
+fn push<T>(list: &mut VecDeque<T>, item: T) {
+    if list.len() == KEPT {
+        list.pop_front();
+    }
+    list.push_back(item);
+}
+
+impl Activity {
+    /// Returns a client as the pictures draw it. They omit the clients that keep leases alive.
+    pub(crate) fn client(&self, client: ClientId) -> Option<Client> {
+        match client {
+            ClientId::CONSOLE => Some(Client::Console),
+            ClientId::Simulated(number) => {
+                let (first, count) = self.loads.range(..=number).next_back()?;
+                (number - first < *count).then_some(Client::Load(*first))
+            }
+            ClientId::External(number) => Some(Client::External(number)),
+        }
+    }
+
+    /// Notes a record.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the pictures need only these")]
+    pub(crate) fn observe(&mut self, record: &Record) {
+        match &record.what {
+            TraceEvent::Acted(_) => self.has_acted = true,
+            TraceEvent::Booted(node, _) => {
+                self.take_role(record.at_ns, *node, Some((Role::Follower, 0)));
+            }
+            TraceEvent::PowerCut { node, .. } | TraceEvent::Died(node, _) => {
+                self.take_role(record.at_ns, *node, None);
+            }
+            TraceEvent::Reported(node, event) => {
+                if let Some(role) = event.role() {
+                    self.take_role(record.at_ns, *node, Some(role));
+                }
+            }
+            TraceEvent::Sent { flight, message, .. } => {
+                if let Some(ballot) = message.ballot() {
+                    self.ballots.insert(*flight, ballot);
+                }
+            }
+            TraceEvent::Delivered { flight, from, to } => {
+                if let Some((ballot, campaign)) =
+                    self.ballots.remove(flight).zip(self.campaigns.get_mut(to))
+                {
+                    campaign.count(*from, ballot);
+                }
+            }
+            TraceEvent::Lost { flight, .. } => drop(self.ballots.remove(flight)),
+            TraceEvent::Requested { request, client, node, command, .. } => {
+                if let Some(client) = self.client(*client) {
+                    self.requested(client, *request, *node, command);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn take_role(&mut self, at_ns: u64, node: Node, role: Option<(Role, u64)>) {
+        let (roles, new) = (self.roles.get_or_default(node), role.map(|(role, _)| role));
+        if roles.back().is_none_or(|(_, old)| *old != new) {
+            push(roles, (at_ns, new));
+        }
+        match role {
+            Some((role @ (Role::PreCandidate | Role::Candidate), term)) => {
+                let is_pre_vote = role == Role::PreCandidate;
+                self.campaigns.insert(
+                    node,
+                    Campaign { is_pre_vote, term, is_won: false, votes: vec![(node, true)] },
+                );
+            }
+            Some((Role::Leader, _)) => self
+                .campaigns
+                .get_mut(&node)
+                .into_iter()
+                .for_each(|campaign| campaign.is_won = true),
+            Some((Role::Follower, _)) | None => drop(self.campaigns.remove(&node)),
+        }
+    }
+
+    fn requested(&mut self, client: Client, request: u64, node: Node, command: &Arc<Command>) {
+        let known = self
+            .clients
+            .iter()
+            .position(|one| one.client == client)
+            .and_then(|at| self.clients.remove(at));
+        let requests = Requests {
+            client,
+            request,
+            command: Arc::clone(command),
+            node,
+            count: known.as_ref().map_or(0, |known| known.count) + 1,
+            at_node: known
+                .as_ref()
+                .filter(|known| known.node == node)
+                .map_or(0, |known| known.at_node)
+                + 1,
+            has_one_key: known
+                .as_ref()
+                .is_none_or(|known| known.has_one_key && known.command.key() == command.key()),
+            ended: known.and_then(|known| known.ended),
+        };
+        push(&mut self.clients, requests);
+    }
+
+    /// Notes the end of a request.
+    pub(crate) fn ended(&mut self, ended: &Arc<Ended>) {
+        let client = self.client(ended.operation.client);
+        let Some(requests) = self.clients.iter_mut().rfind(|one| Some(one.client) == client) else {
+            return;
+        };
+        // An older request that ends late does not replace the reply to the latest one.
+        if requests.ended.as_ref().is_none_or(|known| known.operation.request != requests.request) {
+            requests.ended = Some(Arc::clone(ended));
+        }
+    }
+
+    /// Notes the groups of connected servers, if an action may have changed them.
+    pub(crate) fn end_event(&mut self, at_ns: u64, groups: impl FnOnce() -> Vec<Vec<Node>>) {
+        if !std::mem::take(&mut self.has_acted) {
+            return;
+        }
+        let groups = groups();
+        if self.partitions.back().map_or(groups.len() > 1, |(_, known)| *known != groups) {
+            push(&mut self.partitions, (at_ns, groups));
+        }
+    }
+}
+
+impl Campaign {
+    /// Counts a vote that has arrived. An ensemble member's later vote replaces its earlier one.
+    fn count(&mut self, voter: Node, ballot: Ballot) {
+        let is_mine = ballot.is_pre_vote == self.is_pre_vote
+            && ballot.term.is_none_or(|term| term == self.term);
+        // A member that joins an ensemble later first votes for itself, which refuses nothing.
+        let is_joining = self.is_won && ballot.term.is_none() && !ballot.is_granted;
+        if is_mine && !is_joining && !self.votes.contains(&(voter, ballot.is_granted)) {
+            self.votes.retain(|(known, _)| *known != voter);
+            self.votes.push((voter, ballot.is_granted));
+        }
+    }
+}

@@ -1,0 +1,292 @@
+//! Builds the space-time diagram from the trace's latest records, and puts one of its messages into words.
+
+use std::collections::BTreeMap;
+
+use phrase::{Phrase, say};
+
+use super::annotations::reply;
+use super::messages::{class_of, client_message};
+use crate::activity::Activity;
+use crate::base::{Node, Outcome};
+use crate::engine::storage::Followed;
+use crate::engine::{Command, Message, Progress};
+use crate::network::{HELD_NS, LossReason};
+use crate::rule::MessageKind;
+use crate::trace::{Record, TraceEvent};
+use crate::view::{
+    Client, DiagramView, Fate, Hop, Label, MessageCard, MessageClass, Party, Reply, Tag,
+};
+use crate::world::World;
+
+/// The most messages in a diagram.
+const HOPS_MAX: usize = 800;
+/// The first ID for messages that were lost before they were sent. Flights and client messages have lower IDs.
+const UNSENT: u64 = 1 << 63;
+
+/// What a message carries.
+#[derive(Clone, Copy)]
+enum Payload<'a> {
+    Peer(&'a Message),
+    Request(&'a Command),
+    Reply(&'a Command),
+}
+
+/// Builds the diagram of a world that belongs to a timeline.
+pub fn diagram(world: &World) -> DiagramView {
+    let Some(activity) = world.activity.as_deref() else { return DiagramView::default() };
+    let mut hops = Hops::of(world, activity, &[]).shown();
+    let first_ns = world.trace().latest().last().map_or(world.now_ns(), |record| record.at_ns);
+    let surplus = hops.len().saturating_sub(HOPS_MAX);
+    hops.drain(..surplus);
+    let roles = activity
+        .roles
+        .iter()
+        .flat_map(|(node, roles)| roles.iter().map(|(at_ns, role)| (*at_ns, *node, *role)));
+    let mut roles: Vec<_> = roles.collect();
+    ordered::sort_by_key(&mut roles, |(at_ns, ..)| *at_ns);
+    DiagramView {
+        since_ns: hops.first().filter(|_| surplus > 0).map_or(first_ns, |hop| hop.sent_ns),
+        until_ns: world.now_ns(),
+        hops,
+        roles,
+        partitions: activity.partitions.iter().cloned().collect(),
+    }
+}
+
+/// Puts a recent message into words.
+pub fn card(world: &World, id: u64) -> Option<MessageCard> {
+    let writes = &world.trails().followed(&|_| None);
+    let found = Hops::of(world, world.activity.as_deref()?, writes)
+        .all
+        .into_iter()
+        .find(|(hop, _)| hop.id == id);
+    // The trace omits the responses to heartbeats, and forgets a message that is held for long.
+    let (hop, payload) = found.or_else(|| {
+        let (_, flight) = world.network().flights().find(|(own, _)| *own == id)?;
+        let hop = peer_hop(
+            id,
+            (flight.from, flight.to),
+            &flight.message,
+            flight.sent_ns,
+            flight.arrives_ns,
+        );
+        Some((hop, Payload::Peer(&flight.message)))
+    })?;
+    let (Payload::Request(command) | Payload::Reply(command)) = payload else {
+        let Payload::Peer(message) = payload else { return None };
+        let (kind, term, summary) = message.describe();
+        let (headline, fields) =
+            message.wording().unwrap_or_else(|| (kind.as_str().into(), summary));
+        return Some(MessageCard { hop, headline, term, fields, command: message.command(), kind });
+    };
+    let headline = match (payload, command.label(), command.key()) {
+        (Payload::Reply(_), ..) => say!("Here is your reply."),
+        (_, Label::Put { .. }, _) => say!("Set this value."),
+        (_, _, Some(_)) if command.is_read() => say!("What is the value?"),
+        _ => say!("Run this command."),
+    };
+    let kind = command.verb().to_owned();
+    Some(MessageCard {
+        hop,
+        headline,
+        term: 0,
+        fields: Phrase::new(),
+        command: Some(command.label()),
+        kind,
+    })
+}
+
+fn peer_hop(
+    id: u64,
+    (from, to): (Node, Node),
+    message: &Message,
+    sent_ns: u64,
+    arrives_ns: u64,
+) -> Hop {
+    let (fate, ends_ns) =
+        if arrives_ns == HELD_NS { (Fate::Held, sent_ns) } else { (Fate::Arrives, arrives_ns) };
+    let (from, to) = (Party::Server(from), Party::Server(to));
+    Hop {
+        id,
+        from,
+        to,
+        class: class_of(message),
+        is_faint: false,
+        sent_ns,
+        ends_ns,
+        fate,
+        tag: None,
+    }
+}
+
+fn fate(reason: LossReason) -> Fate {
+    match reason {
+        LossReason::Chance | LossReason::Partition | LossReason::ByHand => Fate::LostOnTheWay,
+        LossReason::ReceiverDown | LossReason::QueueFull => Fate::LostAtReceiver,
+    }
+}
+
+/// The messages in the trace, each with its contents.
+struct Hops<'a> {
+    world: &'a World,
+    activity: &'a Activity,
+    writes: &'a [Followed],
+    all: Vec<(Hop, Payload<'a>)>,
+    /// The position of each ID in `all`.
+    places: BTreeMap<u64, usize>,
+}
+
+impl<'a> Hops<'a> {
+    fn of(world: &'a World, activity: &'a Activity, writes: &'a [Followed]) -> Hops<'a> {
+        let mut hops = Hops { world, activity, writes, all: Vec::new(), places: BTreeMap::new() };
+        let records: Vec<&Record> = world.trace().latest().collect();
+        records.into_iter().rev().for_each(|record| hops.observe(record));
+        hops.update_flights();
+        hops
+    }
+
+    fn push(&mut self, hop: Hop, payload: Payload<'a>) {
+        self.places.insert(hop.id, self.all.len());
+        self.all.push((hop, payload));
+    }
+
+    fn end(&mut self, id: u64, at_ns: u64, fate: Fate) -> Option<&mut Hop> {
+        let (hop, _) = &mut self.all[*self.places.get(&id)?];
+        (hop.ends_ns, hop.fate) = (at_ns, fate);
+        Some(hop)
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other records are about no message")]
+    fn observe(&mut self, record: &'a Record) {
+        let at_ns = record.at_ns;
+        match &record.what {
+            TraceEvent::Sent { flight, from, to, message, arrives_ns } => {
+                self.push(
+                    peer_hop(*flight, (*from, *to), message, at_ns, *arrives_ns),
+                    Payload::Peer(message),
+                );
+            }
+            TraceEvent::Lost { from, to, reason, unsent: Some(message), .. } => {
+                let hop = peer_hop(
+                    UNSENT + (record.event << 8) + u64::from(to.0),
+                    (*from, *to),
+                    message,
+                    at_ns,
+                    at_ns,
+                );
+                self.push(Hop { fate: fate(*reason), ..hop }, Payload::Peer(message));
+            }
+            TraceEvent::Lost { flight, reason, .. } => {
+                _ = self.end(*flight, at_ns, fate(*reason));
+            }
+            TraceEvent::Delivered { flight, .. } => _ = self.end(*flight, at_ns, Fate::Arrives),
+            TraceEvent::Requested { request, client, node, command, .. } => {
+                let Some(client) = self.activity.client(*client) else { return };
+                let tag =
+                    (!matches!(client, Client::Load(_))).then(|| Tag::Request(command.label()));
+                let (from, to, id) =
+                    (Party::Client(client), Party::Server(*node), client_message(*request, false));
+                // A request that a server never receives has no record of its end.
+                let (class, fate) = (MessageClass::Request, Fate::LostAtReceiver);
+                let hop = Hop {
+                    id,
+                    from,
+                    to,
+                    class,
+                    is_faint: false,
+                    sent_ns: at_ns,
+                    ends_ns: at_ns,
+                    fate,
+                    tag,
+                };
+                self.push(hop, Payload::Request(command));
+            }
+            TraceEvent::Received(_, request) => {
+                _ = self.end(client_message(*request, false), at_ns, Fate::Arrives);
+            }
+            TraceEvent::Replied(_, request) => self.replied(*request, at_ns),
+            TraceEvent::Ended { request, outcome, .. } => self.ended(*request, at_ns, *outcome),
+            _ => {}
+        }
+    }
+
+    fn replied(&mut self, request: u64, at_ns: u64) {
+        let asked = self.places.get(&client_message(request, false)).map(|place| &self.all[*place]);
+        let Some((asked, Payload::Request(command))) = asked else { return };
+        let (id, from, to) = (client_message(request, true), asked.to, asked.from);
+        let (class, fate) = (MessageClass::Reply, Fate::LostOnTheWay);
+        let hop = Hop {
+            id,
+            from,
+            to,
+            class,
+            is_faint: false,
+            sent_ns: at_ns,
+            ends_ns: at_ns,
+            fate,
+            tag: None,
+        };
+        self.push(hop, Payload::Reply(command));
+    }
+
+    fn ended(&mut self, request: u64, at_ns: u64, outcome: Outcome) {
+        let (world, writes) = (self.world, self.writes);
+        let Some(hop) = self.end(client_message(request, true), at_ns, Fate::Arrives) else {
+            return;
+        };
+        if !matches!(hop.to, Party::Client(Client::Load(_))) {
+            let known =
+                world.clients().ended().rev().find(|ended| ended.operation.request == request);
+            let plain = if outcome == Outcome::Acknowledged { Reply::Ok } else { Reply::Failed };
+            hop.tag = Some(Tag::Reply(known.map_or(plain, |ended| reply(ended, writes))));
+        }
+    }
+
+    /// Takes the ends of the messages that are still on their way from the world, since a command can change them.
+    fn update_flights(&mut self) {
+        let world = self.world;
+        for (id, flight) in world.network().flights() {
+            let (at_ns, fate) = if flight.is_held() {
+                (world.now_ns(), Fate::Held)
+            } else {
+                (flight.arrives_ns, Fate::Arrives)
+            };
+            self.end(id, at_ns, fate);
+        }
+        for operation in world.clients().all_pending() {
+            match operation.progress {
+                Progress::Asking { arrives_ns } => {
+                    self.end(client_message(operation.request, false), arrives_ns, Fate::Arrives)
+                }
+                Progress::Answering { arrives_ns, .. } => {
+                    self.end(client_message(operation.request, true), arrives_ns, Fate::Arrives)
+                }
+                Progress::Waiting { .. } | Progress::AtServer => None,
+            };
+        }
+    }
+
+    /// Makes routine messages and their acknowledgments faint, and omits responses that say nothing new.
+    fn shown(self) -> Vec<Hop> {
+        // For each leader and follower: the last acknowledged entry, and the last entry sent that is not routine.
+        let mut links: BTreeMap<(Node, Node), (u64, u64)> = BTreeMap::new();
+        let show = |(mut hop, payload): (Hop, Payload<'_>)| {
+            let (Payload::Peer(message), Party::Server(from), Party::Server(to)) =
+                (payload, hop.from, hop.to)
+            else {
+                return Some(hop);
+            };
+            hop.is_faint = message.is_routine();
+            if let Some(index) = message.acknowledged() {
+                let (known, awaited) = links.entry((to, from)).or_default();
+                hop.is_faint = *known >= *awaited && *known > 0;
+                return (std::mem::replace(known, index) != index).then_some(hop);
+            }
+            if let Some(last) = message.last_entry().filter(|_| !hop.is_faint) {
+                links.entry((from, to)).or_default().1 = last;
+            }
+            (message.kind() != MessageKind::HeartbeatResponse).then_some(hop)
+        };
+        self.all.into_iter().filter_map(show).collect()
+    }
+}
