@@ -45,6 +45,7 @@ async function wayBack(visitor) {
   await page.locator("#server-n3").click();
   await visitor.show("WAL");
   await page.locator(".wal-list tr", { hasText: "put a = 1" }).click();
+  await page.locator(".record", { hasText: "put a = 1" }).waitFor();
   await visitor.choose("faults", "Flip a bit");
   await visitor.call("play", 10);
   await visitor.output("crash n3");

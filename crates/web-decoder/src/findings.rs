@@ -1,4 +1,4 @@
-//! Lists the findings on the objects: values that cannot be decoded, the encryption of Secrets, and contested objects.
+//! Lists the findings on the objects: values that cannot be decoded, deleted objects, the encryption of Secrets, and contested objects.
 
 use etcd_datadir::StateError;
 use kubernetes::store::{Content, Contested, Entry, SecretGroup, Summary, Undecodable};
@@ -41,6 +41,7 @@ pub(super) fn findings(
         let title = say!("The objects come only from the database");
         finding(Severity::Warning, title).with([text("pre", "", why)])
     }));
+    all.extend(deleted(snapshot));
     all.extend(secrets(snapshot, summary));
     all.extend(
         catalog.contested(history)?.iter().take(LISTED_MAX).map(|it| contested(snapshot, it)),
@@ -96,6 +97,29 @@ fn undecodable(snapshot: &Snapshot, found: &Undecodable, export: Option<Element>
     finding(Severity::Error, say!("{id} cannot be decoded"))
         .with([text("p", "", effect), text("pre", "", found.error.say())])
         .with([buttons])
+}
+
+/// Names the deleted objects that still have an earlier version.
+fn deleted(snapshot: &Snapshot) -> Option<Element> {
+    let all: Vec<usize> =
+        (0..snapshot.rows.len()).filter(|at| snapshot.is_recoverable(*at)).collect();
+    let title = match all.len() {
+        0 => return None,
+        1 => say!("1 deleted object can be recovered"),
+        total => say!("{} deleted objects can be recovered", count(total)),
+    };
+    let link = |at: &usize| {
+        group(
+            "p",
+            "",
+            [button(
+                "link",
+                say!("{}", snapshot.rows[*at].listed.id.to_string()),
+                &Action::Open(*at),
+            )],
+        )
+    };
+    Some(finding(Severity::Note, title).with(all.iter().take(LISTED_MAX).map(link)))
 }
 
 fn contested(snapshot: &Snapshot, found: &Contested) -> Element {

@@ -62,7 +62,10 @@ impl Objects {
             namespaces: Facet::default(),
             kinds: Facet::default(),
             window: FIRST_WINDOW,
-            selection: None,
+            // Most people come for a deleted object.
+            selection: (0..snapshot.rows.len())
+                .find(|at| snapshot.is_recoverable(*at))
+                .map(Selection::of),
             is_open: false,
             drawn: None,
         };

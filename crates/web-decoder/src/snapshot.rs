@@ -61,6 +61,11 @@ pub(super) struct Row {
 }
 
 impl Snapshot {
+    /// Returns whether a row is a deleted object that has a version besides its deletion.
+    pub(super) fn is_recoverable(&self, at: usize) -> bool {
+        self.rows[at].is_deleted && self.versions(&self.rows[at].listed.key).len() > 1
+    }
+
     /// Reads every value once. If the log cannot be read, only the database is used.
     pub(super) fn open(
         name: &str,

@@ -30,7 +30,7 @@ pub enum OpenError {
     #[say("{0}")]
     Archive(#[from] ArchiveError),
     /// The files contain no data directory, or several.
-    #[say("{name}: {error}")]
+    #[say("{}", named(name, error))]
     DataDir {
         /// The name of the selection.
         name: String,
@@ -45,6 +45,11 @@ pub enum OpenError {
         /// The directories' folders.
         folders: Vec<String>,
     },
+}
+
+/// Puts the selection's name before an error that does not begin with it.
+fn named(name: &str, error: &DataDirError) -> Phrase {
+    if error.to_string().starts_with(name) { say!("{error}") } else { say!("{name}: {error}") }
 }
 
 impl OpenError {

@@ -11,7 +11,7 @@ pub enum DataDirError {
     /// No file belongs to a known server.
     #[say(
         "no data directory found: no member/wal/*.wal or member/snap/db (etcd), no bbolt file, \
-         no version-2/log.* or snapshot.* (ZooKeeper) among {files} files"
+         no version-2/log.* or snapshot.* (ZooKeeper); files examined: {files}"
     )]
     NotFound {
         /// The number of files examined.

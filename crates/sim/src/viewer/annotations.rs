@@ -66,6 +66,10 @@ fn colored(key: Option<&str>, text: String, writes: &[Followed]) -> Value {
 pub(super) fn reply(ended: &Ended, writes: &[Followed]) -> Reply {
     let reply = ended.answer.body.reply(ended.outcome);
     let Reply::Read(Some(value)) = reply else { return reply };
+    // `--keys-only` returns no value.
+    if value.text.is_empty() {
+        return Reply::Ok;
+    }
     Reply::Read(Some(colored(ended.operation.command.key(), value.text, writes)))
 }
 

@@ -18,6 +18,7 @@ use yew::UseReducerDispatcher;
 use crate::actions::api::{Imported, content};
 use crate::bridge::{self, Bridge};
 use crate::model::directory::{Look, ROWS, ReadingEvent};
+use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
 use crate::words;
 use web_protocol::decoder::Tab;
@@ -369,6 +370,7 @@ impl Inner {
             if let Some(line) = command {
                 step_to_leader(worker).await;
                 inner.page.dispatch(PageEvent::Asked(line.clone()));
+                inner.page.dispatch(PageEvent::Drawer(Some(Drawer::Console)));
                 worker.ask(|id| Command::Console { id, at: None, line, drive: false });
             }
             // At the default speed, the first election would take many seconds.

@@ -156,7 +156,8 @@ pub(crate) fn reader_stopped(why: &Phrase) -> Phrase {
     say!("the reader stopped: {why}")
 }
 
-/// The error for a file that cannot be opened.
+/// The error for a file that cannot be opened. It names the file once.
 pub(crate) fn refused_file(name: &str, why: &dyn phrase::Say) -> Phrase {
-    say!("{name}: {why}")
+    let why = why.say();
+    if why.to_string().starts_with(name) { why } else { say!("{name}: {why}") }
 }

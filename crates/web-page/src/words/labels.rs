@@ -46,6 +46,7 @@ pub(crate) const NODE_COLUMNS: [(&str, Text); 5] = [
 ];
 pub(crate) const CRC: Text = Text::of("crc");
 pub(crate) const SYNCED: Text = text!("a column" => "synced");
+pub(crate) const NEVER_SYNCED: Text = text!("synced" => "never");
 pub(crate) const IS_SYNCED: Text = text!("synced" => "yes");
 pub(crate) const NOT_SYNCED: (Text, Text) =
     (text!("not yet"), text!("a power cut now would lose it"));

@@ -107,12 +107,10 @@ pub(crate) fn side_facts(side: &SideView) -> [String; 2] {
     let broken = if side.broken.is_empty() {
         said!("✓ No invariant is violated.")
     } else {
-        let names = side
-            .broken
-            .iter()
-            .filter_map(|id| Invariant::find(id))
-            .map(|one| super::invariant(one.info()));
-        said!("✗ Violated: {}.", list(&names.collect::<Vec<_>>()))
+        let first = side.broken.first().and_then(|id| Invariant::find(id));
+        let first = first.map(|one| super::invariant(one.info()));
+        let names: Vec<&String> = first.iter().chain(&side.broken[1..]).collect();
+        said!("✗ Violated: {}.", list(&names))
     };
     [
         said!(

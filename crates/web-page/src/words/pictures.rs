@@ -392,7 +392,7 @@ pub(crate) fn explain_directory(records: u64, snapshots: Option<&[SnapshotMark]>
         Some(snapshots) => {
             let newest = snapshots.iter().rev().find(|mark| mark.has_file);
             let begins = newest.map_or_else(
-                || said!("The WAL has no snapshot record, so a restart reads it from the beginning."),
+                || said!("The WAL refers to no snapshot file, so a restart reads it from the beginning."),
                 |mark| said!(
                     "A restart loads the snapshot at {}, the newest one recorded in the WAL (`ValidSnapshotEntries`), and reads the WAL from there.",
                     mark.index

@@ -57,6 +57,9 @@ struct Subject<'a> {
     is_restored: bool,
 }
 
+/// How the advice for a member of a cluster begins.
+const REPLACE: &str = "if the cluster still has a quorum";
+
 /// Returns the verdict on a directory, and the flipped bit that it starts with.
 pub(super) fn of(directory: &Directory, findings: &Findings) -> (Diagnosis, Option<Flip>) {
     if (findings.damage_total, findings.lost_total) == (0, 1) && directory.has_deltas() {
@@ -75,6 +78,12 @@ pub(super) fn of(directory: &Directory, findings: &Findings) -> (Diagnosis, Opti
     let mut sentences = vec![behaviour(directory, findings)];
     if flip.as_ref().is_some_and(|flip| flip.is_only_damage) {
         sentences.push(say!("The checksum identifies the bit, so a repair loses nothing."));
+    }
+    if findings.advice.as_ref().is_some_and(|advice| advice.remedy.to_string().starts_with(REPLACE))
+    {
+        sentences.push(say!(
+            "If the cluster still has a quorum, replace this member instead of repairing it."
+        ));
     }
     let explanation = Phrase::sentences(sentences.iter().filter(|text| !text.is_empty()));
     // A missing file has no bytes, but the finding after it may.

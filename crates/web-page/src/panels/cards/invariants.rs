@@ -56,9 +56,12 @@ pub(crate) fn drawer(actions: &Actions, page: &Page, scene: &ViewModel) -> Html 
     )
 }
 
-/// Draws the first violation in one line with the two searches, or the search that was begun from there.
+/// Draws the violation that a story's sentence names, or else the first, in one line with the two searches.
 pub(crate) fn first_violation(actions: &Actions, page: &Page, scene: &ViewModel) -> Option<Html> {
-    let first = scene.violations.first()?;
+    let sentence = page.narration().map_or("", |story| &story.text);
+    let named =
+        scene.violations.iter().find(|one| sentence.contains(&format!("({})", one.invariant.id())));
+    let first = named.or(scene.violations.first())?;
     let search = page.search.as_ref().map(|search| search::said(actions, search));
     let choices = search::choices(actions, &Failure::Broken(first.invariant));
     let offer =

@@ -71,7 +71,13 @@ fn details(actions: &Actions, engine: &EngineText, message: &MessageView, way: &
     let is_ensemble = engine.facts.is_ensemble();
     let act = |word: Text, verb: &'static str| {
         let line = format!("{verb} message={id}");
-        html! { <button onclick={actions.clicking(move |actions| actions.perform(line.clone()))}>{ word.html() }</button> }
+        let onclick = actions.clicking(move |actions| {
+            actions.perform(line.clone());
+            if verb == "lose" {
+                actions.dispatch(PageEvent::Pick(None));
+            }
+        });
+        html! { <button {onclick}>{ word.html() }</button> }
     };
     html! {
         <>

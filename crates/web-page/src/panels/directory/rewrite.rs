@@ -74,8 +74,6 @@ pub(super) fn notes(written: &Written) -> Html {
 pub(super) struct Props {
     /// The kind of server that wrote the directory.
     pub(super) server: Server,
-    /// Whether the snapshot file is the form that is selected at first.
-    pub(super) prefers_snapshot: bool,
     /// The keys to leave out at first, one per line.
     pub(super) without: String,
     /// Whether a repair might recover more data.
@@ -87,7 +85,7 @@ pub(super) struct Props {
 #[component]
 pub(super) fn Export(props: &Props) -> Html {
     let actions = use_actions();
-    let is_snapshot = use_state_eq(|| props.prefers_snapshot);
+    let is_snapshot = use_state_eq(|| true);
     let (until, bump, without) = (use_node_ref(), use_node_ref(), use_node_ref());
     let is_etcd = props.server == Server::Etcd;
     let is_busy = props.exported == RewriteProgress::Working;
@@ -177,9 +175,7 @@ pub(super) fn export(directory: &Directory) -> Html {
     let Directory { description, exported, diagnosis, without, .. } = directory;
     let has_deltas = diagnosis.as_ref().is_some_and(|it| it.needs_export);
     let is_damaged = diagnosis.as_ref().is_some_and(|it| it.needs_repair) && !has_deltas;
-    // An unchanged snapshot file is only worth exporting as a directory.
-    let prefers_snapshot = description.records.is_some() || has_deltas || !without.is_empty();
     html! {
-        <Export server={description.server} {prefers_snapshot} without={without.clone()} {is_damaged} exported={exported.clone()} />
+        <Export server={description.server} without={without.clone()} {is_damaged} exported={exported.clone()} />
     }
 }

@@ -151,10 +151,10 @@ fn Row(props: &RowProps) -> Html {
     html! {
         <tr class={classes!(facts.is_damaged.then_some("damaged"))} aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={facts.summary.spoken()} onclick={pick}>
             <td class="offset">{ at.offset }</td>
-            <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button>if let Some(command) = &facts.command { <span class="holds">{ command.html() }</span> }</td>
+            <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button>if let Some(command) = &facts.command { <span class="holds">{ command.spoken().trim_start_matches(&*facts.kind).to_owned() }</span> }</td>
             <td class="number">{ &facts.numbers }</td>
             <td>{ facts.crc_ok.map(crc) }</td>
-            <td>{ synced(facts.synced) }</td>
+            <td>{ synced(facts) }</td>
         </tr>
     }
 }
@@ -168,8 +168,11 @@ pub(crate) fn crc(ok: bool) -> Html {
     }
 }
 
-fn synced(synced: bool) -> Html {
-    if synced {
+/// What has survived a power cut is on the disk, but that does not mean that a damaged record was ever synced.
+fn synced(facts: &RowFacts) -> Html {
+    if facts.synced && facts.is_damaged {
+        html! { if facts.kind == "torn" { { words::NEVER_SYNCED.html() } } else { { "–" } } }
+    } else if facts.synced {
         html! { <span class="quiet">{ words::IS_SYNCED.html() }</span> }
     } else {
         html! { <span class="undecided" title={words::NOT_SYNCED.1.spoken()}>{ words::NOT_SYNCED.0.html() }</span> }
