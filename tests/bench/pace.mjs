@@ -2,7 +2,7 @@
 //
 //   first paint   milliseconds until the headline and the still picture, over a link of 9 Mbit/s with 60 ms round trips
 //   first visit   milliseconds until the live cluster is drawn, over the same link
-//   25 servers    simulated seconds per real second at ×1, with 200 writes a second
+//   25 servers    simulated seconds per real second at ×10, with 200 writes a second
 
 import { readFile, readdir } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -62,6 +62,7 @@ async function pace(context, address) {
   const visitor = await Visitor.arrive(context, address);
   await visitor.call("load", await readFile("tests/e2e/fixtures/25-servers.scn", "utf8"));
   await visitor.hurry();
+  await visitor.call("play", 10);
   await moment(2_000);
   const now = async () => [Number((await visitor.state()).virtual_ns) / 1e6, performance.now()];
   const before = await now();

@@ -13,7 +13,7 @@ use crate::world::World;
 const CLIENTS_SHOWN: usize = 4;
 /// A workload with at most this many requests is drawn like a client that someone types for.
 const FEW_REQUESTS: u64 = 3;
-/// After this many requests to one server in a row, a workload stands beside it.
+/// After this many requests to one server in a row, a workload is drawn next to it.
 const SETTLED_REQUESTS: u64 = 12;
 /// A workload that has had no reply for this long is waiting.
 const STALLED_NS: u64 = 250 * MILLISECOND_NS;

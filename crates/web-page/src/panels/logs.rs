@@ -332,7 +332,7 @@ pub(crate) fn Logs(Props { cluster, title, selected, is_story }: &Props) -> Html
         return within("p", "empty", words::NOT_STARTED);
     }
     let is_uneven = logs.iter().any(|log| differs(&logs, (0, log.last().0)));
-    // Behind a leader, logs differ whenever a write is on its way.
+    // Behind a leader, logs differ whenever a write is being replicated.
     let is_open = cluster.leader.is_none_or(|leader| leader != *selected && !cluster.is_loaded);
     let below = match cluster.focus {
         Some(index) => cluster.holders(index),

@@ -122,7 +122,7 @@ pub(crate) fn Messages(props: &Props) -> Html {
             }
         },
     );
-    // Nobody scrolls back while the diagram moves.
+    // While the diagram moves, only the part in view is drawn.
     let within = if props.is_playing { now - width..now + width } else { 0..i32::MAX };
     let arrows = chart.arrows(within, props.picked());
     let (picked, others): (Vec<_>, Vec<_>) =

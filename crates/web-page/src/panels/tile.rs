@@ -29,7 +29,7 @@ pub(crate) fn short_value(value: &str) -> String {
     shortened(value, VALUE_CHARS)
 }
 
-/// Returns the color of a command: that of the followed write that it is, or the one that its value names.
+/// Returns a command's color: the followed write's color, or else the color that its value names.
 pub(crate) fn color_of(label: &Label, writes: &[WriteView]) -> Option<Color> {
     let named = || if let Label::Put { value, .. } = label { Color::named(value) } else { None };
     writes.iter().rfind(|write| write.label == *label).map(|write| write.color).or_else(named)

@@ -1,4 +1,4 @@
-//! Draws the selected message: an arrow along its way, and a card with its words and the actions on it.
+//! Draws the selected message: an arrow from sender to receiver, and a card with its words and the actions on it.
 
 use phrase::Text;
 use sim_view::{Endpoint, MessageCard, MessageView, WriteView};

@@ -157,7 +157,7 @@ impl Ring {
             .map_or(Area::new(goal, CARD), |(_, area)| area)
     }
 
-    /// Returns whether an area lies on a line between two of a few servers.
+    /// Returns whether an area covers a line between two of a few servers.
     fn covers_link(&self, area: Area) -> bool {
         let places =
             &self.places[..if self.places.len() <= VOTERS_MAX { self.places.len() } else { 0 }];
