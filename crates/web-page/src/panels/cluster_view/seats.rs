@@ -10,6 +10,8 @@ use super::ring::{Ring, zone_label};
 
 /// The number of directions that are tried around a server.
 const DIRECTIONS: usize = 16;
+/// A card that would be farther than this from its server is made smaller.
+const REACH: f64 = 100.0;
 /// The sizes of a client's card.
 const CARD: Extent = Extent { width: 128.0, height: 66.0 };
 const SMALL_CARD: Extent = Extent { width: 98.0, height: 50.0 };
@@ -41,8 +43,12 @@ impl Ring {
                     let beside = |size| {
                         self.beside(server.index(), size, 22.0, self.outwards(server.index()))
                     };
+                    let place = self.places.get(server.index()).copied().unwrap_or_default();
+                    let is_near = |area: &Area| area.distance(place) < self.radius + REACH;
                     let mut areas = [size, SMALL_CARD].into_iter().map(beside);
-                    areas.find(|area| self.is_clear_of(*area)).unwrap_or_else(|| beside(TINY_CARD))
+                    areas
+                        .find(|area| self.is_clear_of(*area) && is_near(area))
+                        .unwrap_or_else(|| beside(TINY_CARD))
                 }
                 None => self.best(None, self.grid(size), corner),
             };
