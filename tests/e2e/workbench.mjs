@@ -1,6 +1,6 @@
 // The workbench as a user meets it, without the page's API: output, waits, ways back from faults, and stories in between.
 
-import { check, same, until } from "./harness.mjs";
+import { Visitor, check, same, until } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
 const at = (test) => (place) => visit({ address: `${place.address}#workbench` }, test);
@@ -77,7 +77,24 @@ async function storyBetween({ page }) {
   await page.locator(".transcript .said", { hasText: /^b\s2$/ }).waitFor();
 }
 
+async function otherTabBetween({ page }, context) {
+  const address = page.url();
+  await page.locator(".node.leader").waitFor();
+  await page.evaluate(() => (location.hash = "#stale-read/3"));
+  await page.locator("[data-arrived=true]").waitFor();
+  const other = await Visitor.arrive(context, address);
+  await other.hurry();
+  await other.output("put written elsewhere");
+  await other.page.close();
+  await page.evaluate(() => (location.hash = "#workbench"));
+  await page.locator(".notice[data-kind=agreed]").waitFor();
+  await page.locator(".node.leader").waitFor();
+  await enter(page, "get written");
+  await page.locator(".transcript .said", { hasText: /^written\selsewhere$/ }).waitFor();
+}
+
 export const workbench = [
+  { claim: "workbench: what another tab wrote during a story is kept", test: at(otherTabBetween) },
   { claim: "workbench: long output opens the console at its beginning, and an ignored option is refused", test: at(output) },
   { claim: "workbench: nobody waits for a timeout", test: at(waits) },
   { claim: "workbench: a member that cannot start is replaced with one click", test: at(wayBack) },

@@ -396,7 +396,10 @@ impl Shell {
         let (session, store) = (self.session.take(), self.store.take());
         let Some((session, store)) = session.filter(Session::is_stored).zip(store) else { return };
         // A store that cannot be read now is read again on return, which reports the error.
-        if let Ok(records) = store.database.read().await {
+        let Ok(records) = store.database.read().await else { return };
+        // Another tab may have taken over during the read. The stamp would then describe its writes.
+        let writer = records.writer.as_deref().and_then(|record| Writer::decode(record).ok());
+        if writer.is_some_and(|writer| writer.epoch == store.epoch) {
             self.parked.replace(Some(Parked {
                 number: store.number,
                 stamp: stamp(&records),
