@@ -68,7 +68,9 @@ async function manual({ page }, context) {
   await link(docs, "CLI reference").first().click();
   await docs.locator("main #verify").waitFor();
   await link(page, "Recover a deleted object").click();
-  await page.getByRole("tab", { name: "Objects" }).waitFor();
+  await page.locator(".concerns article", { hasText: /deleted objects? can be recovered/ }).waitFor();
+  await page.getByRole("tab", { name: "Objects" }).click();
+  await page.locator(".listing :is([aria-selected=true], [aria-pressed=true], [aria-current]) s").waitFor();
 }
 
 async function addresses(visitor, context, address) {

@@ -58,6 +58,7 @@ export const panels = [
           await endsInView(`at ${height} pixels`);
         }
         same(await page.locator(".wal-table tr.damaged .pick").innerText(), "torn", "the last record");
+        same(await page.locator(".wal-table tr.damaged td:last-child").innerText(), "never", "whether the torn record was synced");
         await page.locator(".record .boundary").waitFor({ state: "attached" });
         const fits = await page.locator(".record").evaluate((record) => record.scrollWidth <= record.clientWidth);
         check(fits, "the record's details need no horizontal scrolling");

@@ -89,7 +89,7 @@ async function figures(visitor, screen) {
   await page.locator("#server-n7").click();
   await reads(page, ".logs .forecast", /Could n7 win an election\?No.*n7 is down/);
   await page.locator("#server-n3").click();
-  await reads(page, ".logs .forecast", /Could n3 win an election\?Yes/);
+  await reads(page, ".logs .forecast", /Could n3 win an election\?Yes.*it gets 6 votes and needs 4/);
   await looked(visitor, screen, "figure-7");
   await page.evaluate(() => (location.hash = "#figure-7/5"));
   await reads(page, "main:has([data-arrived=true]) .say", "n1 wins term 8");

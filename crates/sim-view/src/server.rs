@@ -221,6 +221,8 @@ pub struct WalRow {
     pub crc_ok: bool,
     /// Whether the record would survive a power cut now.
     pub synced: bool,
+    /// Whether only a part of the record has reached the disk.
+    pub is_torn: bool,
     /// The frame: length field, record and padding. Includes at most 4 KiB of raw bytes.
     pub piece: Piece,
 }

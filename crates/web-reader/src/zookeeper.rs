@@ -161,6 +161,7 @@ impl Zookeeper {
             crc_ok: zxid.is_some(),
             synced: true,
             piece: Piece { offset, length, kind, summary, bytes, fields, ..Piece::default() },
+            ..WalRow::default()
         })
     }
 

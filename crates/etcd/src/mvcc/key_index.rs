@@ -142,12 +142,9 @@ impl KeyIndex {
 
     /// All changes that are left, tombstones too, ascending.
     pub fn revisions(&self) -> Vec<Revision> {
-        match &self.lives {
-            KeyHistory::Once { .. } => vec![self.modified],
-            KeyHistory::Many(generations) => {
-                generations.iter().flat_map(|generation| &generation.revisions).copied().collect()
-            }
-        }
+        let mut all = Vec::new();
+        self.each_revision(|revision| all.push(revision));
+        all
     }
 
     /// The last change of any kind.

@@ -184,21 +184,8 @@ impl<'a> Hops<'a> {
                 let Some(client) = self.activity.client(*client) else { return };
                 let tag =
                     (!matches!(client, Client::Load(_))).then(|| Tag::Request(command.label()));
-                let (from, to, id) =
-                    (Party::Client(client), Party::Server(*node), client_message(*request, false));
-                // A request that a server never receives has no record of its end.
-                let (class, fate) = (MessageClass::Request, Fate::LostAtReceiver);
-                let hop = Hop {
-                    id,
-                    from,
-                    to,
-                    class,
-                    is_faint: false,
-                    sent_ns: at_ns,
-                    ends_ns: at_ns,
-                    fate,
-                    tag,
-                };
+                let way = (Party::Client(client), Party::Server(*node));
+                let hop = Hop { tag, ..client_hop(*request, false, way, at_ns) };
                 self.push(hop, Payload::Request(command));
             }
             TraceEvent::Received(_, request) => {
@@ -213,19 +200,7 @@ impl<'a> Hops<'a> {
     fn replied(&mut self, request: u64, at_ns: u64) {
         let asked = self.places.get(&client_message(request, false)).map(|place| &self.all[*place]);
         let Some((asked, Payload::Request(command))) = asked else { return };
-        let (id, from, to) = (client_message(request, true), asked.to, asked.from);
-        let (class, fate) = (MessageClass::Reply, Fate::LostOnTheWay);
-        let hop = Hop {
-            id,
-            from,
-            to,
-            class,
-            is_faint: false,
-            sent_ns: at_ns,
-            ends_ns: at_ns,
-            fate,
-            tag: None,
-        };
+        let hop = client_hop(request, true, (asked.to, asked.from), at_ns);
         self.push(hop, Payload::Reply(command));
     }
 
@@ -289,4 +264,15 @@ impl<'a> Hops<'a> {
         };
         self.all.into_iter().filter_map(show).collect()
     }
+}
+
+/// Begins a request or a reply. A lost one has no record of its end, so it counts as lost until it arrives.
+fn client_hop(request: u64, is_reply: bool, (from, to): (Party, Party), at_ns: u64) -> Hop {
+    let (class, fate) = if is_reply {
+        (MessageClass::Reply, Fate::LostOnTheWay)
+    } else {
+        (MessageClass::Request, Fate::LostAtReceiver)
+    };
+    let id = client_message(request, is_reply);
+    Hop { id, from, to, class, is_faint: false, sent_ns: at_ns, ends_ns: at_ns, fate, tag: None }
 }

@@ -375,6 +375,7 @@ impl Log {
                 crc,
                 crc_ok: record.what.is_ok(),
                 is_header: false,
+                is_torn: record.what.as_ref().is_err_and(is_torn),
                 synced: disk.is_durable(part.file, range),
                 piece: Piece {
                     offset: place.offset,
@@ -437,14 +438,16 @@ fn header(bytes: Vec<u8>) -> Piece {
     Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
 }
 
+fn is_torn(kind: &EndKind) -> bool {
+    matches!(kind, EndKind::Cut { .. } | EndKind::Partial { .. })
+}
+
 /// Returns a record's transaction type and a summary.
 fn describe(record: &Record<'_>) -> (String, Phrase) {
     match &record.what {
         Ok(logged) => (logged.txn.name().to_owned(), logged.txn.to_string().into()),
         Err(kind @ EndKind::Zeros) => ("length 0".to_owned(), why(kind)),
-        Err(kind @ (EndKind::Cut { .. } | EndKind::Partial { .. })) => {
-            ("torn".to_owned(), why(kind))
-        }
+        Err(kind) if is_torn(kind) => ("torn".to_owned(), why(kind)),
         Err(kind) => ("damaged".to_owned(), why(kind)),
     }
 }

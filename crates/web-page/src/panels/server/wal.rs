@@ -111,6 +111,7 @@ struct RowFacts {
     crc_ok: Option<bool>,
     synced: bool,
     is_damaged: bool,
+    is_torn: bool,
     summary: Phrase,
     /// What an entry or transaction does.
     command: Option<Phrase>,
@@ -124,6 +125,7 @@ impl RowFacts {
             numbers: engine.record(row),
             crc_ok: (!row.is_header).then_some(row.crc_ok),
             synced: row.synced,
+            is_torn: row.is_torn,
             is_damaged: row.piece.damage.is_some(),
             command: (row.index.is_some()
                 && row.piece.damage.is_none()
@@ -171,7 +173,7 @@ pub(crate) fn crc(ok: bool) -> Html {
 /// What has survived a power cut is on the disk, but that does not mean that a damaged record was ever synced.
 fn synced(facts: &RowFacts) -> Html {
     if facts.synced && facts.is_damaged {
-        html! { if facts.kind == "torn" { { words::NEVER_SYNCED.html() } } else { { "–" } } }
+        html! { if facts.is_torn { { words::NEVER_SYNCED.html() } } else { { "–" } } }
     } else if facts.synced {
         html! { <span class="quiet">{ words::IS_SYNCED.html() }</span> }
     } else {

@@ -11,7 +11,7 @@ use crate::panels::text::ToHtml as _;
 use crate::panels::tile::{chip, outcome};
 use crate::words::{EngineText, inside as words};
 
-/// Draws the row. While a write is on its way, each other server shows its copy.
+/// Draws the row. While a write is being replicated, each other server shows its copy.
 pub(crate) fn draw(
     actions: &Actions,
     engine: &EngineText,

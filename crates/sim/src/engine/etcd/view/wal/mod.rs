@@ -399,8 +399,8 @@ impl Log {
         if first.is_some_and(|first| (first.segment, first.offset) == (place.segment, place.offset))
         {
             let is_last = place.segment + 1 == self.segments.len();
-            let is_torn = is_last && framed(place.offset, &frame).has_zero_sector();
-            mark_damage(&mut row.piece, is_torn, decode(&frame).is_some());
+            row.is_torn = is_last && framed(place.offset, &frame).has_zero_sector();
+            mark_damage(&mut row.piece, row.is_torn, decode(&frame).is_some());
         }
         Some(WalRow { synced, ..row })
     }
@@ -463,6 +463,7 @@ pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u
         crc: record.as_ref().map_or(0, |record| record.crc),
         crc_ok: record.is_some_and(|record| is_chained(&record, chain)),
         synced: true,
+        is_torn: false,
         piece: Piece {
             offset,
             length: frame.len() as u64,

@@ -30,7 +30,7 @@ impl Log {
         let state = |is_torn| if is_torn { TileState::Torn } else { TileState::Corrupt };
         if let Some(place) = self.first_damaged.map(|number| &self.places[number]) {
             let row = self.row(disk, place, wal_row_without_fields)?;
-            return Some(((row.segment, place.offset), state(row.piece.kind == "torn")));
+            return Some(((row.segment, place.offset), state(row.is_torn)));
         }
         let damage = self.damage.as_ref()?;
         let segment =
