@@ -206,6 +206,7 @@ pub struct SegmentView {
 
 /// A log record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one record")]
 pub struct WalRow {
     /// The sequence number of the record's segment.
     pub segment: u64,

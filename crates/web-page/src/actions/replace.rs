@@ -24,6 +24,8 @@ pub(crate) fn replace(actions: &Actions, node: Node, rejoins: bool) {
 
 /// Runs a line in the console, and returns whether it succeeded.
 async fn run(actions: &Actions, line: String) -> bool {
-    let reply = actions.request(|id| Command::Console { id, at: None, line, drive: false }).await;
+    // The leader knows best which members are down.
+    let at = actions.page().scene.as_ref().and_then(|scene| scene.leader);
+    let reply = actions.request(|id| Command::Console { id, at, line, drive: false }).await;
     matches!(reply, Ok(Answer::Console(answer)) if answer.ok)
 }
