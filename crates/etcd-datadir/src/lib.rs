@@ -206,7 +206,7 @@ impl DataDir {
 
     /// A warning if the database and the WAL have different histories, or if a server has mixed two histories.
     pub fn history_warning(&self) -> Option<Phrase> {
-        let other = self.chosen_history().map(ChosenHistory::other);
+        let other = matching::two_histories::unused(self);
         other.or_else(|| whole_history::mix_warning(self)).map(Phrase::from)
     }
 

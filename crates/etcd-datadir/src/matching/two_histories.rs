@@ -117,6 +117,21 @@ fn is_unused(directory: &DataDir, index: u64) -> bool {
         && replay.is_some_and(|replay| replay.hard_state.commit == index)
 }
 
+/// Says why the commands do not simply apply the WAL to the database, or why that may be wrong.
+pub(crate) fn unused(directory: &DataDir) -> Option<Text> {
+    let chosen = directory.chosen_history()?;
+    // Every server and every restore writes the index with the first revision.
+    let lacks_index =
+        || directory.backend().and_then(|file| file.consistent_index()).is_ok_and(|it| it == 0);
+    Some(if chosen == ChosenHistory::Log && lacks_index() {
+        text!(
+            "the database has lost its consistent index. Only the WAL is used, because it is complete"
+        )
+    } else {
+        chosen.other()
+    })
+}
+
 /// A warning if the database and the WAL are used together but may have different histories.
 pub(crate) fn doubt(directory: &DataDir) -> Option<Phrase> {
     (directory.chosen_history() == Some(ChosenHistory::Both))

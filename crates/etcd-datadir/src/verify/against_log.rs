@@ -98,6 +98,9 @@ pub(super) fn check(
     {
         compared = Err(Incomparable::Store);
     }
+    if matches!(compared, Err(Incomparable::Store)) && store.has_lost_index(found) {
+        compared = Err(Incomparable::Log(say!("the database has lost its consistent index")));
+    }
     match compared {
         Ok(compared) => {
             // The check without the WAL may already have found this.
@@ -165,6 +168,12 @@ struct StoreAndLog<'a> {
 }
 
 impl StoreAndLog<'_> {
+    /// Whether damage hides the consistent index. The store then seems to have applied none of the entries that wrote it.
+    fn has_lost_index(&self, found: &[DamageAt]) -> bool {
+        matches!(self.contents.value("meta", b"consistent_index"), Ok(None))
+            && found.iter().any(|damage| damage.file == self.path)
+    }
+
     /// Compares the store with the WAL entries that it has applied.
     fn log(&self, log: &[raft::Entry]) -> Result<Compared, Incomparable> {
         let index = self.contents.value("meta", b"consistent_index").map_err(|exit| exit.reason)?;

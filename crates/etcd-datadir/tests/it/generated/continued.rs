@@ -149,7 +149,8 @@ fn check_damaged(seed: u64) -> Result<(), String> {
     let (_, kept) = rows(repaired.files);
     match intact.into_iter().find(|name| stored.get(*name) != kept.get(*name)) {
         Some(name) => {
-            Err(failed(format!("changed revision {}: {:?}", main_of(name), repaired.done)))
+            let (revision, done, warnings) = (main_of(name), repaired.done, repaired.warnings);
+            Err(failed(format!("changed revision {revision}: {done:?}, {warnings:?}")))
         }
         None => Ok(()),
     }

@@ -109,6 +109,8 @@ fn generated_flips_in_the_meta_bucket_lose_and_invent_no_data() {
 #[test]
 fn generated_flips_in_element_counts_lose_and_invent_no_data() {
     check(0..reference::by_tier(50, 1000), damage::in_count);
+    // The `key` bucket is inline, so the flip hides the `meta` bucket.
+    check_each(&[410_663], damage::in_count);
 }
 
 #[test]
