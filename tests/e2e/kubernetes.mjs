@@ -226,9 +226,24 @@ async function screens(visitor, screen) {
   await look("difference");
 }
 
+async function addresses({ page }) {
+  const selected = (name) => page.locator(".reading").getByRole("tab", { name, selected: true }).waitFor();
+  await page.evaluate(() => (location.hash = "#sample/kubernetes-snapshot/objects"));
+  await selected("Objects");
+  await page.locator(".listing button").first().locator("s").waitFor();
+  await tab(page, "Keys");
+  await page.waitForURL(/#sample\/kubernetes-snapshot\/keys$/);
+  await page.goBack();
+  await selected("Objects");
+  await page.evaluate(() => (location.hash = "#sample/etcd-healthy/objects"));
+  await page.waitForURL(/#sample\/etcd-healthy$/);
+  await selected("Overview");
+}
+
 export const kubernetes = [
   ...[
     ["a deleted object is found, copied for kubectl apply and downloaded", recovery],
+    ["each tab has an address, and deleted objects come first", addresses],
     ["a Secret is in the document only while it is revealed", secrets],
     ["Keys and Pages mask a Secret until it is revealed", storedBytes],
     ["two revisions of one file are compared", revisions],

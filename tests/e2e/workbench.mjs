@@ -38,7 +38,8 @@ async function waits({ page }) {
   await page.locator(".client-card[data-server=n2] .bad").waitFor();
 }
 
-async function wayBack(visitor) {
+/** Flips a bit in the WAL of n3, which then exits at its next start. */
+async function breakThird(visitor) {
   const { page } = visitor;
   await visitor.call("load", "cluster etcd nodes=3 seed=42\n2s put a 1\n8s put b 2\n");
   await visitor.goTo(9_000);
@@ -48,8 +49,27 @@ async function wayBack(visitor) {
   await page.locator(".record", { hasText: "put a = 1" }).waitFor();
   await visitor.choose("faults", "Flip a bit");
   await visitor.call("play", 10);
+  await page.locator(".record .bytes .flipped").waitFor();
   await visitor.output("crash n3");
   await visitor.output("restart n3");
+}
+
+async function repairedDisk(visitor) {
+  const { page } = visitor;
+  await breakThird(visitor);
+  await page.locator(".fatal").waitFor();
+  await visitor.choose("server", "Open data directory");
+  await button(page, "Repair").click();
+  await button(page, "Use the repaired disk").click();
+  await page.locator(".notice", { hasText: "n3 has the repaired disk" }).waitFor();
+  await page.locator(".node.leader").waitFor();
+  same(await visitor.output("on n3 get a"), "a\n1", "a read from the repaired server");
+  same(await visitor.output("on n3 put c 3"), "OK", "a write to it");
+}
+
+async function wayBack(visitor) {
+  const { page } = visitor;
+  await breakThird(visitor);
   await button(page, "Replace this member").click();
   await page.locator(".fatal").waitFor({ state: "detached" });
   await page.locator("#server-n3 .value", { hasText: "2" }).waitFor();
@@ -97,6 +117,7 @@ export const workbench = [
   { claim: "workbench: what another tab wrote during a story is kept", test: at(otherTabBetween) },
   { claim: "workbench: long output opens the console at its beginning, and an ignored option is refused", test: at(output) },
   { claim: "workbench: nobody waits for a timeout", test: at(waits) },
+  { claim: "workbench: a repaired disk goes back into a copy of the cluster", test: at(repairedDisk) },
   { claim: "workbench: a member that cannot start is replaced with one click", test: at(wayBack) },
   { claim: "workbench: a story leaves the saved cluster and its view as they were", test: at(storyBetween) },
 ];

@@ -170,6 +170,8 @@ pub struct WalView {
     pub total: u64,
     /// The selected record, or else the newest: its row index and its details.
     pub record: Option<(u64, WalRow)>,
+    /// The offsets of the bytes in that record that `flip` has changed.
+    pub flipped: Vec<u64>,
     /// The damage that stopped reading before the end of the log.
     pub damage: Option<DamageView>,
     /// For an etcd server, the other files in the data directory.

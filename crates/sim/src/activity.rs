@@ -30,8 +30,19 @@ pub(crate) struct Activity {
     pub(crate) clients: VecDeque<Requests>,
     /// The first client of each workload, with its number of clients.
     pub(crate) loads: Map<u32, u32>,
+    /// The bytes that `flip` has changed, oldest first.
+    flips: VecDeque<Flipped>,
     /// Whether the current event is an action.
     has_acted: bool,
+}
+
+/// A byte on a disk, and its value before the first flip.
+#[derive(Clone, Debug)]
+pub(crate) struct Flipped {
+    pub(crate) node: Node,
+    pub(crate) path: String,
+    pub(crate) offset: u64,
+    pub(crate) before: u8,
 }
 
 /// A server's attempt to become leader.
@@ -164,6 +175,17 @@ impl Activity {
             ended: known.and_then(|known| known.ended),
         };
         push(&mut self.clients, requests);
+    }
+
+    pub(crate) fn flipped(&mut self, byte: Flipped) {
+        let is_known = |one: &Flipped| (&one.path, one.offset) == (&byte.path, byte.offset);
+        if !self.flips_of(byte.node).any(is_known) {
+            push(&mut self.flips, byte);
+        }
+    }
+
+    pub(crate) fn flips_of(&self, node: Node) -> impl Iterator<Item = &Flipped> {
+        self.flips.iter().filter(move |one| one.node == node)
     }
 
     /// Notes the end of a request.

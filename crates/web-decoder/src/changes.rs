@@ -2,6 +2,8 @@
 //!
 //! An object differs if its stored bytes differ. Arrays are in the order before, after.
 
+use std::collections::BTreeSet;
+
 use etcd_datadir::{History, KeyDifference, LiveKey, LiveKeys};
 use phrase::{Phrase, Say as _, say};
 use serde::{Deserialize, Serialize};
@@ -107,7 +109,8 @@ pub(super) enum Item {
 /// The differences between two sides.
 #[derive(Default)]
 pub(super) struct Changes {
-    /// Sorted by kind and key.
+    /// Sorted by kind and key. Kinds with a removed object come first, then those with a changed object. Among the
+    /// rest, kinds with a namespace come first, because users create those.
     pub(super) changed: Vec<Changed>,
     pub(super) items: Vec<Item>,
     /// The number of keys that both sides have with the same value.
@@ -119,6 +122,15 @@ pub(super) struct Changes {
 }
 
 impl Changes {
+    /// Returns the item to select at first: a removed object, else a changed one, else an added one.
+    pub(super) fn first_item(&self) -> usize {
+        let first = |column: usize| {
+            let is_it = |item: &Item| matches!(item, Item::Object(at) if self.changed[*at].column() == column);
+            self.items.iter().position(is_it)
+        };
+        first(1).or_else(|| first(2)).unwrap_or(1)
+    }
+
     pub(super) fn between(files: [&Snapshot; 2], [before, after]: [&LiveKeys; 2]) -> Changes {
         let mut found = Changes { unchanged_keys: before.count(), ..Changes::default() };
         for keys in before.differences(after).filter(|keys| !keys.is_same_value()) {
@@ -140,7 +152,15 @@ impl Changes {
         };
         let rows = &files[1].rows;
         found.transient = (0..rows.len()).filter(|at| is_transient(&rows[*at])).collect();
-        ordered::sort_by_key(&mut found.changed, |changed| &changed.row(files).kind);
+        let kinds_in = |column: usize| -> BTreeSet<&String> {
+            let changed = found.changed.iter().filter(|changed| changed.column() == column);
+            changed.map(|changed| &changed.row(files).kind).collect()
+        };
+        let (removed, changed) = (kinds_in(1), kinds_in(2));
+        ordered::sort_by_key(&mut found.changed, |one| {
+            let Row { kind, listed, .. } = one.row(files);
+            (!removed.contains(kind), !changed.contains(kind), listed.id.namespace.is_empty(), kind)
+        });
         let mut start = 0;
         for kind in
             found.changed.chunk_by(|one, other| one.row(files).kind == other.row(files).kind)

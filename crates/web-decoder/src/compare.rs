@@ -110,7 +110,8 @@ impl Comparison {
         let changes =
             |states: [&State; 2]| Changes::between(self.files(open), states.map(|it| &it.keys));
         self.changes = self.states().map(changes).unwrap_or_default();
-        (self.window, self.view, self.drawn) = (FIRST_WINDOW, View::of(1), None);
+        let view = View::of(self.changes.first_item());
+        (self.window, self.view, self.drawn) = (FIRST_WINDOW, view, None);
     }
 
     fn file<'a>(&'a self, open: &'a Snapshot, file: Which) -> &'a Snapshot {

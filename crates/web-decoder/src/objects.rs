@@ -40,7 +40,7 @@ struct Facet {
 /// The state of the tab.
 pub(super) struct Objects {
     filter: Filter,
-    /// The rows that pass the filter, in ascending order.
+    /// The rows that pass the filter, with deleted objects first and changed objects second.
     matches: Vec<usize>,
     deleted_matches: usize,
     namespaces: Facet,
@@ -135,6 +135,10 @@ impl Objects {
                 && search.split_whitespace().all(|word| row.search_text.contains(word))
         };
         self.matches = (0..snapshot.rows.len()).filter(|at| passes(&snapshot.rows[*at])).collect();
+        self.matches.sort_by_cached_key(|at| {
+            let row = &snapshot.rows[*at];
+            (!row.is_deleted, snapshot.versions(&row.listed.key).len() < 2)
+        });
         self.deleted_matches =
             self.matches.iter().filter(|at| snapshot.rows[**at].is_deleted).count();
         if self.position().is_none() {
@@ -146,7 +150,8 @@ impl Objects {
 
     /// Returns the position of the selected object in the list.
     fn position(&self) -> Option<usize> {
-        self.matches.binary_search(&self.selection?.row).ok()
+        let selected = self.selection?.row;
+        self.matches.iter().position(|at| *at == selected)
     }
 
     fn draw(&mut self, snapshot: &Snapshot) -> Element {

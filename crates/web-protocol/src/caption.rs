@@ -23,6 +23,11 @@ impl Caption {
     /// Maximum note length in characters.
     pub const SENTENCE_MAX: usize = 280;
 
+    /// Creates a caption with only a title.
+    pub fn titled(title: &str) -> Caption {
+        Caption { title: line(title, Self::TITLE_MAX), ..Caption::default() }
+    }
+
     /// Encodes the link's `view` field.
     pub fn encode(&self) -> String {
         let (title, sentence) =

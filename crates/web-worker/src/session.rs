@@ -234,10 +234,7 @@ impl Session {
                 self.reply((id, self.run.share(screen).map(Answer::Link)));
             }
             Command::Disk { id, node } => self.answer(vec![(id, self.run.disk(node))]),
-            Command::State { id } => {
-                let state = Answer::State(Box::new(self.run.state()));
-                self.reply((id, Ok(state)));
-            }
+            Command::State { id } => self.reply((id, Ok(Answer::State(self.run.state().into())))),
             Command::Trail { id } => {
                 let trail = self.run.trail().cloned().map(Box::new);
                 self.answer(vec![(id, Ok(Answer::Trail(trail)))]);
@@ -263,6 +260,7 @@ impl Session {
             | Command::Stored { .. }
             | Command::Return { .. }
             | Command::OpenFile { .. }
+            | Command::SwapDisk { .. }
             | Command::Keep { .. }
             | Command::TakeOver) => return Some(other),
         }

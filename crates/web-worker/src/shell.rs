@@ -181,6 +181,9 @@ impl Shell {
             Command::OpenFile { id, file, boots } => {
                 (Some(id), Box::pin(self.open_file(file, boots)))
             }
+            Command::SwapDisk { id, node, file } => {
+                (Some(id), Box::pin(self.swap_disk(node, file)))
+            }
             Command::Keep { id } => (Some(id), Box::pin(self.keep())),
             Command::Return { id } => (Some(id), Box::pin(self.come_home(Ask::IfAvailable))),
             Command::TakeOver => (None, Box::pin(self.come_home(Ask::Steal))),
@@ -233,6 +236,7 @@ impl Shell {
             | Command::Stored { .. }
             | Command::Return { .. }
             | Command::OpenFile { .. }
+            | Command::SwapDisk { .. }
             | Command::Keep { .. }
             | Command::TakeOver
             | Command::Play { .. }

@@ -2,6 +2,7 @@
 
 use disk::{Disk, DiskError, EntryKind};
 
+use crate::activity::Flipped;
 use crate::base::Node;
 use crate::engine::{Caches, ClusterState};
 use crate::machine::Machine;
@@ -21,7 +22,24 @@ pub(super) fn server(
     let machine = world.machine(node);
     let (wal, inside) = inside(caches, world, machine, query);
     let disk = DiskView { files: files(&machine.disk), syncs: machine.syncs() };
+    let wal = WalView { flipped: flipped(world, node, &wal), ..wal };
     ServerView { node, summary, wal, disk, inside }
+}
+
+/// Returns the offsets in the selected record of the bytes that a flip has changed.
+fn flipped(world: &World, node: Node, wal: &WalView) -> Vec<u64> {
+    let (Some(activity), Some((_, record))) = (&world.activity, &wal.record) else {
+        return Vec::new();
+    };
+    let file = wal.segments.iter().find(|segment| segment.seq == record.segment);
+    let is_changed = |byte: &&Flipped| {
+        let at =
+            byte.offset.checked_sub(record.piece.offset).and_then(|at| usize::try_from(at).ok());
+        file.is_some_and(|file| byte.path.ends_with(&file.name))
+            && at.and_then(|at| record.piece.bytes.get(at)).is_some_and(|now| *now != byte.before)
+            && !record.crc_ok
+    };
+    activity.flips_of(node).filter(is_changed).map(|byte| byte.offset).collect()
 }
 
 /// Has the engine build a server's log view and its engine-specific state.

@@ -3,6 +3,7 @@
 use disk::{DiskError, Faults};
 
 use super::World;
+use crate::activity::Flipped;
 use crate::base::Node;
 use crate::machine::{Excuse, Survivors};
 use crate::trace::TraceEvent;
@@ -10,8 +11,15 @@ use crate::trace::TraceEvent;
 impl World {
     pub(crate) fn flip(&mut self, node: Node, path: &str, offset: u64, bit: u8) {
         let path = self.path(node, path);
-        let flipped = self.machine_mut(node).disk.corrupt(&path, offset, 1 << bit);
+        let disk = &mut self.machine_mut(node).disk;
+        let before = disk
+            .open(&path)
+            .and_then(|file| disk.read_range(file, offset..offset.saturating_add(1)));
+        let flipped = disk.corrupt(&path, offset, 1 << bit);
         if flipped.is_ok() {
+            if let (Some(activity), Ok(&[before])) = (&mut self.activity, before.as_deref()) {
+                activity.flipped(Flipped { node, path, offset, before });
+            }
             self.checks.excuse(node, Excuse::Lost);
             self.fired.insert("flip");
         }

@@ -248,6 +248,11 @@ impl World {
         &mut self.machines[node.index()]
     }
 
+    /// Returns a server's disk.
+    pub fn disk(&self, node: Node) -> &Disk {
+        &self.machine(node).disk
+    }
+
     /// Returns a disk, so that the store can collect its changes.
     pub fn disk_mut(&mut self, node: Node) -> &mut Disk {
         &mut self.machine_mut(node).disk

@@ -107,7 +107,7 @@ fn is_drawn(step: &Step, look: &Highlight) -> bool {
             let has = |key: &str| inside.values().iter().any(|(one, _)| *one == key);
             is_up && awaited_key(&step.cue).is_none_or(has)
         }
-        ("sessions", Inside::Zookeeper(_)) => is_up,
+        ("sessions", Inside::Zookeeper(_)) | ("storage", _) => is_up,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {

@@ -237,7 +237,7 @@ impl Actions {
             };
             let files: Result<Vec<_>, JsValue> = files.into_iter().map(file).collect();
             match files {
-                Ok(files) => actions.reader.open_at(words::disk_of(node), files, page).await,
+                Ok(files) => actions.reader.open_disk(node, files, page).await,
                 Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}").into())),
             }
         });

@@ -9,7 +9,7 @@ use web_sys::HashChangeEvent;
 use yew::prelude::*;
 
 use crate::model::address::Address;
-use crate::model::directory::ReadingEvent;
+use crate::model::directory::{Look, ReadingEvent};
 use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::named;
@@ -30,8 +30,8 @@ pub(crate) fn hello(address: &Address, is_embedded: bool) -> Option<Command> {
         | Address::Welcome
         | Address::Workbench
         | Address::Gallery { .. }
-        | Address::Directory
-        | Address::Sample(_) => Some(Command::Hello { link: None }),
+        | Address::Directory(_)
+        | Address::Sample(..) => Some(Command::Hello { link: None }),
     }
 }
 
@@ -65,7 +65,11 @@ pub(crate) fn use_address(page: &Page, actions: &Actions) {
 fn write(wanted: Option<&Address>, is_redirect: bool) {
     let current = browser::address();
     match (&current, wanted) {
-        (Address::Link(_), None) | (Address::Sample(_), Some(Address::Directory)) => {}
+        (Address::Link(_), None) | (Address::Sample(..), Some(Address::Directory(None))) => {}
+        (Address::Sample(folder, _), Some(Address::Directory(Some(tab)))) => {
+            let wanted = Address::Sample(folder.clone(), *tab);
+            browser::set_address(&wanted, current != wanted);
+        }
         (_, wanted) => {
             let wanted = wanted.unwrap_or(&Address::Bare);
             browser::set_address(wanted, current.is_left_for(wanted) && !is_redirect);
@@ -81,20 +85,37 @@ pub(crate) fn open(actions: &Actions, address: Address) {
         return;
     }
     actions.dispatch(PageEvent::Close);
-    if page.reading.covers() && !matches!(address, Address::Directory | Address::Sample(_)) {
+    if page.reading.covers() && !matches!(address, Address::Directory(_) | Address::Sample(..)) {
         actions.reader().close();
     }
+    let open = page.reading.directory();
     match address {
         Address::Bare if page.navigation.bare == Some(Layout::Welcome) => open_welcome(actions),
         Address::Welcome => open_welcome(actions),
         Address::Bare | Address::Workbench => return_to_workbench(actions),
         Address::Gallery { shows_all } => open_gallery(actions, shows_all),
         Address::Story { name, step } => open_story(actions, name, step),
-        Address::Directory => actions.reader().dispatch(ReadingEvent::Choose),
-        Address::Sample(folder) => site::open_sample(actions, folder),
+        Address::Directory(Some(tab)) if open.is_some() => show_tab(actions, tab),
+        Address::Directory(_) => actions.reader().dispatch(ReadingEvent::Choose),
+        Address::Sample(folder, tab) if open.is_some_and(|it| it.description.name == folder) => {
+            show_tab(actions, tab);
+        }
+        Address::Sample(folder, tab) => site::open_sample(actions, folder, tab),
         Address::File => open_file(actions),
         Address::Link(text) => drop(actions.ask(|id| Command::Load { id, text })),
     }
+}
+
+/// Shows a tab of the open directory, if it has that tab.
+pub(super) fn show_tab(actions: &Actions, tab: Look) {
+    let is_offered = match tab {
+        Look::Objects | Look::Compare => actions.reader().is_decoding(),
+        Look::Overview | Look::Records | Look::Keys | Look::Export => true,
+        Look::Pages => {
+            actions.page().reading.directory().is_some_and(|it| it.looks().contains(&tab))
+        }
+    };
+    actions.reader().dispatch(ReadingEvent::Look(if is_offered { tab } else { Look::Overview }));
 }
 
 /// Shows the open run in the workbench.

@@ -1,6 +1,6 @@
 //! The UI's connection to the reader, a worker that lives as long as one data directory is open.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -9,6 +9,7 @@ use futures_channel::oneshot;
 use js_sys::{Array, ArrayBuffer, Uint8Array};
 use ordered::Map;
 use phrase::{Phrase, Say as _};
+use sim_view::Node;
 use sim_view::base::TEXT_BYTES_MAX;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
@@ -57,6 +58,8 @@ struct Inner {
     files: RefCell<(String, Vec<PathAndFile>)>,
     /// The folder among those files that was opened last.
     folder: RefCell<String>,
+    /// The simulated server whose disk those files are.
+    server: Cell<Option<Node>>,
     session: RefCell<Option<Session>>,
 }
 
@@ -73,12 +76,21 @@ struct Session {
     /// The next key query, deferred until the pending query is answered. Dragging the revision line produces queries
     /// faster than a large store can answer them.
     next_keys: Option<Question>,
-    /// The console command to run once the directory has booted.
-    after_boot: Option<String>,
+    /// What to do with the disk that the reader is building.
+    boot: Boot,
     /// The latest repair and the latest export, by file name.
     written: Map<String, File>,
     _message: Closure<dyn FnMut(MessageEvent)>,
     _error: Closure<dyn FnMut(ErrorEvent)>,
+}
+
+/// How a directory is booted.
+#[derive(Clone)]
+pub(crate) enum Boot {
+    /// As a new cluster, which then runs this console command.
+    Alone(Option<String>),
+    /// As the disk of this server, beside the other servers of the open cluster.
+    Instead(Node),
 }
 
 impl Drop for Session {
@@ -91,8 +103,8 @@ impl Drop for Session {
 
 impl Reader {
     pub(crate) fn new(page: UseReducerDispatcher<Page>, worker: Option<Bridge>) -> Reader {
-        let (files, folder, session) = Default::default();
-        Reader { inner: Rc::new(Inner { page, worker, files, folder, session }) }
+        let (files, folder, server, session) = Default::default();
+        Reader { inner: Rc::new(Inner { page, worker, files, folder, server, session }) }
     }
 
     /// Opens files, replacing the open directory. Returns the inspection report or an error.
@@ -108,12 +120,15 @@ impl Reader {
     /// Stores the files from which the next directory will be opened.
     pub(super) fn hold(&self, name: String, files: Vec<PathAndFile>) {
         self.inner.files.replace((name, files));
+        self.inner.server.set(None);
     }
 
-    /// Opens files and shows a database page.
-    pub(crate) async fn open_at(&self, name: String, files: Vec<PathAndFile>, page: Option<u64>) {
+    /// Opens the files of a simulated server and shows a database page.
+    pub(crate) async fn open_disk(&self, node: Node, files: Vec<PathAndFile>, page: Option<u64>) {
+        self.hold(words::disk_of(node), files);
+        self.inner.server.set(Some(node));
         // The UI shows the result or the error.
-        let is_open = self.open(name, files).await.is_ok();
+        let is_open = self.open_below("").await.is_ok();
         if let Some(number) = page.filter(|_| is_open) {
             self.dispatch(ReadingEvent::Look(Look::Pages));
             let file = DATABASE.to_owned();
@@ -179,11 +194,21 @@ impl Reader {
         });
     }
 
-    /// Boots a cluster from what is open, then runs a console command in it.
-    pub(crate) fn boot(&self, command: Option<String>) {
+    /// Returns the simulated server whose disk is open.
+    pub(crate) fn server(&self) -> Option<Node> {
+        self.inner.server.get()
+    }
+
+    /// Whether the decoder is reading Kubernetes objects from the open directory.
+    pub(super) fn is_decoding(&self) -> bool {
+        self.inner.session.borrow().as_ref().is_some_and(|session| session.decoder.is_some())
+    }
+
+    /// Boots a cluster from what is open.
+    pub(crate) fn boot(&self, boot: Boot) {
         self.dispatch(ReadingEvent::Opening(self.inner.name()));
         if let Some(session) = self.inner.session.borrow_mut().as_mut() {
-            (session.after_boot, session.decoder) = (command, None);
+            (session.boot, session.decoder) = (boot, None);
             session.ask(Question::Boot);
         }
     }
@@ -325,7 +350,7 @@ impl Inner {
             tell: Some(tell),
             asked: VecDeque::new(),
             next_keys: None,
-            after_boot: None,
+            boot: Boot::Alone(None),
             written: Map::new(),
             _message: message,
             _error: error,
@@ -353,13 +378,19 @@ impl Inner {
         let inner = Rc::clone(self);
         // Defer, because the reader owns the running closure.
         spawn_local(async move {
-            let command = inner.session.take().and_then(|mut session| session.after_boot.take());
+            let boot = inner.session.take().map_or(Boot::Alone(None), |it| it.boot.clone());
             let Some(worker) = &inner.worker else { return inner.dispatch(ReadingEvent::Close) };
             let Bootable { file, said } = session;
-            // Without a majority, a read would only time out.
-            let command = command.filter(|_| !said.is_short);
-            let opened = worker.request(|id| Command::OpenFile { id, file, boots: Some(said) });
-            let opened = opened.await;
+            let (command, opened) = match boot {
+                Boot::Alone(command) => {
+                    // Without a majority, a read would only time out.
+                    let (command, boots) = (command.filter(|_| !said.is_short), Some(said));
+                    (command, worker.request(|id| Command::OpenFile { id, file, boots }).await)
+                }
+                Boot::Instead(node) => {
+                    (None, worker.request(|id| Command::SwapDisk { id, node, file }).await)
+                }
+            };
             // Closing earlier would show the previous layout for a moment. The user may have opened other files since.
             if inner.session.borrow().is_none() {
                 inner.dispatch(ReadingEvent::Close);

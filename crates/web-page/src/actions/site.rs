@@ -6,7 +6,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
 
-use crate::model::directory::ReadingEvent;
+use crate::model::directory::{Look, ReadingEvent};
 use crate::model::page::PageEvent;
 use crate::model::sources;
 use crate::words;
@@ -43,8 +43,8 @@ pub(super) fn show_sources(actions: &Actions) {
 }
 
 /// Opens a sample directory at its verdict. All samples are folders in one archive.
-pub(crate) fn open_sample(actions: &Actions, folder: String) {
-    let reader = actions.reader().clone();
+pub(crate) fn open_sample(actions: &Actions, folder: String, tab: Look) {
+    let (actions, reader) = (actions.clone(), actions.reader().clone());
     reader.dispatch(ReadingEvent::Opening(folder.clone()));
     spawn_local(async move {
         let name = "samples";
@@ -55,7 +55,10 @@ pub(crate) fn open_sample(actions: &Actions, folder: String) {
             Ok(file) => {
                 // Without a name for the archive, the directory is named after its folder.
                 reader.hold(String::new(), vec![(SAMPLES.to_owned(), file)]);
-                reader.open_folder(&format!("{folder}/"));
+                // The UI shows an error.
+                if reader.open_below(&format!("{folder}/")).await.is_ok() && tab != Look::Overview {
+                    super::navigation::show_tab(&actions, tab);
+                }
             }
             Err(why) => reader.dispatch(ReadingEvent::Failed(why)),
         }

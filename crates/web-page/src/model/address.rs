@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use super::directory::Look;
+
 /// The destination of a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Address {
@@ -18,10 +20,10 @@ pub(crate) enum Address {
         name: String,
         step: Option<u32>,
     },
-    /// The screen that opens a data directory.
-    Directory,
-    /// A sample directory, by the name of its folder.
-    Sample(String),
+    /// A tab of the open data directory, or the screen that opens one.
+    Directory(Option<Look>),
+    /// A tab of a sample directory, by the name of its folder.
+    Sample(String, Look),
     /// The scenario file that `quorarium lab FILE.scn` serves.
     File,
     /// A shared run, with its `#`. The worker reports a link that it cannot decode.
@@ -40,10 +42,13 @@ impl Address {
             ("", "") => Address::Bare,
             ("welcome", "") => Address::Welcome,
             ("workbench", "") => Address::Workbench,
-            ("directory", "") => Address::Directory,
+            ("directory", tab) if is_name(tab) => Address::Directory(Look::named(tab)),
             ("file", "") => Address::File,
             ("stories", rest) => Address::Gallery { shows_all: rest == "all" },
-            ("sample", folder) if is_name(folder) => Address::Sample(folder.to_owned()),
+            ("sample", rest) if rest.splitn(2, '/').all(is_name) => {
+                let (folder, tab) = rest.split_once('/').unwrap_or((rest, ""));
+                Address::Sample(folder.to_owned(), Look::named(tab).unwrap_or_default())
+            }
             (name, step) if is_name(name) && is_name(step) => {
                 Address::Story { name: name.to_owned(), step: step.parse().ok() }
             }
@@ -60,7 +65,7 @@ impl Address {
                 Address::Bare | Address::Workbench,
             )
             | (Address::Welcome, Address::Bare)
-            | (Address::Sample(_), Address::Directory) => false,
+            | (Address::Directory(None), Address::Directory(_)) => false,
             _ => self != next,
         }
     }
@@ -76,8 +81,10 @@ impl fmt::Display for Address {
             Address::Gallery { shows_all: true } => f.write_str("#stories/all"),
             Address::Story { name, step: None } => write!(f, "#{name}"),
             Address::Story { name, step: Some(step) } => write!(f, "#{name}/{step}"),
-            Address::Directory => f.write_str("#directory"),
-            Address::Sample(folder) => write!(f, "#sample/{folder}"),
+            Address::Directory(None) => f.write_str("#directory"),
+            Address::Directory(Some(tab)) => write!(f, "#directory/{}", tab.name()),
+            Address::Sample(folder, Look::Overview) => write!(f, "#sample/{folder}"),
+            Address::Sample(folder, tab) => write!(f, "#sample/{folder}/{}", tab.name()),
             Address::File => f.write_str("#file"),
             Address::Link(hash) => f.write_str(hash),
         }
@@ -99,7 +106,9 @@ mod tests {
             "#figure-8",
             "#figure-8/3",
             "#directory",
+            "#directory/keys",
             "#sample/x-y",
+            "#sample/x-y/objects",
             "#file",
             "#s1=A/b_c",
         ] {

@@ -11,7 +11,7 @@ use web_protocol::decoder::{Overview, Reply, Tab};
 use web_protocol::element::Element;
 use web_protocol::reader::{
     Description, Diagnosis, Keys, Nodes, Pieces, Question, ReaderReply, Records, Repaired, Rewrite,
-    Written,
+    Server, Written,
 };
 
 /// Rows per list window.
@@ -51,6 +51,27 @@ pub(crate) enum Look {
     Export,
     /// The bytes of other files.
     Pages,
+}
+
+impl Look {
+    /// The names of the tabs in an address.
+    const NAMES: [(Look, &str); 7] = [
+        (Look::Overview, "overview"),
+        (Look::Objects, "objects"),
+        (Look::Compare, "compare"),
+        (Look::Records, "records"),
+        (Look::Keys, "keys"),
+        (Look::Export, "export"),
+        (Look::Pages, "pages"),
+    ];
+
+    pub(crate) fn named(name: &str) -> Option<Look> {
+        Look::NAMES.iter().find(|(_, known)| *known == name).map(|(look, _)| *look)
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        Look::NAMES.iter().find(|(look, _)| *look == self).map_or("", |(_, name)| name)
+    }
 }
 
 /// The progress of a repair or an export.
@@ -160,6 +181,10 @@ impl Reading {
         *self != Reading::Closed
     }
 
+    pub(crate) fn directory(&self) -> Option<&Directory> {
+        if let Reading::Open(directory) = self { Some(directory) } else { None }
+    }
+
     /// Applies an event. Late messages from a closed directory's reader are ignored.
     #[must_use]
     pub(crate) fn after(self, event: ReadingEvent) -> Reading {
@@ -211,6 +236,19 @@ impl Directory {
     /// Whether the reader has opened the files.
     pub(crate) fn is_inspected(&self) -> bool {
         !self.description.overview.kind.is_empty()
+    }
+
+    /// Returns the tabs. ZooKeeper has no files of pages.
+    pub(crate) fn looks(&self) -> &'static [Look] {
+        use Look::{Compare, Export, Keys, Objects, Overview, Pages, Records};
+        match self.description.server {
+            Server::Etcd if self.kubernetes.is_some() => {
+                let all = &[Overview, Objects, Compare, Records, Keys, Pages, Export];
+                if self.is_inspected() { all } else { &all[..3] }
+            }
+            Server::Etcd => &[Overview, Records, Keys, Pages, Export],
+            Server::Zookeeper => &[Overview, Records, Keys, Export],
+        }
     }
 
     /// Returns the overview of the Kubernetes objects, once they are read.

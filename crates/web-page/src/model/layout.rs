@@ -84,7 +84,9 @@ impl Page {
     pub(crate) fn address(&self) -> Option<Address> {
         let Navigation { layout, bare, origin, .. } = &self.navigation;
         Some(match (layout, origin) {
-            _ if self.reading.covers() => Address::Directory,
+            _ if self.reading.covers() => {
+                Address::Directory(self.reading.directory().map(|it| it.look))
+            }
             (&Layout::Gallery { shows_all }, _) => Address::Gallery { shows_all },
             (_, Origin::Link) => return None,
             (_, Origin::File) => Address::File,

@@ -63,8 +63,10 @@ impl Props {
 pub(crate) fn TopBar(props: &Props) -> Html {
     let (actions, engine) = (use_actions(), use_engine());
     let stories = |class, word: Text| link(class, &Address::Gallery { shows_all: false }, word);
-    let directory =
-        (words::OPEN, actions.clicking(|actions| navigation::open(actions, Address::Directory)));
+    let directory = (
+        words::OPEN,
+        actions.clicking(|actions| navigation::open(actions, Address::Directory(None))),
+    );
     let (start, wide) = match props.layout {
         Some(Layout::Story) => (
             vec![

@@ -38,6 +38,7 @@ pub(crate) const REPAIRING: Text = text!("Repairing, and checking the copy…");
 pub(crate) const BOOT: Text = text!("Boot as a cluster");
 pub(crate) const BOOT_TEXT: Text = text!("Starts a simulated server from a copy of these files.");
 pub(crate) const BOOT_COPY: Text = text!("Boot the repaired copy");
+pub(crate) const USE_REPAIRED_DISK: Text = text!("Use the repaired disk");
 pub(crate) const DOWNLOAD: Text = text!("Download");
 pub(crate) const SHOW_ORIGINAL: Text = text!("Show the original");
 pub(crate) const REPAIR_NOTES: Text = text!("What the repair did");

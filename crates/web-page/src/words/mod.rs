@@ -521,6 +521,10 @@ pub(crate) fn without_log(why: &Phrase) -> String {
 }
 
 /// Shown below a truncated hex dump.
+pub(crate) fn flipped_byte(offset: u64) -> String {
+    said!("A bit was flipped in byte {offset}.")
+}
+
 pub(crate) fn first_bytes(shown: usize) -> String {
     said!("These are its first {shown} bytes.")
 }

@@ -4,12 +4,12 @@ use std::rc::Rc;
 
 use phrase::{Phrase, Say, say, text};
 use sim::link::{Link, LinkError};
-use sim::scenario::Scenario;
+use sim::scenario::{Node, Scenario};
 use sim::world::World;
 
 use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
 use crate::keeper::Keeper;
-use crate::revive::{Revived, revive};
+use crate::revive::{Revived, revive, with_disk};
 use crate::run::{MOMENT_MAX, Run, syntax, usages};
 use crate::session::Session;
 use crate::welcome::welcome;
@@ -114,6 +114,30 @@ impl Shell {
         Ok(Answer::Done)
     }
 
+    /// Opens a copy of the cluster in memory, in which `node` has the disk in a session file. No action could replay that
+    /// change, so the copy is a new run.
+    pub(super) async fn swap_disk(
+        self: &Rc<Self>,
+        node: Node,
+        file: Vec<u8>,
+    ) -> Result<Answer, Refusal> {
+        let copy = |other: Revived| {
+            let session = self.session.borrow();
+            let world = session.as_ref().ok_or(text!("no cluster is open"))?.run().world();
+            with_disk(world, node, other.run.world().disk(Node(1)))
+        };
+        let run = read_file(&file).and_then(copy);
+        let run = run.map_err(|message| Refusal::NotPossible { message })?;
+        self.close().await;
+        let said = say!(
+            "This is a copy of your cluster in which {node} has the repaired disk. All servers have restarted. To \
+             share this run, save it as a file."
+        );
+        let opening = Opening::Directories(Booted { said, is_short: false });
+        self.stage(Session::in_memory(run, MemoryReason::Visiting), opening);
+        Ok(Answer::Done)
+    }
+
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
     pub(super) async fn visit(self: &Rc<Self>, link: &Link) {
         let mut run = Run::of_scenario(&link.scenario);
@@ -127,7 +151,11 @@ impl Shell {
             self.session.borrow().as_ref().map(|session| session.run().world().fingerprint());
         let differs =
             !self.is_travelling() && link.fingerprint.is_some_and(|shared| Some(shared) != found);
-        let caption = Caption::decode(&link.view);
+        let mut caption = Caption::decode(&link.view);
+        if link.view.is_empty() {
+            // `quorarium link` adds no caption.
+            caption = Caption::titled(link.scenario.title().unwrap_or_default());
+        }
         if let Some(session) = self.session.borrow_mut().as_mut().filter(|_| caption.plays) {
             session.run_mut().travel(None, 0);
             session.run_mut().play(None);
@@ -142,6 +170,7 @@ impl Shell {
                 command,
                 Command::Load { .. }
                     | Command::OpenFile { .. }
+                    | Command::SwapDisk { .. }
                     | Command::Return { .. }
                     | Command::Stored { .. }
                     | Command::Begin { .. }

@@ -61,10 +61,11 @@ pub(super) fn sides(ring: &Ring, scene: &ViewModel) -> Html {
         let (name, share, quorum) = words::side(voters().count(), scene.voters.len(), has_quorum);
         let (Point { x, y }, class) =
             (zone.corner(), if has_quorum { "zone" } else { "zone lacking" });
+        let shift = ring.label(*zone).corner().x - x;
         let [first, second] = [1, 2]
             .map(|line| if label_lines(*zone) > line { "x=\"14\" dy=\"17\">" } else { "> · " });
         format!(
-            "<g class=\"{class}\" transform=\"translate({x:.0} {y:.0})\"><rect width=\"{:.0}\" height=\"{:.0}\" rx=\"12\"/><text x=\"14\" y=\"23\"><tspan class=\"name\">{name}</tspan><tspan {first}{share}</tspan><tspan {second}{quorum}</tspan></text></g>",
+            "<g class=\"{class}\" transform=\"translate({x:.0} {y:.0})\"><rect width=\"{:.0}\" height=\"{:.0}\" rx=\"12\"/><text x=\"14\" y=\"23\" transform=\"translate({shift:.0})\"><tspan class=\"name\">{name}</tspan><tspan {first}{share}</tspan><tspan {second}{quorum}</tspan></text></g>",
             zone.extent.width, zone.extent.height
         )
     };

@@ -246,7 +246,7 @@ impl Ring {
             let buttons = Area::new(*at, Extent { height: TOOLBAR.height - 8.0, ..TOOLBAR });
             tops.contains(&(at.y - TOOLBAR.height / 2.0))
                 && self.misses_servers(buttons)
-                && !self.cards.iter().any(|(_, card)| card.overlaps(buttons))
+                && self.misses_seats(buttons)
         };
         [self.outside(server, beyond)]
             .into_iter()

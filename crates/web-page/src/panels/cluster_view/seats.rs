@@ -47,7 +47,9 @@ impl Ring {
                     let is_near = |area: &Area| area.distance(place) < self.radius + REACH;
                     let mut areas = [size, SMALL_CARD].into_iter().map(beside);
                     areas
-                        .find(|area| self.is_clear_of(*area) && is_near(area))
+                        .find(|area| {
+                            self.is_clear_of(*area) && !self.covers_label(*area) && is_near(area)
+                        })
                         .unwrap_or_else(|| beside(TINY_CARD))
                 }
                 None => self.best(None, self.grid(size), corner),
@@ -70,9 +72,7 @@ impl Ring {
                 Point { x: place.x + inwards * 400.0, y: place.y + 120.0 },
             );
             // A tally that would hide a server or a label is left out. The Messages panel has every vote.
-            if self.is_clear_of(area)
-                && !self.zones.iter().any(|zone| zone_label(*zone).overlaps(area))
-            {
+            if self.is_clear_of(area) && !self.covers_label(area) {
                 self.tallies.push((candidate, area));
             }
         }
@@ -150,7 +150,7 @@ impl Ring {
             let covered = [
                 (!self.misses_servers(*area), 10_000.0),
                 (!self.misses_seats(*area), 6_000.0),
-                (self.zones.iter().any(|zone| zone_label(*zone).overlaps(*area)), 2_000.0),
+                (self.covers_label(*area), 2_000.0),
                 (is_nearer_another, 1_000.0),
                 (server.is_some() && self.covers_link(*area), 200.0),
             ];
@@ -161,6 +161,18 @@ impl Ring {
         costs
             .min_by(|(one, _), (other, _)| one.total_cmp(other))
             .map_or(Area::new(goal, CARD), |(_, area)| area)
+    }
+
+    /// Returns the place of a zone's label. It moves to the right corner if a card covers the left one.
+    pub(super) fn label(&self, zone: Area) -> Area {
+        let left = zone_label(zone);
+        let right =
+            Area::new(Point { x: 2.0 * zone.middle.x - left.middle.x, ..left.middle }, left.extent);
+        if !self.misses_seats(left) && self.misses_seats(right) { right } else { left }
+    }
+
+    fn covers_label(&self, area: Area) -> bool {
+        self.zones.iter().any(|zone| zone_label(*zone).overlaps(area))
     }
 
     /// Returns whether an area covers a line between two of a few servers.
@@ -210,6 +222,7 @@ mod tests {
                     format!("{server} of {servers}, {apart} apart, on {stage:?}"),
                 );
                 assert!(ring.misses_servers(card), "{what}");
+                assert!(ring.zones.iter().all(|zone| !ring.label(*zone).overlaps(card)), "{what}");
                 assert!(card.distance(ring.places[server.index()]) < ring.radius + 110.0, "{what}");
                 assert!(
                     ring.zone(server.index()).clamp(card).middle.distance(card.middle) < 1e-6,

@@ -17,6 +17,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
+use crate::actions::reader::Boot;
 use crate::actions::{Actions, files, site, use_actions};
 use crate::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::words;
@@ -84,7 +85,7 @@ fn close(actions: &Actions) -> Html {
 }
 
 fn boot(actions: &Actions, class: &'static str) -> Html {
-    button(class, words::BOOT, actions.clicking(|actions| actions.reader().boot(None)))
+    button(class, words::BOOT, actions.clicking(|actions| actions.reader().boot(Boot::Alone(None))))
 }
 
 fn error(why: &Phrase) -> Html {
@@ -194,8 +195,9 @@ fn samples(
         button(
             "choice",
             word,
-            actions
-                .clicking(move |actions| site::open_sample(actions, format!("{engine}-{state}"))),
+            actions.clicking(move |actions| {
+                site::open_sample(actions, format!("{engine}-{state}"), Look::Overview);
+            }),
         )
     };
     html! { <div class="choices samples" role="group" aria-label={name}><b>{ name }</b>{ for states.iter().copied().map(sample) }</div> }
@@ -247,19 +249,6 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
     }
 }
 
-/// Returns the tabs. ZooKeeper has no files of pages.
-fn looks_of(directory: &Directory) -> &'static [Look] {
-    use Look::{Compare, Export, Keys, Objects, Overview, Pages, Records};
-    match directory.description.server {
-        Server::Etcd if directory.kubernetes.is_some() => {
-            let all = &[Overview, Objects, Compare, Records, Keys, Pages, Export];
-            if directory.is_inspected() { all } else { &all[..3] }
-        }
-        Server::Etcd => &[Overview, Records, Keys, Pages, Export],
-        Server::Zookeeper => &[Overview, Records, Keys, Export],
-    }
-}
-
 fn look_id(look: Look) -> &'static str {
     match look {
         Look::Overview => "overview",
@@ -305,7 +294,7 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
         }
     };
     let (reader, look) = (actions.reader().clone(), directory.look);
-    let looks = looks_of(directory);
+    let looks = directory.looks();
     let step = Callback::from(move |event: KeyboardEvent| {
         let steps = match event.key().as_str() {
             "ArrowRight" => 1,

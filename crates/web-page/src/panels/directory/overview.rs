@@ -6,6 +6,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::Actions;
+use crate::actions::reader::Boot;
 use crate::model::directory::{Directory, Look, ReadingEvent, RewriteProgress};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words;
@@ -105,9 +106,15 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
             note(if is_busy { words::REPAIRING } else { words::REPAIR_TEXT }),
         ]
     } else if directory.copy.is_some() {
-        let command = diagnosis.command.clone();
-        let boot = actions.clicking(move |actions| actions.reader().boot(command.clone()));
-        vec![button(PRIMARY, words::BOOT_COPY, boot)]
+        let (label, place) = match actions.reader().server() {
+            Some(server) => (words::USE_REPAIRED_DISK, Boot::Instead(server)),
+            None => (words::BOOT_COPY, Boot::Alone(diagnosis.command.clone())),
+        };
+        vec![button(
+            PRIMARY,
+            label,
+            actions.clicking(move |actions| actions.reader().boot(place.clone())),
+        )]
     } else {
         vec![boot(actions, PRIMARY), note(words::BOOT_TEXT)]
     };

@@ -136,7 +136,7 @@ pub(super) fn Export(props: &Props) -> Html {
                 } else {
                     { number(words::UNTIL_TRANSACTION, TRANSACTION, until) }
                 }
-                <button class="choice" aria-disabled={is_busy.to_string()}>{ words::EXPORT.html() }</button>
+                <button class="choice strong" aria-disabled={is_busy.to_string()}>{ words::EXPORT.html() }</button>
             </form>
             { made(&actions, &props.exported) }
             if props.is_damaged && matches!(props.exported, RewriteProgress::Refused(_)) {

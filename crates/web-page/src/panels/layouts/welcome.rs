@@ -8,6 +8,7 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions};
 use crate::model::address::Address;
+use crate::model::directory::Look;
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::featured;
 use crate::model::view_model::ViewModel;
@@ -155,12 +156,12 @@ fn doors() -> Html {
         vec![
             door(story(failover), super::gallery::picture(paths), words::TO_STORY),
             door(
-                Address::Sample(words::FLIPPED_SAMPLE.to_owned()),
+                Address::Sample(words::FLIPPED_SAMPLE.to_owned(), Look::Overview),
                 figure("jello", jello),
                 words::TO_DISK,
             ),
             door(
-                Address::Sample(words::KUBERNETES_FOLDER.to_owned()),
+                Address::Sample(words::KUBERNETES_FOLDER.to_owned(), Look::Overview),
                 figure("object", object),
                 words::TO_KUBERNETES,
             ),

@@ -22,6 +22,9 @@ pub(crate) struct Props {
     /// A record's checksum, and whether it matches the CRC chain. `None` for other pieces.
     #[prop_or_default]
     pub(crate) crc: Option<(u32, bool)>,
+    /// The offsets of the bytes that the user has flipped.
+    #[prop_or_default]
+    pub(crate) flipped: Vec<u64>,
 }
 
 /// Draws a record's fields beside its bytes.
@@ -44,7 +47,8 @@ pub(crate) fn Record(props: &Props) -> Html {
                 }
             </h3>
             <p class={classes!("tag", piece.damage.is_some().then_some("damaged"))}>{ piece.damage.as_ref().unwrap_or(&piece.summary).html() }</p>
-            <Bytes from={piece.offset} bytes={piece.bytes.clone()} fields={piece.fields.clone()} lit={*lit} light={light.clone()} />
+            <Bytes from={piece.offset} bytes={piece.bytes.clone()} fields={piece.fields.clone()} flipped={props.flipped.clone()} lit={*lit} light={light.clone()} />
+            { for props.flipped.iter().map(|at| html! { <p class="tag damaged">{ words::flipped_byte(*at) }</p> }) }
             if (piece.bytes.len() as u64) < piece.length { <p class="tag">{ words::first_bytes(piece.bytes.len()) }</p> }
             <Fields fields={piece.fields.clone()} lit={*lit} {light} />
         </div>
@@ -63,6 +67,8 @@ pub(crate) struct BytesProps {
     /// Offset of the first byte in its file.
     pub(crate) from: u64,
     pub(crate) bytes: Vec<u8>,
+    #[prop_or_default]
+    pub(crate) flipped: Vec<u64>,
     #[prop_or_default]
     pub(crate) fields: Vec<Field>,
     #[prop_or_default]
@@ -96,6 +102,7 @@ struct Cell {
     byte: Option<u8>,
     field: Option<usize>,
     lit: bool,
+    is_flipped: bool,
     starts_sector: bool,
 }
 
@@ -112,6 +119,7 @@ fn cells(props: &BytesProps) -> Vec<Cell> {
         byte: (*byte == 0 || !is_masked(at)).then_some(*byte),
         field: field_at(&props.fields, at),
         lit: is_lit(at),
+        is_flipped: props.flipped.contains(&at),
         starts_sector: at % SECTOR_BYTES == 0 && at > props.from,
     };
     (props.from..).zip(&props.bytes).map(cell).collect()
@@ -123,7 +131,7 @@ impl Cell {
         let (enter, leave) = (light.clone(), light.clone());
         let shade = field.map(|field| (field % 2).to_string());
         html! {
-            <span class={classes!("byte", self.lit.then_some("lit"), self.starts_sector.then_some("sector"), field.is_none().then_some("padding"))}
+            <span class={classes!("byte", self.lit.then_some("lit"), self.is_flipped.then_some("flipped"), self.starts_sector.then_some("sector"), field.is_none().then_some("padding"))}
                 data-shade={shade}
                 onmouseenter={Callback::from(move |_| enter.emit(field))}
                 onmouseleave={Callback::from(move |_| leave.emit(None))}>{ text }</span>

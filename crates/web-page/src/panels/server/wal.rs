@@ -39,7 +39,7 @@ pub(super) fn Wal(props: &Props) -> Html {
             if let Some(shown) = &wal.directory { { directory(&actions, props.node, wal, shown) } }
             <div class="wal">
                 <List node={props.node} wal={wal.clone()} shown={*number} picked={props.picked.is_some()} follows={props.follows} />
-                <Record piece={record.piece.clone()} crc={(!record.is_header).then_some((record.crc, record.crc_ok))} />
+                <Record piece={record.piece.clone()} crc={(!record.is_header).then_some((record.crc, record.crc_ok))} flipped={wal.flipped.clone()} />
             </div>
         </>
     }

@@ -139,6 +139,7 @@ pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) ->
         record: of_entry
             .or_else(|| log.number(query.record))
             .and_then(|number| Some((number as u64, log.row(disk, &log.places[number], wal_row)?))),
+        flipped: Vec::new(),
         damage: log.damage.clone(),
         directory,
     }
