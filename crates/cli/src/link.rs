@@ -7,7 +7,7 @@ use sim::link::{ENCODED_BYTES_MAX, INFLATED_BYTES_MAX, Link, LinkError};
 
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::scenario_file::read_scenario;
+use crate::scenario_file::read_scenario_or_challenge;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -17,7 +17,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let scenario = read_scenario(&arguments.file)?;
+    let scenario = read_scenario_or_challenge(&arguments.file)?;
     let link = Link::new(scenario, 0, None, String::new()).encode();
     let link = link.map_err(|error| Failure::Usage(why_none(&error)))?;
     let mut output = Output::new();

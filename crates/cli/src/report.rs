@@ -11,7 +11,7 @@ use sim::scenario::{Question, Remark, Scenario};
 use sim::transcript::{Entry, EntryKind, Transcript, remarks};
 use sim::{World, console};
 
-use crate::run::Summary;
+use crate::run::{Summary, Verdict};
 use crate::{violation, watches};
 
 /// The result of a run.
@@ -40,6 +40,8 @@ pub(crate) struct Report {
     unknown_reasons: BTreeMap<&'static str, String>,
     lost_writes: Vec<violation::LossRow>,
     faults: Faults,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) challenge: Option<Verdict>,
 }
 
 /// The response to a client command in the scenario.
@@ -131,6 +133,7 @@ impl Report {
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
             expects: world.judgements().iter().map(Expect::of).collect(),
             violations: found.iter().map(|one| violation::Row::of(one, whole)).collect(),
+            challenge: None,
             unannounced: found.iter().any(|one| !world.announces(one.invariant)),
             ops: Ops {
                 acknowledged: operations.acknowledged,
@@ -159,7 +162,8 @@ impl Report {
 
     /// Whether all expectations were met and there was no unexpected violation.
     pub(crate) fn is_well(&self) -> bool {
-        !self.unannounced && self.expects.iter().all(|expect| expect.ok)
+        let is_as_expected = !self.unannounced && self.expects.iter().all(|expect| expect.ok);
+        self.challenge.as_ref().map_or(is_as_expected, |verdict| verdict.solved)
     }
 }
 
@@ -211,7 +215,7 @@ impl RemarkRow {
                 answer: right.map(|place| answers[place].clone()),
                 answers: answers.clone(),
             }),
-            Remark::Meanwhile(_) => None,
+            Remark::Meanwhile(_) | Remark::Reason(..) => None,
         }
     }
 }

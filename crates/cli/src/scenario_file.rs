@@ -9,8 +9,19 @@ use sim::scenario::{LINES_MAX, Scenario, TEXT_BYTES_MAX, decode_text};
 use crate::failure::Failure;
 use crate::output::warn;
 
-/// Reads and parses a scenario file. Stops reading at the scenario size limit.
+/// Reads a scenario file that is not a challenge.
 pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
+    let scenario = read_scenario_or_challenge(path)?;
+    if scenario.challenge.is_some() {
+        let error =
+            io::Error::other("it is a challenge, which only `run`, `link` and `lab` accept");
+        return Err(Failure::Read { path: path.to_owned(), error });
+    }
+    Ok(scenario)
+}
+
+/// Reads and parses a scenario file. Stops reading at the scenario size limit.
+pub(crate) fn read_scenario_or_challenge(path: &Path) -> Result<Scenario, Failure> {
     // UTF-16 needs two bytes per ASCII character, plus two for the byte order mark.
     let limit = 2 * TEXT_BYTES_MAX + 2;
     let read = || {

@@ -1,5 +1,6 @@
 //! The data that the cluster picture draws on and beside the servers: values, clients and votes.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
@@ -12,6 +13,8 @@ pub struct Annotations {
     pub key: Option<String>,
     /// Each server's own applied value of that key. Empty if no key is followed.
     pub values: Vec<Option<Value>>,
+    /// In a challenge, what else holds for each server, such as "paused".
+    pub remarks: Vec<Phrase>,
     /// The few clients that were active last, in a fixed order.
     pub clients: Vec<ClientView>,
     /// The votes of the candidates, and of the leaders that they became.

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ensemble::ZabPhase;
 use super::external::{ExternalClientView, LeaseView};
+use crate::NarrationView;
 use crate::base::{Node, Outcome, Role, Timer, Tone};
 use crate::invariant::{State, Violation};
 
@@ -48,53 +49,6 @@ pub struct ClusterView {
     pub invariants: Vec<InvariantView>,
     /// The invariant violations, in the order in which they were found.
     pub violations: Vec<Violation>,
-}
-
-/// A story's text for one point in time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NarrationView {
-    /// The scenario's title.
-    pub title: String,
-    /// The text of the current step.
-    pub text: String,
-    /// The step number, from 1, or 0 for the story's introduction.
-    pub number: u32,
-    /// The number of steps. The story ends at the last step.
-    pub of: u32,
-    /// The text to show on the way to the next step.
-    pub meanwhile: String,
-    /// The panel to highlight.
-    pub look: Option<HighlightView>,
-    /// The choices for the step's question, until the user has answered.
-    pub answers: Vec<String>,
-    /// The position of the right answer, if the question has one.
-    pub right: Option<usize>,
-    /// The result of the previous step's question.
-    pub guess: Option<GuessView>,
-}
-
-/// A location in the web app.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HighlightView {
-    /// The panel's name in the web app's markup.
-    pub panel: String,
-    /// The server that the panel shows.
-    pub node: Node,
-    /// The log entry or transaction to highlight, if any.
-    pub index: Option<u64>,
-    /// The servers whose log must have that entry at this step.
-    pub holders: Vec<Node>,
-    /// The first key that the step waits for.
-    pub key: Option<String>,
-}
-
-/// The user's prediction and the correct answer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GuessView {
-    /// The user's answer.
-    pub said: String,
-    /// The correct answer.
-    pub right: String,
 }
 
 /// The status of one invariant.

@@ -10,6 +10,7 @@ pub mod search;
 pub mod timeline;
 
 mod annotations;
+mod challenge;
 mod cluster;
 mod diagram;
 mod directory;
@@ -21,6 +22,7 @@ mod recovery;
 mod server;
 mod side;
 mod storage;
+mod story;
 mod trail;
 mod turns;
 mod writes;
@@ -33,10 +35,10 @@ use serde::{Deserialize, Serialize};
 pub use crate::base::{Node, Outcome, RecordPosition, RequestKind, Role, Timer, Tone};
 
 pub use annotations::{Annotations, Client, ClientView, Reply, Tally, Value};
+pub use challenge::{ChallengeView, MOVES_MAX, MoveView};
 pub use cluster::{
-    ClientsView, ClusterView, Condition, Endpoint, ExpectationView, GuessView, HighlightView,
-    InvariantView, LoadView, LogLine, LossView, MessageClass, MessageView, NarrationView, NodeView,
-    OperationView, WatcherView,
+    ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LoadView,
+    LogLine, LossView, MessageClass, MessageView, NodeView, OperationView, WatcherView,
 };
 pub use diagram::{DiagramView, Fate, Hop, MessageCard, Party, Tag};
 pub use directory::{DirectoryView, PageUse, PagesView, SnapshotMark, TickKind, TickView};
@@ -57,6 +59,7 @@ pub use storage::{
     DatabaseView, DiskLog, IndexRow, MemoryLog, NodeSample, Revisions, Stage, StateView,
     StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,
 };
+pub use story::{GuessView, HighlightView, NarrationView, Staging};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 pub use writes::{Color, Label, WriteView};
@@ -70,6 +73,8 @@ pub use znodes::{
 pub struct View {
     /// All servers and in-flight messages.
     pub cluster: ClusterView,
+    /// The attempt, if the run is a challenge.
+    pub challenge: Option<ChallengeView>,
     /// The values, clients and votes in the cluster picture.
     pub annotations: Annotations,
     /// The recent messages, if the query asked for them.

@@ -8,6 +8,7 @@
 //! timeline     seeks to any point in a run, and branches from there
 //! transcript   a run as text
 //! console      executes a typed command
+//! challenge    plays and judges the moves of a challenge
 //! viewer       builds views of a world
 //!
 //! world        runs the next event, and schedules its effects as later events
@@ -60,6 +61,7 @@
 
 mod activity;
 pub mod bugs;
+pub mod challenge;
 pub mod check;
 pub mod client;
 pub mod console;

@@ -1,6 +1,7 @@
 //! Checks that scenarios have the same fingerprints on every platform. This file runs natively and, as a module of
 //! `crates/wasm-tests`, in wasm. Both compare with `fingerprints.txt`. The native run covers every file in
-//! `www/scenarios`. The wasm run has no file system and covers a few of them.
+//! `www/scenarios`, each challenge with its solution, and the released texts of rewritten stories in `tests/released`.
+//! The wasm run has no file system and covers a few of them.
 //!
 //! `runs/NAME.txt` has each run's transcript as `quorarium run` prints it. If server behavior changes, the diff shows
 //! the effect on elections, lost data and client responses.
@@ -12,6 +13,7 @@
 use std::sync::LazyLock;
 
 use sim::bugs::BugId;
+use sim::challenge::Attempt;
 use sim::scenario::{Expected, Statement};
 use sim::transcript::Transcript;
 use sim::{Action, Scenario, World, seed_search};
@@ -59,16 +61,34 @@ const RECORDINGS: [(&str, &str); 2] = [
 /// Names and texts.
 type Texts = Vec<(String, String)>;
 
-/// Every scenario that the page offers.
+/// The files with an extension in a folder of this crate. A name starts with `prefix`.
+#[cfg(not(target_arch = "wasm32"))]
+fn files(folder: &str, extension: &str, prefix: &str) -> Texts {
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+    let entries = std::fs::read_dir(folder).expect("the folder is there");
+    let paths = entries.map(|entry| entry.expect("it can be listed").path());
+    let file = |path: std::path::PathBuf| {
+        let name = path.file_stem().expect("it has a name").to_string_lossy();
+        (format!("{prefix}{name}"), std::fs::read_to_string(&path).expect("it can be read"))
+    };
+    paths.filter(|path| path.extension().is_some_and(|it| it == extension)).map(file).collect()
+}
+
+/// Every scenario that the page offers or has offered, except challenges.
 #[cfg(not(target_arch = "wasm32"))]
 fn offered() -> Texts {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/scenarios");
-    let files = std::fs::read_dir(folder).expect("the folder is there").map(|entry| {
-        let path = entry.expect("it can be listed").path();
-        let name = path.file_stem().expect("it has a name").to_string_lossy().into_owned();
-        (name, std::fs::read_to_string(path).expect("it can be read"))
-    });
-    files.collect()
+    [files("../../www/scenarios", "scn", ""), files("tests/released", "scn", "released/")].concat()
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn challenges() -> Texts {
+    files("../../www/scenarios/challenge", "scn", "challenge/")
+}
+
+#[cfg(target_arch = "wasm32")]
+fn challenges() -> Texts {
+    let text = include_str!("../../../www/scenarios/challenge/ok-means-ok.scn");
+    vec![("challenge/ok-means-ok".to_owned(), text.to_owned())]
 }
 
 /// One of each kind: calm, busy, torn, with a bug, of the other engine as an ensemble and alone.
@@ -94,8 +114,11 @@ fn run(scenario: &Scenario) -> (World, String) {
     (world, text)
 }
 
+/// Parses a scenario. A challenge becomes the run of its solution.
 fn parsed(text: &str) -> Scenario {
-    Scenario::parse(text).unwrap_or_else(|error| panic!("{error}"))
+    let scenario = Scenario::parse(text).unwrap_or_else(|error| panic!("{error}"));
+    let Some(challenge) = &scenario.challenge else { return scenario };
+    Attempt::new(&scenario, &challenge.solution, false).expect("it can be played").run
 }
 
 /// What a run shows.
@@ -128,7 +151,7 @@ fn shown(name: &str, scenario: &Scenario) -> Shown {
 
 /// A run of each scenario, by name.
 static RUNS: LazyLock<Vec<Shown>> = LazyLock::new(|| {
-    let mut texts = offered();
+    let mut texts = [offered(), challenges()].concat();
     texts.push(("everything".to_owned(), EVERYTHING.to_owned()));
     texts.extend(RECORDINGS.map(|(name, text)| (name.to_owned(), text.to_owned())));
     let mut runs = each(texts, |name, text| shown(name, &parsed(text)));
@@ -221,26 +244,32 @@ fn every_frozen_fingerprint_and_text_is_of_a_scenario() {
     for line in FINGERPRINTS.lines() {
         assert!(is_run(name_of(line)), "{line}");
     }
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs");
-    for entry in std::fs::read_dir(folder).expect("the folder is there") {
-        let path = entry.expect("it can be listed").path();
-        let name = path.file_stem().expect("it has a name").to_string_lossy();
-        assert!(is_run(&name), "{}", path.display());
+    for prefix in ["", "released/", "challenge/"] {
+        for (name, _) in files(&format!("tests/runs/{prefix}"), "txt", prefix) {
+            assert!(is_run(&name), "{name}");
+        }
     }
 }
 
 #[cfg_attr(not(target_arch = "wasm32"), test)]
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test)]
 fn every_scenario_is_canonical() {
-    for (name, text) in offered() {
-        assert_eq!(parsed(&text).to_string(), text, "{name}");
+    for (name, text) in offered().into_iter().filter(|(_, text)| !text.contains("\nplay ")) {
+        let printed = parsed(&text).to_string();
+        assert_eq!(
+            printed.lines().zip(text.lines()).find(|(one, other)| one != other),
+            None,
+            "{name}"
+        );
+        assert_eq!(printed, text, "{name}");
     }
 }
 
 #[cfg_attr(not(target_arch = "wasm32"), test)]
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test)]
 fn every_scenario_meets_its_expectations_and_breaks_no_promise_that_it_does_not_announce() {
-    for run in RUNS.iter() {
+    // The goal of a challenge is to break something.
+    for run in RUNS.iter().filter(|run| !run.name.contains("challenge")) {
         assert_eq!(run.surprises, <[&str; 0]>::default(), "{}", run.name);
     }
 }

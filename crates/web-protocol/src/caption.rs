@@ -28,6 +28,11 @@ impl Caption {
         Caption { title: line(title, Self::TITLE_MAX), ..Caption::default() }
     }
 
+    /// Returns the step of a story that the sender saw.
+    pub fn step(&self) -> Option<usize> {
+        self.screen.strip_prefix("story ")?.parse().ok().filter(|step| *step > 0)
+    }
+
     /// Encodes the link's `view` field.
     pub fn encode(&self) -> String {
         let (title, sentence) =

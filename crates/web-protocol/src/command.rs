@@ -192,6 +192,33 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
     },
+    /// Asks for [`Answer::Step`](crate::Answer::Step): the step of the open story that a line of its scenario belongs to.
+    StepAtLine {
+        /// Identifies the reply.
+        id: RequestId,
+        /// The line, counted from 1.
+        line: u32,
+    },
+    /// Replaces the attempt at the open challenge.
+    Moves {
+        /// Identifies the reply.
+        id: RequestId,
+        /// All moves of the attempt, in the scenario language.
+        lines: Vec<String>,
+        /// Whether to play them without the injected bug.
+        is_fixed: bool,
+        /// Whether to animate the last move.
+        is_animated: bool,
+    },
+    /// Asks for [`Answer::View`](crate::Answer::View): Storage at a step of another story, which is not opened.
+    StoryStep {
+        /// Identifies the reply.
+        id: RequestId,
+        /// The story's scenario.
+        text: String,
+        /// The step, counted from 1.
+        number: u32,
+    },
     /// Asks for [`Answer::Disk`](crate::Answer::Disk): the current contents of a server's disk.
     Disk {
         /// Identifies the reply.

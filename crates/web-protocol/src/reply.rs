@@ -4,7 +4,7 @@ use files::report::Piece;
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 use sim_view::timeline::{Difference, Mark};
-use sim_view::{Node, Trail};
+use sim_view::{Node, Trail, View};
 use thiserror::Error;
 
 use crate::{RequestId, StorageStatus, StoredSession};
@@ -32,6 +32,10 @@ pub enum Answer {
     File(Vec<u8>),
     /// Each file's path, length and bytes. Trailing zeros are omitted from the bytes.
     Disk(Vec<(String, u64, Vec<u8>)>),
+    /// A step, counted from 1. A challenge has one step, and a run without a story has none.
+    Step(Option<u32>),
+    /// A view of another run.
+    View(Box<View>),
     /// The run's timeline markers, oldest first.
     Marks(Vec<Mark>),
     /// The run as a scenario.

@@ -7,7 +7,7 @@ use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
 use sim::timeline::Wanted;
 
-use super::run::{Reply, Run, captioned};
+use super::run::{Reply, Run, captioned, story_step};
 use web_protocol::{
     Answer, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal, RequestId,
     StorageStatus,
@@ -209,17 +209,18 @@ impl Session {
                 let now_ns = self.run.world().now_ns();
                 self.run.look_for(None, Wanted::Time(at_ns.min(now_ns)));
             }
-            Command::Find { id, text } => {
-                if !self.run.look_for(Some(id), Wanted::read(&text)) {
-                    let message = say!("this run has no moment like `{}`", text.trim());
-                    self.reply((id, Err(Refusal::NotPossible { message })));
-                }
+            Command::Find { id, text } => self.find(id, &text),
+            Command::StepAtLine { id, line } => self.reply((id, Ok(self.run.step_at_line(line)))),
+            Command::Moves { id, lines, is_fixed, is_animated } => {
+                let played = self.run.play_moves(&lines, is_fixed, is_animated);
+                self.reply((id, played));
             }
+            Command::StoryStep { id, text, number } => self.reply((id, story_step(&text, number))),
             Command::NextMark => self.run.next_mark(),
             Command::NextTurn(node) => self.run.next_turn(node),
             Command::Newest => self.run.return_to_newest(),
             Command::Text { id } => {
-                self.reply((id, Ok(Answer::Text(self.run.world().recorded().to_string()))));
+                self.reply((id, Ok(Answer::Text(self.run.scenario().to_string()))));
             }
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
             Command::Record { id } => self.reply((id, Ok(Answer::Record(self.run.record())))),
@@ -274,6 +275,13 @@ impl Session {
             self.run.journal.typed(self.run.branch(), ConsoleLine { at_ns, ..typed });
         }
         self.answer(reply.into_iter().collect());
+    }
+
+    fn find(&mut self, id: RequestId, text: &str) {
+        if !self.run.look_for(Some(id), Wanted::read(text)) {
+            let message = say!("this run has no moment like `{}`", text.trim());
+            self.reply((id, Err(Refusal::NotPossible { message })));
+        }
     }
 
     fn follow(&mut self, id: RequestId, piece: &str, begins: bool) {

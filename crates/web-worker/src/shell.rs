@@ -242,6 +242,9 @@ impl Shell {
             | Command::Play { .. }
             | Command::PlayToStop
             | Command::GoToStep { .. }
+            | Command::Moves { .. }
+            | Command::StepAtLine { .. }
+            | Command::StoryStep { .. }
             | Command::Predict { .. }
             | Command::Pause
             | Command::SeekTime { .. }

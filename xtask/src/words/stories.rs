@@ -30,12 +30,12 @@ fn translation(line: &str) -> Option<(&str, &str)> {
     line.strip_prefix("# ")?.split_once(": ").filter(|(tag, _)| is_tag(tag))
 }
 
-/// Returns the site's scenario file. `== NAME` starts a group, and `=== NAME MINUTES` starts a scenario.
+/// Returns the site's scenario file. `== ` precedes a heading of the gallery, and `=== ` the line of a scenario.
 pub(crate) fn gallery() -> Result<String, Failure> {
     let mut all = String::new();
     for line in read(GALLERY)?.lines().filter(|line| !line.starts_with('#')) {
-        if let Some(group) = line.strip_prefix("= ") {
-            all.extend(["== ", group, "\n"]);
+        if heading(line).is_some() {
+            all.extend(["== ", line, "\n"]);
         } else {
             all.extend(["=== ", line, "\n"]);
             all.extend(
@@ -48,6 +48,11 @@ pub(crate) fn gallery() -> Result<String, Failure> {
     Ok(all)
 }
 
+/// Returns the name of the group, chapter or unlisted group that a line of the gallery starts.
+fn heading(line: &str) -> Option<&str> {
+    line.strip_prefix(['=', '+', '-'])?.strip_prefix(' ')
+}
+
 fn file_of(line: &str) -> String {
     format!("www/scenarios/{}.scn", line.split(' ').next().unwrap_or_default())
 }
@@ -56,7 +61,7 @@ fn file_of(line: &str) -> String {
 fn passages() -> Result<Vec<(String, Passage)>, Failure> {
     let mut all = Vec::new();
     for line in read(GALLERY)?.lines().filter(|line| !line.starts_with('#')) {
-        if let Some(group) = line.strip_prefix("= ") {
+        if let Some(group) = heading(line) {
             all.push((
                 GALLERY.to_owned(),
                 Passage { texts: vec![group.to_owned()], ..Passage::default() },
@@ -94,9 +99,15 @@ fn passages_of(scenario: &str) -> Vec<Passage> {
 /// Returns the sentence of a line, or its question and the answers.
 fn remark(line: &str) -> Option<Vec<String>> {
     let mut words = shlex::split(line)?.into_iter();
-    let verb = words.find(|word| ["note", "meanwhile", "ask"].contains(&word.as_str()))?;
+    let verbs = ["note", "meanwhile", "ask", "reason", "play", "goal", "hint", "debrief"];
+    let verb = words.find(|word| verbs.contains(&word.as_str()))?;
     let words: Vec<String> = words.filter(|word| !word.starts_with("answer=")).collect();
-    Some(if verb == "ask" { words } else { vec![words.join(" ")] })
+    Some(match verb.as_str() {
+        "ask" => words,
+        "goal" => vec![words.first()?.clone()],
+        "reason" | "play" => vec![words.get(1..)?.join(" ")],
+        _ => vec![words.join(" ")],
+    })
 }
 
 /// Returns every text of the gallery.

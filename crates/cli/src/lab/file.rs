@@ -8,13 +8,13 @@ use sim::scenario::{END_BYTES, LINES_MAX, Line, Scenario, Statement, TEXT_BYTES_
 use crate::failure::Failure;
 use crate::long_file::LongFile;
 use crate::output::warn;
-use crate::scenario_file::read_scenario;
+use crate::scenario_file::read_scenario_or_challenge;
 
 pub(super) fn read(path: &Path) -> Result<Scenario, Failure> {
     let part = if let Some(long) = LongFile::open(path)? {
         first_part(&long.outline, long.actions()?)?
     } else {
-        let whole = read_scenario(path)?;
+        let whole = read_scenario_or_challenge(path)?;
         // The web app gets the printed text, which pads the times.
         if whole.to_string().len() <= TEXT_BYTES_MAX {
             return Ok(whole);

@@ -1,20 +1,23 @@
-//! `quorarium run FILE.scn`: runs one scenario and checks its expectations and invariants.
+//! `quorarium run FILE.scn`: runs one scenario and checks its expectations and invariants, or judges a challenge.
 
+mod challenge;
 mod summary;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use sim::scenario::{Scenario, Statement, parse_time};
+use sim::challenge::Attempt;
+use sim::scenario::{Move, Scenario, Statement, parse_time};
 use sim::transcript::Transcript;
 use sim::{Action, World, seed_search};
 
+pub(crate) use self::challenge::Verdict;
 pub(crate) use self::summary::Summary;
 use crate::failure::Failure;
 use crate::long_file::LongFile;
 use crate::output::Output;
 use crate::report::Report;
-use crate::scenario_file::{check_not_input, read_scenario};
+use crate::scenario_file::{check_not_input, read_scenario_or_challenge};
 use crate::trace::{Form, TraceFile};
 use crate::{bugs, node_disk, violation};
 
@@ -26,6 +29,9 @@ pub(crate) struct Arguments {
     /// Scenario file.
     #[arg(value_name = "FILE.scn")]
     file: PathBuf,
+    /// For a challenge, judge the moves in this link instead of the file's solution.
+    #[arg(long, value_name = "LINK")]
+    attempt: Option<String>,
     /// Override the scenario's seed.
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
@@ -55,13 +61,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let long = LongFile::open(&arguments.file)?;
     let mut scenario = match &long {
         Some(long) => long.outline.clone(),
-        None => read_scenario(&arguments.file)?,
+        None => read_scenario_or_challenge(&arguments.file)?,
     };
     check_not_input(arguments.trace.as_deref(), &arguments.file)?;
+    let moves = challenge::moves(&scenario, arguments.attempt.as_deref())?;
     if let Some(seed) = arguments.seed {
         scenario.cluster.seed = seed;
     }
     scenario = seed_search::with_bugs(&scenario, &bugs::parse(&arguments.bug)?);
+    let verdict = arguments.play(&mut scenario, &moves)?;
     let until_ns = arguments.until_ns(&scenario)?;
     let exported = arguments.node.exported(&scenario)?;
     let is_summarized =
@@ -78,15 +86,18 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         arguments.node.write(&world, exported)?;
     }
     let summary_lines = summary.as_ref().map(Summary::lines).unwrap_or_default();
-    let report = Report::of(&world, &scenario, &transcript, summary, until_ns);
+    let mut report = Report::of(&world, &scenario, &transcript, summary, until_ns);
+    report.challenge = verdict;
     let mut output = Output::new();
     if arguments.json {
         output.json(&report)?;
     } else {
         output.line(&arguments.file.display().to_string())?;
         let details = report.violations().iter().flat_map(violation::Row::lines);
-        let lines = transcript.lines(&scenario, &world, until_ns);
-        for line in lines.into_iter().chain(summary_lines).chain(details) {
+        let events = transcript.lines(&scenario, &world, until_ns).into_iter();
+        // Breaking an invariant can be the goal of a challenge.
+        let lines = report.challenge.as_ref().map(Verdict::lines);
+        for line in lines.unwrap_or_else(|| events.chain(summary_lines).chain(details).collect()) {
             output.line(&line)?;
         }
     }
@@ -95,6 +106,21 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 }
 
 impl Arguments {
+    /// Replaces a challenge with the run of these moves, and judges them.
+    fn play(&self, scenario: &mut Scenario, moves: &[Move]) -> Result<Option<Verdict>, Failure> {
+        if scenario.challenge.is_none() {
+            return Ok(None);
+        }
+        if self.until.is_some() {
+            return Err(Failure::Usage("--until: a challenge ends with its last move".into()));
+        }
+        let attempt = Attempt::new(scenario, moves, false);
+        let attempt = attempt.map_err(|error| Failure::Usage(error.to_string()))?;
+        let verdict = Verdict::of(&attempt);
+        *scenario = attempt.run;
+        Ok(Some(verdict))
+    }
+
     fn until_ns(&self, scenario: &Scenario) -> Result<u64, Failure> {
         let Some(text) = &self.until else { return Ok(scenario.ends_ns()) };
         let usage =

@@ -87,7 +87,9 @@ fn the_released_scenarios_keep_their_fingerprints() {
         for (file, released) in expected(release)["fingerprints"].as_object().unwrap() {
             let Some(name) = file.strip_prefix("www/scenarios/") else { continue };
             let start = name.replace(".scn", " ");
-            let line = FINGERPRINTS.lines().find(|line| line.starts_with(&start));
+            // The released text of a rewritten story is kept as a test input.
+            let find = |start: &str| FINGERPRINTS.lines().find(|line| line.starts_with(start));
+            let line = find(&format!("released/{start}")).or_else(|| find(&start));
             let corrected = CORRECTED.iter().find(|(one, _)| *one == name).map(|(_, now)| *now);
             let wanted = corrected.or(released.as_str());
             assert_eq!(line.and_then(|line| line.rsplit(' ').next()), wanted, "{release}: {file}");

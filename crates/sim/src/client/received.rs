@@ -4,7 +4,7 @@ use phrase::{Phrase, say, text};
 
 use super::{Clients, Watcher};
 use crate::base::ClientId;
-use crate::engine::{compacted, digest};
+use crate::engine::{compacted, digest, is_compacted};
 use crate::scenario::Received;
 
 impl Watcher {
@@ -34,6 +34,7 @@ impl Clients {
                 let why = Some(compacted(*revision));
                 own().any(|one| one.ended == why)
             }
+            Received::AnyCompacted => own().filter_map(|one| one.ended.as_ref()).any(is_compacted),
         };
         if is_there {
             return Ok(());

@@ -36,7 +36,7 @@ pub(crate) use self::recovery::Steps;
 pub use self::row::Engine;
 pub(crate) use self::row::{ClusterState, NoAnswer, StartContext};
 pub use self::stream::{Change, SessionState, StreamResponse, Subscription, WatchSpec};
-pub(crate) use self::stream::{compacted, digest};
+pub(crate) use self::stream::{compacted, digest, is_compacted};
 pub use self::zookeeper::Sessions;
 use crate::base::{Node, Outcome};
 use crate::check::Checker;

@@ -71,6 +71,16 @@ pub struct Ended {
     pub answer: Arc<Answer>,
 }
 
+impl Ended {
+    /// Returns the last line of what the engine's real client would print, be it output or an error.
+    pub fn last_line(&self) -> String {
+        let Operation { command, node, .. } = &self.operation;
+        let printed = self.answer.body.print(command, *node);
+        let printed = printed.map_or_else(|error| error, phrase::Phrase::into_english);
+        printed.lines().rfind(|line| !line.is_empty()).unwrap_or_default().to_owned()
+    }
+}
+
 impl Operation {
     /// When the request reaches its server.
     pub(crate) fn arrives_ns(&self) -> u64 {

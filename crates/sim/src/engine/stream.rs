@@ -101,6 +101,14 @@ pub(crate) fn compacted(revision: i64) -> Phrase {
     say!("compacted up to revision {revision}")
 }
 
+/// Whether a watch ended for the reason that [`compacted`] gives, at any revision.
+pub(crate) fn is_compacted(why: &Phrase) -> bool {
+    why.rsplit(' ')
+        .next()
+        .and_then(|last| last.parse().ok())
+        .is_some_and(|at| *why == compacted(at))
+}
+
 /// Hashes a key and its new value. The value is `None` for a deletion.
 pub(crate) fn digest(key: &[u8], value: Option<&[u8]>) -> u64 {
     let key = xxh3_64_with_seed(key, u64::from(value.is_some()));

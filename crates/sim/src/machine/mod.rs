@@ -337,6 +337,11 @@ impl Machine {
         self.traps.set_on(self.engine, &mut self.disk);
     }
 
+    /// Whether a crash waits for a crash point.
+    pub(crate) fn is_armed(&self) -> bool {
+        !self.traps.is_empty()
+    }
+
     /// Cancels all armed crashes.
     pub(crate) fn disarm(&mut self) {
         self.traps.clear();

@@ -1,8 +1,9 @@
-//! Cues, which define when a story's remark appears and which panel it highlights:
-//! `if broken when leader n3 and not log n1 9 3 look raft n1 9`.
+//! Cues, which define when a story's remark appears and how it is presented:
+//! `if broken when leader n3 and not log n1 9 3 look raft n1 9 word term`.
 //!
 //! A remark without `when` is due at its time. A remark with `when` waits from that time until all its conditions are
-//! true. A story therefore stops when something has happened, however long that takes.
+//! true. A story therefore stops when something has happened, however long that takes. With `then`, a remark is another
+//! step at the moment of the step before it.
 
 use std::fmt;
 
@@ -11,9 +12,9 @@ use serde::Serialize;
 
 use super::error::Problem;
 use super::expect::{self, Expected};
-use super::node::Context;
-use super::word::Words;
-use crate::base::Node;
+use super::node::{Context, Target};
+use super::word::{Words, quoted};
+use crate::view::{Stage, Staging};
 
 /// The web app's panels that a remark can refer to.
 const PANELS: [&str; 11] = [
@@ -21,15 +22,37 @@ const PANELS: [&str; 11] = [
     "ensemble", "console",
 ];
 
-/// The `if`, `when` and `look` clauses before a remark.
+/// The clauses that can follow `look`, in any order.
+pub(super) const CLAUSES: [&str; 7] =
+    ["stage", "follow", "hide", "word", "click", "beside", "source"];
+
+/// The parts of the pictures that `hide` accepts.
+pub const PARTS: [&str; 8] =
+    ["log", "leader", "majority", "commit", "timer", "term", "vote", "forecast"];
+
+/// The commands that `click` can announce.
+const CLICKS: [&str; 6] = ["crash", "kill", "restart", "isolate", "pause", "resume"];
+
+const STAGES: [(Stage, &str); 4] = [
+    (Stage::Load, "load"),
+    (Stage::Replay, "replay"),
+    (Stage::Rebuild, "rebuild"),
+    (Stage::Apply, "apply"),
+];
+
+/// The clauses before a remark.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Cue {
     /// The runs in which the remark appears.
     pub runs: Runs,
     /// The conditions to wait for. Empty if the remark is due at its time.
     pub when: Vec<Condition>,
+    /// Whether the remark is due just after the step before it.
+    pub is_then: bool,
     /// The panel to highlight.
     pub look: Option<Highlight>,
+    /// The other clauses.
+    pub staging: Staging,
 }
 
 /// One condition in a `when` clause.
@@ -59,7 +82,7 @@ pub struct Highlight {
     /// The panel's name in the web app's markup.
     pub panel: String,
     /// The server that the panel shows.
-    pub node: Node,
+    pub server: Target,
     /// The log entry or transaction to highlight, if any.
     pub index: Option<u64>,
 }
@@ -67,15 +90,19 @@ pub struct Highlight {
 impl Cue {
     pub(super) fn parse(words: &mut Words, context: Context) -> Result<Cue, Problem> {
         let runs = if words.take_if("if") { Runs::parse(words)? } else { Runs::All };
-        let mut when = Vec::new();
-        if words.take_if("when") {
-            when.push(Condition::parse(words, context)?);
-            while words.take_if("and") {
-                when.push(Condition::parse(words, context)?);
-            }
-        }
+        let is_then = words.take_if("then");
+        let when = if !is_then && words.take_if("when") {
+            Condition::parse_all(words, context)?
+        } else {
+            Vec::new()
+        };
         let look = words.take_if("look").then(|| Highlight::parse(words, context)).transpose()?;
-        Ok(Cue { runs, when, look })
+        Ok(Cue { runs, when, is_then, look, staging: staging(words, context)? })
+    }
+
+    /// Whether the remark is due at the time of its line.
+    pub fn is_timed(&self) -> bool {
+        self.when.is_empty() && !self.is_then
     }
 
     /// Whether the cue has no clauses. Otherwise a remark must follow.
@@ -84,7 +111,73 @@ impl Cue {
     }
 }
 
+fn staging(words: &mut Words, context: Context) -> Result<Staging, Problem> {
+    let mut staging = Staging::default();
+    while words.peek().is_some_and(|word| CLAUSES.contains(&word)) {
+        let clause = words.one_of(&CLAUSES, text!("unknown clause"))?;
+        let mut argument = |what| words.expect(what).map(|word| word.text);
+        match clause.as_str() {
+            "follow" => staging.follow = Some(argument(text!("expected" => "a key"))?),
+            "word" => staging.word = Some(argument(text!("expected" => "a word"))?),
+            "beside" => staging.beside = Some(argument(text!("the name of a story"))?),
+            "source" => {
+                let names = argument(text!("functions such as `WAL.Save,WAL.sync`"))?;
+                staging.sources = names.split(',').map(str::to_owned).collect();
+            }
+            "hide" => staging.hide = parts(words)?,
+            "stage" => {
+                let name = words.one_of(&STAGES.map(|(_, name)| name), text!("unknown stage"))?;
+                staging.stage = STAGES.iter().find(|(_, own)| *own == name).map(|it| it.0);
+            }
+            _ => {
+                let node = words.node(context)?;
+                staging.click = Some((node, words.one_of(&CLICKS, text!("a click cannot run"))?));
+            }
+        }
+    }
+    Ok(staging)
+}
+
+fn parts(words: &mut Words) -> Result<Vec<String>, Problem> {
+    let expected = text!("parts of the picture, such as `term,timer`");
+    let list = words.expect(expected)?;
+    let parts: Vec<String> = list.text.split(',').map(str::to_owned).collect();
+    match parts.iter().find(|part| !PARTS.contains(&part.as_str())) {
+        Some(part) => Err(list.problem(text!("unknown part in"), expected).suggest(part, PARTS)),
+        None => Ok(parts),
+    }
+}
+
+fn write_staging(f: &mut fmt::Formatter<'_>, staging: &Staging) -> fmt::Result {
+    let Staging { stage, follow, hide, word, click, beside, sources } = staging;
+    let list = |items: &[String]| (!items.is_empty()).then(|| quoted(&items.join(",")));
+    let arguments = [
+        STAGES.iter().find(|(own, _)| Some(*own) == *stage).map(|(_, name)| (*name).to_owned()),
+        follow.as_deref().map(quoted),
+        list(hide),
+        word.as_deref().map(quoted),
+        click.as_ref().map(|(node, verb)| format!("{node} {verb}")),
+        beside.as_deref().map(quoted),
+        list(sources),
+    ];
+    CLAUSES.iter().zip(arguments).try_for_each(|(clause, argument)| {
+        argument.map_or(Ok(()), |argument| write!(f, "{clause} {argument} "))
+    })
+}
+
 impl Condition {
+    /// Parses conditions that are joined by `and`.
+    pub(super) fn parse_all(
+        words: &mut Words,
+        context: Context,
+    ) -> Result<Vec<Condition>, Problem> {
+        let mut all = vec![Condition::parse(words, context)?];
+        while words.take_if("and") {
+            all.push(Condition::parse(words, context)?);
+        }
+        Ok(all)
+    }
+
     fn parse(words: &mut Words, context: Context) -> Result<Condition, Problem> {
         let is_true = !words.take_if("not");
         Ok(Condition { what: expect::parse_what(words, context)?, is_true })
@@ -116,7 +209,7 @@ impl Runs {
 impl Highlight {
     fn parse(words: &mut Words, context: Context) -> Result<Highlight, Problem> {
         let panel = words.one_of(&PANELS, text!("unknown panel"))?;
-        let node = words.node(context)?;
+        let server = words.one_target(context)?;
         let is_number = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
         let index = if words.peek().is_some_and(is_number) {
             Some(words.expect(text!("expected" => "an index"))?.number_in(
@@ -127,7 +220,7 @@ impl Highlight {
         } else {
             None
         };
-        Ok(Highlight { panel, node, index })
+        Ok(Highlight { panel, server, index })
     }
 }
 
@@ -142,8 +235,11 @@ impl fmt::Display for Cue {
         for (place, what) in self.when.iter().enumerate() {
             write!(f, "{} {what} ", if place == 0 { "when" } else { "and" })?;
         }
-        let Some(Highlight { panel, node, index }) = &self.look else { return Ok(()) };
-        write!(f, "look {panel} {node} ")?;
-        index.map_or(Ok(()), |index| write!(f, "{} ", expect::place(index)))
+        f.write_str(if self.is_then { "then " } else { "" })?;
+        if let Some(Highlight { panel, server, index }) = &self.look {
+            write!(f, "look {panel} {server} ")?;
+            index.map_or(Ok(()), |index| write!(f, "{} ", expect::place(index)))?;
+        }
+        write_staging(f, &self.staging)
     }
 }

@@ -8,12 +8,14 @@ use phrase::{Text, say, text};
 use serde::{Deserialize, Serialize};
 
 use super::Action;
+use super::cue::CLAUSES;
 use super::error::Problem;
 use super::node::Context;
-use super::verb::{Group, Verb};
-use super::word::{Words, quoted};
+use super::verb::{Group, Verb, parse_action};
+use super::word::{Word, Words, quoted};
 use crate::base::{Node, print_time};
 use crate::invariant::{INVARIANTS, Invariant};
+use crate::rule::MessageKind;
 
 /// A condition with a time limit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,6 +103,49 @@ pub enum Expected {
     Epoch(u64),
     /// All running ensemble members have the same zxid, tree and sessions.
     SameTree,
+    /// A message of this kind is in flight between two servers.
+    Message {
+        /// The sender.
+        from: Node,
+        /// The receiver.
+        to: Node,
+        /// The name of a [`MessageKind`].
+        kind: String,
+    },
+    /// This server has applied this value.
+    Holds {
+        /// The server.
+        node: Node,
+        /// The key.
+        key: String,
+        /// The value.
+        value: String,
+    },
+    /// The server has synced its log up to this index.
+    Stored {
+        /// The server.
+        node: Node,
+        /// The index.
+        index: u64,
+    },
+    /// The server is running in this term or epoch.
+    Term {
+        /// The server.
+        node: Node,
+        /// The term.
+        term: u64,
+    },
+    /// A client is waiting for a response.
+    Waiting,
+    /// The latest response to a command ended with this line.
+    Answer {
+        /// The command, printed canonically. Without `on`, any server may have received it.
+        command: String,
+        /// The last line of the output or of the error.
+        text: String,
+    },
+    /// This much time has passed.
+    Elapsed(u64),
 }
 
 /// What a watch can receive.
@@ -122,11 +167,13 @@ pub enum Received {
     Revision(i64),
     /// The watch was canceled because history is compacted up to this revision.
     Compacted(i64),
+    /// The watch was canceled because history is compacted.
+    AnyCompacted,
 }
 
 const RECEIVED: [&str; 4] = ["put", "del", "revision", "compacted"];
 
-const WHAT: [&str; 21] = [
+const WHAT: [&str; 28] = [
     "leader",
     "value",
     "absent",
@@ -148,6 +195,13 @@ const WHAT: [&str; 21] = [
     "synced",
     "epoch",
     "same-tree",
+    "message",
+    "holds",
+    "stored",
+    "term",
+    "waiting",
+    "answer",
+    "elapsed",
 ];
 
 /// The keywords that can follow a condition.
@@ -160,12 +214,15 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect revision N · expect up SERVER · expect down SERVER · \
             expect failed SERVER [WORDS] · \
             expect watch put KEY VALUE · expect watch del KEY · \
-            expect watch revision N · expect watch compacted N · \
+            expect watch revision N · expect watch compacted [N] · \
             expect violation CHECK · expect no-violation · expect linearizable · \
             expect log SERVER INDEX TERM · expect committed SERVER INDEX · \
             expect campaigning SERVER · expect apart SERVER · expect together · \
             expect acknowledged N · expect ready SERVER · \
             expect synced SERVER diff|trunc|snap · expect epoch N · expect same-tree · \
+            expect message SERVER->SERVER KIND · expect holds SERVER KEY VALUE · \
+            expect stored SERVER INDEX · expect term SERVER N · expect waiting · \
+            expect answer COMMAND TEXT · expect elapsed TIME · \
             expect … [within TIME]",
     help: text!("checks that a condition is true now, or within a time"),
     example: "expect leader within 3s",
@@ -239,13 +296,59 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
         "apart" => Expected::Apart(words.node(context)?),
         "together" => Expected::Together,
         "acknowledged" => Expected::Acknowledged(number(words, text!("a number of operations"))?),
-        _ => Expected::Ready(words.node(context)?),
+        "ready" => Expected::Ready(words.node(context)?),
+        "message" => message(words, context)?,
+        "holds" => {
+            let (node, (key, value)) = (words.node(context)?, key_value(words)?);
+            Expected::Holds { node, key, value }
+        }
+        "stored" => Expected::Stored {
+            node: words.node(context)?,
+            index: number(words, text!("expected" => "an index"))?,
+        },
+        "term" => Expected::Term {
+            node: words.node(context)?,
+            term: number(words, text!("expected" => "a term"))?,
+        },
+        "waiting" => Expected::Waiting,
+        "answer" => answer(words, context)?,
+        _ => Expected::Elapsed(words.expect(text!("a time such as `3s`"))?.time()?),
     })
+}
+
+fn message(words: &mut Words, context: Context) -> Result<Expected, Problem> {
+    let expected = text!("a link such as `n1->n2`");
+    let link = words.expect(expected)?;
+    let ends = link.text.split_once("->");
+    let (from, to) = ends.ok_or_else(|| link.problem(text!("not a link:"), expected))?;
+    let (from, to) = (link.part(from, 0).node(context)?, link.part(to, 0).node(context)?);
+    let kinds = MessageKind::ALL.map(|(_, name)| name);
+    Ok(Expected::Message { from, to, kind: words.one_of(&kinds, text!("unknown message kind"))? })
+}
+
+fn answer(words: &mut Words, context: Context) -> Result<Expected, Problem> {
+    let expected = text!("a client command in quotes, such as `'get color'`");
+    let word = words.expect(expected)?;
+    let Action::Client(command) = quoted_action(&word, context)? else {
+        return Err(word.problem(text!("not a client command:"), expected));
+    };
+    let text = words.expect(text!("the last line of its output"))?.text;
+    Ok(Expected::Answer { command: command.to_string(), text })
+}
+
+/// Parses a command that is written as one word. A problem is reported at the start of that word.
+pub(super) fn quoted_action(word: &Word, context: Context) -> Result<Action, Problem> {
+    let mut words = Words::split(&word.text).map_err(|it| Problem { column: word.column, ..it })?;
+    // An `expect` could contain another quoted command, without a bound on the depth.
+    if words.peek() == Some("expect") {
+        return Err(word.problem(text!("not allowed here:"), text!("expected" => "a command")));
+    }
+    parse_action(&mut words, context).map_err(|it| Problem { column: word.column, ..it })
 }
 
 /// Whether the condition ends here.
 fn is_last(words: &Words) -> bool {
-    words.peek().is_none_or(|word| NEXT.contains(&word))
+    words.peek().is_none_or(|word| NEXT.contains(&word) || CLAUSES.contains(&word))
 }
 
 fn number(words: &mut Words, what: Text) -> Result<u64, Problem> {
@@ -276,6 +379,7 @@ fn received(words: &mut Words) -> Result<Received, Problem> {
         }
         "del" => Received::Delete { key: words.expect(text!("expected" => "a key"))?.text },
         "revision" => Received::Revision(revision(words)?),
+        _ if is_last(words) => Received::AnyCompacted,
         _ => Received::Compacted(revision(words)?),
     })
 }
@@ -327,6 +431,17 @@ impl fmt::Display for Expected {
             Expected::Synced { node, by } => write!(f, "synced {node} {by}"),
             Expected::Epoch(epoch) => write!(f, "epoch {epoch}"),
             Expected::SameTree => f.write_str("same-tree"),
+            Expected::Message { from, to, kind } => write!(f, "message {from}->{to} {kind}"),
+            Expected::Holds { node, key, value } => {
+                write!(f, "holds {node} {} {}", quoted(key), quoted(value))
+            }
+            Expected::Stored { node, index } => write!(f, "stored {node} {}", place(*index)),
+            Expected::Term { node, term } => write!(f, "term {node} {term}"),
+            Expected::Waiting => f.write_str("waiting"),
+            Expected::Answer { command, text } => {
+                write!(f, "answer {} {}", quoted(command), quoted(text))
+            }
+            Expected::Elapsed(time_ns) => write!(f, "elapsed {}", print_time(*time_ns)),
         }
     }
 }
@@ -343,6 +458,7 @@ impl fmt::Display for Received {
             Received::Delete { key } => write!(f, "del {}", quoted(key)),
             Received::Revision(revision) => write!(f, "revision {revision}"),
             Received::Compacted(revision) => write!(f, "compacted {revision}"),
+            Received::AnyCompacted => f.write_str("compacted"),
         }
     }
 }

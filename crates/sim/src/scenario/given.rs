@@ -24,6 +24,8 @@ pub struct GivenLog {
     pub node: Node,
     /// The term of each entry, in log order.
     pub terms: Vec<u32>,
+    /// A later term that has begun, and has no entries yet.
+    pub term: Option<u32>,
 }
 
 impl GivenLog {
@@ -45,7 +47,7 @@ impl GivenLog {
             );
         }
         let mut terms: Vec<(u32, Word)> = Vec::new();
-        while terms.is_empty() || !words.is_empty() {
+        while terms.is_empty() || words.peek().is_some_and(|word| !word.starts_with("term=")) {
             let lowest = terms.last().map_or(1, |(last, _)| *last);
             let word = words.expect(text!("entry terms such as `1 1 2`"))?;
             let term =
@@ -57,7 +59,14 @@ impl GivenLog {
             terms.push((term, word));
         }
         cluster.logs.iter().try_for_each(|other| other.may_stand_beside(&terms))?;
-        Ok(GivenLog { node, terms: terms.into_iter().map(|(term, _)| term).collect() })
+        let terms: Vec<u32> = terms.into_iter().map(|(term, _)| term).collect();
+        let later = |word: Word| {
+            let (lowest, (_, value)) = (terms[terms.len() - 1], word.key_value("`term=8`")?);
+            value.number_in(lowest.into(), TERM_MAX, text!("expected" => "a term")).map(small)
+        };
+        let term = words.take().map(later).transpose()?;
+        words.finish()?;
+        Ok(GivenLog { node, terms, term })
     }
 
     /// Checks that two logs share no term after the point where they diverge.
@@ -75,6 +84,7 @@ impl GivenLog {
 impl fmt::Display for GivenLog {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "log {}", self.node)?;
-        self.terms.iter().try_for_each(|term| write!(f, " {term}"))
+        self.terms.iter().try_for_each(|term| write!(f, " {term}"))?;
+        self.term.iter().try_for_each(|term| write!(f, " term={term}"))
     }
 }

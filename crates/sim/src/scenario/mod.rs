@@ -21,6 +21,7 @@
 pub(crate) mod arguments;
 pub(crate) mod as_line;
 mod bug;
+mod challenge;
 mod client;
 mod cluster;
 mod cue;
@@ -50,10 +51,11 @@ pub use crate::base::{
 };
 pub use crate::fault::Fault;
 pub use crate::workload::{Load, LoadCommand, LoadEnd, RATE_MAX};
+pub use challenge::{Challenge, Goal, Move};
 pub use client::ClientAction;
 pub use cluster::{ClusterSpec, Count, NODES_MAX};
 pub(crate) use cluster::{small, time_or_milliseconds, yes_or_no};
-pub use cue::{Condition, Cue, Highlight, Runs};
+pub use cue::{Condition, Cue, Highlight, PARTS, Runs};
 pub use error::ParseError;
 pub use expect::{Expectation, Expected, Received};
 pub use external::{ClientCall, ExternalAction};
@@ -108,6 +110,9 @@ pub struct Scenario {
     pub cluster: ClusterSpec,
     /// All lines after the cluster specification.
     pub lines: Vec<Line>,
+    /// The rules and moves, if the scenario is a challenge. Its other lines then only set up the position.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub challenge: Option<Box<Challenge>>,
 }
 
 /// One line after the cluster line.
@@ -137,7 +142,7 @@ pub enum Statement {
 impl Scenario {
     /// Creates a scenario with no commands.
     pub fn new(cluster: ClusterSpec) -> Scenario {
-        Scenario { heading: Vec::new(), cluster, lines: Vec::new() }
+        Scenario { heading: Vec::new(), cluster, lines: Vec::new(), challenge: None }
     }
 
     /// Parses a scenario.
@@ -209,6 +214,7 @@ struct Reader {
     heading: Vec<String>,
     cluster: Option<ClusterSpec>,
     lines: Vec<Line>,
+    challenge: challenge::Reader,
     last_ns: u64,
     has_statements: bool,
     ended: bool,
@@ -247,6 +253,10 @@ impl Reader {
             }
             Some(cluster) => {
                 let context = cluster.context();
+                if self.challenge.line(&mut words, context)? {
+                    self.has_statements = true;
+                    return Ok(());
+                }
                 self.statement(&mut words, context)?
             }
         };
@@ -327,21 +337,49 @@ impl Reader {
         remark: Remark,
         column: u32,
     ) -> Result<Statement, Problem> {
-        if matches!(remark, Remark::Meanwhile(_)) && (!cue.when.is_empty() || cue.look.is_some()) {
-            let expected = text!("`when` and `look` only before `note` or `ask`");
-            return Err(Problem::new(column, text!("`meanwhile` takes no cue"), expected));
+        let has_clauses = cue != Cue { runs: cue.runs, ..Cue::default() };
+        let expected = text!("`when` and `look` only before `note` or `ask`");
+        match &remark {
+            Remark::Meanwhile(_) if has_clauses => {
+                return Err(Problem::new(column, text!("`meanwhile` takes no cue"), expected));
+            }
+            Remark::Reason(..) if has_clauses => {
+                return Err(Problem::new(column, text!("`reason` takes no cue"), expected));
+            }
+            Remark::Reason(answer, _) => self.check_reason(answer, column)?,
+            Remark::Note(_) | Remark::Ask(_) | Remark::Meanwhile(_) => {}
         }
         let is_question = |line: &Line| {
             let Statement::Say(at_ns, earlier, remark) = &line.statement else { return false };
             let meet = earlier.runs == cue.runs || [earlier.runs, cue.runs].contains(&Runs::All);
-            *at_ns == now_ns && meet && earlier.when.is_empty() && matches!(remark, Remark::Ask(_))
+            *at_ns == now_ns && meet && earlier.is_timed() && matches!(remark, Remark::Ask(_))
         };
-        let is_timed = matches!(remark, Remark::Ask(_)) && cue.when.is_empty();
+        let is_timed = matches!(remark, Remark::Ask(_)) && cue.is_timed();
         if is_timed && self.lines.iter().rev().any(is_question) {
             let what = text!("two questions at the same time");
             return Err(Problem::new(column, what, text!("one question at a time")));
         }
         Ok(Statement::Say(now_ns, Box::new(cue), remark))
+    }
+
+    /// Checks that the last step is a question with this answer.
+    fn check_reason(&self, answer: &str, column: u32) -> Result<(), Problem> {
+        let last_step = self.lines.iter().rev().find_map(|line| match &line.statement {
+            Statement::Say(_, _, Remark::Ask(question)) => Some(&question.answers[..]),
+            Statement::Say(_, _, Remark::Note(_)) => Some(&[]),
+            Statement::Say(..)
+            | Statement::Comment(_)
+            | Statement::At(..)
+            | Statement::AtEnd(_)
+            | Statement::End(_) => None,
+        });
+        let answers = || last_step.into_iter().flatten().map(String::as_str);
+        if answers().any(|known| known == answer) {
+            return Ok(());
+        }
+        let expected = text!("an answer of the question just before it");
+        Err(Problem::new(column, text!("`reason` for an unlisted answer"), expected)
+            .suggest(answer, answers()))
     }
 
     fn time(&self, words: &mut Words) -> Result<Option<u64>, Problem> {
@@ -359,12 +397,13 @@ impl Reader {
     }
 
     fn finish(self) -> Result<Scenario, ParseError> {
-        let Reader { heading, cluster, lines, number, .. } = self;
+        let Reader { heading, cluster, lines, number, challenge, .. } = self;
         let missing = || {
             Problem::new(1, text!("missing `cluster` line"), ENGINES[0].usage)
                 .at_line(number.max(1))
         };
-        Ok(Scenario { heading, cluster: cluster.ok_or_else(missing)?, lines })
+        let challenge = challenge.finish().map_err(|problem| problem.at_line(number))?;
+        Ok(Scenario { heading, cluster: cluster.ok_or_else(missing)?, lines, challenge })
     }
 }
 
@@ -408,7 +447,8 @@ impl fmt::Display for Scenario {
             f.write_str("\n")?;
         }
         writeln!(f, "{}", self.cluster)?;
-        self.lines.iter().try_for_each(|line| writeln!(f, "{line}"))
+        self.lines.iter().try_for_each(|line| writeln!(f, "{line}"))?;
+        self.challenge.iter().try_for_each(|challenge| challenge.fmt(f))
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! - `note 'n1 loses power.'` shows a sentence.
 //! - `ask 'Can n2 win?' yes no answer=no` asks for a prediction, and the web app waits for the answer.
+//! - `reason yes 'Its log is behind.'` follows a question, and explains one of its answers.
 //! - `meanwhile 'n2 asks for votes.'` is shown until the next note or question is due.
 
 use std::fmt;
@@ -26,6 +27,8 @@ pub enum Remark {
     Ask(Question),
     /// Text to show until the next note or question.
     Meanwhile(String),
+    /// An answer to the preceding question, and why it is right or wrong.
+    Reason(String, String),
 }
 
 /// A multiple-choice question that asks the user for a prediction.
@@ -48,6 +51,10 @@ impl Remark {
         if words.take_if("meanwhile") {
             return sentence(words).map(|text| Some(Remark::Meanwhile(text)));
         }
+        if words.take_if("reason") {
+            let answer = words.expect(text!("a listed answer"))?.text;
+            return sentence(words).map(|text| Some(Remark::Reason(answer, text)));
+        }
         if !words.take_if("ask") {
             return Ok(None);
         }
@@ -56,7 +63,7 @@ impl Remark {
 }
 
 /// Parses the rest of the line, with or without quotes.
-fn sentence(words: &mut Words) -> Result<String, Problem> {
+pub(super) fn sentence(words: &mut Words) -> Result<String, Problem> {
     let mut text = words.expect(text!("expected" => "a sentence"))?.text;
     while let Some(word) = words.take() {
         text.extend([" ", &word.text]);
@@ -97,6 +104,7 @@ impl fmt::Display for Remark {
         match self {
             Remark::Note(text) => write!(f, "note {}", quoted(text)),
             Remark::Meanwhile(text) => write!(f, "meanwhile {}", quoted(text)),
+            Remark::Reason(answer, text) => write!(f, "reason {} {}", quoted(answer), quoted(text)),
             Remark::Ask(Question { text, answers, right }) => {
                 write!(f, "ask {}", quoted(text))?;
                 answers.iter().try_for_each(|answer| write!(f, " {}", quoted(answer)))?;

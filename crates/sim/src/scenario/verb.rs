@@ -94,7 +94,8 @@ pub fn find(engine: &Engine, name: &str) -> Option<&'static Verb> {
 }
 
 /// Keywords that are valid only in scenario files, not in the console.
-pub(super) const OF_SCENARIO: [&str; 6] = ["cluster", "log", "note", "ask", "meanwhile", "end"];
+pub(super) const OF_SCENARIO: [&str; 7] =
+    ["cluster", "log", "note", "ask", "reason", "meanwhile", "end"];
 
 /// Parses one complete command, without a time.
 pub(super) fn parse_action(words: &mut Words, context: Context) -> Result<Action, Problem> {

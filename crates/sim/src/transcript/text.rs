@@ -213,7 +213,7 @@ fn received(command: &str, answer: &WatchAnswer) -> Vec<String> {
     lines
 }
 
-/// Formats a remark as a comment. `meanwhile` remarks are omitted.
+/// Formats a remark as a comment. `meanwhile` and `reason` remarks are omitted.
 fn remark(remark: &Remark) -> Option<String> {
     Some(match remark {
         Remark::Note(text) => format!("# {text}"),
@@ -221,7 +221,7 @@ fn remark(remark: &Remark) -> Option<String> {
             let right = right.map_or_else(String::new, |place| format!(" {}", answers[place]));
             format!("# {text} ({}){right}", answers.join(", "))
         }
-        Remark::Meanwhile(_) => return None,
+        Remark::Meanwhile(_) | Remark::Reason(..) => return None,
     })
 }
 

@@ -43,6 +43,7 @@ pub(super) fn annotations(
             .iter()
             .flat_map(|key| world.machines().iter().map(|machine| value(key, machine)))
             .collect(),
+        remarks: Vec::new(),
         clients: activity.map(|activity| clients(world, activity, writes)).unwrap_or_default(),
         tallies: activity.map(|activity| tallies(world, activity, nodes)).unwrap_or_default(),
     }

@@ -38,12 +38,19 @@ const LOG_LINES_SHOWN: usize = 40;
 pub struct Viewer {
     caches: Caches,
     startup: storage::Cache,
+    /// The key whose values the servers show, whatever was written last.
+    key: Option<String>,
 }
 
 impl Viewer {
     /// Creates a viewer with an empty cache.
     pub fn new() -> Viewer {
         Viewer::default()
+    }
+
+    /// Makes the servers show their values of a key.
+    pub fn follow(&mut self, key: Option<&str>) {
+        self.key = key.map(str::to_owned);
     }
 
     /// Builds the view that the query asks for.
@@ -62,14 +69,17 @@ impl Viewer {
                 query.stage.and_then(|stage| self.startup.view(world, node, &writes, stage));
             stage.unwrap_or_else(|| storage::current(&mut self.caches, world, node, &writes))
         });
-        let named =
-            cluster.narration.as_ref().and_then(|story| story.look.as_ref()?.key.as_deref());
+        let named = self.key.as_deref().or_else(|| {
+            let story = cluster.narration.as_ref()?;
+            story.staging.follow.as_deref().or(story.look.as_ref()?.key.as_deref())
+        });
         let annotations = annotations(world, &cluster.nodes, &writes, named);
         let diagram = query.has_diagram.then(|| diagram(world));
         let card = query.message.and_then(|id| card(world, id));
         let writes = writes.into_iter().map(|write| write.view).collect();
         View {
             cluster,
+            challenge: None,
             annotations,
             diagram,
             card,

@@ -6,8 +6,9 @@
 use phrase::{Phrase, say, text};
 
 use super::World;
-use crate::base::{Node, Role};
+use crate::base::{Node, Role, print_time};
 use crate::check::CheckResults;
+use crate::engine::{Caches, Operation};
 use crate::invariant::{Invariant, State};
 use crate::judge::Judgement;
 use crate::machine::{Machine, Power};
@@ -80,13 +81,7 @@ impl World {
     pub(crate) fn find(&self, expected: &Expected) -> Result<(), Phrase> {
         match expected {
             Expected::Leader(wanted) => self.find_leader(*wanted),
-            Expected::Value { key, value } => match self.value(key)? {
-                Some(found) if found == value.as_bytes() => Ok(()),
-                Some(found) => {
-                    Err(say!("value" => "the value is {:?}", String::from_utf8_lossy(&found)))
-                }
-                None => Err(say!("key not found")),
-            },
+            Expected::Value { key, value } => find_value(self.value(key)?, value),
             Expected::Absent { key } => match self.value(key)? {
                 None => Ok(()),
                 Some(found) => {
@@ -142,12 +137,65 @@ impl World {
             Expected::Synced { .. } | Expected::Epoch(_) | Expected::SameTree => {
                 self.find_in_ensemble(expected)
             }
+            Expected::Message { from, to, kind } => match self.flight_of(*from, *to, kind) {
+                Some(_) => Ok(()),
+                None => Err(say!("no such message is in flight")),
+            },
+            Expected::Holds { node, key, value } => self.find_held(*node, key, value),
+            Expected::Stored { node, index } => self.find_stored(*node, *index),
+            Expected::Term { node, term } => match self.status(*node) {
+                Some(status) if status.term == *term => Ok(()),
+                Some(status) => Err(say!("{node} is in term {}", status.term)),
+                None => Err(say!("{node} is not running")),
+            },
+            Expected::Waiting if self.clients.all_pending().next().is_some() => Ok(()),
+            Expected::Waiting => Err(say!("no client is waiting")),
+            Expected::Answer { command, text } => self.find_answer(command, text, 0),
+            Expected::Elapsed(time_ns) if self.now_ns >= *time_ns => Ok(()),
+            Expected::Elapsed(_) => Err(say!("only {} have passed", print_time(self.now_ns))),
             Expected::Ready(node) => match self.status(*node) {
                 Some(status) if !status.is_booting => Ok(()),
                 Some(_) => Err(say!("{node} is still loading")),
                 None => self.find_power(*node, &|power| matches!(power, Power::On(_))),
             },
         }
+    }
+
+    /// Returns the newest message of a kind on a link.
+    pub(super) fn flight_of(&self, from: Node, to: Node, kind: &str) -> Option<u64> {
+        let flights = self.network.flights().filter(|(_, flight)| {
+            (flight.from, flight.to) == (from, to) && flight.message.kind().name() == kind
+        });
+        flights.map(|(id, _)| id).max()
+    }
+
+    fn find_held(&self, node: Node, key: &str, wanted: &str) -> Result<(), Phrase> {
+        let server = self.machine(node).server().ok_or_else(|| say!("{node} is not running"))?;
+        find_value(server.value(key.as_bytes()), wanted)
+    }
+
+    fn find_stored(&self, node: Node, index: u64) -> Result<(), Phrase> {
+        let outline = self.spec.engine.engine().log.ok_or(text!("only etcd supports `stored`"))?;
+        let log = outline(&mut Caches::default(), &self.checks, self.machine(node), None);
+        let stable = log.stable.min(log.last().0);
+        if stable >= index { Ok(()) } else { Err(say!("{node} has synced up to {stable}")) }
+    }
+
+    /// Checks the last line of the latest response to a command that was sent at or after `since_ns`.
+    pub(crate) fn find_answer(
+        &self,
+        command: &str,
+        wanted: &str,
+        since_ns: u64,
+    ) -> Result<(), Phrase> {
+        let is_it = |Operation { command: own, node, started_ns, .. }: &Operation| {
+            *started_ns >= since_ns
+                && command.strip_prefix(&format!("on {node} ")).unwrap_or(command)
+                    == own.to_string()
+        };
+        let ended = self.clients.ended().rev().find(|ended| is_it(&ended.operation));
+        let found = ended.ok_or(text!("the command has no response"))?.last_line();
+        if found == wanted { Ok(()) } else { Err(say!("the response is {found:?}")) }
     }
 
     fn find_in_ensemble(&self, expected: &Expected) -> Result<(), Phrase> {
@@ -190,6 +238,14 @@ impl World {
             Power::Off => Err(say!("{node} is down")),
             Power::Failed(fatal) => Err(say!("{node} exited: {}", fatal.reason)),
         }
+    }
+}
+
+fn find_value(found: Option<Vec<u8>>, wanted: &str) -> Result<(), Phrase> {
+    match found {
+        Some(found) if found == wanted.as_bytes() => Ok(()),
+        Some(found) => Err(say!("value" => "the value is {:?}", String::from_utf8_lossy(&found))),
+        None => Err(say!("key not found")),
     }
 }
 

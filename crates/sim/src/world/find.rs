@@ -2,8 +2,7 @@
 
 use super::World;
 use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
-use crate::engine::Operation;
-use crate::engine::{Command, Server};
+use crate::engine::{Command, Operation, Progress, Server};
 use crate::machine::{Machine, ServerStatus};
 use crate::network::Flight;
 use crate::rule::MessageKind;
@@ -67,11 +66,17 @@ impl World {
         members
     }
 
-    /// Whether nothing of interest to a user is happening. No server is starting, and no vote, snapshot, read or
-    /// console request is in flight. Log entries count only if no workload is running.
+    /// Whether nothing of interest to a user is happening. No server is starting, and no vote, snapshot, read, request or
+    /// response is in flight. A workload's messages and log entries do not count.
     pub fn is_quiet(&self) -> bool {
-        self.is_calm()
-            && self.clients.all_pending().all(|operation| operation.client != ClientId::CONSOLE)
+        let travels = |operation: &Operation| {
+            (operation.action != 0)
+                && matches!(
+                    operation.progress,
+                    Progress::Asking { .. } | Progress::Answering { .. }
+                )
+        };
+        self.is_calm() && !self.clients.all_pending().any(travels)
     }
 
     /// Whether a user is waiting for a timer: nothing but routine messages travels, and either no leader has a quorum

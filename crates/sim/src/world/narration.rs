@@ -1,31 +1,49 @@
 //! Tracks a scenario's story as a list of stops, which the web app shows as steps.
 //!
 //! A stop is due at its time or, if it has conditions, after the first event from that time on at which all of them are
-//! true. Stops are reached in order, at most one per event. A comment takes the time of the line after it. The last
+//! true. A `then` stop is due a nanosecond after the stop before it. Stops are reached in order, at most one per event.
+//! A comment takes the time of the line after it. The last
 //! stop ends the story.
 
 use std::sync::Arc;
 
 use super::World;
+use crate::base::Node;
 use crate::scenario::{
-    Action, Condition, Cue, Expected, Highlight, Line, Question, Remark, Scenario, Statement,
-    is_translation,
+    Action, Condition, Cue, Expected, Highlight, Line, PARTS, Question, Remark, Scenario,
+    Statement, is_translation,
 };
-use crate::view::{GuessView, HighlightView, NarrationView};
+use crate::view::{GuessView, HighlightView, NarrationView, Staging};
 
 /// How long after its line a jump to a stop waits for the stop's conditions, in virtual time.
 const PATIENCE_NS: u64 = 120_000_000_000;
+
+/// When a stop is due.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Due {
+    #[default]
+    AtItsTime,
+    /// A nanosecond after its time, because it follows actions of that time.
+    AfterActions,
+    WhenMet,
+    Then,
+}
 
 /// One step of a story.
 #[derive(Clone, Debug, Default)]
 struct Stop {
     at_ns: u64,
+    due: Due,
+    /// For a `then` stop, these are the conditions of the stop before it.
     when: Vec<Condition>,
     look: Option<Highlight>,
+    staging: Staging,
     /// The text to show on the way to this stop, and the time from which it applies.
     meanwhile: Option<(u64, String)>,
     text: String,
     question: Option<Question>,
+    /// The reason for each answer to the question.
+    reasons: Vec<String>,
     /// The line numbers of the stop's notes and questions.
     lines: Vec<u32>,
 }
@@ -45,7 +63,15 @@ pub type Guess = (usize, Option<usize>);
 
 impl Stop {
     fn is_timed(&self) -> bool {
-        self.when.is_empty()
+        matches!(self.due, Due::AtItsTime | Due::AfterActions)
+    }
+
+    fn explain(&mut self, answer: &str, reason: &str) {
+        let answers = self.question.iter().flat_map(|question| &question.answers);
+        self.reasons.resize(answers.clone().count(), String::new());
+        for (_, own) in answers.zip(&mut self.reasons).filter(|(own, _)| *own == answer) {
+            reason.clone_into(own);
+        }
     }
 
     fn say(&mut self, text: &str) {
@@ -74,6 +100,10 @@ struct Reader {
     /// Comments that will take the time of the next line.
     comments: Vec<Line>,
     meanwhile: Option<(u64, String)>,
+    /// The time of the last action so far.
+    acted_ns: Option<u64>,
+    /// Whether the last note or question belongs to the other version of the story.
+    is_skipping: bool,
 }
 
 impl Reader {
@@ -81,15 +111,15 @@ impl Reader {
     fn timed(&mut self, at_ns: u64) -> &mut Stop {
         let is_new = self.stops.last().is_none_or(|last| !last.is_timed() || last.at_ns != at_ns);
         if is_new {
-            let meanwhile = self.meanwhile.take();
-            self.stops.push(Stop { at_ns, meanwhile, ..Stop::default() });
+            let due = if self.acted_ns == Some(at_ns) { Due::AfterActions } else { Due::AtItsTime };
+            return self.push(at_ns, due, Vec::new());
         }
         self.stops.last_mut().expect("there is one now")
     }
 
-    fn awaiting(&mut self, at_ns: u64, when: Vec<Condition>) -> &mut Stop {
+    fn push(&mut self, at_ns: u64, due: Due, when: Vec<Condition>) -> &mut Stop {
         let meanwhile = self.meanwhile.take();
-        self.stops.push(Stop { at_ns, when, meanwhile, ..Stop::default() });
+        self.stops.push(Stop { at_ns, due, when, meanwhile, ..Stop::default() });
         self.stops.last_mut().expect("there is one now")
     }
 
@@ -106,8 +136,12 @@ impl Reader {
     }
 
     fn remark(&mut self, line: u32, at_ns: u64, cue: Cue, remark: &Remark) {
-        let Cue { runs, when, look } = cue;
-        if !runs.include(self.has_bug) {
+        let Cue { runs, when, is_then, look, staging } = cue;
+        let is_included = runs.include(self.has_bug);
+        if matches!(remark, Remark::Note(_) | Remark::Ask(_)) {
+            self.is_skipping = !is_included;
+        }
+        if !is_included {
             return;
         }
         let (text, question) = match remark {
@@ -117,8 +151,19 @@ impl Reader {
                 self.meanwhile = Some((at_ns, text.clone()));
                 return;
             }
+            Remark::Reason(answer, reason) => {
+                let asking = self.stops.last_mut().filter(|_| !self.is_skipping);
+                return asking.into_iter().for_each(|stop| stop.explain(answer, reason));
+            }
         };
-        let stop = if when.is_empty() { self.timed(at_ns) } else { self.awaiting(at_ns, when) };
+        let stop = match self.stops.last().filter(|_| is_then) {
+            Some(before) => self.push(before.at_ns, Due::Then, before.when.clone()),
+            None if when.is_empty() => self.timed(at_ns),
+            None => self.push(at_ns, Due::WhenMet, when),
+        };
+        if staging != Staging::default() {
+            stop.staging = staging;
+        }
         stop.say(text);
         stop.look = look.or(stop.look.take());
         stop.question = question.or(stop.question.take());
@@ -138,7 +183,13 @@ impl Narration {
                     reader.remark(line.number, *at_ns, Cue::clone(cue), remark);
                     reader.lines.push((*at_ns, line.clone()));
                 }
-                Statement::At(at_ns, _) | Statement::End(at_ns) => reader.comment(*at_ns),
+                Statement::At(at_ns, action) => {
+                    reader.comment(*at_ns);
+                    if !matches!(action, Action::Expect(_) | Action::Bug(_)) {
+                        reader.acted_ns = Some(*at_ns);
+                    }
+                }
+                Statement::End(at_ns) => reader.comment(*at_ns),
                 Statement::AtEnd(_) => reader.comment(scenario.ends_ns()),
             }
         }
@@ -165,7 +216,12 @@ impl Narration {
     fn times(&self) -> impl Iterator<Item = u64> {
         let (mut met, mut last_ns) = (self.met_ns.iter().copied(), 0);
         let time = move |stop: &Stop| {
-            let at_ns = if stop.is_timed() { stop.at_ns } else { met.next()? };
+            let at_ns = match stop.due {
+                Due::AtItsTime => stop.at_ns,
+                Due::AfterActions => stop.at_ns + 1,
+                Due::WhenMet => met.next()?,
+                Due::Then => last_ns + 1,
+            };
             last_ns = at_ns.max(last_ns);
             Some(last_ns)
         };
@@ -179,7 +235,7 @@ impl Narration {
 
     /// Returns when the next stop is due, if it has no conditions.
     pub(super) fn next_ns(&self, now_ns: u64) -> Option<u64> {
-        self.stops.get(self.reached(now_ns)).filter(|stop| stop.is_timed()).map(|stop| stop.at_ns)
+        self.times().find(|at_ns| *at_ns > now_ns)
     }
 
     fn meanwhile(&self, place: usize) -> Option<&(u64, String)> {
@@ -191,15 +247,17 @@ impl Narration {
         if self.question(now_ns, guesses).is_some() {
             return Some(now_ns);
         }
-        let ahead = self.stops.iter().skip(self.reached(now_ns)).take_while(|stop| stop.is_timed());
-        let mut questions = ahead.filter(|stop| stop.question.is_some());
-        questions.next().map(|stop| stop.at_ns)
+        let mut ahead = self.stops.iter().zip(self.times()).skip(self.reached(now_ns));
+        ahead.find(|(stop, _)| stop.question.is_some()).map(|(_, at_ns)| at_ns)
     }
 
     /// Returns when a scenario line's remark was shown, if it was.
     pub(super) fn said_ns(&self, line: u32) -> Option<u64> {
         let place = self.stops.iter().position(|stop| stop.lines.contains(&line))?;
-        self.times().nth(place)
+        // A remark after the last action is still within the run.
+        self.times()
+            .nth(place)
+            .map(|at_ns| at_ns - u64::from(self.stops[place].due == Due::AfterActions))
     }
 
     /// Returns the unanswered question at which the run is stopped.
@@ -214,10 +272,11 @@ impl Narration {
     /// Returns the narration at a time, given the user's earlier answers. Before the first stop, this is the heading.
     pub(super) fn at(
         &self,
+        world: &World,
         now_ns: u64,
-        heading: &[String],
         guesses: &[Guess],
     ) -> Option<NarrationView> {
+        let heading = &world.heading;
         if self.stops.is_empty() {
             return None;
         }
@@ -229,17 +288,44 @@ impl Narration {
         let guess = answered.and_then(|(place, answer)| self.stops[*place].outcome((*answer)?));
         let open = self.question(now_ns, guesses);
         let count = |length: usize| u32::try_from(length).expect("a scenario has few lines");
+        let meanwhile = |place| self.meanwhile(place).map(|it| it.1.clone()).unwrap_or_default();
+        let introduced = |stop: &Stop| Some((stop.staging.word.clone()?, stop.text.clone()));
         Some(NarrationView {
             title: heading.first().map_or("", |title| title.trim()).to_owned(),
             text: stop.map_or_else(about, |stop| stop.text.clone()),
             number: count(number),
             of: count(self.stops.len()),
-            meanwhile: self.meanwhile(number).map_or_else(String::new, |(_, text)| text.clone()),
-            look: stop.and_then(|stop| Some(highlight_view(stop.look.as_ref()?, &stop.when))),
+            cause: number.checked_sub(1).map(meanwhile).unwrap_or_default(),
+            meanwhile: meanwhile(number),
+            upcoming: self.stops.get(number).map(|next| next.text.clone()).unwrap_or_default(),
+            look: stop
+                .and_then(|stop| Some(highlight_view(world, stop.look.as_ref()?, &stop.when))),
+            staging: self.staging(number),
+            message: stop.and_then(|stop| awaited_message(world, &stop.when)),
+            words: self.stops[..number].iter().map(introduced).collect(),
+            reasons: stop.map(|stop| stop.reasons.clone()).unwrap_or_default(),
             right: open.and_then(|(_, question)| question.right),
             answers: open.map_or_else(Vec::new, |(_, question)| question.answers.clone()),
             guess,
         })
+    }
+
+    /// Returns the clauses of a step, counted from 1. A part is hidden if a later step introduces its word, or if a step has
+    /// hidden it and no step has introduced it yet. The first step's clauses also apply before it.
+    fn staging(&self, number: usize) -> Staging {
+        let (past, later) = self.stops.split_at(number.max(1));
+        let introduces = |stops: &[Stop], part: &str| {
+            stops.iter().any(|stop| stop.staging.word.as_deref() == Some(part))
+        };
+        let is_hidden = |part: &&str| {
+            let hides = |stop: &Stop| stop.staging.hide.iter().any(|own| own == part);
+            !introduces(past, part) && (introduces(later, part) || past.iter().any(hides))
+        };
+        Staging {
+            follow: past.iter().rev().find_map(|stop| stop.staging.follow.clone()),
+            hide: PARTS.into_iter().filter(is_hidden).map(str::to_owned).collect(),
+            ..past[past.len() - 1].staging.clone()
+        }
     }
 
     /// Merges the narration's lines back into a scenario's lines, by time.
@@ -283,31 +369,52 @@ impl World {
         self.narration.meanwhile(number.checked_sub(1)?).map(|(at_ns, _)| *at_ns)
     }
 
+    /// Returns the step, counted from 1, whose note or question is on a line of the scenario, or else the last one before.
+    pub fn step_at_line(&self, line: u32) -> usize {
+        let is_before = |stop: &Stop| stop.lines.iter().any(|own| *own <= line);
+        self.narration.stops.iter().rposition(is_before).map_or(1, |place| place + 1)
+    }
+
+    /// Whether a condition is true now.
+    pub fn meets(&self, condition: &Condition) -> bool {
+        self.find(&condition.what).is_ok() == condition.is_true
+    }
+
     /// Checks after an event whether the story has reached its next stop.
     pub(super) fn advance_story(&mut self) {
         let place = self.narration.reached(self.now_ns);
         let stops = Arc::clone(&self.narration.stops);
         // A timed stop is shown first, even if an event at the same time satisfies the next stop.
         let is_saying = self.narration.times().take(place).last() == Some(self.now_ns)
-            && stops[place - 1].is_timed();
-        let is_due = |stop: &&Stop| !is_saying && !stop.is_timed() && stop.at_ns <= self.now_ns;
+            && stops[place - 1].due != Due::WhenMet;
+        let is_due =
+            |stop: &&Stop| !is_saying && stop.due == Due::WhenMet && stop.at_ns <= self.now_ns;
         let next = stops.get(place).filter(is_due);
-        if next.is_some_and(|stop| {
-            stop.when.iter().all(|one| self.find(&one.what).is_ok() == one.is_true)
-        }) {
+        if next.is_some_and(|stop| stop.when.iter().all(|one| self.meets(one))) {
             self.narration.met_ns.push(self.now_ns);
         }
     }
 }
 
+fn awaited_message(world: &World, when: &[Condition]) -> Option<u64> {
+    when.iter().filter(|condition| condition.is_true).find_map(|condition| {
+        let Expected::Message { from, to, kind } = &condition.what else { return None };
+        world.flight_of(*from, *to, kind)
+    })
+}
+
 /// Adds the servers and key from a step's conditions, so that the web app highlights what was checked.
 #[expect(clippy::wildcard_enum_match_arm, reason = "other conditions name no entry or key")]
-fn highlight_view(look: &Highlight, when: &[Condition]) -> HighlightView {
-    let Highlight { panel, node, index } = look.clone();
+fn highlight_view(world: &World, look: &Highlight, when: &[Condition]) -> HighlightView {
+    let Highlight { panel, server, index } = look.clone();
+    let node =
+        world.targets(server).first().copied().or_else(|| world.witness()).unwrap_or(Node(1));
     let mut view = HighlightView { panel, node, index, holders: Vec::new(), key: None };
     for condition in when.iter().filter(|condition| condition.is_true) {
         match &condition.what {
-            Expected::Log { node, index: at, .. } if Some(*at) == index => {
+            Expected::Log { node, index: at, .. } | Expected::Stored { node, index: at }
+                if Some(*at) == index =>
+            {
                 view.holders.push(*node);
             }
             Expected::Value { key, .. } | Expected::Absent { key } if view.key.is_none() => {

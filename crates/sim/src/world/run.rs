@@ -171,6 +171,11 @@ impl World {
         self.given.as_deref().unwrap_or_default()
     }
 
+    /// Whether no action was performed from outside since the world joined a timeline.
+    pub fn is_scripted(&self) -> bool {
+        self.given().is_empty()
+    }
+
     /// Returns the names of the injected bugs.
     pub fn bug_names(&self) -> Vec<String> {
         self.bugs.iter().map(ToString::to_string).collect()
@@ -313,7 +318,7 @@ impl World {
 
     /// Returns the story's text for a time, given the user's answers.
     pub fn narrate(&self, now_ns: u64, guesses: &[Guess]) -> Option<NarrationView> {
-        self.narration.at(now_ns, &self.heading, guesses)
+        self.narration.at(self, now_ns, guesses)
     }
 
     /// Returns the number of story stops reached at a time.
@@ -356,6 +361,6 @@ impl World {
             .chain(waiting)
             .chain(self.tail.iter().cloned());
         let (heading, cluster) = (self.heading.to_vec(), (*self.spec).clone());
-        Scenario { heading, cluster, lines: self.narration.merged_with(lines) }
+        Scenario { heading, cluster, lines: self.narration.merged_with(lines), challenge: None }
     }
 }

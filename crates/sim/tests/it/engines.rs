@@ -35,6 +35,7 @@ const LAYERS: &[&[&str]] = &[
     &["head"],
     &["world"],
     &["viewer"],
+    &["challenge"],
     &["console"],
     &["transcript"],
     &["timeline"],

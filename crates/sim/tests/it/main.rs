@@ -5,6 +5,7 @@
 )]
 
 mod as_real;
+mod challenges;
 mod chaos;
 mod console_lines;
 mod corruption;

@@ -115,9 +115,9 @@ fn a_note_by_the_clock_is_read_before_the_event_of_its_time_is_asked_about() {
     let mut world = world(text);
     let mut said = |until_ns| {
         world.run_until(until_ns);
-        world.narration().expect("it has a story").text
+        world.narrate(until_ns, &[]).expect("it has a story").text
     };
-    assert_eq!(said(2 * SECOND_NS), "off");
+    assert_eq!(said(2 * SECOND_NS + 1), "off", "it follows the crash of its time");
     assert_eq!(said(3 * SECOND_NS), "Why?");
 }
 

@@ -477,14 +477,14 @@ fn scenario() -> impl Strategy<Value = Scenario> {
     (cluster, terms, lines).prop_map(|(mut cluster, mut terms, steps)| {
         terms.sort_unstable();
         let is_given = !terms.is_empty();
-        cluster.logs.extend(is_given.then_some(GivenLog { node: Node(1), terms }));
+        cluster.logs.extend(is_given.then_some(GivenLog { term: None, node: Node(1), terms }));
         let mut at_ns = 0;
         let mut lines = Vec::new();
         for (number, (more_ns, action)) in (if is_given { 3.. } else { 2.. }).zip(steps) {
             at_ns += more_ns;
             lines.push(Line { number, statement: Statement::At(at_ns, action) });
         }
-        Scenario { heading: Vec::new(), cluster, lines }
+        Scenario { lines, ..Scenario::new(cluster) }
     })
 }
 
@@ -551,10 +551,10 @@ fn pasted_stories_with_no_break_spaces_keep_their_commands() {
         printed.lines().filter(|line| !line.starts_with('#')).map(String::from).collect::<Vec<_>>()
     };
     let mut apostrophes = 0;
-    for entry in
-        std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/scenarios")).unwrap()
-    {
-        let path = entry.unwrap().path();
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/scenarios");
+    let folders = [folder.to_owned(), format!("{folder}/challenge")];
+    let entries = folders.iter().flat_map(|folder| std::fs::read_dir(folder).unwrap());
+    for path in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_file()) {
         let text = std::fs::read_to_string(&path).unwrap();
         apostrophes += text.matches('’').count();
         assert_eq!(commands(&text.replace("  ", "\u{a0} ")), commands(&text), "{path:?}");

@@ -1,28 +1,40 @@
 //! Tests that every step of every gallery story is reached, matches the view at that step, and fits the story layout.
 
 mod claims;
+mod course;
 
 use std::path::Path;
 
 use sim::scenario::{
-    Action, Cue, Expected, Highlight, Line, Question, Remark, Runs, Statement, is_translation,
+    Action, Cue, Expected, Line, Question, Remark, Runs, Statement, is_translation,
 };
-use sim::view::{Condition, Inside, Query, View, Window};
+use sim::view::{Condition, HighlightView, Inside, Query, View, Window};
 use sim::viewer::Viewer;
 use sim::{Scenario, World};
 
-/// The scenarios that the gallery lists with a reading time, by name.
-fn stories() -> Vec<(String, Scenario)> {
+/// The scenarios that the gallery lists with a reading time, by name, in the groups that start with one of `marks`.
+fn listed(marks: &[char]) -> Vec<(String, Scenario)> {
     let www = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www");
     let gallery = std::fs::read_to_string(www.join("gallery.txt")).expect("there is a gallery");
-    let has_minutes = |line: &&str| !line.starts_with(['#', '=']) && line.contains(' ');
-    let names = gallery.lines().filter(has_minutes).filter_map(|line| line.split(' ').next());
-    let story = |name: &str| {
-        let text = std::fs::read_to_string(www.join(format!("scenarios/{name}.scn")));
-        let scenario = Scenario::parse(&text.expect("it is there")).expect("it can be read");
-        (name.to_owned(), scenario)
-    };
-    names.map(story).collect()
+    let (mut found, mut is_wanted) = (Vec::new(), false);
+    for (name, _) in gallery.lines().filter_map(|line| line.split_once(' ')) {
+        if name.len() == 1 {
+            is_wanted = name.starts_with(marks);
+        } else if is_wanted {
+            let text = std::fs::read_to_string(www.join(format!("scenarios/{name}.scn")));
+            let scenario = Scenario::parse(&text.expect("it is there")).expect("it can be read");
+            found.extend(scenario.challenge.is_none().then(|| (name.to_owned(), scenario)));
+        }
+    }
+    found
+}
+
+fn stories() -> Vec<(String, Scenario)> {
+    listed(&['+', '=', '-'])
+}
+
+fn lessons() -> Vec<(String, Scenario)> {
+    listed(&['+'])
 }
 
 fn is_bug(line: &Line) -> bool {
@@ -41,6 +53,8 @@ struct Step {
     cue: Cue,
     remark: Remark,
     view: View,
+    /// The step's conditions that are false there. A `then` step has those of the step before it.
+    unmet: Vec<String>,
 }
 
 impl Step {
@@ -54,22 +68,24 @@ fn remarks(scenario: &Scenario) -> impl Iterator<Item = (&Cue, &Remark)> {
     let other = if scenario.lines.iter().any(is_bug) { Runs::Fixed } else { Runs::Broken };
     scenario.lines.iter().filter_map(move |line| {
         let Statement::Say(_, cue, remark) = &line.statement else { return None };
-        (cue.runs != other && !matches!(remark, Remark::Meanwhile(_))).then_some((&**cue, remark))
+        let is_step = matches!(remark, Remark::Note(_) | Remark::Ask(_));
+        (cue.runs != other && is_step).then_some((&**cue, remark))
     })
 }
 
 /// Plays a story and returns the steps that it reaches.
 fn play(scenario: &Scenario) -> Vec<Step> {
     let (mut world, mut viewer) = (World::of_scenario(scenario), Viewer::new());
-    let mut steps = Vec::new();
-    for (cue, remark) in remarks(scenario) {
-        while world.stops(world.now_ns()) == steps.len() {
-            if world.next_event_ns().is_none_or(|next_ns| next_ns > scenario.ends_ns()) {
-                return steps;
-            }
-            world.step();
-        }
-        let look = cue.look.as_ref();
+    let (mut steps, mut when) = (Vec::new(), &Vec::new());
+    for (number, (cue, remark)) in (1..).zip(remarks(scenario)) {
+        while world.is_before_stop(number) && world.step().is_some() {}
+        let Some(at_ns) = world.stop_ns(number).filter(|at_ns| *at_ns <= scenario.ends_ns()) else {
+            return steps;
+        };
+        when = if cue.is_then { when } else { &cue.when };
+        let unmet = when.iter().filter(|one| !world.meets(one)).map(ToString::to_string).collect();
+        let narration = world.narrate(at_ns, &[]);
+        let look = narration.as_ref().and_then(|narration| narration.look.as_ref());
         let query = Query {
             node: look.map(|look| look.node),
             entry: look.and_then(|look| look.index),
@@ -77,14 +93,15 @@ fn play(scenario: &Scenario) -> Vec<Step> {
             wal: Window::newest(1),
             ..Query::default()
         };
-        let view = viewer.view(&world, &query);
-        steps.push(Step { cue: cue.clone(), remark: remark.clone(), view });
+        let mut view = viewer.view(&world, &query);
+        (view.cluster.now_ns, view.cluster.narration) = (at_ns, narration);
+        steps.push(Step { cue: cue.clone(), remark: remark.clone(), view, unmet });
     }
     steps
 }
 
 /// Whether the panel has the server's data, and the entry or key that the step highlights.
-fn is_drawn(step: &Step, look: &Highlight) -> bool {
+fn is_drawn(step: &Step, look: &HighlightView) -> bool {
     let Some(server) = &step.view.server else { return false };
     let is_up = matches!(server.summary.condition, Condition::Up | Condition::Booting);
     let is_entry = |shown: Option<u64>| look.index.is_none() || look.index == shown;
@@ -107,7 +124,8 @@ fn is_drawn(step: &Step, look: &Highlight) -> bool {
             let has = |key: &str| inside.values().iter().any(|(one, _)| *one == key);
             is_up && awaited_key(&step.cue).is_none_or(has)
         }
-        ("sessions", Inside::Zookeeper(_)) | ("storage", _) => is_up,
+        ("sessions", Inside::Zookeeper(_)) => is_up,
+        ("storage" | "messages", _) => true,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {
@@ -127,15 +145,17 @@ fn awaited_key(cue: &Cue) -> Option<&str> {
 }
 
 /// Whether the highlighted server is part of the right answer.
-fn gives_away(question: &Question, look: &Highlight) -> bool {
+fn gives_away(question: &Question, look: &HighlightView) -> bool {
     let answer = question.right.map_or("", |right| &question.answers[right]);
     answer.split(|sign: char| !sign.is_alphanumeric()).any(|word| word == look.node.to_string())
 }
 
 fn faults_of(step: &Step) -> Vec<String> {
-    let Some(look) = &step.cue.look else { return vec!["it has no `look`".to_owned()] };
+    let look = step.view.cluster.narration.as_ref().and_then(|narration| narration.look.as_ref());
+    let Some(look) = look else { return vec!["it has no `look`".to_owned()] };
     let claims = claims::false_claims(step.text(), &step.view);
     let mut faults: Vec<String> = claims.iter().map(|claim| format!("false: {claim}")).collect();
+    faults.extend(step.unmet.iter().map(|condition| format!("`{condition}` is false")));
     if !is_drawn(step, look) {
         faults.push(format!("{} of {} lacks what the step points at", look.panel, look.node));
     }
@@ -204,6 +224,7 @@ fn every_text_fits_its_place_on_the_screen() {
             let texts = match remark {
                 Remark::Note(text) => vec![(text, 150)],
                 Remark::Meanwhile(text) => vec![(text, 80)],
+                Remark::Reason(_, text) => vec![(text, 110)],
                 Remark::Ask(Question { text, answers, .. }) => {
                     answers.iter().map(|answer| (answer, 30)).chain([(text, 110)]).collect()
                 }
@@ -217,7 +238,8 @@ fn every_text_fits_its_place_on_the_screen() {
 
 #[test]
 fn the_first_step_announces_an_injected_bug() {
-    for (name, scenario) in stories() {
+    // A lesson shows its bug in a banner above the picture.
+    for (name, scenario) in listed(&['=']) {
         for version in versions(scenario) {
             let first = remarks(&version).next().map(|(_, remark)| remark);
             let announces =
@@ -234,7 +256,7 @@ fn every_step_waits_for_a_condition() {
             let is_timed = match &line.statement {
                 Statement::Comment(text) => !is_translation(text),
                 Statement::Say(_, cue, remark) => {
-                    cue.when.is_empty() && !matches!(remark, Remark::Meanwhile(_))
+                    cue.is_timed() && matches!(remark, Remark::Note(_) | Remark::Ask(_))
                 }
                 Statement::At(..) | Statement::AtEnd(_) | Statement::End(_) => false,
             };

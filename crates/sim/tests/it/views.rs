@@ -275,7 +275,7 @@ fn an_entry_leads_to_its_record_or_to_the_damage_that_hides_it() {
 
 #[test]
 fn a_torn_or_damaged_record_is_marked() {
-    let mut world = world(include_str!("../../../../www/scenarios/power-cut.scn"));
+    let mut world = world(include_str!("../released/power-cut.scn"));
     world.run_until(5 * SECOND_NS);
     let (_, last) = server(&world, 1).wal.record.expect("it is there");
     assert_eq!((last.index, last.piece.kind.as_str()), (Some(307), "torn"));

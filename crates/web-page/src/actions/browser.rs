@@ -14,6 +14,7 @@ use yew::prelude::*;
 use crate::actions::api::Imported;
 use crate::bridge::Bridge;
 use crate::model::address::Address;
+use crate::model::course::Finished;
 use crate::model::page::{Page, Theme};
 use crate::words;
 
@@ -24,6 +25,8 @@ const THEME_KEY: &str = "quorarium-theme";
 pub(super) const LANGUAGE_KEY: &str = "quorarium-language";
 const WARNED_KEY: &str = "quorarium-deletion-warning";
 const DRAFT_KEY: &str = "quorarium-scenario";
+/// The names of the finished lessons and challenges, separated by spaces.
+const FINISHED_KEY: &str = "quorarium-finished";
 
 /// Element ID of the console's input field.
 pub(crate) const PROMPT: &str = "prompt";
@@ -73,10 +76,10 @@ pub(super) fn has_parameter(wanted: &str) -> bool {
     search.trim_start_matches('?').split('&').any(|parameter| parameter == wanted)
 }
 
-/// Returns the URL that opens the embedded run in the full web app.
-pub(crate) fn full_address() -> String {
+/// Returns the URL that opens the embedded run in the full web app, with this fragment or else the current one.
+pub(crate) fn full_address(hash: Option<String>) -> String {
     let location = window().location();
-    let hash = location.hash().unwrap_or_default();
+    let hash = hash.or_else(|| location.hash().ok()).unwrap_or_default();
     format!("{}{hash}", location.pathname().unwrap_or_default())
 }
 
@@ -85,7 +88,7 @@ pub(crate) fn address_of(hash: &str) -> String {
     let address = window().location().href().unwrap_or_default();
     let before = address.split('#').next().unwrap_or_default();
     // A link opens an independent run, not the live cluster that this page may be following.
-    format!("{}{hash}", before.trim_end_matches("?live=1"))
+    format!("{}{hash}", before.trim_end_matches("?live=1").trim_end_matches("?embed=1"))
 }
 
 /// Copies text to the clipboard, and returns whether that succeeded.
@@ -122,6 +125,23 @@ pub(crate) fn stored_theme() -> Theme {
 /// Returns the editor draft saved by an earlier visit.
 pub(crate) fn stored_draft() -> Option<Rc<str>> {
     storage()?.get_item(DRAFT_KEY).ok().flatten().map(Rc::from)
+}
+
+/// Adds a lesson or challenge to the saved ones, and returns all of them. Another tab may have saved some meanwhile.
+pub(super) fn finish(name: Option<&str>) -> Finished {
+    let stored =
+        storage().and_then(|it| it.get_item(FINISHED_KEY).ok().flatten()).unwrap_or_default();
+    let all: Finished = stored.split_whitespace().chain(name).map(str::to_owned).collect();
+    if name.is_some() {
+        remember(FINISHED_KEY, &all.iter().cloned().collect::<Vec<_>>().join(" "));
+    }
+    all
+}
+
+/// Whether the user has asked for as little motion as possible.
+pub(super) fn prefers_stillness() -> bool {
+    let query = window().match_media("(prefers-reduced-motion: reduce)").ok().flatten();
+    query.is_some_and(|query| query.matches())
 }
 
 /// Saves the editor draft whenever it changes.

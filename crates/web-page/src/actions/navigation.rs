@@ -12,7 +12,7 @@ use crate::model::address::Address;
 use crate::model::directory::{Look, ReadingEvent};
 use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
-use crate::model::scenarios::named;
+use crate::model::scenarios::{DRAFT, named};
 use crate::words;
 use web_protocol::FIRST_VISIT;
 use web_protocol::{Command, Speed};
@@ -29,6 +29,7 @@ pub(crate) fn hello(address: &Address, is_embedded: bool) -> Option<Command> {
         Address::Bare
         | Address::Welcome
         | Address::Workbench
+        | Address::Course
         | Address::Gallery { .. }
         | Address::Directory(_)
         | Address::Sample(..) => Some(Command::Hello { link: None }),
@@ -93,7 +94,8 @@ pub(crate) fn open(actions: &Actions, address: Address) {
         Address::Bare if page.navigation.bare == Some(Layout::Welcome) => open_welcome(actions),
         Address::Welcome => open_welcome(actions),
         Address::Bare | Address::Workbench => return_to_workbench(actions),
-        Address::Gallery { shows_all } => open_gallery(actions, shows_all),
+        Address::Course => open_list(actions, Layout::Course),
+        Address::Gallery { shows_all } => open_list(actions, Layout::Gallery { shows_all }),
         Address::Story { name, step } => open_story(actions, name, step),
         Address::Directory(Some(tab)) if open.is_some() => show_tab(actions, tab),
         Address::Directory(_) => actions.reader().dispatch(ReadingEvent::Choose),
@@ -190,9 +192,9 @@ fn open_file(actions: &Actions) {
     });
 }
 
-fn open_gallery(actions: &Actions, shows_all: bool) {
+fn open_list(actions: &Actions, layout: Layout) {
     leave_welcome(actions);
-    actions.dispatch(PageEvent::Go(Layout::Gallery { shows_all }));
+    actions.dispatch(PageEvent::Go(layout));
     let actions = actions.clone();
     spawn_local(async move {
         if let Err(why) = scenarios::all(&actions).await {
@@ -209,29 +211,54 @@ fn open_story(actions: &Actions, name: String, step: Option<u32>) {
         actions.dispatch(PageEvent::Go(Layout::Story));
         return story::go(actions, step, false);
     }
+    let draft = page.draft.as_deref().filter(|_| name == DRAFT).map(str::to_owned);
+    start_story(actions, name, draft, step);
+}
+
+/// Opens a story of the site, or one with this text.
+pub(crate) fn start_story(
+    actions: &Actions,
+    name: String,
+    text: Option<String>,
+    step: Option<u32>,
+) {
+    let origin = Origin::Story(name.clone());
     actions.dispatch(PageEvent::Loading(origin.clone(), step.unwrap_or(1).max(1)));
     let actions = actions.clone();
     spawn_local(async move {
-        if let Err(why) = load_story(&actions, &name, step).await {
-            open_gallery(&actions, true);
+        if let Err(why) = load_story(&actions, &name, text, step).await {
+            open_list(&actions, Layout::Gallery { shows_all: true });
             actions.dispatch(PageEvent::Refused(why));
         }
         actions.dispatch(PageEvent::Loaded(origin));
     });
 }
 
-async fn load_story(actions: &Actions, name: &str, step: Option<u32>) -> Result<(), Phrase> {
-    let all = scenarios::all(actions).await?;
-    let (scenario, is_fixed) = named(&all, name).ok_or_else(|| words::no_story(name))?;
-    let text = if is_fixed { words::fixed(scenario) } else { scenario.text.clone() };
+async fn load_story(
+    actions: &Actions,
+    name: &str,
+    text: Option<String>,
+    step: Option<u32>,
+) -> Result<(), Phrase> {
+    let (text, has_steps) = if let Some(text) = text {
+        (text, true)
+    } else {
+        let all = scenarios::all(actions).await?;
+        let (scenario, is_fixed) = named(&all, name).ok_or_else(|| words::no_story(name))?;
+        (
+            if is_fixed { words::fixed(scenario) } else { scenario.text.clone() },
+            scenario.minutes > 0,
+        )
+    };
     if !load(actions, &Origin::Story(name.to_owned()), text).await? {
         return Ok(());
     }
-    if scenario.minutes == 0 {
+    if has_steps {
+        let is_animated = step.is_none() && !browser::prefers_stillness();
+        actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated });
+    } else {
         actions.dispatch(PageEvent::Go(Layout::Workbench));
         actions.send(Command::Play { speed: None });
-    } else {
-        actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated: step.is_none() });
     }
     Ok(())
 }

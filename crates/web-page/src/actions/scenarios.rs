@@ -7,7 +7,7 @@ use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::model::page::PageEvent;
-use crate::model::scenarios::{Scenario, parse};
+use crate::model::scenarios::{Scenario, named, parse};
 
 use crate::words;
 use web_protocol::{Answer, Command};
@@ -20,13 +20,26 @@ pub(crate) async fn load() -> Result<Vec<Scenario>, Phrase> {
 }
 
 /// Returns all scenarios, and loads them if the page does not have them yet.
-pub(super) async fn all(actions: &Actions) -> Result<Rc<Vec<Scenario>>, Phrase> {
+pub(crate) async fn all(actions: &Actions) -> Result<Rc<Vec<Scenario>>, Phrase> {
     if let Some(all) = &actions.page().scenarios {
         return Ok(Rc::clone(all));
     }
     let all = Rc::new(load().await?);
     actions.dispatch(PageEvent::Scenarios(Rc::clone(&all)));
     Ok(all)
+}
+
+/// Replaces the editor's text with a scenario of the site.
+pub(crate) fn draft_from(actions: &Actions, name: &'static str) {
+    let actions = actions.clone();
+    spawn_local(async move {
+        let text = all(&actions).await.and_then(|all| {
+            named(&all, name)
+                .map(|(one, _)| one.text.as_str().into())
+                .ok_or_else(|| words::no_story(name))
+        });
+        actions.dispatch(text.map_or_else(PageEvent::Refused, |text| PageEvent::Draft(Some(text))));
+    });
 }
 
 /// Opens a scenario.

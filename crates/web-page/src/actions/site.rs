@@ -8,7 +8,7 @@ use web_sys::Response;
 
 use crate::model::directory::{Look, ReadingEvent};
 use crate::model::page::PageEvent;
-use crate::model::sources;
+use crate::model::sources::{self, Source};
 use crate::words;
 use web_protocol::reader::SAMPLES;
 
@@ -28,14 +28,18 @@ pub(super) async fn load(name: &str) -> Result<Vec<u8>, Phrase> {
     Ok(Uint8Array::new(&bytes).to_vec())
 }
 
+/// Loads the table of upstream functions.
+pub(crate) async fn sources() -> Result<Vec<Source>, Phrase> {
+    let file = load("sources").await?;
+    sources::parse(&String::from_utf8_lossy(&file))
+        .map_err(|line| words::not_loaded("sources", line))
+}
+
 /// Shows the upstream source links.
 pub(super) fn show_sources(actions: &Actions) {
     let actions = actions.clone();
     spawn_local(async move {
-        let table = load("sources").await.and_then(|file| {
-            sources::parse(&String::from_utf8_lossy(&file))
-                .map_err(|line| words::not_loaded("sources", line))
-        });
+        let table = sources().await;
         actions.dispatch(
             table.map_or_else(PageEvent::Refused, |table| PageEvent::Sources(Some(table))),
         );

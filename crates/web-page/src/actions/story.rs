@@ -1,10 +1,15 @@
-//! Implements the Back and Next buttons of a story.
+//! Implements the buttons of a story and the moves of a challenge, and remembers what the user has finished.
+
+use std::rc::Rc;
+
+use sim_view::Node;
+use yew::prelude::*;
 
 use crate::model::address::Address;
-use crate::model::layout::Origin;
+use crate::model::card::{Card, Share, SharedRun};
+use crate::model::course;
 use crate::model::page::{Page, PageEvent};
-use crate::model::scenarios::named;
-use crate::words;
+use crate::model::scenarios::Listing;
 use web_protocol::Command;
 
 use super::{Actions, browser, navigation};
@@ -14,6 +19,7 @@ pub(crate) fn go(actions: &Actions, step: u32, is_animated: bool) {
     let Some(steps) = actions.page().narration().map(|narration| narration.of) else { return };
     let number = step.clamp(1, steps);
     actions.dispatch(PageEvent::Step(number));
+    let is_animated = is_animated && !browser::prefers_stillness();
     actions.send(Command::GoToStep { number, is_animated });
 }
 
@@ -30,8 +36,42 @@ pub(super) fn next(actions: &Actions) {
         Some(narration) if narration.number < narration.of => {
             go(actions, narration.number + 1, true);
         }
+        Some(_) if page.is_embedded => go(actions, 1, false),
         Some(_) => navigation::open(actions, sequel(&page)),
     }
+}
+
+/// Goes on if the step asks for a click on this server.
+pub(crate) fn clicked(actions: &Actions, node: Node) {
+    let page = actions.page();
+    let asked = page
+        .narration()
+        .filter(|_| page.story.has_arrived())
+        .and_then(|it| it.staging.click.as_ref());
+    match asked {
+        Some((wanted, _)) if *wanted == node => next(actions),
+        Some(_) => actions.dispatch(PageEvent::Missed(node)),
+        None => {}
+    }
+}
+
+/// Replaces the attempt at the open challenge with its first `kept` moves and a new one.
+pub(crate) fn play(actions: &Actions, kept: usize, new: Option<&str>, is_fixed: bool) {
+    let page = actions.page();
+    let moves = page.challenge().into_iter().flat_map(|it| &it.moves).take(kept);
+    let lines = moves.map(|one| one.line.as_str()).chain(new).map(str::to_owned).collect();
+    let is_animated = new.is_some() && !browser::prefers_stillness();
+    actions.dispatch(PageEvent::Hint(None));
+    actions.try_to(move |id| Command::Moves { id, lines, is_fixed, is_animated });
+}
+
+/// Keeps the ticks of the course in step with this browser's storage.
+#[hook]
+pub(crate) fn use_progress(page: &Page, actions: &Actions) {
+    let (actions, name) = (actions.clone(), page.just_finished().map(str::to_owned));
+    use_effect_with((name, page.navigation.layout), move |(name, _)| {
+        actions.dispatch(PageEvent::Finished(browser::finish(name.as_deref())));
+    });
 }
 
 /// Jumps to the end of the animation.
@@ -42,35 +82,32 @@ pub(super) fn settle(actions: &Actions) {
     }
 }
 
-/// Copies the address of the step. A story that is not in the gallery has only a link to its run.
+/// Copies the address of the step and offers its frame. A story that is not on the site has only a link to its run.
 pub(crate) fn copy_link(actions: &Actions) {
-    let Some(address @ Address::Story { .. }) = actions.page().address() else {
+    let page = actions.page();
+    let Some(address @ Address::Story { .. }) = page.address().filter(|_| page.listed().is_some())
+    else {
         return actions.share();
     };
-    let actions = actions.clone();
-    wasm_bindgen_futures::spawn_local(async move {
-        let is_copied = browser::copy(&browser::address_of(&address.to_string())).await;
-        actions.dispatch(if is_copied {
-            PageEvent::Copied(true)
-        } else {
-            PageEvent::Refused(words::COPY_ADDRESS.into())
-        });
-    });
+    let run = Rc::new(SharedRun::of(&page));
+    actions.dispatch(PageEvent::Open(Card::Share(Share::Made {
+        hash: address.to_string(),
+        copied: None,
+        run,
+    })));
 }
 
-/// Returns the story after this one in the gallery, or else the gallery.
+/// Returns what follows the open story or challenge, or else the list that it belongs to.
 pub(crate) fn sequel(page: &Page) -> Address {
-    let next = || {
-        let (Origin::Story(name), Some(all)) = (&page.navigation.origin, &page.scenarios) else {
-            return None;
-        };
-        let (current, _) = named(all, name)?;
-        let next = all
-            .iter()
-            .skip_while(|one| one.name != current.name)
-            .skip(1)
-            .find(|one| one.minutes > 0)?;
-        Some(Address::Story { name: next.name.clone(), step: None })
-    };
-    next().unwrap_or(Address::Gallery { shows_all: false })
+    let next =
+        page.scenarios.as_ref().zip(page.listed()).and_then(|(all, one)| course::sequel(all, one));
+    next.map_or_else(|| list(page), |next| Address::story(&next.name))
+}
+
+/// Returns the list that the open story or challenge belongs to.
+pub(crate) fn list(page: &Page) -> Address {
+    match page.listed().map(|one| one.listing) {
+        Some(Listing::Course) => Address::Course,
+        _ => Address::Gallery { shows_all: false },
+    }
 }

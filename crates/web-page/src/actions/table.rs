@@ -369,7 +369,7 @@ impl Action {
         let is_of_story = matches!(self, Action::StoryBack | Action::StoryNext);
         matches!(self, Action::Help | Action::Close)
             || match layout {
-                Layout::Gallery { .. } => false,
+                Layout::Gallery { .. } | Layout::Course => false,
                 Layout::Story => {
                     is_of_story || matches!(self, Action::Console | Action::Source | Action::Select)
                 }

@@ -11,11 +11,13 @@ pub(crate) enum Address {
     Bare,
     Welcome,
     Workbench,
+    /// The map of the course.
+    Course,
     /// The featured stories, or all of them.
     Gallery {
         shows_all: bool,
     },
-    /// A scenario of the gallery, at a step counted from 1. Without a step it plays from its beginning.
+    /// A scenario of the gallery or the editor's draft, at a step counted from 1. Without a step it plays from its beginning.
     Story {
         name: String,
         step: Option<u32>,
@@ -44,6 +46,8 @@ impl Address {
             ("workbench", "") => Address::Workbench,
             ("directory", tab) if is_name(tab) => Address::Directory(Look::named(tab)),
             ("file", "") => Address::File,
+            ("course" | "challenges", _) | ("challenge", "") => Address::Course,
+            ("challenge", name) if is_name(name) => Address::story(path),
             ("stories", rest) => Address::Gallery { shows_all: rest == "all" },
             ("sample", rest) if rest.splitn(2, '/').all(is_name) => {
                 let (folder, tab) = rest.split_once('/').unwrap_or((rest, ""));
@@ -54,6 +58,11 @@ impl Address {
             }
             _ => Address::Link(hash.to_owned()),
         }
+    }
+
+    /// Returns the address of a story's beginning.
+    pub(crate) fn story(name: &str) -> Address {
+        Address::Story { name: name.to_owned(), step: None }
     }
 
     /// Returns whether going to `next` is a new entry in the browser's history. Steps of a story are not.
@@ -77,6 +86,7 @@ impl fmt::Display for Address {
             Address::Bare => Ok(()),
             Address::Welcome => f.write_str("#welcome"),
             Address::Workbench => f.write_str("#workbench"),
+            Address::Course => f.write_str("#course"),
             Address::Gallery { shows_all: false } => f.write_str("#stories"),
             Address::Gallery { shows_all: true } => f.write_str("#stories/all"),
             Address::Story { name, step: None } => write!(f, "#{name}"),
@@ -101,6 +111,8 @@ mod tests {
             "",
             "#welcome",
             "#workbench",
+            "#course",
+            "#challenge/figure-8",
             "#stories",
             "#stories/all",
             "#figure-8",

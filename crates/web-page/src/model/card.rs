@@ -5,6 +5,7 @@ use std::rc::Rc;
 use web_protocol::RequestId;
 
 use super::engine::Engine;
+use super::page::Page;
 use super::sessions::Sessions;
 use super::timeline::Comparison;
 use super::view_model::ViewModel;
@@ -36,7 +37,7 @@ pub(crate) enum Share {
     Asked(RequestId),
     /// The link is ready.
     Made {
-        /// `#s1=…`
+        /// `#s1=…`, or the address of a story.
         hash: String,
         /// Whether copying to the clipboard succeeded, once known.
         copied: Option<bool>,
@@ -54,4 +55,10 @@ pub(crate) struct SharedRun {
     pub(crate) version: Option<Rc<str>>,
     /// The view at the link's point in time.
     pub(crate) scene: Option<ViewModel>,
+}
+
+impl SharedRun {
+    pub(crate) fn of(page: &Page) -> SharedRun {
+        SharedRun { engine: page.engine, version: page.version.clone(), scene: page.scene.clone() }
+    }
 }

@@ -20,7 +20,16 @@ pub(crate) enum Layout {
     Gallery {
         shows_all: bool,
     },
+    Course,
+    /// A story, a lesson or a challenge.
     Story,
+}
+
+impl Layout {
+    /// Whether it lists stories and shows no run.
+    pub(crate) fn is_list(self) -> bool {
+        matches!(self, Layout::Gallery { .. } | Layout::Course)
+    }
 }
 
 /// A panel below the workbench. At most one is open.
@@ -88,11 +97,13 @@ impl Page {
                 Address::Directory(self.reading.directory().map(|it| it.look))
             }
             (&Layout::Gallery { shows_all }, _) => Address::Gallery { shows_all },
+            (Layout::Course, _) => Address::Course,
             (_, Origin::Link) => return None,
             (_, Origin::File) => Address::File,
             (Layout::Story, Origin::Story(name)) => Address::Story {
                 name: name.clone(),
-                step: Some(self.story.step).filter(|step| *step > 0),
+                step: Some(self.story.step)
+                    .filter(|step| *step > 0 && !name.contains('/') && self.challenge().is_none()),
             },
             _ if bare.is_none_or(|bare| bare == *layout) => Address::Bare,
             (Layout::Welcome, _) => Address::Welcome,
@@ -159,7 +170,7 @@ impl Page {
             Opening::Fresh | Opening::Recovered(_) | Opening::Resumed | Opening::Waiting
         );
         (navigation.layout, navigation.origin) = match (opening, navigation.layout) {
-            (_, gallery @ Layout::Gallery { .. }) if is_own => (gallery, Origin::User),
+            (_, list) if is_own && list.is_list() => (list, Origin::User),
             (Opening::Fresh, _) if navigation.bare.is_none() => {
                 (Layout::Welcome, Origin::FirstVisit)
             }
@@ -175,10 +186,10 @@ impl Page {
         }
     }
 
-    /// Describes the screen for a link: `workbench n2 wal console`.
+    /// Describes the screen for a link: `workbench n2 wal console` or `story 3`.
     pub(crate) fn screen(&self) -> String {
         if self.navigation.layout == Layout::Story {
-            return "story".to_owned();
+            return format!("story {}", self.story.step);
         }
         let server = self.looked_at().map_or("", |server| &server.name);
         format!(

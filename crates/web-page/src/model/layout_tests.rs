@@ -24,14 +24,10 @@ fn at_step(page: Page, number: u32) -> Page {
     };
     let narration = NarrationView {
         title: "A story".into(),
-        text: String::new(),
         number,
         of: 4,
-        meanwhile: String::new(),
         look: (number > 0).then_some(look),
-        answers: vec![],
-        right: None,
-        guess: None,
+        ..NarrationView::default()
     };
     draw(page, |picture| picture.view.cluster.narration = Some(narration))
 }

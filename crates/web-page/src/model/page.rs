@@ -20,6 +20,7 @@ use web_protocol::{
 use super::address::Address;
 use super::card::{Card, Share, SharedRun};
 use super::console::Transcript;
+use super::course::Finished;
 use super::directory::{Reading, ReadingEvent};
 use super::engine::{ENGINES, Engine};
 use super::inspected::{Detail, Inspected, Panel, RecordPick};
@@ -125,6 +126,8 @@ pub(crate) struct Page {
     pub(crate) drawer: Option<Drawer>,
     /// The user's place in the story.
     pub(crate) story: Story,
+    /// The lessons and challenges that the user has finished.
+    pub(crate) finished: Rc<Finished>,
     /// The progress of Welcome's cluster.
     pub(crate) tour: Tour,
     /// The selection in the server panel.
@@ -177,6 +180,7 @@ impl Default for Page {
             is_embedded: false,
             drawer: None,
             story: Story::default(),
+            finished: Rc::default(),
             tour: Tour::default(),
             inspected: Inspected::new(Panel::Storage),
             servers: Rc::default(),
@@ -297,6 +301,12 @@ pub(crate) enum PageEvent {
     Drawer(Option<Drawer>),
     /// Another step of the story was chosen.
     Step(u32),
+    /// The user clicked another server than the step asks for.
+    Missed(Node),
+    /// The next of this many hints was asked for, or the hint is outdated.
+    Hint(Option<usize>),
+    /// These lessons and challenges are finished too.
+    Finished(Finished),
     /// The step's question was answered.
     Answer(usize),
 }
@@ -389,7 +399,12 @@ impl Page {
             PageEvent::Loaded(origin) => self.loaded(&origin),
             PageEvent::Scripted => self.scripted(),
             PageEvent::Drawer(drawer) => self.drawer = drawer,
-            PageEvent::Step(step) => (self.story.step, self.story.answer) = (step, None),
+            PageEvent::Step(step) => self.story.go(step),
+            PageEvent::Missed(node) => self.story.missed = Some(node),
+            PageEvent::Hint(count) => self.story.show_hint(count),
+            PageEvent::Finished(names) => {
+                Rc::make_mut(&mut self.finished).extend(names.iter().cloned());
+            }
             PageEvent::Answer(answer) => self.story.answer = Some(answer),
         }
         self
@@ -445,10 +460,14 @@ impl Page {
             Layout::Welcome => {
                 Selection { has_logs: true, ..Inspected::new(Panel::Storage).selection(node) }
             }
-            Layout::Workbench | Layout::Gallery { .. } | Layout::Story => {
+            Layout::Workbench | Layout::Gallery { .. } | Layout::Course | Layout::Story => {
                 let skips_waits =
                     self.navigation.layout == Layout::Workbench && !self.navigation.is_scripted;
-                Selection { message: self.picked, skips_waits, ..self.inspected.selection(node) }
+                Selection {
+                    message: self.shown_message(),
+                    skips_waits,
+                    ..self.inspected.selection(node)
+                }
             }
         }
     }
@@ -537,7 +556,7 @@ impl Page {
 
     /// Returns the selected message in words, also after it has arrived.
     pub(crate) fn picked_card(&self) -> Option<&Rc<MessageCard>> {
-        self.scene.as_ref()?.card.as_ref().filter(|card| Some(card.hop.id) == self.picked)
+        self.scene.as_ref()?.card.as_ref().filter(|card| Some(card.hop.id) == self.shown_message())
     }
 
     /// Returns the message after the selected message.
@@ -565,7 +584,7 @@ impl Page {
         self.follow_story(&scene);
         self.tour.follow(&scene);
         let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
-        if was_sound && !scene.violations.is_empty() {
+        if was_sound && !scene.violations.is_empty() && scene.challenge.is_none() {
             self.drawer = Some(Drawer::Invariants);
         }
         self.scene = Some(scene);
@@ -594,8 +613,7 @@ impl Page {
         let is_link = matches!(self.card, Some(Card::Share(Share::Asked(asked))) if asked == id);
         match result {
             Ok(Answer::Link(hash)) if is_link => {
-                let (version, scene) = (self.version.clone(), self.scene.clone());
-                let run = Rc::new(SharedRun { engine: self.engine, version, scene });
+                let run = Rc::new(SharedRun::of(self));
                 self.card = Some(Card::Share(Share::Made { hash, copied: None, run }));
             }
             Err(refusal) if is_link => {
@@ -667,7 +685,6 @@ impl Page {
     }
 
     fn copied(&mut self, done: bool) {
-        self.story.copied = Some(self.story.step).filter(|_| done && self.card.is_none());
         if let Some(Card::Share(Share::Made { copied, .. })) = &mut self.card {
             *copied = Some(done);
         }

@@ -1,9 +1,11 @@
 //! Tracks the user's position in a story, and selects the panels for each step.
 
-use sim_view::{HighlightView, NarrationView};
+use sim_view::{ChallengeView, HighlightView, NarrationView, Node};
 
-use super::layout::Layout;
+use super::inspected::Panel;
+use super::layout::{Layout, Origin};
 use super::page::Page;
+use super::scenarios::{Scenario, named};
 use super::view_model::ViewModel;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -14,14 +16,28 @@ pub(crate) struct Story {
     pub(crate) reached: Option<u32>,
     /// The position of the user's answer to this step's question.
     pub(crate) answer: Option<usize>,
-    /// The step whose address was copied last.
-    pub(crate) copied: Option<u32>,
+    /// The server that the user clicked instead of the one that the step asks for.
+    pub(crate) missed: Option<Node>,
+    /// The hint of a challenge that is shown, counted from 0.
+    pub(crate) hint: Option<usize>,
+    /// How many hints the user has asked for.
+    pub(super) hints: usize,
 }
 
 impl Story {
     /// Returns whether the run has come to rest at the step.
     pub(crate) fn has_arrived(&self) -> bool {
         self.reached == Some(self.step)
+    }
+
+    pub(super) fn go(&mut self, step: u32) {
+        (self.step, self.answer, self.missed) = (step, None, None);
+    }
+
+    /// Shows the next of `count` hints, or hides the hint for `None`.
+    pub(super) fn show_hint(&mut self, count: Option<usize>) {
+        self.hint = count.and_then(|count| self.hints.checked_rem(count));
+        self.hints += usize::from(self.hint.is_some());
     }
 }
 
@@ -31,12 +47,48 @@ impl Page {
         self.scene.as_ref().filter(|_| !self.navigation.is_loading)?.narration.as_deref()
     }
 
+    /// Returns the attempt, if the open run is a challenge.
+    pub(crate) fn challenge(&self) -> Option<&ChallengeView> {
+        self.scene.as_ref().filter(|_| !self.navigation.is_loading)?.challenge.as_deref()
+    }
+
+    /// Returns the site's scenario that the address names.
+    pub(crate) fn listed(&self) -> Option<&Scenario> {
+        let Origin::Story(name) = &self.navigation.origin else { return None };
+        Some(named(self.scenarios.as_ref()?, name)?.0)
+    }
+
+    /// Returns the name of the site's story or challenge, once the user is at its last step or has solved it.
+    pub(crate) fn just_finished(&self) -> Option<&str> {
+        let is_read =
+            self.narration().is_some_and(|it| it.number == it.of && self.story.has_arrived());
+        let is_solved = self.challenge().is_some_and(|it| it.is_solved() && !it.is_fixed);
+        let is_finished = self.navigation.layout == Layout::Story && (is_read || is_solved);
+        self.listed().filter(|_| is_finished).map(|one| one.name.as_str())
+    }
+
+    /// Returns the message that the user has selected, or else the one at which a step stops.
+    pub(crate) fn shown_message(&self) -> Option<u64> {
+        let is_at_step = self.navigation.layout == Layout::Story && self.story.has_arrived();
+        self.picked.or_else(|| self.narration().filter(|_| is_at_step)?.message)
+    }
+
     /// Applies a frame. A run with narration gets the story layout, and loses it when an action ends the narration.
     pub(super) fn follow_story(&mut self, scene: &ViewModel) {
         if self.navigation.is_loading || scene.playback.span.is_passing {
             return;
         }
-        let may_be_story = std::mem::take(&mut self.navigation.may_be_story) && !self.is_embedded;
+        let may_be_story = std::mem::take(&mut self.navigation.may_be_story);
+        if scene.challenge.is_some() {
+            self.inspected.show(if self.engine.inside.contains(&Panel::Logs) {
+                Panel::Logs
+            } else {
+                Panel::Keys
+            });
+            self.navigation.layout =
+                if may_be_story { Layout::Story } else { self.navigation.layout };
+            return;
+        }
         let Some(narration) = &scene.narration else {
             if self.navigation.layout == Layout::Story {
                 self.go(Layout::Workbench);
@@ -52,13 +104,15 @@ impl Page {
         }
         // The first frame of a story that an address opened is taken before the jump to its step.
         if before.is_some() || may_be_story {
-            (self.story.step, self.story.answer) = (narration.number, None);
+            self.story.go(narration.number);
+            self.picked = None;
         }
         // A link that was shared from the workbench has its own selection.
         let keeps_selection =
             before.is_none() && self.navigation.layout != Layout::Story && !self.is_embedded;
         if let Some(look) = narration.look.as_ref().filter(|_| !keeps_selection) {
             self.point_at(look);
+            self.inspected.stage = narration.staging.stage;
         }
     }
 

@@ -6,9 +6,9 @@ use std::rc::Rc;
 
 use sim_view::invariant::Violation;
 use sim_view::{
-    Annotations, ClientsView, ClusterView, Condition, DiagramView, ExpectationView, InvariantView,
-    LogLine, LogView, MessageCard, NarrationView, Node, NodeView, Role, ServerView, SideView,
-    StorageView, Trail, View, WalView, WriteView,
+    Annotations, ChallengeView, ClientsView, ClusterView, Condition, DiagramView, ExpectationView,
+    InvariantView, LogLine, LogView, MessageCard, NarrationView, Node, NodeView, Role, ServerView,
+    SideView, StorageView, Trail, View, WalView, WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -53,6 +53,8 @@ pub(crate) struct ViewModel {
     pub(crate) clients: Rc<ClientsView>,
     /// The story's text.
     pub(crate) narration: Option<Rc<NarrationView>>,
+    /// The attempt, if the run is a challenge.
+    pub(crate) challenge: Option<Rc<ChallengeView>>,
     /// Recent events.
     pub(crate) log: Rc<Vec<LogLine>>,
     /// Every `expect`.
@@ -87,6 +89,7 @@ impl ViewModel {
     pub(crate) fn after(before: Option<&ViewModel>, picture: ViewFrame) -> ViewModel {
         let View {
             cluster,
+            challenge,
             annotations,
             diagram,
             card,
@@ -106,6 +109,8 @@ impl ViewModel {
             annotations: keep(before.map(|scene| &scene.annotations), annotations),
             diagram: diagram.map(|now| keep(before.and_then(|scene| scene.diagram.as_ref()), now)),
             card: card.map(|now| keep(before.and_then(|scene| scene.card.as_ref()), now)),
+            challenge: challenge
+                .map(|now| keep(before.and_then(|scene| scene.challenge.as_ref()), now)),
             sides: Rc::new(sides),
             server: server.map(|server| Depth::after(depth_before, server, storage)),
             writes: keep(before.map(|scene| &scene.writes), writes),
@@ -141,6 +146,7 @@ impl ViewModel {
             voters: keep(before.map(|scene| &scene.voters), cluster.voters),
             logs: Rc::default(),
             annotations: Rc::default(),
+            challenge: None,
             diagram: None,
             card: None,
             sides: Rc::default(),
@@ -149,6 +155,12 @@ impl ViewModel {
             trail: None,
             whole_trail: None,
         }
+    }
+
+    /// Returns the title of the story or challenge.
+    pub(crate) fn title(&self) -> Option<&str> {
+        let of_story = self.narration.as_ref().map(|story| story.title.as_str());
+        self.challenge.as_ref().map(|challenge| challenge.title.as_str()).or(of_story)
     }
 
     /// Returns a server by its number.

@@ -9,6 +9,7 @@ use crate::actions::{Actions, use_actions};
 use crate::model::inspected::{Detail, Panel};
 use crate::model::logs::{Cell, Column, cell, columns, conflicts, differs, is_folded, would_vote};
 use crate::model::page::PageEvent;
+use crate::model::sentence::Reference;
 use crate::model::view_model::{Part, ViewModel};
 use crate::words;
 
@@ -97,7 +98,7 @@ impl Cluster {
             let label = words::log_outline(log);
             html! {
                 <div class={classes!("logs-row", self.cuts.contains(node).then_some("cut"), part.is_gone().then_some("gone"))}>
-                    <span class={classes!((selected == Some(*node)).then_some("selected"))}>{ role_inline(*part) }{ node.to_string() }</span>
+                    <span class={classes!(part.class(), (selected == Some(*node)).then_some("selected"))} data-name={node.to_string()}>{ role_inline(*part) }{ node.to_string() }</span>
                     <div class="terms" role="group" aria-label={label}>{ for widths.iter().map(|column| self.tile(row, *column, twin, actions)) }</div>
                 </div>
             }
@@ -159,8 +160,8 @@ impl Cluster {
         });
         let before = log.overwritten.iter().find(|(index, _)| (first..=last).contains(index));
         html! {
-            <span {class} {title} onclick={actions.map(|actions| opening(actions, *node, last))}>
-                <small>
+            <span {class} {title} data-name={(first == last).then(|| Reference::Entry(last).id())} onclick={actions.map(|actions| opening(actions, *node, last))}>
+                <small data-name={Reference::Term(terms.1).id()}>
                     <u>{ words::TERM.html() }{ " " }</u>
                     <b>{ if terms.0 == terms.1 { terms.1.to_string() } else { format!("{}–{}", terms.0, terms.1) } }</b>
                     if let Some((_, term)) = before { <s>{ term }</s> }
@@ -196,7 +197,7 @@ impl Cluster {
             let is_counted = first == last && width != Width::Fold && is_one && !holders.is_empty();
             html! {
                 <span class={classes!(width.class(), (holders.len() > voters.len() / 2).then_some("agreed"))}>
-                    if is_counted { { words::disks(holders.len(), voters.len()) } }
+                    if is_counted { { words::disks(holders.len(), voters.len()) }<u>{ words::majority(holders.len() > voters.len() / 2).html() }</u> }
                 </span>
             }
         };

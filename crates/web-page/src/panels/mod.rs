@@ -19,6 +19,7 @@ mod position;
 mod scenarios;
 mod scroll;
 mod search;
+mod sentence;
 mod server;
 mod size;
 pub(crate) mod source;

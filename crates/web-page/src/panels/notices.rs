@@ -19,13 +19,11 @@ use super::text::around;
 /// Draws the notices, one below the other.
 pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
     let (layout, mut all) = (page.navigation.layout, Vec::new());
-    if !page.navigation.is_loading && !matches!(layout, Layout::Gallery { .. }) {
+    if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
         all.extend(page.opening.as_ref().map(|began| opening(actions, began, layout)));
     }
-    if let Some(scene) =
-        page.scene.as_ref().filter(|_| layout == Layout::Workbench || page.is_embedded)
-    {
+    if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         all.extend(
             scene.narration.as_ref().map(|story| narration(actions, story, scene.playback.playing)),
         );

@@ -5,7 +5,8 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use crate::actions::table::Action;
-use crate::actions::{use_actions, use_engine};
+use crate::actions::{site, use_actions, use_engine};
+use crate::model::page::PageEvent;
 use crate::model::sources::Source;
 use crate::words;
 
@@ -60,6 +61,33 @@ fn Functions(Props { of, room }: &Props) -> Html {
             within("div", "sources", html! { <>{ switch }{ for rows.map(row) }</> })
         }
     }
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct UpstreamProps {
+    pub(crate) names: Vec<String>,
+}
+
+/// Links to the functions that a lesson names, whether or not source links are enabled. A name that the table lacks stays
+/// text.
+#[component]
+pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
+    let (actions, table) = (use_actions(), use_state(Vec::new));
+    let loaded = table.setter();
+    use_effect_with((), move |()| {
+        wasm_bindgen_futures::spawn_local(async move {
+            match site::sources().await {
+                Ok(table) => loaded.set(table),
+                Err(why) => actions.dispatch(PageEvent::Refused(why)),
+            }
+        });
+    });
+    let link = |name: &String| {
+        let mut functions = table.iter().flat_map(|row| &row.functions);
+        let href = functions.find(|(own, _)| own == name).map(|(_, address)| address.clone());
+        html! { <a {href} target="_blank" rel="noreferrer"><code>{ name }</code></a> }
+    };
+    html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().map(link) }</p> }
 }
 
 fn links(row: &Source, most: usize) -> Html {

@@ -3,6 +3,7 @@
 use sim_view::{Color, Label, Outcome, WriteView};
 use yew::prelude::*;
 
+use crate::model::sentence::Reference;
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, shortened};
 
@@ -37,7 +38,7 @@ pub(crate) fn color_of(label: &Label, writes: &[WriteView]) -> Option<Color> {
 
 /// Draws a value on its color.
 pub(crate) fn pill(value: &str, color: Option<Color>) -> Html {
-    html! { <span class={classes!("pill", color.map(hue))}>{ short_value(value) }</span> }
+    html! { <span class={classes!("pill", color.map(hue))} data-name={Reference::Value(value).id()}>{ short_value(value) }</span> }
 }
 
 /// Draws a command within a line of text. A narrow place hides the part with the class `subject`.
@@ -71,15 +72,20 @@ pub(crate) fn halves(label: &Label) -> [String; 2] {
     }
 }
 
+/// Returns the name by which a story refers to a write.
+pub(crate) fn name_of(label: &Label) -> Option<String> {
+    if let Label::Put { value, .. } = label { Some(Reference::Value(value).id()) } else { None }
+}
+
 /// Draws a label as code.
 pub(crate) fn code(label: &Label) -> Html {
     let [first, second] = halves(label);
-    html! { <code><span>{ first }</span><span>{ second }</span></code> }
+    html! { <code data-name={name_of(label)}><span>{ first }</span><span>{ second }</span></code> }
 }
 
 /// Draws a followed write within a line of text.
 pub(crate) fn chip(write: &WriteView, is_unsynced: bool) -> Html {
-    html! { <code class={classes!("chip", hue(write.color), is_unsynced.then_some("unsynced"))}>{ halves(&write.label).concat() }</code> }
+    html! { <code class={classes!("chip", hue(write.color), is_unsynced.then_some("unsynced"))} data-name={name_of(&write.label)}>{ halves(&write.label).concat() }</code> }
 }
 
 /// Draws the result of a request, or that the client still waits.

@@ -11,9 +11,12 @@ use crate::actions::{
 };
 use crate::model::address::Address;
 use crate::model::card::Card;
+use crate::model::course::lessons;
 use crate::model::engine::WELCOMES;
-use crate::model::layout::Layout;
+use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent, Theme};
+use crate::model::scenarios::DRAFT;
+use crate::model::view_model::ViewModel;
 use crate::words::{self, EngineText};
 use web_protocol::{Other, StorageStatus};
 
@@ -29,12 +32,27 @@ pub(crate) struct Props {
     cluster: Option<String>,
     storage: Option<StorageStatus>,
     title: String,
+    /// The list that the open story belongs to, and its number in the course.
+    place: (Address, Option<String>),
+    kind: StoryKind,
     bugs: Rc<Vec<String>>,
-    /// Whether the address of this step is in the clipboard.
-    is_copied: bool,
     has_sources: bool,
     theme: Theme,
     possible: Possible,
+}
+
+#[derive(PartialEq)]
+struct StoryKind {
+    /// Whether it is the text in the editor.
+    is_draft: bool,
+    is_challenge: bool,
+    /// Whether the challenge is played without its bug.
+    is_fixed: bool,
+}
+
+fn lesson_number(page: &Page) -> Option<String> {
+    let (all, open) = page.scenarios.as_ref().zip(page.listed())?;
+    lessons(all).find(|(_, one)| one.name == open.name).map(|(number, _)| number)
 }
 
 impl Props {
@@ -46,12 +64,14 @@ impl Props {
                 .filter(|_| !page.reading.covers() && page.navigation.bare.is_some()),
             cluster: scene.map(|scene| cluster(scene.nodes.len())),
             storage: page.storage.clone(),
-            title: page
-                .narration()
-                .map(|story| words::story_title(&story.title))
-                .unwrap_or_default(),
+            title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
+            place: (story::list(page), lesson_number(page)),
+            kind: StoryKind {
+                is_draft: page.navigation.origin == Origin::Story(DRAFT.to_owned()),
+                is_challenge: page.challenge().is_some(),
+                is_fixed: page.challenge().is_some_and(|it| it.is_fixed),
+            },
             bugs: scene.map(|scene| scene.bugs.clone()).unwrap_or_default(),
-            is_copied: page.story.copied == Some(page.story.step),
             has_sources: page.sources.is_some(),
             theme: page.theme,
             possible: Possible::on(page),
@@ -62,42 +82,36 @@ impl Props {
 #[component]
 pub(crate) fn TopBar(props: &Props) -> Html {
     let (actions, engine) = (use_actions(), use_engine());
-    let stories = |class, word: Text| link(class, &Address::Gallery { shows_all: false }, word);
     let directory = (
         words::OPEN,
         actions.clicking(|actions| navigation::open(actions, Address::Directory(None))),
     );
     let (start, wide) = match props.layout {
-        Some(Layout::Story) => (
-            vec![
-                stories("back", words::TO_STORIES),
-                within("h1", "", &props.title),
-                badge(engine, &props.bugs),
-            ],
-            vec![
-                (words::TO_WORKBENCH, actions.clicking(navigation::open_workbench)),
-                (
-                    if props.is_copied { words::COPIED } else { words::COPY_LINK },
-                    actions.clicking(story::copy_link),
-                ),
-            ],
-        ),
+        Some(Layout::Story) => of_story(&actions, engine, props),
         Some(Layout::Workbench) => (
             vec![
                 within("h1", "only-heard", words::WORKBENCH),
                 cluster_menu(&actions, props),
-                stories("", words::STORIES),
+                link("", &Address::Course, words::COURSE),
                 badge(engine, &props.bugs),
             ],
             vec![directory, (words::SHARE, actions.running(Action::Share))],
         ),
         layout => {
-            let class = if matches!(layout, Some(Layout::Gallery { .. })) { "current" } else { "" };
+            let class = |is_current| if is_current { "current" } else { "" };
             (
-                [stories(class, words::STORIES), link("", &Address::Workbench, words::WORKBENCH)]
-                    .into_iter()
-                    .chain(manual("wide").filter(|_| layout.is_some()))
-                    .collect(),
+                [
+                    link(class(layout == Some(Layout::Course)), &Address::Course, words::COURSE),
+                    link(
+                        class(matches!(layout, Some(Layout::Gallery { .. }))),
+                        &Address::Gallery { shows_all: false },
+                        words::STORIES,
+                    ),
+                    link("", &Address::Workbench, words::WORKBENCH),
+                ]
+                .into_iter()
+                .chain(manual("wide").filter(|_| layout.is_some()))
+                .collect(),
                 vec![directory],
             )
         }
@@ -116,8 +130,52 @@ pub(crate) fn TopBar(props: &Props) -> Html {
     )
 }
 
+/// Returns the start of a story's bar, and its buttons.
+fn of_story(
+    actions: &Actions,
+    engine: &EngineText,
+    props: &Props,
+) -> (Vec<Html>, Vec<(Text, Callback<MouseEvent>)>) {
+    let ((list, number), kind) = (&props.place, &props.kind);
+    let start = vec![
+        link(
+            "back",
+            list,
+            if *list == Address::Course { words::TO_COURSE } else { words::TO_STORIES },
+        ),
+        html! { <h1>if let Some(number) = number { <span class="quiet wide">{ number }{ " " }</span> }{ &props.title }</h1> },
+        if kind.is_fixed {
+            within("span", "bug off", words::WITHOUT_THE_BUG)
+        } else {
+            badge(engine, &props.bugs)
+        },
+    ];
+    let buttons = [
+        kind.is_draft
+            .then(|| (words::EDIT_STORY, actions.changing(|| PageEvent::Open(Card::Editor)))),
+        (!kind.is_challenge)
+            .then(|| (words::TO_WORKBENCH, actions.clicking(navigation::open_workbench))),
+        Some((words::COPY_LINK, actions.clicking(story::copy_link))),
+    ];
+    (start, buttons.into_iter().flatten().collect())
+}
+
+/// Draws the bar of a frame in another page: the title, and a link to the same run in the web app.
+pub(crate) fn of_frame(page: &Page) -> Html {
+    let scene = page.scene.as_ref();
+    let hash =
+        page.address().filter(|it| matches!(it, Address::Story { .. })).map(|it| it.to_string());
+    html! {
+        <header class="top framed" key="top">
+            if let Some(title) = scene.and_then(ViewModel::title) { <h1>{ words::story_title(title) }</h1> }
+            { scene.map(|scene| badge(EngineText::of(page.engine), &scene.bugs)) }
+            <a class="brand" href={browser::full_address(hash)} target="_blank" title={words::FULL_PAGE.spoken()}>{ mark() }{ words::NAME }{ " ↗" }</a>
+        </header>
+    }
+}
+
 /// Draws the badge of the injected bugs, if there are any.
-pub(crate) fn badge(engine: &EngineText, bugs: &[String]) -> Html {
+fn badge(engine: &EngineText, bugs: &[String]) -> Html {
     html! {
         if !bugs.is_empty() {
             <span class="bug" title={words::bug_title(engine)}>{ words::INJECTED_BUG }<code>{ words::COLON }{ words::list(bugs) }</code></span>

@@ -11,8 +11,6 @@ use super::quantity::count;
 pub(crate) const WORKBENCH: Text = text!("Workbench");
 pub(crate) const TO_WORKBENCH: Text = text!("Open in workbench");
 pub(crate) const COPY_LINK: Text = text!("Copy link");
-pub(crate) const COPY_ADDRESS: Text =
-    text!("This browser does not let the page copy. Copy the link from the address bar.");
 pub(crate) const MORE: Text = text!("More");
 pub(crate) const MORE_SERVER: Text = text!("More server actions");
 pub(crate) const OPEN_SERVER_DISK: Text = text!("Open data directory");

@@ -55,6 +55,10 @@ pub(crate) fn disks(holders: usize, voters: usize) -> String {
     said!("disks" => "{holders} of {voters}")
 }
 
+pub(crate) fn majority(is_reached: bool) -> Text {
+    if is_reached { text!("disks" => "majority") } else { text!("disks" => "no majority") }
+}
+
 /// Predicts whether a server could win an election, from the votes that its log earns and those that can reach it.
 /// Returns the result, a label and the reason.
 pub(crate) fn election(

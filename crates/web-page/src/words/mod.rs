@@ -10,6 +10,7 @@ macro_rules! said {
 }
 
 mod actions;
+mod course;
 mod directory;
 mod engine;
 mod ensemble;
@@ -43,6 +44,7 @@ use crate::model::trail::{Passed, StepStatus, WriteStep};
 use web_protocol::BranchView;
 
 pub(crate) use actions::*;
+pub(crate) use course::*;
 pub(crate) use directory::*;
 pub(crate) use engine::{
     EngineText, FLIPPED_SAMPLE, FORMS, GREETINGS, HEADLINE, INTRODUCTION, KUBERNETES_FOLDER,

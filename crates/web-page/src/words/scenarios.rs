@@ -23,6 +23,12 @@ pub(crate) const AS_TEXT: Text = text!("Edit as a scenario");
 pub(crate) const TEXT_SAYS: Text = text!(
     "This scenario has every action of the run. Edit it and run it again. The same text gives the same run on any machine."
 );
+pub(crate) const STORY_GUIDE: (Text, &str) =
+    (text!("Write a lesson or a challenge"), "docs/guides/write-a-lesson.html");
+/// The site's templates, by name.
+pub(crate) const TEMPLATES: [(&str, Text); 2] =
+    [("my-lesson", text!("New lesson")), ("my-challenge", text!("New challenge"))];
+pub(crate) const REPLACE_DRAFT: Text = text!("Replace your text?");
 pub(crate) const TEXT_WAIT: Text = text!("Generating the scenario…");
 pub(crate) const TEXT_RUN: Text = text!("a button" => "Run");
 pub(crate) const TEXT_TO_HERE: Text = text!("Run to here");
@@ -229,8 +235,10 @@ mod tests {
     #[test]
     fn a_scenario_with_a_bug_is_told_without_it_too() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/scenarios");
-        for entry in std::fs::read_dir(folder).expect("the folder is there") {
-            let path = entry.expect("it can be listed").path();
+        let folders = [folder.to_owned(), format!("{folder}/challenge")];
+        let entries = folders.iter().flat_map(|it| std::fs::read_dir(it).expect("it is there"));
+        let paths = entries.map(|entry| entry.expect("it can be listed").path());
+        for path in paths.filter(|path| path.is_file()) {
             let text = std::fs::read_to_string(&path).expect("it is text");
             let parsed = sim::Scenario::parse(&text).expect("it is tested elsewhere");
             let scenario = Scenario::of("group", "name", &text);

@@ -72,8 +72,8 @@ impl RunReport {
     /// Describes a run.
     pub(crate) fn of(SharedRun { engine, version, scene }: &SharedRun) -> RunReport {
         let Some(scene) = scene else { return RunReport::default() };
-        let title = match &scene.narration {
-            Some(told) => super::story_title(&told.title),
+        let title = match scene.title() {
+            Some(title) => super::story_title(title),
             None => EngineText::of(engine).cluster(version.as_deref(), scene.nodes.len()),
         };
         let broken = firsts(&scene.violations).map(|(one, _)| {
@@ -113,7 +113,7 @@ pub(crate) fn frame(RunReport { title, .. }: &RunReport, address: &str) -> Strin
     let code = |sign| format!("&#{};", u32::from(sign));
     let html = |text: &str| escaped(text, "&<>\"'", code);
     format!(
-        r#"<iframe src="{}" title="{}" width="960" height="600" loading="lazy"></iframe>"#,
+        r#"<iframe src="{}" title="{}" width="100%" height="680" loading="lazy"></iframe>"#,
         html(&embedded(address)),
         html(title)
     )
@@ -170,7 +170,7 @@ mod tests {
         assert_eq!(
             frame(&odd, address),
             "<iframe src=\"https://lab.example/a(1)/?x=1&#38;embed=1#s1=abc\" \
-             title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"960\" height=\"600\" loading=\"lazy\"></iframe>"
+             title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"100%\" height=\"680\" loading=\"lazy\"></iframe>"
         );
     }
 

@@ -2,10 +2,13 @@
 
 use phrase::{Phrase, Text, say, text};
 
+use sim_view::Node;
+
 use super::{SLOT, story};
 
-pub(crate) const STORIES: Text = text!("Stories");
-pub(crate) const TO_STORIES: Text = text!("‹ Stories");
+pub(crate) const STORIES: Text = text!("Library");
+pub(crate) const TO_STORIES: Text = text!("‹ Library");
+pub(crate) const WRITE_STORY: Text = text!("Write a story");
 pub(crate) const STORIES_TEXT: Text =
     text!("Short guided runs on a simulated cluster. You can take control at any step.");
 pub(crate) const FEATURED: Text = text!("Featured");
@@ -40,6 +43,11 @@ pub(crate) const STORY_BACK: Text = text!("in a story" => "Back");
 pub(crate) const STORY_BACK_HELP: Text = text!("previous step of a story");
 pub(crate) const STORY_NEXT_HELP: Text = text!("next step of a story");
 pub(crate) const STORY_OVER: Text = text!("The story ends here.");
+pub(crate) const AGAIN: Text = text!("a story" => "Again");
+pub(crate) const DO_IT: Text = text!("Do it for me");
+pub(crate) const EDIT_STORY: Text = text!("a story" => "Edit");
+pub(crate) const UPSTREAM: Text = text!("In the source:");
+pub(crate) const STEPS: Text = text!("of a story" => "Steps");
 pub(crate) const SKIP: Text = text!("Skip");
 /// Follows the answer to a question that has no right answer.
 pub(crate) const SEE_NEXT: Text = text!("The next step shows what happens.");
@@ -55,6 +63,56 @@ pub(crate) fn judged(is_right: bool, right: &str) -> String {
     } else {
         said!("Not quite. The answer is “{}”.", story(right))
     }
+}
+
+/// Precedes the reason for the user's answer.
+pub(crate) fn verdict_on_answer(is_right: bool) -> Text {
+    if is_right { text!("Correct.") } else { text!("Not quite.") }
+}
+
+fn click_verb(command: &str) -> Text {
+    match command {
+        "crash" => text!("a server" => "crash"),
+        "kill" => text!("a server" => "kill"),
+        "restart" => text!("a server" => "restart"),
+        "isolate" => text!("a server" => "isolate"),
+        "pause" => text!("a server" => "pause"),
+        _ => text!("a server" => "resume"),
+    }
+}
+
+/// Points at the server that a step asks the user to click.
+pub(crate) fn click_to(command: &str) -> String {
+    said!("Click to {}", click_verb(command))
+}
+
+pub(crate) fn missed(clicked: Node, wanted: Node, command: &str) -> String {
+    said!("That is {clicked}. Click {wanted} to {} it.", click_verb(command))
+}
+
+/// Returns the label of a step that introduces a word. A translated sentence has its own word between asterisks.
+pub(crate) fn introduced<'a>(word: &'a str, sentence: &'a str) -> &'a str {
+    Some(story(sentence))
+        .filter(|own| *own != sentence)
+        .and_then(|own| own.split('*').nth(1))
+        .unwrap_or(word)
+}
+
+/// The nouns that name something in the picture.
+pub(crate) const CLIENT_NOUN: Text = text!("noun in a story" => "client");
+pub(crate) const ENTRY_NOUN: Text = text!("noun in a story" => "entry");
+
+pub(crate) fn term_noun(is_ensemble: bool) -> Text {
+    if is_ensemble {
+        text!("noun in a story" => "epoch")
+    } else {
+        text!("noun in a story" => "term")
+    }
+}
+
+/// Says where an engine keeps its values, when two engines are shown side by side.
+pub(crate) fn keeps_values(is_in_memory: bool) -> Text {
+    if is_in_memory { text!("keeps values in memory") } else { text!("keeps values on disk") }
 }
 
 /// Names the button that runs the command in the [`SLOT`].

@@ -22,10 +22,11 @@ pub(crate) const TIMER_LABEL: [Text; 2] =
 pub(crate) const MESSAGES_LABEL: [Text; 2] = [text!("Messages"), text!("H: heartbeat, A: append")];
 
 /// Entry points: their kind, their title and what they show.
+pub(crate) const FIRST_LESSON: &str = "one-server";
 pub(crate) const TO_STORY: [Text; 3] = [
-    text!("Story · 2 min"),
-    text!("Follow a leader failover"),
-    text!("The leader crashes under load. See who takes over, one step at a time."),
+    text!("Course · 20 lessons"),
+    text!("Start the course"),
+    text!("From one server and one value to elections, crashes and compaction."),
 ];
 pub(crate) const TO_BROKEN: [Text; 3] = [
     text!("Injected bug · 2 min"),

@@ -52,6 +52,9 @@ impl Run {
         let mut view: View = self.viewer.view(self.timeline.shown(), &self.query);
         view.cluster.now_ns = self.clock_ns();
         view.cluster.narration = self.shown().narrate(self.clock_ns(), &self.guesses);
+        if let Some(game) = self.game() {
+            game.attempt.show(&mut view);
+        }
         view.whole_trail = self.whole_trail(view.trail.as_ref());
         // A story must not give away what comes next.
         if view.diagram.is_some() && self.timeline.is_earlier() && view.cluster.narration.is_none()
@@ -157,6 +160,7 @@ impl Run {
     /// Makes the next frame and the next news complete, for a UI that has shown another run.
     pub fn forget_what_was_told(&mut self) {
         (self.viewer, self.told) = (Viewer::new(), None);
+        self.viewer.follow(self.game.as_ref().and_then(|game| game.attempt.key.as_deref()));
         self.journal.forget_what_was_told();
     }
 
@@ -186,7 +190,10 @@ impl Run {
                 say!("it cannot be replayed from its actions alone, and a link carries no disks");
             return Err(Refusal::NotPossible { message });
         }
-        Link::new(self.world().recorded(), event, Some(fingerprint), view)
+        // The moves of a challenge say where its link opens.
+        let (event, fingerprint) =
+            if self.game().is_some() { (0, None) } else { (event, Some(fingerprint)) };
+        Link::new(self.scenario(), event, fingerprint, view)
             .encode()
             .map_err(|error| Refusal::Link { message: error.say() })
     }

@@ -6,6 +6,8 @@
 //! | `playback` | play, pause, story stops and questions; one turn of the worker |
 //! | `seek` | seeking to another point in time |
 //! | `story` | going to a story step, immediately or animated |
+//! | `pace` | the speeds of an animation |
+//! | `challenge` | the moves of a challenge |
 //! | `script` | console lines for the commands of a scenario or link |
 //! | `console` | console lines, actions and their pending responses |
 //! | `follow` | mirroring a live cluster |
@@ -13,10 +15,12 @@
 //! | `frame` | frames and links |
 
 mod branches;
+mod challenge;
 mod console;
 mod follow;
 mod frame;
 mod mode;
+mod pace;
 mod playback;
 mod script;
 mod seek;
@@ -33,12 +37,14 @@ use sim::world::{Guess, World};
 
 pub use self::console::{syntax, usages};
 pub use self::frame::{MOMENT_MAX, captioned};
+pub use self::story::story_step;
 
 use self::branches::TimelineVersion;
+use self::challenge::Game;
 use self::console::Ask;
 use self::mode::{Mode, Until};
+use self::pace::Animation;
 use self::script::Script;
-use self::story::Animation;
 use super::journal::Journal;
 use super::live::Live;
 use super::playhead::Playhead;
@@ -68,8 +74,10 @@ pub struct Run {
     after_question: Until,
     /// The user's answers to the scenario's questions, up to the displayed point in time.
     guesses: Vec<Guess>,
-    /// Set while a story step is being animated.
+    /// Set while a story step or a move is being animated.
     animation: Option<Animation>,
+    /// Set if the run is an attempt at a challenge.
+    game: Option<Box<Game>>,
     /// Set if the console shows the commands of the run's scenario.
     script: Option<Script>,
     asks: Vec<Ask>,
@@ -96,6 +104,7 @@ impl Run {
             at_newest: None,
             after_question: Until::Stop,
             animation: None,
+            game: None,
             script: None,
             asks: Vec::new(),
             guesses: Vec::new(),

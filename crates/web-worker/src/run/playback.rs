@@ -4,6 +4,7 @@
 //! worker.
 
 use super::mode::{Mode, Play, Until};
+use super::pace::Animation;
 use super::{Reply, Run};
 use web_protocol::Speed;
 
@@ -14,7 +15,7 @@ const EVENTS_PER_LOOK: u32 = 16;
 const RECALLED_A_TURN: u32 = 64;
 
 /// The speedup for idle periods on the way to a stop.
-pub(super) const QUIET_PACE: u32 = 10;
+const QUIET_PACE: u32 = 10;
 
 impl Run {
     /// Whether a turn would do anything.
@@ -107,10 +108,14 @@ impl Run {
         let to_stop = play.until == Until::Stop;
         let stop_ns = self.shown().next_stop_ns(self.clock_ns()).filter(|_| to_stop);
         let live_ns = self.live.as_ref().map(|live| live.until_ns);
-        let end_ns = self.question_ns().into_iter().chain(stop_ns).chain(live_ns).min();
+        let turn_ns = self.animation.as_ref().and_then(Animation::end_ns);
+        let end_ns = [self.question_ns(), stop_ns, live_ns, turn_ns].into_iter().flatten().min();
         let is_quick = self.can_hurry(to_stop);
         self.mode = Mode::Playing(Play { is_quick, ..play });
-        if is_quick && !to_stop {
+        if let Some(animation) = &self.animation {
+            self.playhead.set_speed(animation.speed(is_quick));
+            self.playhead.advance(elapsed_ns);
+        } else if is_quick && !to_stop {
             self.playhead.advance_in_real_time(elapsed_ns);
         } else {
             (0..if is_quick { QUIET_PACE } else { 1 })

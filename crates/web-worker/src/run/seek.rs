@@ -105,14 +105,19 @@ impl Run {
     /// Ends the seek if its goal is reached or nothing more is due, and returns the answer to its request.
     pub(super) fn arrive(&mut self, finished: bool) -> Option<Reply> {
         let goal = self.mode.goal().filter(|goal| finished || !self.is_ahead(goal))?;
+        let moment = goal.moment.clone();
         if let Some(at_ns) = self.question_before(goal) {
             self.playhead.move_to(at_ns);
             self.after_question = Until::Stop;
         }
-        if let Wanted::Stop(number) = goal.moment
+        if let Wanted::Stop(number) = moment
             && let Some(at_ns) = self.shown().stop_ns(number)
         {
             self.playhead.move_to(at_ns);
+        }
+        // A turn of a challenge ends at its time, not at its last event.
+        if let (Wanted::Time(at_ns), Some(_)) = (&moment, &self.game) {
+            self.playhead.move_to(*at_ns);
         }
         self.mode.end_seek().map(|id| (id, Ok(Answer::Done)))
     }

@@ -1,31 +1,17 @@
-//! Goes to a story step, either immediately or with an animation of two to five seconds.
+//! Goes to a story step, either immediately or with an animation.
 //!
-//! An animation first skips to the time of the step's `meanwhile` line. A copy of the world then runs ahead to measure
-//! the remaining virtual time, which determines the speed. A step without that line is reached immediately.
+//! An animation first skips to the time of the step's `meanwhile` line, if it has one.
 
+use sim::scenario::Scenario;
 use sim::timeline::Wanted;
-use sim::world::World;
+use sim::view::Query;
 
-use super::Run;
-use super::mode::Until;
-use super::playback::QUIET_PACE;
-use web_protocol::Speed;
+use super::pace::Destination;
+use super::{Run, syntax};
+use web_protocol::{Answer, Refusal};
 
-/// The planned duration of an animation is long enough to read its sentence and short enough for a lecture.
-const SHORTEST_NS: u64 = 2_500_000_000;
-const LONGEST_NS: u64 = 3_800_000_000;
-/// Real time after which an animation jumps to its end, on a machine that cannot keep the speed.
-const DEADLINE_NS: u64 = 4_600_000_000;
-/// Maximum number of events to measure. Measuring blocks the worker, so longer steps are not animated.
-const EVENTS_MAX: u32 = 50_000;
-
-/// A step animation in progress.
-pub(super) struct Animation {
-    number: usize,
-    /// Real time until the deadline.
-    left_ns: u64,
-    speed_before: Speed,
-}
+/// The most events on the way to a step of a story that is not open. They run in one turn of the worker.
+const EVENTS_MAX: u64 = 200_000;
 
 impl Run {
     /// Goes to a step, counted from 1. Its question is open again, and earlier questions are skipped.
@@ -35,63 +21,41 @@ impl Run {
         self.guesses = (0..number - 1).map(|place| (place, None)).collect();
         let clock_ns = self.clock_ns();
         let is_next = is_animated && self.shown().stops(clock_ns) + 1 == number;
-        let from_ns = self.shown().meanwhile_ns(number).filter(|_| is_next);
-        let way = from_ns.map(|from_ns| from_ns.max(clock_ns));
-        let way = way.and_then(|from_ns| Some((from_ns, length(self.shown(), number, from_ns)?)));
-        let Some((from_ns, length_ns)) = way else {
+        // The first step of a lesson is its starting position.
+        let from_ns = self.shown().meanwhile_ns(number).or((number > 1).then_some(0));
+        let from_ns = from_ns.filter(|_| is_next).map(|from_ns| from_ns.max(clock_ns));
+        if !from_ns.is_some_and(|from_ns| self.animate_to(Destination::Step(number), from_ns)) {
             self.look_for(None, Wanted::Stop(number));
-            return;
-        };
-        self.end_animation();
-        if from_ns > clock_ns {
-            self.look_for(None, Wanted::Time(from_ns - 1));
-        }
-        let speed_before = self.playhead.speed();
-        self.animation = Some(Animation { number, left_ns: DEADLINE_NS, speed_before });
-        self.playhead.set_speed(speed(length_ns));
-        self.mode.set(Some(Until::Stop));
-    }
-
-    /// Ends the animation after a turn if it has arrived or its time is up.
-    pub(super) fn animate(&mut self, elapsed_ns: u64) {
-        let Some(animation) = &mut self.animation else { return };
-        animation.left_ns = animation.left_ns.saturating_sub(elapsed_ns);
-        let Animation { number, left_ns, .. } = *animation;
-        if !self.mode.is_playing() {
-            self.end_animation();
-        } else if left_ns == 0 {
-            self.go_to_step(number, false);
         }
     }
 
-    pub(super) fn end_animation(&mut self) {
-        if let Some(animation) = self.animation.take() {
-            self.playhead.set_speed(animation.speed_before);
-        }
+    /// Finds the step that a line of the scenario belongs to.
+    pub fn step_at_line(&self, line: u32) -> Answer {
+        let step = u32::try_from(self.world().step_at_line(line)).ok();
+        Answer::Step(step.filter(|_| self.is_told()))
+    }
+
+    /// Whether the run is a story or a challenge.
+    pub fn is_told(&self) -> bool {
+        self.game().is_some() || self.world().narration().is_some()
     }
 }
 
-/// Measures the virtual time from `from_ns` to a step, with quiet time shortened as playback shortens it.
-fn length(world: &World, number: usize, mut from_ns: u64) -> Option<u64> {
-    let (mut world, mut length_ns) = (world.clone(), 0);
-    for _ in 0..EVENTS_MAX {
-        let pace = if world.is_quiet() { u64::from(QUIET_PACE) } else { 1 };
-        let is_last = !world.is_before_stop(number);
-        let until_ns = if is_last { world.stop_ns(number) } else { world.next_event_ns() }?;
-        length_ns += until_ns.saturating_sub(from_ns) / pace;
-        from_ns = from_ns.max(until_ns);
-        if is_last {
-            return (length_ns > 0).then_some(length_ns);
+/// Returns the Storage picture at a step of a story.
+pub fn story_step(text: &str, number: u32) -> Result<Answer, Refusal> {
+    let mut run = Run::of_scenario(&Scenario::parse(text).map_err(|error| syntax(&error))?);
+    while run.shown().is_before_stop(number as usize) && run.shown().event() < EVENTS_MAX {
+        if run.timeline.step().is_none() {
+            break;
         }
-        world.step();
     }
-    None
-}
-
-/// Returns the default speed, or the nearest speed at which this much virtual time fits the duration limits.
-fn speed(length_ns: u64) -> Speed {
-    let real_ns =
-        length_ns.saturating_mul(Speed::DEFAULT.den.into()).clamp(SHORTEST_NS, LONGEST_NS);
-    let microseconds = |ns: u64| u32::try_from(ns.div_ceil(1_000)).unwrap_or(u32::MAX);
-    Speed { num: microseconds(length_ns), den: microseconds(real_ns) }
+    let at_ns = run.shown().stop_ns(number as usize);
+    let step = at_ns.and_then(|at_ns| run.shown().narrate(at_ns, &[]));
+    let message = || phrase::say!("the story does not reach step {number}");
+    let step = step.ok_or_else(|| Refusal::NotPossible { message: message() })?;
+    let node = step.look.as_ref().map(|look| look.node);
+    let query = Query { node, has_storage: true, stage: step.staging.stage, ..Query::default() };
+    let mut view = run.viewer.view(run.timeline.shown(), &query);
+    view.cluster.narration = Some(step);
+    Ok(Answer::View(Box::new(view)))
 }

@@ -50,9 +50,9 @@ fn stamp(records: &Records) -> Stamp {
 impl Shell {
     pub(super) async fn hello(self: &Rc<Self>, link: Option<String>) -> Result<Answer, Refusal> {
         if let Some(link) = link.filter(|link| link.len() > 1) {
-            match read_link(&link) {
-                Ok(link) => {
-                    self.visit(&link).await;
+            match open_link(&link) {
+                Ok((run, link)) => {
+                    self.visit(run, &link).await;
                     return Ok(Answer::Done);
                 }
                 Err(error) => {
@@ -79,14 +79,14 @@ impl Shell {
         let first = text.split_whitespace().next().unwrap_or_default();
         let is_link = first.contains("#s1=") || text.trim() == first && first.contains('#');
         if is_link {
-            let link =
-                read_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
+            let (run, link) =
+                open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.park().await;
-            self.visit(&link).await;
+            self.visit(run, &link).await;
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
+            let run = Run::open(&scenario).map_err(|message| Refusal::NotPossible { message })?;
             self.park().await;
-            let run = Run::of_scenario(&scenario);
             self.stage(Session::in_memory(run, MemoryReason::Visiting), Opening::Scenario);
         }
         Ok(Answer::Done)
@@ -139,9 +139,11 @@ impl Shell {
     }
 
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
-    pub(super) async fn visit(self: &Rc<Self>, link: &Link) {
-        let mut run = Run::of_scenario(&link.scenario);
-        run.travel(None, link.moment);
+    pub(super) async fn visit(self: &Rc<Self>, mut run: Run, link: &Link) {
+        if link.scenario.challenge.is_none() {
+            run.travel(None, link.moment);
+        }
+        let is_told = run.is_told();
         self.put(Session::in_memory(run, MemoryReason::Visiting));
         while self.is_travelling() && !self.is_another_wanted() {
             self.turn();
@@ -152,13 +154,23 @@ impl Shell {
         let differs =
             !self.is_travelling() && link.fingerprint.is_some_and(|shared| Some(shared) != found);
         let mut caption = Caption::decode(&link.view);
-        if link.view.is_empty() {
-            // `quorarium link` adds no caption.
+        if link.view.is_empty() && !is_told {
+            // `quorarium link` adds no caption. A story shows its title anyway.
             caption = Caption::titled(link.scenario.title().unwrap_or_default());
         }
-        if let Some(session) = self.session.borrow_mut().as_mut().filter(|_| caption.plays) {
+        if let Some(session) = self
+            .session
+            .borrow_mut()
+            .as_mut()
+            .filter(|_| caption.plays && link.scenario.challenge.is_none())
+        {
             session.run_mut().travel(None, 0);
             session.run_mut().play(None);
+        }
+        // Several steps can share an event.
+        let step = caption.step().filter(|_| !caption.plays);
+        if let Some((session, step)) = self.session.borrow_mut().as_mut().zip(step) {
+            session.run_mut().go_to_step(step, false);
         }
         self.staged(Opening::Link { differs, caption });
     }
@@ -524,16 +536,18 @@ fn fresh_session(welcome: &str) -> Session {
     Session::kept(Run::new(world, true), keeper)
 }
 
-fn read_link(text: &str) -> Result<Link, LinkRefusal> {
+fn open_link(text: &str) -> Result<(Run, Link), LinkRefusal> {
     let link = Link::decode(text)?;
     if link.moment > MOMENT_MAX {
         return Err(LinkRefusal::TooLate(link.moment));
     }
-    Ok(link)
+    Ok((Run::open(&link.scenario).map_err(LinkRefusal::Challenge)?, link))
 }
 
 #[derive(Debug, thiserror::Error, Say)]
 enum LinkRefusal {
+    #[say("{0}")]
+    Challenge(Phrase),
     #[say("{0}")]
     Decode(#[from] LinkError),
     #[say("the link's moment is event {0}, at most {MOMENT_MAX} events are replayed")]

@@ -20,7 +20,7 @@ pub(super) fn write(spec: &ClusterSpec, node: Node, disk: &mut Disk) {
     let own = spec.logs.iter().find(|log| log.node == node);
     let terms = own.into_iter().flat_map(|log| &log.terms);
     let entries: Vec<Entry> = (1..).zip(terms).map(|(place, term)| entry(place, *term)).collect();
-    let last = spec.logs.iter().filter_map(|log| log.terms.last()).max();
+    let last = spec.logs.iter().filter_map(|log| log.term.as_ref().or(log.terms.last())).max();
     let term = last.map_or(FOUNDATION.term, |term| u64::from(*term));
     write_past(&founder(spec, node), disk, &entries, term).expect("a new disk works and has room");
 }

@@ -10,6 +10,7 @@ use yew::prelude::*;
 
 use crate::actions::scenarios::fetch_text;
 use crate::actions::{Actions, browser, use_actions};
+use crate::model::address::Address;
 use crate::model::card::Share;
 use crate::model::page::PageEvent;
 use crate::panels::glyph::drawn;
@@ -19,6 +20,11 @@ use web_protocol::{Answer, Caption, Command};
 
 /// Draws the link and its formats, or the error.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
+    if let Share::Made { hash, copied, run } = share
+        && !is_link(hash)
+    {
+        return html! { <Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /> };
+    }
     let inside = match share {
         Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT.html() }</p> },
         Share::Refused(why) => {
@@ -39,6 +45,11 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
             <div class="choices"><button onclick={save}>{ words::SAVE.html() }</button></div>
         </>
     }
+}
+
+/// Whether a fragment carries a run. The address of a story has no caption, and there is no run to save.
+fn is_link(hash: &str) -> bool {
+    matches!(Address::parse(hash), Address::Link(_))
 }
 
 /// A format for sharing.
@@ -125,8 +136,8 @@ fn Shared(props: &Props) -> Html {
     };
     html! {
         <>
-            { caption(&actions, &link) }
-            <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().map(choice) }</div>
+            if is_link(&props.hash) { { caption(&actions, &link) } }
+            <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().filter(|(one, _)| *one != Form::Issue || is_link(&props.hash)).map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
                 <button class="strong" onclick={copy.reform(drop)}>{ if is_copied { words::COPIED.html() } else { words::COPY.html() } }</button>

@@ -1,17 +1,18 @@
-//! The actions on the selected server, next to that server, and the button that heals a partition.
+//! The actions on the selected server, next to that server, the button that heals a partition, and the click that a lesson
+//! asks for.
 
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::actions::table::Action;
-use crate::actions::{Actions, browser, use_actions};
+use crate::actions::{Actions, browser, story, use_actions};
 use crate::panels::menu::{action_button, action_item, item, menu};
 use crate::panels::text::within;
 use crate::words;
 use sim_view::Node;
 
 use super::Controls;
-use super::geometry::Point;
+use super::geometry::{Point, px};
 use super::ring::Ring;
 
 pub(super) fn acts(actions: &Actions, ring: &Ring, selected: Node, controls: &Controls) -> Html {
@@ -42,6 +43,19 @@ pub(super) fn acts(actions: &Actions, ring: &Ring, selected: Node, controls: &Co
             }
         </>
     }
+}
+
+/// Draws a pulsing ring around the server that a step asks the user to click.
+pub(super) fn target(ring: &Ring, node: Node) -> Html {
+    let Point { x, y } = ring.places.get(node.index()).copied().unwrap_or_default();
+    html! { <circle class="target" cx={px(x)} cy={px(y)} r={px(ring.radius + 11.0)} /> }
+}
+
+/// Says what a click on that server does, and does it too.
+pub(super) fn tip(actions: &Actions, ring: &Ring, node: Node, command: &str) -> Html {
+    let (label, onclick) =
+        (words::click_to(command), actions.clicking(move |actions| story::clicked(actions, node)));
+    html! { <Placed class="tip" label={node.to_string()} at={ring.share(ring.tip(node))}><button class="strong" {onclick}>{ label }</button></Placed> }
 }
 
 #[derive(Properties, PartialEq)]

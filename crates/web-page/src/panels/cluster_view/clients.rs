@@ -3,6 +3,7 @@
 use sim_view::{Annotations, ClientView, Color, Label, Party, Reply, Tally, WriteView};
 use yew::prelude::*;
 
+use crate::model::sentence::Reference;
 use crate::model::view_model::Part;
 use crate::panels::text::ToHtml as _;
 use crate::panels::tile::{color_of, ems, halves, hue, short_value};
@@ -16,7 +17,7 @@ use super::seats::{TINY_CARD, VOTE, VOTERS_MAX};
 pub(super) fn pill(text: &str, color: Option<Color>, (x, y): (f64, f64), font: f64) -> Html {
     let (width, height) = (pill_width(text, font), font * 1.4);
     html! {
-        <g class={classes!("value", color.map(hue))} transform={format!("translate({} {})", px(x), px(y))}>
+        <g class={classes!("value", color.map(hue))} data-name={Reference::Value(text).id()} transform={format!("translate({} {})", px(x), px(y))}>
             <rect x={px(-width / 2.0)} y={px(-height / 2.0)} width={px(width)} height={px(height)} rx={px(height / 2.0)} />
             <text font-size={px(font)}>{ text }</text>
         </g>
@@ -57,7 +58,7 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
     };
     let [left, top] = [-width / 2.0, -height / 2.0].map(px);
     html! {
-        <g class="client-card" font-size={px(font)} data-server={view.node.map(|node| node.to_string())}
+        <g class="client-card" data-name="client" font-size={px(font)} data-server={view.node.map(|node| node.to_string())}
             transform={format!("translate({} {})", px(area.middle.x), px(area.middle.y))}>
             <rect class="sheet" x={left.clone()} y={top.clone()} width={px(width)} height={px(height)} rx="8" />
             if !is_tiny {

@@ -17,12 +17,12 @@ mod seats;
 use std::rc::Rc;
 
 use ordered::Set;
-use sim_view::{Annotations, MessageCard, MessageView, Node, NodeView, Tally};
+use sim_view::{Annotations, MessageCard, MessageView, Node, NodeView, Staging, Tally};
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::table::Possible;
-use crate::actions::{Actions, navigation, use_actions, use_engine};
+use crate::actions::{Actions, navigation, story, use_actions, use_engine};
 use crate::model::page::PageEvent;
 use crate::model::view_model::{Part, ViewModel};
 use crate::words;
@@ -32,7 +32,7 @@ use links::Links;
 use motion::SharedMotion;
 use moving::{Moving, picking};
 use node::ServerDisc;
-use ring::{Detail, Ring};
+use ring::{Detail, Ring, Style};
 use seats::Wanted;
 
 /// What the view is for, which decides what can be done in it.
@@ -40,8 +40,10 @@ use seats::Wanted;
 pub(crate) enum Purpose {
     /// Servers have actions, and a click selects a message.
     Work(Box<Controls>),
-    /// A click selects a server or a message.
-    Story,
+    /// A click selects a server or a message, or does what the step asks for.
+    Story(Box<Staging>),
+    /// A click selects a server.
+    Challenge,
     /// A click on a server opens the workbench.
     Welcome { has_labels: bool },
     /// One of two runs: nothing can be selected.
@@ -72,11 +74,17 @@ pub(crate) struct Props {
 
 /// With more servers than this, everything is drawn smaller.
 const MANY: usize = 9;
+/// A story with at most this many servers draws them larger.
+const FEW: usize = 5;
 
 #[component]
 pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let (actions, engine, place) = (use_actions(), use_engine(), use_node_ref());
-    let (Props { scene, purpose, selected, .. }, extent) = (props, use_extent(&place));
+    let Props { scene, purpose, selected, .. } = props;
+    let is_shown = matches!(purpose, Purpose::Story(_) | Purpose::Challenge);
+    let extent = use_extent(&place, is_shown && scene.nodes.len() <= FEW);
+    let staging = if let Purpose::Story(staging) = purpose { Some(&**staging) } else { None };
+    let has = |part: &str| staging.is_none_or(|it| !it.hide.iter().any(|hidden| hidden == part));
     let controls = if let Purpose::Work(controls) = purpose { Some(&**controls) } else { None };
     let Annotations { clients, tallies, .. } = &*scene.annotations;
     let has_labels = *purpose == Purpose::Welcome { has_labels: true };
@@ -85,15 +93,24 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
         // Welcome's labels take the place of the votes.
         tallies: tallies
             .iter()
-            .filter(|_| !has_labels)
+            .filter(|_| !has_labels && has("vote"))
             .map(|one| (one.candidate, one.votes.len()))
             .collect(),
     };
-    let shape = (scene.nodes.len(), scene.groups.clone(), extent, controls.is_some(), wanted);
-    let ring = use_memo(shape, |(servers, groups, extent, has_toolbar, wanted)| {
-        Ring::new(*servers, groups, *extent, *has_toolbar).seat_all(wanted)
+    let is_brief =
+        controls.is_none() && !engine.facts.is_ensemble() && *purpose != Purpose::Challenge;
+    let style = if controls.is_some() {
+        Style::Toolbar
+    } else if is_shown {
+        Style::Large { is_brief }
+    } else {
+        Style::Plain
+    };
+    let shape = (scene.nodes.len(), scene.groups.clone(), extent, style, wanted);
+    let ring = use_memo(shape, |(servers, groups, extent, style, wanted)| {
+        Ring::new(*servers, groups, *extent, *style).seat_all(wanted)
     });
-    let is_brief = controls.is_none() && !engine.facts.is_ensemble() && ring.detail == Detail::Full;
+    let is_brief = is_brief && ring.detail == Detail::Full;
     let detail = if is_brief { Detail::Short } else { ring.detail };
     let still = use_state(SharedMotion::default);
     let class = classes!(
@@ -105,6 +122,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let card = props.card.as_ref().filter(|card| {
         (card.hop.sent_ns..=card.hop.ends_ns).contains(&scene.now_ns) || flight.is_some()
     });
+    let click = staging.and_then(|it| it.click.as_ref());
     let part = |tally: &Tally| scene.node(tally.candidate).map_or(Part::Candidate, Part::of);
     html! {
         <section class="stage" aria-label={(*purpose != Purpose::Picture).then(|| words::STAGE.spoken())}>
@@ -116,14 +134,16 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                 if let Some(card) = card { { message::arrow(&ring, card, flight.is_some()) } }
                 { links::votes(&ring, &scene.nodes) }
                 { external_clients::guests(&ring, scene, engine.facts.is_ensemble()) }
+                if let Some((node, _)) = click { { acts::target(&ring, *node) } }
                 if has_labels { { labels::callouts(&ring, &scene.nodes) } }
                 <Moving ring={ring.clone()} clients={scene.clients.clone()} motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()} tick_ns={scene.tick_ns}>
-                    <Servers ring={ring.clone()} {detail} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
+                    <Servers ring={ring.clone()} {detail} has_terms={has("term")} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
                 </Moving>
             </svg>
             if let Some((controls, selected)) = controls.zip(*selected) {
                 { acts::acts(&actions, &ring, selected, controls) }
             }
+            if let Some((node, command)) = click { { acts::tip(&actions, &ring, *node, command) } }
             if let Some(card) = card { { message::card(&actions, engine, &ring, (card, flight), &scene.writes) } }
         </section>
     }
@@ -132,19 +152,31 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
 fn clicking(actions: &Actions, purpose: &Purpose) -> Option<Callback<MouseEvent>> {
     let opener = actions.clone();
     match purpose {
-        Purpose::Work(_) | Purpose::Story => Some(picking(actions)),
+        Purpose::Story(staging) if staging.click.is_some() => {
+            Some(Callback::from(move |event: MouseEvent| {
+                let server =
+                    event.target_unchecked_into::<Element>().closest(".node").ok().flatten();
+                if let Some(number) =
+                    server.and_then(|it| it.id().strip_prefix("server-n")?.parse().ok())
+                {
+                    story::clicked(&opener, Node(number));
+                }
+            }))
+        }
+        Purpose::Work(_) | Purpose::Story(_) => Some(picking(actions)),
         Purpose::Welcome { .. } => Some(Callback::from(move |event: MouseEvent| {
             if matches!(event.target_unchecked_into::<Element>().closest(".node"), Ok(Some(_))) {
                 navigation::open_workbench(&opener);
             }
         })),
-        Purpose::Picture => None,
+        Purpose::Picture | Purpose::Challenge => None,
     }
 }
 
 #[derive(Properties, PartialEq)]
 struct ServersProps {
     detail: Detail,
+    has_terms: bool,
     ring: Rc<Ring>,
     nodes: Rc<Vec<NodeView>>,
     annotations: Rc<Annotations>,
@@ -162,7 +194,7 @@ fn Servers(props: &ServersProps) -> Html {
         <g role="listbox" aria-label={words::SERVERS.spoken()}>
             { for props.nodes.iter().zip(&props.ring.places).map(|(view, place)| html! {
                 <ServerDisc key={view.node.0} place={*place} radius={props.ring.radius}
-                    detail={props.detail} is_above={props.ring.is_above[view.node.index()]} standing={node::DiscState::of(engine, view, &props.annotations)} servers={props.nodes.len()}
+                    detail={props.detail} has_term={props.has_terms} is_above={props.ring.is_above[view.node.index()]} standing={node::DiscState::of(engine, view, &props.annotations)} servers={props.nodes.len()}
                     selected={props.selected == Some(view.node)}
                     marked={props.marked.contains(&view.node)}
                     choose={choose.clone()} mark={mark.clone()} />

@@ -25,7 +25,7 @@ use web_protocol::Command;
 
 use super::geometry::{Extent, Point};
 use super::motion::{MessageStyle, Motion, SharedMotion, run_out};
-use super::ring::Ring;
+use super::ring::{Ring, Style};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -77,7 +77,7 @@ struct Positions {
 
 impl Default for Positions {
     fn default() -> Self {
-        let ring = Rc::new(Ring::new(0, &[], Extent::default(), false));
+        let ring = Rc::new(Ring::new(0, &[], Extent::default(), Style::Plain));
         Positions { ring, clients: Rc::default(), nodes: Rc::default(), tick_ns: 0, changed: true }
     }
 }

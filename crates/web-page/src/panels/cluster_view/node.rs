@@ -5,6 +5,7 @@ use sim_view::{Annotations, Node, NodeView, Value};
 use yew::prelude::*;
 
 use crate::actions::use_engine;
+use crate::model::sentence::Reference;
 use crate::model::view_model::Part;
 use crate::panels::glyph::role_path;
 use crate::panels::tile::{ems, short_value, tint};
@@ -38,7 +39,10 @@ impl DiscState {
             name: AttrValue::from(view.name.clone()),
             part: Part::of(view),
             term: view.term,
-            fine: engine.server_fine(view),
+            fine: annotations
+                .remarks
+                .get(view.node.index())
+                .map_or_else(|| engine.server_fine(view), phrase::Phrase::spoken),
             commit: view.commit,
             applied: view.applied,
             key: annotations.key.clone(),
@@ -48,6 +52,7 @@ impl DiscState {
 }
 
 #[derive(Properties, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is drawn on its own")]
 pub(super) struct Props {
     pub(super) standing: DiscState,
     pub(super) place: Point,
@@ -57,6 +62,8 @@ pub(super) struct Props {
     pub(super) is_above: bool,
     /// The number of servers. With many, the discs do not name the key.
     pub(super) servers: usize,
+    /// False until a lesson has introduced terms.
+    pub(super) has_term: bool,
     pub(super) selected: bool,
     pub(super) marked: bool,
     pub(super) choose: Callback<Node>,
@@ -76,7 +83,7 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
     let choose = props.choose.clone();
     let focus = Callback::from(move |_: FocusEvent| choose.emit(node));
     html! {
-        <g class={classes!("node", part.class(), (props.radius < TINY).then_some("tiny"))} role="option" id={format!("server-{node}")}
+        <g class={classes!("node", part.class(), (props.radius < TINY).then_some("tiny"))} role="option" data-name={name.clone()} id={format!("server-{node}")}
             aria-selected={props.selected.to_string()} tabindex={if props.selected { "0" } else { "-1" }}
             aria-description={engine.server_label(name, part, term, [commit, applied])}
             transform={format!("translate({:.1} {:.1})", props.place.x, props.place.y)}
@@ -114,7 +121,7 @@ fn contents(props: &Props) -> Html {
     if *radius < TINY {
         return html! { <text class="name" y="0" font-size="10">{ node.0 }</text> };
     }
-    let font = (radius * 0.34).clamp(11.0, 18.0);
+    let font = (radius * 0.34).clamp(11.0, 22.0);
     let glyph = |size: f64, x: f64, y: f64| html! { <path class="glyph" d={role_path(*part, size)} transform={format!("translate({} {})", px(x), px(y))} /> };
     let Some(key) = key.as_ref().filter(|_| part.is_up()) else {
         return html! { <>{ glyph((radius * 0.26).clamp(5.0, 11.0), 0.0, radius * -0.34) }<text class="name" y={px(radius * 0.34)} font-size={px(font)}>{ name }</text></> };
@@ -151,6 +158,7 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
     };
     let line = engine.server_line(standing.part, standing.term);
     let (role, term) = line.split_once(" · ").unwrap_or((&line, ""));
+    let term = if props.has_term { term } else { "" };
     let (role_width, term_width) = (ems(role) * FONT, ems(term) * FONT + 6.0);
     let edge = (role_width - term_width) / 2.0;
     html! {
@@ -158,7 +166,7 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
             if *detail != Detail::Name && term.is_empty() {
                 <text class="under role" y={px(first)}>{ role }</text>
             } else if *detail != Detail::Name {
-                <rect class={tint(standing.term)} x={px(edge + 3.0)} y={px(first - 9.0)} width={px(term_width)} height="18" rx="4" />
+                <rect class={tint(standing.term)} data-name={Reference::Term(standing.term).id()} x={px(edge + 3.0)} y={px(first - 9.0)} width={px(term_width)} height="18" rx="4" />
                 <text class="under" y={px(first)}>
                     <tspan class="role" x={px(edge - 2.0)} text-anchor="end">{ role }</tspan>
                     <tspan class="between" x={px(edge)}>{ " · " }</tspan>

@@ -45,6 +45,18 @@ impl Detail {
     }
 }
 
+/// What the layout makes room for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Style {
+    Plain,
+    /// The selected server's toolbar.
+    Toolbar,
+    /// Large discs. With `is_brief`, they have only one line of text.
+    Large {
+        is_brief: bool,
+    },
+}
+
 /// The positions of all servers.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Ring {
@@ -95,13 +107,8 @@ const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
 
 impl Ring {
     /// Places the servers, preferring more text first and larger discs second.
-    pub(crate) fn new(
-        servers: usize,
-        groups: &[Vec<Node>],
-        stage: Extent,
-        has_toolbar: bool,
-    ) -> Ring {
-        let bottom = if has_toolbar { TOOLBAR.height } else { 0.0 };
+    pub(crate) fn new(servers: usize, groups: &[Vec<Node>], stage: Extent, style: Style) -> Ring {
+        let bottom = if style == Style::Toolbar { TOOLBAR.height } else { 0.0 };
         let top = if stage.width < NARROW || stage.height < LOW { 0.0 } else { bottom };
         let zones = zones(groups, stage, bottom);
         let margin = if stage.height < LOW { 6.0 } else { 16.0 };
@@ -137,14 +144,20 @@ impl Ring {
                 .fold(true, |fits, (servers, area)| ring.arrange(servers, *area) && fits);
             (ring, fits)
         };
-        let largest = (0.095 * stage.width.min(stage.height)).round().clamp(34.0, RADIUS_MAX);
+        let (share, most) = match (style, servers) {
+            (Style::Large { .. }, 1) => (0.17, 74.0),
+            (Style::Large { .. }, ..=3) => (0.115, RADIUS_MAX),
+            _ => (0.095, RADIUS_MAX),
+        };
+        let largest = (share * stage.width.min(stage.height)).round().clamp(34.0, most);
+        let details = &Detail::ALL[usize::from(style == Style::Large { is_brief: true })..];
         let radii = |detail: Detail| {
             let smaller =
                 move |radius: &f64| Some(radius - 2.0).filter(|it| *it >= detail.radius_min());
             std::iter::successors(Some(largest), smaller).map(move |radius| (radius, detail))
         };
         let mut rings =
-            Detail::ALL.into_iter().flat_map(radii).map(|(radius, detail)| ring(radius, detail));
+            details.iter().copied().flat_map(radii).map(|(radius, detail)| ring(radius, detail));
         rings
             .find(|(ring, fits)| *fits && ring.is_clear())
             .unwrap_or_else(|| ring(RADIUS_MIN, Detail::Name))
@@ -428,7 +441,7 @@ mod tests {
 
     #[test]
     fn the_first_server_stands_at_the_top_and_the_second_to_its_right() {
-        let ring = Ring::new(3, &[], DESK, false);
+        let ring = Ring::new(3, &[], DESK, Style::Plain);
         assert!((ring.places[0].x - DESK.width / 2.0).abs() < 1e-9);
         assert!(ring.places[0].y < ring.places[1].y);
         assert!(ring.places[1].x > ring.places[0].x);
@@ -436,7 +449,7 @@ mod tests {
 
     #[test]
     fn a_server_alone_stands_in_the_middle() {
-        let ring = Ring::new(1, &[], DESK, false);
+        let ring = Ring::new(1, &[], DESK, Style::Plain);
         assert!((ring.places[0].y - DESK.height / 2.0).abs() < 20.0, "{ring:?}");
     }
 
@@ -444,7 +457,7 @@ mod tests {
     fn up_to_25_servers_stay_inside_and_cover_nothing_of_each_other() {
         for stage in [DESK, LAPTOP, PHONE, PHONE_ON_ITS_SIDE] {
             for servers in 1..=25 {
-                let ring = Ring::new(servers, &[], stage, false);
+                let ring = Ring::new(servers, &[], stage, Style::Plain);
                 assert_eq!(ring.places.len(), servers);
                 assert!(ring.is_clear(), "{servers} servers overlap on {stage:?}");
                 for place in &ring.places {
@@ -461,7 +474,7 @@ mod tests {
             for (servers, apart) in [(2, 1), (3, 1), (5, 1), (5, 2), (9, 4), (25, 1), (25, 12)] {
                 let all: Vec<Node> = (0..servers).map(Node::at).collect();
                 let groups = [all[..apart].to_vec(), all[apart..].to_vec()];
-                let ring = Ring::new(servers, &groups, stage, true);
+                let ring = Ring::new(servers, &groups, stage, Style::Toolbar);
                 assert!(ring.is_clear(), "{apart} of {servers} overlap on {stage:?}");
                 for (group, zone) in groups.iter().zip(&ring.zones) {
                     assert!(
@@ -480,7 +493,7 @@ mod tests {
             for stage in
                 [Extent { width: 880.0, height: 760.0 }, Extent { width: 790.0, height: 580.0 }]
             {
-                let ring = Ring::new(5, &groups, stage, true);
+                let ring = Ring::new(5, &groups, stage, Style::Toolbar);
                 assert!((0..5).all(|server| ring.toolbar(server).is_some()), "{ring:?}");
             }
         }
@@ -496,7 +509,7 @@ mod tests {
             (25, DESK, Detail::Name),
         ] {
             assert_eq!(
-                Ring::new(servers, &[], stage, false).detail,
+                Ring::new(servers, &[], stage, Style::Plain).detail,
                 detail,
                 "{servers} on {stage:?}"
             );
@@ -505,7 +518,7 @@ mod tests {
 
     #[test]
     fn each_of_five_servers_has_a_seat_for_a_guest_and_no_seat_is_taken_twice() {
-        let ring = Ring::new(5, &[], DESK, false);
+        let ring = Ring::new(5, &[], DESK, Style::Plain);
         let mut taken = Vec::new();
         for server in 0..5 {
             let (seat, _) = ring.seat(Some(server), &taken).expect("there is room");
@@ -517,7 +530,7 @@ mod tests {
 
     #[test]
     fn a_message_leaves_from_the_rim_and_not_from_the_centre() {
-        let ring = Ring::new(2, &[], DESK, false);
+        let ring = Ring::new(2, &[], DESK, Style::Plain);
         let (from, to) = ring.lane(0, 1).expect("both are there");
         assert!(from.y > ring.places[0].y + ring.radius);
         assert!(to.y < ring.places[1].y - ring.radius);

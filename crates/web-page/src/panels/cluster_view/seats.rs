@@ -90,6 +90,14 @@ impl Ring {
         self.best(None, self.grid(size).chain([Area::new(middle, size)]), middle)
     }
 
+    /// Returns the place of the label that asks for a click on a server.
+    pub(super) fn tip(&self, server: Node) -> Point {
+        let place = self.places.get(server.index()).copied().unwrap_or_default();
+        let side = if place.x > self.stage.width / 2.0 + 1.0 { -1.0 } else { 1.0 };
+        let goal = Point { x: place.x + side * 400.0, ..place };
+        self.beside(server.index(), Extent { width: 128.0, height: 30.0 }, 16.0, goal).middle
+    }
+
     /// Returns a point far from a server, on the side away from the other servers.
     fn outwards(&self, server: usize) -> Point {
         let Point { x, y } = self.places.get(server).copied().unwrap_or_default();
@@ -192,6 +200,7 @@ impl Ring {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::panels::cluster_view::ring::Style;
 
     const STAGES: [Extent; 4] = [
         Extent { width: 720.0, height: 760.0 },
@@ -216,7 +225,7 @@ mod tests {
                     clients: vec![(Client::Console, Some(*server))],
                     tallies: vec![(*server, servers)],
                 };
-                let ring = Ring::new(servers, &groups, stage, true).seat_all(&wanted);
+                let ring = Ring::new(servers, &groups, stage, Style::Toolbar).seat_all(&wanted);
                 let (card, what) = (
                     ring.cards[0].1,
                     format!("{server} of {servers}, {apart} apart, on {stage:?}"),

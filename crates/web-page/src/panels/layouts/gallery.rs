@@ -9,7 +9,7 @@ use crate::actions::{Actions, browser, use_actions};
 use crate::model::address::Address;
 use crate::model::card::Card;
 use crate::model::page::PageEvent;
-use crate::model::scenarios::{Scenario, featured};
+use crate::model::scenarios::{Listing, Scenario, featured};
 use crate::panels::glyph::drawn;
 use crate::panels::text::{around, link, within};
 use crate::words::{self, EngineText};
@@ -47,7 +47,8 @@ pub(super) fn Gallery(props: &Props) -> Html {
             { within("p", "", words::STORIES_TEXT) }
             <div class="filters">
                 { side(false, words::FEATURED.to_string()) }
-                { side(true, words::all_stories(all.iter().filter(|one| one.minutes > 0).count())) }
+                { side(true, words::all_stories(all.iter().filter(|one| one.is_story()).count())) }
+                <button class="plain" onclick={actions.changing(|| PageEvent::Open(Card::Editor))}>{ words::WRITE_STORY.spoken() }</button>
                 <input type="search" value={(*query).clone()} placeholder={words::SEARCH_HINT.spoken()} aria-label={words::SEARCH.spoken()} {oninput} />
             </div>
             { if all.is_empty() { within("p", "quiet", words::SCENARIOS_WAIT) } else if is_list { list(&actions, all, &wanted) } else { cards(all) } }
@@ -79,7 +80,11 @@ fn list(actions: &Actions, all: &[Scenario], wanted: &str) -> Html {
     let matches = |text: String| {
         wanted.split_whitespace().all(|word| text.to_ascii_lowercase().contains(word))
     };
-    let found: Vec<&Scenario> = all.iter().filter(|one| matches(searched(one))).collect();
+    let found: Vec<&Scenario> = all
+        .iter()
+        .filter(|one| one.listing != Listing::Unlisted)
+        .filter(|one| if wanted.is_empty() { !one.is_challenge() } else { matches(searched(one)) })
+        .collect();
     let mut parts = Vec::new();
     for group in found.chunk_by(|one, next| one.group == next.group) {
         parts.push(within("h2", "", words::story(&group[0].group)));
@@ -100,8 +105,11 @@ fn list(actions: &Actions, all: &[Scenario], wanted: &str) -> Html {
 /// Returns the text in which a search looks: both languages, and the commands and sentences of the scenario.
 fn searched(one: &Scenario) -> String {
     let bug = if one.has_bug { words::INJECTED_BUG.spoken() } else { "" };
+    let sentences: Vec<&str> = one.sentences().map(words::story).collect();
     [
         &one.name,
+        &one.keywords,
+        &sentences.join(" "),
         &one.group,
         &one.text,
         words::story(&one.group),
@@ -124,9 +132,5 @@ fn entry(class: &'static str, one: &Scenario, picture: Html) -> Html {
         within("span", "says", words::story(&one.says)),
         around("span", "facts", facts.into_iter().flatten().collect()),
     ];
-    link(
-        class,
-        &Address::Story { name: one.name.clone(), step: None },
-        inside.into_iter().collect::<Html>(),
-    )
+    link(class, &Address::story(&one.name), inside.into_iter().collect::<Html>())
 }

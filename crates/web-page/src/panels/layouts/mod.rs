@@ -1,5 +1,7 @@
 //! The layouts, which arrange the panels on the screen. Each has a style sheet in `www/css`.
 
+mod challenge;
+mod course;
 mod gallery;
 mod story;
 mod welcome;
@@ -18,8 +20,11 @@ use super::topbar::{self, TopBar};
 
 /// Draws the page's layout, and returns its name in the style sheets.
 pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'static str, Html) {
-    if page.is_embedded {
-        return ("embedded", workbench::embedded(actions, page, motion));
+    if page.is_embedded && page.navigation.layout != Layout::Story {
+        return (
+            "embedded",
+            html! { <>{ topbar::of_frame(page) }{ workbench::embedded(actions, page, motion) }</> },
+        );
     }
     let (name, inside) = match page.navigation.layout {
         // The directory draws itself below the top bar.
@@ -27,7 +32,14 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
         _ if page.navigation.bare.is_none() => ("starting", starting(page)),
         Layout::Welcome => ("welcome", welcome::welcome(actions, page, motion)),
         Layout::Workbench => ("workbench", workbench::workbench(actions, page, motion)),
-        Layout::Story => ("story", story::story(actions, page, motion)),
+        Layout::Story => match page.scene.as_ref().zip(page.challenge()) {
+            Some(attempt) => ("story", challenge::challenge(actions, page, attempt, motion)),
+            None => ("story", story::story(actions, page, motion)),
+        },
+        Layout::Course => {
+            let map = html! { <course::Course scenarios={page.scenarios.clone()} finished={page.finished.clone()} /> };
+            ("gallery", html! { <>{ super::notices::notices(actions, page) }{ map }</> })
+        }
         Layout::Gallery { shows_all } => {
             let notices = super::notices::notices(actions, page);
             (
@@ -37,10 +49,12 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
         }
     };
     // The key keeps Yew from turning the elements of one layout into those of another.
-    (
-        name,
-        html! { <><TopBar key="top" ..topbar::Props::of(page) /><main key={name}>{ inside }</main></> },
-    )
+    let top = if page.is_embedded {
+        topbar::of_frame(page)
+    } else {
+        html! { <TopBar key="top" ..topbar::Props::of(page) /> }
+    };
+    (name, html! { <>{ top }<main key={name}>{ inside }</main></> })
 }
 
 /// Takes the place of the cluster view until there is a frame. A notice says why none will come.

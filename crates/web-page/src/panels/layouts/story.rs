@@ -2,7 +2,7 @@
 //!
 //! Once an injected bug has violated an invariant, steps about the logs also show the same run without the bug.
 
-use sim_view::NarrationView;
+use sim_view::{NarrationView, Staging};
 use web_sys::{ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
@@ -20,9 +20,12 @@ use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::console::Console;
 use crate::panels::menu::action_button;
 use crate::panels::notices::notices;
+use crate::panels::sentence::{self, sentence};
 use crate::panels::server::{self, Server, point};
+use crate::panels::source::Upstream;
+use crate::panels::storage::both::Both;
 use crate::panels::storage::{self, Storage};
-use crate::panels::text::{around, slotted, with_code, within};
+use crate::panels::text::{around, slotted, within};
 use crate::words::{self, EngineText};
 use web_protocol::{Command, Other};
 
@@ -37,24 +40,37 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
     let panel = narration.look.as_ref().map_or("", |look| &look.panel);
     let is_asking = is_there && !narration.answers.is_empty() && page.story.answer.is_none();
     let is_violated = !scene.violations.is_empty() && narration.answers.is_empty();
-    let is_split = is_violated && !scene.bugs.is_empty() && panel == "logs";
+    let is_split = is_violated
+        && !scene.bugs.is_empty()
+        && panel == "logs"
+        && narration.staging.hide.is_empty();
     let two_runs = is_split
         .then(|| {
             beside(EngineText::of(page.engine), scene, motion, &|cluster| point(cluster, page))
         })
         .flatten();
-    let violation = is_violated.then(|| first_violation(actions, page, scene)).flatten();
+    // A lesson says in its own words what went wrong.
+    let has_banner = is_violated && narration.staging.hide.is_empty();
+    let violation = has_banner.then(|| first_violation(actions, page, scene)).flatten();
+    // On the way to a step, the picture keeps the clauses of the step before it, but asks for no click.
+    let staging = Staging {
+        click: narration.staging.click.clone().filter(|_| is_there),
+        ..narration.staging.clone()
+    };
+    let hidden = staging.hide.join(" ");
     html! {
         <>
             { notices(actions, page) }
             <Effects title={words::story_title(&narration.title)} {is_split} shown={(page.story.clone(), scene.server.clone())} />
-            { steps(actions, &page.story, narration.of) }
-            <section class="say" id={SENTENCE} tabindex="-1">
-                <div aria-live="polite">{ sentence(actions, &page.story, narration, is_there) }</div>
-                { buttons(actions, page, is_there && narration.number == narration.of) }
+            { steps(actions, &page.story, narration) }
+            <section class="say" id={SENTENCE} tabindex="-1" data-hidden={hidden.clone()}>
+                <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>
+                    { if is_there { step(actions, page, scene, narration) } else { on_the_way(page, scene, narration) } }
+                </div>
+                { buttons(actions, page, narration, is_there) }
             </section>
-            <section class="worlds" data-asking={is_asking.to_string()} data-arrived={is_there.to_string()}>
-                { two_runs.unwrap_or_else(|| one_run(actions, page, scene, motion, panel)) }
+            <section class="worlds" data-panel={panel.to_owned()} data-hidden={hidden} data-asking={is_asking.to_string()} data-arrived={is_there.to_string()}>
+                { two_runs.unwrap_or_else(|| one_run(actions, page, scene, motion, (panel, staging))) }
                 { violation }
             </section>
         </>
@@ -66,8 +82,12 @@ fn one_run(
     page: &Page,
     scene: &ViewModel,
     motion: &SharedMotion,
-    panel: &str,
+    (panel, staging): (&str, Staging),
 ) -> Html {
+    if let Some((other, own)) = staging.beside.clone().zip(storage::Props::of(page)) {
+        return html! { <Both {own} {other} step={page.story.reached.unwrap_or(1).max(1)} /> };
+    }
+    let has_panel = !staging.hide.iter().any(|part| part == "log");
     if let Some(server) = page.looked_at().filter(|_| panel == Panel::Storage.id()) {
         return html! {
             <section class="server whole" aria-label={server.name.clone()} tabindex="0">
@@ -78,64 +98,97 @@ fn one_run(
     }
     html! {
         <>
-            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} card={page.picked_card().cloned()} purpose={Purpose::Story} />
+            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} card={page.picked_card().cloned()} purpose={Purpose::Story(Box::new(staging))} />
             if panel == "console" {
                 <section class="server"><Console transcript={page.console.clone()} clients={scene.clients.clone()} playing=true is_story=true /></section>
-            } else {
+            } else if has_panel {
                 <Server ..server::Props::of(page) />
             }
         </>
     }
 }
 
-fn steps(actions: &Actions, story: &Story, steps: u32) -> Html {
+/// Draws a dot for each step, above the word that the step has introduced.
+fn steps(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
     let step = |step: u32| {
-        let jump = actions.clicking(move |actions| go::go(actions, step, false));
-        let button = html! { <button tabindex="-1" aria-current={(step == story.step).then_some("step")} aria-label={words::step(step)} onclick={jump}>{ step }</button> };
-        within("li", if step <= story.step { "been" } else { "" }, button)
+        let onclick = actions.clicking(move |actions| go::go(actions, step, false));
+        let word = narration.words.get(step as usize - 1).and_then(Option::as_ref);
+        let word = word.map(|(word, sentence)| words::introduced(word, sentence));
+        html! {
+            <li class={(step <= story.step).then_some("been")}>
+                <button tabindex="-1" aria-current={(step == story.step).then_some("step")} aria-label={words::step(step)} {onclick}><i /></button>
+                <span>{ word }</span>
+            </li>
+        }
     };
-    around("ol", "way", (1..=steps).map(step).collect())
+    html! { <ol class="way" aria-label={words::STEPS.spoken()}>{ for (1..=narration.of).map(step) }</ol> }
 }
 
-/// Draws the step's sentence with its answers or commands. On the way there, it draws what to watch.
-fn sentence(actions: &Actions, story: &Story, narration: &NarrationView, is_there: bool) -> Html {
-    if !is_there {
-        let meanwhile = if narration.number + 1 == story.step {
-            words::story(&narration.meanwhile)
-        } else {
-            ""
-        };
-        return within("h2", "watching", meanwhile);
-    }
-    let text = if narration.text.is_empty() {
-        words::STORY_OVER.spoken()
-    } else {
-        words::story(&narration.text)
+/// Draws what to watch during an animation: the `meanwhile` text, or else the next step's own.
+fn on_the_way(page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html {
+    let text = match narration {
+        _ if narration.number + 1 != page.story.step => String::new(),
+        NarrationView { meanwhile, upcoming, .. } if meanwhile.is_empty() => {
+            words::story(upcoming).replace('*', "")
+        }
+        NarrationView { meanwhile, .. } => words::story(meanwhile).to_owned(),
+    };
+    within("h2", "watching", sentence(page, scene, &text, false))
+}
+
+/// Draws the step's sentence with its answers, commands or links.
+fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html {
+    let Staging { word, click, sources, .. } = &narration.staging;
+    let text = match page.story.missed.zip(click.as_ref()) {
+        Some((clicked, (wanted, command))) => words::missed(clicked, *wanted, command),
+        None if narration.text.is_empty() => words::STORY_OVER.to_string(),
+        None => words::story(&narration.text).to_owned(),
     };
     let answer = |(place, answer): (usize, &String)| {
         let choose = actions.clicking(move |actions| {
             actions.dispatch(PageEvent::Answer(place));
-            if let Some(next) = browser::find(".go .strong") {
+            if let Some(next) = browser::find(".go > :last-child") {
                 _ = next.focus();
             }
         });
         html! { <button class="big" onclick={choose}>{ words::story(answer) }</button> }
     };
-    let below: Vec<Html> = match (story.answer, narration.right) {
-        (None, _) if narration.number == narration.of && narration.answers.is_empty() => {
-            offers(actions, text)
+    let below: Vec<Html> = match page.story.answer {
+        Some(chosen) => vec![judged(page, scene, narration, chosen)],
+        None if !narration.answers.is_empty() => {
+            narration.answers.iter().enumerate().map(answer).collect()
         }
-        (None, _) => narration.answers.iter().enumerate().map(answer).collect(),
-        (Some(chosen), Some(right)) => {
-            let verdict = words::judged(
-                chosen == right,
-                narration.answers.get(right).map_or("", String::as_str),
-            );
-            vec![within("b", if chosen == right { "agreed" } else { "undecided" }, verdict)]
-        }
-        (Some(_), None) => vec![within("b", "", words::SEE_NEXT)],
+        None if !sources.is_empty() => vec![html! { <Upstream names={sources.clone()} /> }],
+        None if narration.number == narration.of && !page.is_embedded => offers(actions, &text),
+        None => Vec::new(),
     };
-    [within("h2", "", with_code(text)), around("div", "answers", below)].into_iter().collect()
+    html! {
+        <>
+            if below.is_empty() && !narration.cause.is_empty() { <p class="cause">{ words::story(&narration.cause) }</p> }
+            <h2>{ sentence(page, scene, &text, word.is_some()) }</h2>
+            { around("div", "answers", below) }
+        </>
+    }
+}
+
+/// Says whether the user's answer is right, and why.
+fn judged(page: &Page, scene: &ViewModel, narration: &NarrationView, chosen: usize) -> Html {
+    let reason = narration
+        .reasons
+        .get(chosen)
+        .map(|reason| words::story(reason))
+        .filter(|it| !it.is_empty());
+    let is_right = narration.right == Some(chosen);
+    let verdict = match (narration.right, reason) {
+        (None, None) => return within("b", "", words::SEE_NEXT),
+        (None, Some(_)) => String::new(),
+        (Some(_), Some(_)) => words::verdict_on_answer(is_right).to_string(),
+        (Some(right), None) => {
+            words::judged(is_right, narration.answers.get(right).map_or("", String::as_str))
+        }
+    };
+    let verdict = within("b", if is_right { "agreed" } else { "undecided" }, verdict);
+    html! { <p>{ verdict }{ " " }{ reason.map(|reason| sentence(page, scene, reason, false)) }</p> }
 }
 
 /// Draws a button that runs the commands of the last sentence in the workbench.
@@ -154,11 +207,18 @@ fn offers(actions: &Actions, sentence: &str) -> Vec<Html> {
     commands(sentence).take(1).map(offer).collect()
 }
 
-fn buttons(actions: &Actions, page: &Page, is_over: bool) -> Html {
-    let next = match is_over.then(|| go::sequel(page)) {
-        None => words::NEXT,
-        Some(Address::Story { .. }) => words::NEXT_STORY,
-        Some(_) => words::STORIES,
+/// Draws Back and Next. Next is never disabled: it does the user's click, or skips the question.
+fn buttons(actions: &Actions, page: &Page, narration: &NarrationView, is_there: bool) -> Html {
+    let is_open = !narration.answers.is_empty() && page.story.answer.is_none();
+    let (class, next) = match (go::sequel(page), go::list(page)) {
+        _ if is_there && narration.staging.click.is_some() => ("big", words::DO_IT),
+        _ if is_there && is_open => ("big", words::SKIP),
+        _ if !is_there || narration.number < narration.of => ("big strong", words::NEXT),
+        _ if page.is_embedded => ("big strong", words::AGAIN),
+        (Address::Story { .. }, Address::Course) => ("big strong", words::NEXT_LESSON),
+        (Address::Story { .. }, _) => ("big strong", words::NEXT_STORY),
+        (Address::Course, _) => ("big strong", words::COURSE),
+        _ => ("big strong", words::STORIES),
     };
     let button =
         |action, class, word| action_button(actions, Possible::on(page), action, class, word);
@@ -167,7 +227,7 @@ fn buttons(actions: &Actions, page: &Page, is_over: bool) -> Html {
         "go",
         vec![
             button(Action::StoryBack, "big", words::STORY_BACK),
-            button(Action::StoryNext, "big strong", next),
+            button(Action::StoryNext, class, next),
         ],
     )
 }
@@ -202,8 +262,13 @@ fn Effects(props: &EffectsProps) -> Html {
             }
         }
     });
-    use_effect_with(props.shown.clone(), |(story, _)| {
-        if let Some(pointed) = browser::find(".worlds .pointed").filter(|_| story.has_arrived()) {
+    use_effect_with(props.shown.clone(), move |(story, _)| {
+        if story.has_arrived() {
+            sentence::flash(story.step);
+        }
+        // In a frame, this would also scroll the page around it.
+        let can_scroll = story.has_arrived() && !is_embedded;
+        if let Some(pointed) = browser::find(".worlds .pointed").filter(|_| can_scroll) {
             let nearest = ScrollIntoViewOptions::new();
             nearest.set_block(ScrollLogicalPosition::Nearest);
             pointed.scroll_into_view_with_scroll_into_view_options(&nearest);

@@ -124,8 +124,7 @@ fn side(page: &Page, scene: &ViewModel) -> Vec<Html> {
 }
 
 fn doors() -> Html {
-    let story = |name: &str| Address::Story { name: name.to_owned(), step: None };
-    let (failover, paths) = featured().next().unwrap_or_default();
+    let (_, paths) = featured().next().unwrap_or_default();
     let checks = (0..15).map(|at| {
         let shape =
             if at == 8 { "class=\"X\" d=\"M-6-6L6 6M6-6L-6 6\"" } else { "d=\"M-5 0l3.5 4L5-4\"" };
@@ -154,7 +153,11 @@ fn doors() -> Html {
         "nav",
         "doors",
         vec![
-            door(story(failover), super::gallery::picture(paths), words::TO_STORY),
+            door(
+                Address::story(words::FIRST_LESSON),
+                super::gallery::picture(paths),
+                words::TO_STORY,
+            ),
             door(
                 Address::Sample(words::FLIPPED_SAMPLE.to_owned(), Look::Overview),
                 figure("jello", jello),
@@ -166,7 +169,7 @@ fn doors() -> Html {
                 words::TO_KUBERNETES,
             ),
             door(
-                story(words::BROKEN),
+                Address::story(words::BROKEN),
                 figure("checks", &checks.collect::<String>()),
                 words::TO_BROKEN,
             ),

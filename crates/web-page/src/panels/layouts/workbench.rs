@@ -1,20 +1,19 @@
 //! The workbench layout (cluster view, one panel, time bar, prompt and four drawers), and its reduced form for
-//! embedding.
+//! a frame whose run is no story.
 
 use yew::prelude::*;
 
+use crate::actions::Actions;
 use crate::actions::table::Possible;
-use crate::actions::{Actions, browser};
 use crate::model::page::Page;
+use crate::panels::beside;
 use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot, write_path};
 use crate::panels::notices::notices;
 use crate::panels::server::{self, Server};
 use crate::panels::timebar::time_bar;
-use crate::panels::topbar::badge;
-use crate::panels::{beside, glyph};
-use crate::words::{self, EngineText};
+use crate::words::EngineText;
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let one_run = || html! { <>{ stage(page, motion) }<Server ..server::Props::of(page) /></> };
@@ -29,20 +28,13 @@ pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -
 }
 
 pub(super) fn embedded(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    let bugs = page.scene.as_ref().map(|scene| badge(EngineText::of(page.engine), &scene.bugs));
     html! {
-        <>
-            <header class="top">
-                <a class="brand" href={browser::full_address()} target="_blank" title={words::FULL_PAGE.spoken()}>{ glyph::mark() }{ words::NAME }{ " ↗" }</a>
-                { bugs }
-            </header>
-            <main>
-                { time_bar(actions, page) }
-                { notices(actions, page) }
-                { two_runs(page, motion).unwrap_or_else(|| stage(page, motion)) }
-                { write_path(page) }
-            </main>
-        </>
+        <main>
+            { time_bar(actions, page) }
+            { notices(actions, page) }
+            { two_runs(page, motion).unwrap_or_else(|| stage(page, motion)) }
+            { write_path(page) }
+        </main>
     }
 }
 

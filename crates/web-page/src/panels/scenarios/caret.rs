@@ -1,5 +1,6 @@
 //! Caret helpers for the editor's text area. The browser counts positions in UTF-16 code units.
 
+use std::cell::RefCell;
 use std::ops::Range;
 
 use web_sys::HtmlTextAreaElement;
@@ -19,6 +20,23 @@ pub(super) fn select(area: &HtmlTextAreaElement, part: Range<usize>) {
     // Failure is harmless: it means the text area is gone.
     let _ = area.focus();
     let _ = area.set_selection_range(units(part.start), units(part.end));
+}
+
+thread_local! {
+    /// The text before the caret when the editor last ran its text.
+    static LAST: RefCell<String> = RefCell::default();
+}
+
+pub(super) fn remember(before: &str) {
+    LAST.set(before.to_owned());
+}
+
+/// Puts the caret back where it was before the last run, if the text up to there is the same.
+pub(super) fn restore(area: &HtmlTextAreaElement) {
+    let before = LAST.take();
+    if !before.is_empty() && area.value().starts_with(&before) {
+        select(area, before.len()..before.len());
+    }
 }
 
 fn byte_at(text: &str, unit: u32) -> usize {

@@ -1,22 +1,25 @@
-//! The scenario editor, where the user can read, edit, run and save the current run as text.
+//! The scenario editor, where the user can read, edit, run and save the current run as text, or write a story.
+//!
+//! The text of a story or challenge stays the draft while it runs, and has the address `#draft`.
 
 use std::rc::Rc;
 
-use phrase::{Phrase, Say as _};
+use phrase::{Phrase, Say as _, Text};
 use sim_view::Node;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-use crate::actions::scenarios::fetch_text;
-use crate::actions::{Actions, use_actions};
+use crate::actions::scenarios::{self, fetch_text};
+use crate::actions::{Actions, navigation, use_actions};
 use crate::model::card::Card;
 use crate::model::completion;
 use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
+use crate::model::scenarios::DRAFT;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::{Command, Refusal, Usage};
+use web_protocol::{Answer, Command, Refusal, Usage};
 
 use super::caret;
 
@@ -42,6 +45,8 @@ pub(crate) fn Editor(props: &Props) -> Html {
             }
         }
     });
+    let area = place.clone();
+    use_effect_with((), move |()| area.cast().iter().for_each(caret::restore));
     let Some(draft) = props.draft.as_ref().or(now.as_ref()) else {
         return html! { <p role="status">{ words::TEXT_WAIT.html() }</p> };
     };
@@ -75,7 +80,8 @@ pub(crate) fn Editor(props: &Props) -> Html {
     };
     html! {
         <>
-            <p>{ words::TEXT_SAYS.html() }</p>
+            <p>{ words::TEXT_SAYS.html() }{ " " }<a href={words::STORY_GUIDE.1} target="_blank">{ words::STORY_GUIDE.0.html() }</a></p>
+            <Templates has_draft={props.draft.is_some()} />
             <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT.spoken()}
                 aria-invalid={refusal.is_some().to_string()} oninput={write} value={draft.to_string()} />
             <div class="offers">{ for offers.iter().map(offered) }</div>
@@ -88,6 +94,28 @@ pub(crate) fn Editor(props: &Props) -> Html {
             </div>
         </>
     }
+}
+
+#[derive(Properties, PartialEq)]
+struct TemplatesProps {
+    has_draft: bool,
+}
+
+/// Draws the buttons that replace the text with a template. Replacing a draft takes a second click.
+#[component]
+fn Templates(props: &TemplatesProps) -> Html {
+    let (actions, asked) = (use_actions(), use_state_eq(|| None));
+    let template = |(name, word): (&'static str, Text)| {
+        let (is_sure, asked_again) = (!props.has_draft || *asked == Some(name), asked.setter());
+        let onclick = actions.clicking(move |actions| {
+            asked_again.set((!is_sure).then_some(name));
+            if is_sure {
+                scenarios::draft_from(actions, name);
+            }
+        });
+        html! { <button {onclick}>{ if *asked == Some(name) { words::REPLACE_DRAFT } else { word }.html() }</button> }
+    };
+    html! { <div class="choices">{ for words::TEMPLATES.map(template) }</div> }
 }
 
 /// Stores the text as the draft, and updates the completions for the caret's line.
@@ -124,9 +152,23 @@ fn run(
         let (loaded, before) = (text.clone(), caret::before(&area));
         match actions.request(|id| Command::Load { id, text: loaded }).await {
             Ok(_) => {
+                caret::remember(&before);
+                actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
+                let line = if to_here { before.split('\n').count() } else { 0 };
+                let line = u32::try_from(line).unwrap_or(u32::MAX);
+                if let Ok(Answer::Step(Some(step))) =
+                    actions.request(|id| Command::StepAtLine { id, line }).await
+                {
+                    actions.dispatch(PageEvent::Draft(Some(text.as_str().into())));
+                    return navigation::start_story(
+                        &actions,
+                        DRAFT.to_owned(),
+                        Some(text),
+                        to_here.then_some(step),
+                    );
+                }
                 // The draft is now the current run.
                 actions.dispatch(PageEvent::Draft(None));
-                actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
                 if let Some(text) = caret::time(&text, &before).filter(|_| to_here) {
                     actions.dispatch(PageEvent::Go(Layout::Workbench));
                     actions.try_to(|id| Command::Find { id, text });

@@ -4,6 +4,7 @@
 //! In the workbench, a click on a part or tile is a shortcut to a panel that the tabs also open.
 
 mod arrows;
+pub(crate) mod both;
 mod log;
 mod parts;
 mod revisions;

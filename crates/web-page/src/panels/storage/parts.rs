@@ -9,9 +9,10 @@ use crate::actions::Actions;
 use crate::model::engine::Consensus;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::page::PageEvent;
+use crate::model::sentence::Reference;
 use crate::model::storage::{Columns, Gap, Picture};
 use crate::panels::text::{ToHtml as _, slotted};
-use crate::panels::tile::{code, ems, fitting, halves, hue};
+use crate::panels::tile::{code, ems, fitting, halves, hue, name_of};
 use crate::words::inside::{self as words, Name, Unit};
 
 /// What a tile's border and margins take from its columns, in ems.
@@ -126,7 +127,12 @@ impl Canvas<'_> {
                 (row.arrives)(tile).then_some("arrives")
             );
             let title = write.map(|write| write.label.to_string());
-            html! { <p {key} {class} {title} data-at={at} onclick={self.opening((row.detail)(tile))}>{ text }</p> }
+            let entry = (row.unit == Unit::Entries && tile.first == tile.last)
+                .then(|| Reference::Entry(tile.last).id());
+            let names = [write.and_then(|it| name_of(&it.label)), entry]
+                .map(Option::unwrap_or_default)
+                .join(" ");
+            html! { <p {key} {class} {title} data-name={names} data-at={at} onclick={self.opening((row.detail)(tile))}>{ text }</p> }
         };
         tiles.iter().enumerate().map(draw).collect()
     }

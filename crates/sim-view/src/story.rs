@@ -1,0 +1,84 @@
+//! A story at one point in time: its sentence, its question, and what the pictures show for it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::Stage;
+use crate::base::Node;
+
+/// A story's text for one point in time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NarrationView {
+    /// The scenario's title.
+    pub title: String,
+    /// The text of the current step.
+    pub text: String,
+    /// The step number, from 1, or 0 for the story's introduction.
+    pub number: u32,
+    /// The number of steps. The story ends at the last step.
+    pub of: u32,
+    /// The text that was shown on the way to this step.
+    pub cause: String,
+    /// The text to show on the way to the next step.
+    pub meanwhile: String,
+    /// The text of the next step.
+    pub upcoming: String,
+    /// The panel to highlight.
+    pub look: Option<HighlightView>,
+    /// The step's clauses. `follow` and `hide` include those of earlier steps.
+    pub staging: Staging,
+    /// The message in flight that the step waits for.
+    pub message: Option<u64>,
+    /// For each step so far, the word that it introduced and its sentence.
+    pub words: Vec<Option<(String, String)>>,
+    /// The choices for the step's question, until the user has answered.
+    pub answers: Vec<String>,
+    /// Why each choice is right or wrong. Empty if the story does not say.
+    pub reasons: Vec<String>,
+    /// The position of the right answer, if the question has one.
+    pub right: Option<usize>,
+    /// The result of the previous step's question.
+    pub guess: Option<GuessView>,
+}
+
+/// How a step is presented, apart from its panel.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Staging {
+    /// The stage of the server's last startup that Storage shows.
+    pub stage: Option<Stage>,
+    /// The key whose value the servers show.
+    pub follow: Option<String>,
+    /// The parts of the pictures that are not drawn until a step introduces their word.
+    pub hide: Vec<String>,
+    /// The word that the step introduces.
+    pub word: Option<String>,
+    /// The server that the reader is asked to click, and the command that the story then runs on it.
+    pub click: Option<(Node, String)>,
+    /// The name of a story of the site, whose step of the same number is shown too.
+    pub beside: Option<String>,
+    /// The upstream functions that the step links to.
+    pub sources: Vec<String>,
+}
+
+/// A location in the web app.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HighlightView {
+    /// The panel's name in the web app's markup.
+    pub panel: String,
+    /// The server that the panel shows.
+    pub node: Node,
+    /// The log entry or transaction to highlight, if any.
+    pub index: Option<u64>,
+    /// The servers whose log must have that entry at this step.
+    pub holders: Vec<Node>,
+    /// The first key that the step waits for.
+    pub key: Option<String>,
+}
+
+/// The user's prediction and the correct answer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuessView {
+    /// The user's answer.
+    pub said: String,
+    /// The correct answer.
+    pub right: String,
+}
