@@ -76,23 +76,26 @@ async function manual({ page }, context) {
 async function addresses(visitor, context, address) {
   const { page } = visitor;
   await shows(page, "welcome");
-  await link(page, "Follow a leader failover").click();
+  await link(page, "Start the course").click();
   await atStep(page, 1);
-  same(await hash(page), "#lost-leader/1", "the address of the first step");
+  same(await hash(page), "#one-server/1", "the address of the first step");
   await page.keyboard.press("PageDown");
   await page.keyboard.press("ArrowRight");
   await atStep(page, 2);
   const sentence = await page.locator(".say h2").innerText();
   await page.reload();
   await atStep(page, 2);
-  same([await hash(page), await page.locator(".say h2").innerText()], ["#lost-leader/2", sentence], "after a reload");
+  same([await hash(page), await page.locator(".say h2").innerText()], ["#one-server/2", sentence], "after a reload");
   await page.keyboard.press("c");
   await page.keyboard.press("PageUp");
   await atStep(page, 1);
-  await link(page, "‹ Stories").click();
+  await link(page, "‹ Course").click();
+  await link(page, "Library").click();
   await until("nine featured stories", async () => (await page.locator(".tale:has(.pic path)").count()) === 9);
   await page.getByRole("searchbox").fill("ZXID election");
-  await link(page, "The highest zxid wins").waitFor();
+  await link(page, "Which server is elected?").waitFor();
+  await page.goBack();
+  await page.locator(".course").waitFor();
   await page.goBack();
   await atStep(page, 1);
   await button(page, "Open in workbench").click();
@@ -211,7 +214,7 @@ async function looks(visitor, screen) {
   };
   await page.locator(".phase", { hasText: "The write is committed" }).waitFor();
   await look("welcome");
-  for (const [address, ready] of [["stories", ".tale"], ["stories/all", ".row"], ["figure-8/4", "[data-arrived=true] .box"], ["figure-8/99", ".beside:not(:has(.behind)) .violated"]]) {
+  for (const [address, ready] of [["stories", ".tale"], ["stories/all", ".row"], ["figure-8/4", "[data-arrived=true] .pointed"], ["wrong-log/99", ".beside:not(:has(.behind)) .violated"]]) {
     await page.evaluate((address) => (location.hash = address), address);
     await page.locator(ready).first().waitFor({ state: "attached" });
     await look(address.replace("/", "-"));

@@ -18,9 +18,13 @@ async function lived(visitor) {
   return Number((await visitor.state()).event);
 }
 
+async function toLibrary(page) {
+  for (const name of ["Course", "Library"]) await page.getByRole("link", { name, exact: true }).click();
+}
+
 /** Opens a featured story from the workbench, and waits for its first step. */
 async function choose(page, title) {
-  await page.getByRole("link", { name: "Stories", exact: true }).click();
+  await toLibrary(page);
   await page.locator("a.tale", { hasText: title }).click();
   await arrived(page, 1);
 }
@@ -54,7 +58,7 @@ async function looks(visitor, screen) {
     await accessible(visitor, item);
     await page.keyboard.press("Escape");
   }
-  await page.getByRole("link", { name: "Stories", exact: true }).click();
+  await toLibrary(page);
   await page.locator("a.tale").first().waitFor();
   await picture(visitor, screen, "moments-4-gallery");
   await accessible(visitor, "gallery");
@@ -101,6 +105,8 @@ export const moments = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         const newest = await lived(visitor);
+        // The key acts on the moment that the page has drawn.
+        await page.getByRole("button", { name: "Play", exact: true }).waitFor();
         await page.locator("body").press(",");
         await shows(visitor, newest - 1);
         await page.locator("body").press(".");
@@ -153,25 +159,20 @@ export const moments = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await visitor.leader();
-        await choose(page, "Leader failover");
-        await says(page, "n2 is the leader in term 2");
-        same((await visitor.state()).leader, "n2", "the leader when the story names it");
+        await choose(page, "Reading during a partition");
+        await says(page, "cuts n1 off");
+        same((await visitor.state()).leader, "n1", "the leader when the story names it");
+        await page.locator(".chart").waitFor();
         await next(page);
-        await says(page, "Entry 13 is committed");
+        await says(page, "n3 wins term 3");
+        await arrived(page, 2);
+        same((await visitor.state()).leader, "n3", "the next leader");
+        await page.locator(".logs-table").waitFor();
         await next(page);
-        await says(page, "What do n1 and n3 do?");
-        await next(page);
-        await says(page, "n1 wins term 3");
-        same((await visitor.state()).leader, "n1", "the next leader");
-        await next(page);
-        await says(page, "they keep committing writes");
-        await next(page);
-        await says(page, "n2 has replayed its write-ahead log");
-        await page.getByRole("tabpanel", { name: "Recovery" }).waitFor();
-        await next(page);
-        await says(page, "n2 has caught up");
-        await page.getByRole("button", { name: "Next story" }).click();
-        await page.getByRole("heading", { name: "Figure 7", level: 1 }).waitFor();
+        await page.getByRole("button", { name: "Skip" }).click();
+        await says(page, "stale read");
+        await page.getByRole("button", { name: "Next lesson" }).click();
+        await page.getByRole("heading", { name: "Is it linearizable?", level: 1 }).waitFor();
       }),
   },
   {
@@ -183,13 +184,15 @@ export const moments = [
         await choose(page, "Figure 7");
         const answers = page.locator(".answers");
         await next(page);
-        await says(page, "can never win");
+        await arrived(page, 2);
+        await next(page);
+        await arrived(page, 3);
         await accessible(visitor, "question");
         await answers.getByRole("button", { name: "n4", exact: true }).press("Enter");
-        await answers.getByText("Not quite. The answer is “n6”.").waitFor();
+        await answers.getByText("Not quite.").waitFor();
         // The answer has moved the focus to Next.
         await page.keyboard.press("Enter");
-        await says(page, "A voter compares");
+        await arrived(page, 4);
         await page.keyboard.press("Enter");
         await answers.getByRole("button", { name: "Yes", exact: true }).click();
         await answers.getByText("Correct.").waitFor();

@@ -1,5 +1,6 @@
 // Tests what a new user tries first in the panels: each control works, and no panel shows false information.
 
+import { readFile } from "node:fs/promises";
 import { check, same, until } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
@@ -226,10 +227,12 @@ export const panels = [
   {
     claim: "panels: a story's step shows its WAL record, also one far from the end",
     test: (place) =>
-      visit(place, async ({ page }) => {
+      visit(place, async (visitor) => {
+        const { page } = visitor;
         await page.setViewportSize({ width: 1280, height: 720 });
+        await visitor.call("load", await readFile("crates/sim/tests/released/power-cut.scn", "utf8"));
         for (const [step, kind] of [[1, "entry"], [2, "torn"], [5, "damaged"]]) {
-          await page.evaluate((hash) => (location.hash = hash), `#power-cut/${step}`);
+          await page.locator(`.way li:nth-child(${step}) button`).click();
           await until(`the ${kind} record in view`, () =>
             page.evaluate((kind) => {
               const list = document.querySelector(".worlds[data-arrived=true] .wal-list");

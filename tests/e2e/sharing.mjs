@@ -82,10 +82,12 @@ export const sharing = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await visitor.leader();
-        await press(page.getByRole("link", { name: "Stories", exact: true }));
+        for (const name of ["Course", "Library"]) await press(page.getByRole("link", { name, exact: true }));
         await press(page.locator("a.tale", { hasText: "Figure 7" }));
         await page.getByRole("heading", { name: "Figure 7", level: 1 }).waitFor();
         await page.locator(".worlds[data-arrived=true]").waitFor();
+        await page.keyboard.press("ArrowRight");
+        await page.locator("main:has([data-arrived=true]) .say", { hasText: "Who can replace it?" }).waitFor();
         await page.keyboard.press("ArrowRight");
         await press(page.locator(".answers").getByRole("button", { name: "n6", exact: true }));
         await page.locator(".answers", { hasText: "Correct." }).waitFor();

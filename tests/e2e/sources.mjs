@@ -83,7 +83,7 @@ function terms() {
 async function figures(visitor, screen) {
   const { page } = visitor;
   await story(visitor, "figure-7", "20ms");
-  await reads(page, ".told", "Which of these servers can never win?");
+  await reads(page, ".told", "Which of these can never win?");
   const paper = ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333", "1114455666"];
   await until("the logs of Figure 7", async () => (await page.evaluate(terms)).join() === paper.join());
   await page.locator("#server-n7").click();
@@ -91,12 +91,12 @@ async function figures(visitor, screen) {
   await page.locator("#server-n3").click();
   await reads(page, ".logs .forecast", /Could n3 win an election\?Yes.*it gets 6 votes and needs 4/);
   await looked(visitor, screen, "figure-7");
-  await page.evaluate(() => (location.hash = "#figure-7/5"));
-  await reads(page, "main:has([data-arrived=true]) .say", "n1 wins term 8");
+  await page.evaluate(() => (location.hash = "#figure-7/6"));
+  await reads(page, "main:has([data-arrived=true]) .say", "n1 wins term 9");
   // n3 has 2 of them, n4 3, n5 2, n6 8 and n7 1.
   await until("the 16 entries that n1 will overwrite", async () => (await page.locator(".logs-row .conflict").count()) === 16);
   await story(visitor, "figure-8", "6s");
-  await reads(page, ".told", "commits entry 9 and returns OK");
+  await reads(page, ".told", "commits entry 9 and answers OK");
   await visitor.choose("cluster", "Compare with the fix");
   await reads(page, ".notice", "Two runs at the same simulated time");
   await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: .*R10.*→ OK/);

@@ -2,24 +2,25 @@
 // sentences come from the story's file.
 
 import { readFile } from "node:fs/promises";
-import { moment, same } from "./harness.mjs";
+import { check, moment, same } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
 const VIEWPORT = { width: 1280, height: 720 };
-const ENGLISH = { name: "English", locale: "en", right: "Correct.", wrong: (answer) => `Not quite. The answer is “${answer}”.` };
-const CHINESE = { name: "Chinese", locale: "zh-CN", right: "回答正确。", wrong: (answer) => `不对。正确答案是“${answer}”。` };
+const ENGLISH = { name: "English", locale: "en", right: "Correct.", no: "Not quite.", wrong: (answer) => `Not quite. The answer is “${answer}”.` };
+const CHINESE = { name: "Chinese", locale: "zh-CN", right: "回答正确。", no: "不太对。", wrong: (answer) => `不对。正确答案是“${answer}”。` };
 const TRANSLATION = "# zh-CN: ";
 
 /** Splits a line of a scenario into its words, without their quotes. */
 const wordsOf = (line) => line.match(/(?:'[^']*'|[^\s'])+/g)?.map((word) => word.replaceAll("'", "")) ?? [];
 
 /** Reads a `note` or `ask` line. In its translation the answers follow the question. */
-function stepOf(words, translation) {
+function stepOf(words, translation, hasReasons) {
   const [text, ...rest] = words.slice(words.findIndex((word) => word === "note" || word === "ask") + 1);
   const choices = rest.filter((word) => !word.startsWith("answer="));
   const [sentence, ...answers] = translation?.split(" | ") ?? [text, ...choices];
   return {
-    sentence: sentence.replaceAll("`", ""),
+    sentence: sentence.replaceAll(words.includes("word") ? /[`*]/g : /`/g, ""),
+    hasReasons,
     answers,
     right: choices.findIndex((choice) => rest.includes(`answer=${choice}`)),
     pointsAtEntry: / look logs n\d+ \d+ /.test(words.join(" ")),
@@ -35,7 +36,7 @@ async function written(name, language) {
     const words = line.startsWith("#") ? [] : wordsOf(line);
     const isOfOtherRun = words[1] === "if" && words[2] === (bug ? "fixed" : "broken");
     if (isOfOtherRun || !(words.includes("note") || words.includes("ask"))) return [];
-    return [stepOf(words, language === CHINESE ? lines[at + 1].slice(TRANSLATION.length) : undefined)];
+    return [stepOf(words, language === CHINESE ? lines[at + 1].slice(TRANSLATION.length) : undefined, wordsOf(lines[at + 2] ?? "").slice(1, 4).includes("reason"))];
   });
   const heading = language === CHINESE ? lines.find((line) => line.startsWith(TRANSLATION)).slice(TRANSLATION.length) : lines[0].slice(2);
   return { title: heading.split(" | ")[0], bug, steps };
@@ -54,6 +55,9 @@ function onScreen() {
     }
     return areas.every((area) => left >= area.left - 1 && top >= area.top - 1 && right <= area.right + 1 && bottom <= area.bottom + 1);
   };
+  const isDrawn = ({ dataset }) => all(`.worlds [data-name~="${dataset.ref}"]`).some(isWhole);
+  const hasText = (one) => [...one.childNodes].some((child) => child.nodeType === Node.TEXT_NODE && /[\p{L}\d]/u.test(child.data));
+  const size = (one) => parseFloat(getComputedStyle(one).fontSize);
   const pointed = [...document.querySelectorAll(".worlds .pointed")];
   return {
     address: location.hash,
@@ -63,7 +67,9 @@ function onScreen() {
     sentence: texts(".say h2")[0],
     isLarge: parseFloat(getComputedStyle(all(".say h2")[0]).fontSize) >= 20,
     cut: all(".say h2, .answers > *, .go button").filter((one) => !isWhole(one)).map((one) => one.textContent),
-    isNextEnabled: !all(".go .strong")[0].disabled,
+    isNextEnabled: !all(".go > :last-child")[0].disabled,
+    undrawn: all(".say h2 [data-ref]").filter((one) => !isDrawn(one)).map((one) => one.dataset.ref),
+    tooSmall: [...new Set(all(":is(.say, .worlds, .way) *:not(kbd, .msg *)").filter((one) => hasText(one) && size(one) < 12.95).map((one) => `${one.textContent} ${size(one)}`))],
     answers: texts(".answers button:not(:has(code))"),
     verdict: texts(".answers b"),
     forecasts: texts(".forecast, .zone text"),
@@ -75,7 +81,7 @@ function onScreen() {
 /** Lists how the screen differs from what is expected. A panel and a second run may come a few frames after the step. */
 async function differences(page, expected) {
   let found;
-  for (let looks = 0; looks < 20; looks += 1) {
+  for (let looks = 0; looks < 15; looks += 1) {
     await moment(200);
     const seen = await page.evaluate(onScreen);
     const differs = ([key, value]) => JSON.stringify(seen[key]) !== JSON.stringify(value);
@@ -87,7 +93,7 @@ async function differences(page, expected) {
 
 /** Presses Next, and again to skip the animation. A step without one comes at once: a second press could pass it. */
 async function next(visitor) {
-  const button = visitor.page.locator(".go .strong");
+  const button = visitor.page.locator(".go > :last-child");
   await button.click({ force: true });
   if (!(await visitor.state()).playing) return;
   await button.evaluate((next) => {
@@ -105,13 +111,13 @@ async function arrived(page, name, step) {
 }
 
 /** Plays a story to its end, and lists what is wrong. Questions get their first answer, which is right for some of them. */
-async function played(visitor, name, language) {
+async function played(visitor, name, language, isLesson) {
   const { page } = visitor;
   const { title, bug, steps } = await written(name, language);
   const faults = [];
   await page.evaluate((hash) => (location.hash = hash), `#${name}/1`);
   await page.locator(".top h1", { hasText: title }).waitFor();
-  for (const [at, { sentence, answers, right, pointsAtEntry }] of steps.entries()) {
+  for (const [at, { sentence, answers, right, hasReasons, pointsAtEntry }] of steps.entries()) {
     if (at > 0) await next(visitor);
     await arrived(page, name, at + 1);
     const always = {
@@ -125,37 +131,43 @@ async function played(visitor, name, language) {
       isNextEnabled: true,
       ...(pointsAtEntry && { hasPointed: true }),
       pointedOutOfView: [],
+      undrawn: [],
+      ...(isLesson && { tooSmall: [] }),
     };
     faults.push(...(await differences(page, { ...always, answers, verdict: [], ...(answers.length > 0 && { forecasts: [] }) })));
     if (answers.length === 0) continue;
     await page.locator(".answers button").first().click();
-    const verdict = right === 0 ? language.right : language.wrong(answers[right]);
+    const verdict = right === 0 ? language.right : hasReasons ? language.no : language.wrong(answers[right]);
     faults.push(...(await differences(page, { ...always, answers: [], verdict: [verdict] })));
   }
   return faults;
 }
 
-async function everyStory(visitor, language) {
-  const names = (await visitor.call("scenarios")).filter(({ minutes }) => minutes > 0).map(({ name }) => name);
-  same(names, (await readFile("www/gallery.txt", "utf8")).match(/^\S+(?= \d+$)/gm), "the stories of the gallery");
-  const faults = [];
+/** Plays the stories of the groups that start with a mark: `+` for the course's lessons, `=` for the library. */
+async function everyStory(visitor, language, mark) {
+  const groups = (await readFile("www/gallery.txt", "utf8")).split(/^(?=[-+=] )/m).filter((group) => group.startsWith(mark));
+  const names = groups.join("").match(/^[\w-]+(?= \d)/gm);
+  const offered = (await visitor.call("scenarios")).map(({ name }) => name);
+  const faults = names.filter((name) => !offered.includes(name)).map((name) => `${name} is not offered`);
   for (const name of names) {
-    faults.push(...(await played(visitor, name, language)));
-    if ((await written(name, language)).bug) faults.push(...(await played(visitor, `${name}-fixed`, language)));
+    faults.push(...(await played(visitor, name, language, mark === "+")));
+    if ((await written(name, language)).bug) faults.push(...(await played(visitor, `${name}-fixed`, language, mark === "+")));
   }
-  same(faults, [], "faults");
+  check(faults.length === 0, faults.join("\n"));
 }
 
 const inLanguage = (place, { locale }, test) => visit(place, test, { locale, viewport: VIEWPORT });
 
 export const stories = [
-  ...[ENGLISH, CHINESE].map((language) => ({
-    claim: `in ${language.name} every story of the gallery is told to its end, with and without its bug`,
-    test: (place) => inLanguage(place, language, (visitor) => everyStory(visitor, language)),
-  })),
+  ...[ENGLISH, CHINESE].flatMap((language) =>
+    [["lesson", "+"], ["story of the library", "="]].map(([kind, mark]) => ({
+      claim: `in ${language.name} every ${kind} is told to its end, with and without its bug, and draws what it names`,
+      test: (place) => inLanguage(place, language, (visitor) => everyStory(visitor, language, mark)),
+    })),
+  ),
   {
     claim: "in Chinese a story is told by the sentences of its file",
     journey: true,
-    test: (place) => inLanguage(place, CHINESE, async (visitor) => same(await played(visitor, "figure-7", CHINESE), [], "faults")),
+    test: (place) => inLanguage(place, CHINESE, async (visitor) => same(await played(visitor, "figure-7", CHINESE, true), [], "faults")),
   },
 ];

@@ -28,7 +28,7 @@ pub enum Event {
     },
     /// A session has opened. Its frames follow.
     Opened(Opening),
-    /// The tab's stored session from now on, for [`Command::Tab`] after a reload.
+    /// The tab's stored session from now on, for [`crate::Command::Tab`] after a reload.
     Home(u32),
     /// The answer to a command.
     Reply {
@@ -126,7 +126,7 @@ pub enum Opening {
         message: Phrase,
     },
     /// No session is open because IndexedDB failed to open; [`StorageStatus`] has the reason. The user chooses among
-    /// [`Command::ContinueInMemory`], [`Command::TakeOver`] and [`Command::Begin`].
+    /// [`crate::Command::ContinueInMemory`], [`crate::Command::TakeOver`] and [`crate::Command::Begin`].
     Waiting,
 }
 

@@ -40,7 +40,7 @@ pub struct Span {
     pub is_earlier: bool,
 }
 
-/// One view of the world. `View` is [`sim`]'s plain-data view of the cluster.
+/// One view of the world. `View` is the simulator's plain-data view of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame<View> {
     /// Increases by one with each frame.

@@ -8,6 +8,7 @@
 mod acceptance;
 mod acceptance_repair;
 mod acceptance_simulated;
+mod challenges;
 mod data_loss;
 mod directories;
 mod docs;

@@ -27,8 +27,8 @@ pub(super) const CLAUSES: [&str; 7] =
     ["stage", "follow", "hide", "word", "click", "beside", "source"];
 
 /// The parts of the pictures that `hide` accepts.
-pub const PARTS: [&str; 8] =
-    ["log", "leader", "majority", "commit", "timer", "term", "vote", "forecast"];
+pub const PARTS: [&str; 9] =
+    ["log", "leader", "majority", "commit", "timer", "term", "vote", "forecast", "WAL"];
 
 /// The commands that `click` can announce.
 const CLICKS: [&str; 6] = ["crash", "kill", "restart", "isolate", "pause", "resume"];

@@ -102,7 +102,7 @@ impl History {
         let place = self.moments.partition_point(|moment| moment.event() <= event);
         let is_far = |moment: &Arc<World>| moment.event().abs_diff(event) >= SPACING;
         if self.moments[place - 1..].iter().take(2).all(is_far) {
-            self.moments.insert(place, Arc::new(world.clone()));
+            self.moments.insert(place, Arc::new(world.checkpoint()));
             let most = moments_max(world);
             while self.moments.len() > most {
                 self.thin();

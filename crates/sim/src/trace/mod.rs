@@ -30,6 +30,8 @@ const CHUNK_RECORDS: usize = 512;
 const CHUNKS_KEPT: usize = 64;
 /// The number of chunks that a timeline keeps. They hold only records about messages.
 const MESSAGE_CHUNKS_KEPT: usize = 8;
+/// The number of those records that a checkpoint keeps. With all of them, the checkpoints would hold every message.
+const CHECKPOINT_RECORDS: usize = 384;
 /// The number of notable records kept for the event log. They outlive ordinary records.
 const NOTABLE_KEPT: usize = 64;
 /// At least this many of the latest records are kept.
@@ -255,6 +257,13 @@ impl Trace {
         if let Some(chunk) = self.chunks.front_mut() {
             Arc::make_mut(chunk).clear();
         }
+    }
+
+    /// Discards all but the last few records.
+    pub(crate) fn shorten(&mut self) {
+        let mut last: Vec<Record> = self.latest().take(CHECKPOINT_RECORDS).cloned().collect();
+        last.reverse();
+        self.chunks = [Arc::new(last)].into();
     }
 
     /// Stores only notable records from now on, and marks until they are collected.

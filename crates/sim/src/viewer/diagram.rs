@@ -36,7 +36,9 @@ pub fn diagram(world: &World) -> DiagramView {
     let Some(activity) = world.activity.as_deref() else { return DiagramView::default() };
     let mut hops = Hops::of(world, activity, &[]).shown();
     let first_ns = world.trace().latest().last().map_or(world.now_ns(), |record| record.at_ns);
-    let surplus = hops.len().saturating_sub(HOPS_MAX);
+    let begun_ns = world.lesson_begins_ns().filter(|begun_ns| *begun_ns <= world.now_ns());
+    let early = hops.iter().take_while(|hop| Some(hop.sent_ns) < begun_ns).count();
+    let surplus = hops.len().saturating_sub(HOPS_MAX).max(early);
     hops.drain(..surplus);
     let roles = activity
         .roles

@@ -294,6 +294,13 @@ impl World {
         self.trace.push(record);
     }
 
+    /// Returns a copy for a timeline to replay from.
+    pub(crate) fn checkpoint(&self) -> World {
+        let mut copy = self.clone();
+        copy.trace.shorten();
+        copy
+    }
+
     fn trace_requests(&mut self, record: &Record) {
         if !self.trails.is_empty() {
             let compactions = |node: Node| {

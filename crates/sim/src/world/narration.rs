@@ -364,6 +364,13 @@ impl World {
         self.narration.times().nth(number.checked_sub(1)?)
     }
 
+    /// Returns when a lesson's diagram of messages begins: half a second before its first step. A lesson is a story that
+    /// hides something.
+    pub(crate) fn lesson_begins_ns(&self) -> Option<u64> {
+        let first = self.narration.stops.first().filter(|stop| !stop.staging.hide.is_empty())?;
+        Some(first.at_ns.saturating_sub(500 * crate::base::MILLISECOND_NS))
+    }
+
     /// Returns the time of the `meanwhile` line that leads to a stop, counted from 1.
     pub fn meanwhile_ns(&self, number: usize) -> Option<u64> {
         self.narration.meanwhile(number.checked_sub(1)?).map(|(at_ns, _)| *at_ns)

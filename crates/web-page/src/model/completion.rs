@@ -166,7 +166,7 @@ mod tests {
         assert!(
             offers("member add n3 ", &usages(), &servers(), &[]).contains(&"--learner".to_owned())
         );
-        assert_eq!(offers("expect wa", &usages(), &servers(), &[]), ["watch"]);
+        assert_eq!(offers("expect wa", &usages(), &servers(), &[]), ["watch", "waiting"]);
         let received = offers("expect watch ", &usages(), &servers(), &[]);
         assert_eq!(received, ["put", "del", "revision", "compacted"]);
         assert_eq!(offers("restart n2 e", &usages(), &servers(), &[]), ["existing"]);

@@ -123,6 +123,8 @@ impl Cluster {
         let (is_folded, width) = (width == Width::Fold, width.class());
         let plain =
             |class, text: String| html! { <span class={classes!(class, width)}>{ text }</span> };
+        // The heading of a column names its first and last entry.
+        let names = |last| [first, last].map(|index| Reference::Entry(index).id()).join(" ");
         let (terms, last, state) = match cell(log, (first, end)) {
             Cell::Missing if log.is_damaged && first == log.last().0 + 1 => {
                 return plain("broken", "✖".into());
@@ -130,7 +132,9 @@ impl Cluster {
             Cell::Missing => return plain("none", String::new()),
             Cell::Compacted => return plain("compacted", String::new()),
             Cell::Sentinel(_) => return plain("compacted", words::IN_SNAPSHOT.to_string()),
-            Cell::Entries { .. } if is_folded => return plain("same", "…".into()),
+            Cell::Entries { last, .. } if is_folded => {
+                return html! { <span class={classes!("same", width)} data-name={names(last)}>{ "…" }</span> };
+            }
             Cell::Entries { terms, last, state } => (terms, last, state),
         };
         let entry = |log: &LogView| (log.term(last), last <= log.decided);
@@ -160,7 +164,7 @@ impl Cluster {
         });
         let before = log.overwritten.iter().find(|(index, _)| (first..=last).contains(index));
         html! {
-            <span {class} {title} data-name={(first == last).then(|| Reference::Entry(last).id())} onclick={actions.map(|actions| opening(actions, *node, last))}>
+            <span {class} {title} data-name={names(last)} onclick={actions.map(|actions| opening(actions, *node, last))}>
                 <small data-name={Reference::Term(terms.1).id()}>
                     <u>{ words::TERM.html() }{ " " }</u>
                     <b>{ if terms.0 == terms.1 { terms.1.to_string() } else { format!("{}–{}", terms.0, terms.1) } }</b>
@@ -186,18 +190,21 @@ impl Cluster {
         }
     }
 
-    /// Counts the disks that have each entry, if all of them have the same one.
+    /// Counts the disks that have each entry. Of different entries at one index, only one on a majority is counted.
     fn counts(&self, widths: &[(Column, Width)]) -> Html {
         let voters: Vec<&LogView> = self.logs().into_iter().filter(|log| log.is_voter).collect();
         let count = |&((first, last), width): &(Column, Width)| {
-            let holders: Vec<Option<u64>> =
-                voters.iter().filter(|log| last <= log.stable).map(|log| log.term(last)).collect();
-            let is_one =
-                holders.iter().flatten().all(|term| holders.iter().flatten().next() == Some(term));
-            let is_counted = first == last && width != Width::Fold && is_one && !holders.is_empty();
+            let stored = voters.iter().filter(|log| last <= log.stable).map(|log| log.term(last));
+            let stored: Vec<Option<u64>> = stored.collect();
+            let copies =
+                |term: &u64| stored.iter().filter(|it| it.is_none_or(|it| it == *term)).count();
+            let holders = stored.iter().flatten().map(copies).max().unwrap_or(stored.len());
+            let has_majority = holders > voters.len() / 2;
+            let is_clear = has_majority || holders == stored.len();
+            let is_counted = first == last && width != Width::Fold && is_clear && holders > 0;
             html! {
-                <span class={classes!(width.class(), (holders.len() > voters.len() / 2).then_some("agreed"))}>
-                    if is_counted { { words::disks(holders.len(), voters.len()) }<u>{ words::majority(holders.len() > voters.len() / 2).html() }</u> }
+                <span class={classes!(width.class(), has_majority.then_some("agreed"))}>
+                    if is_counted { { words::disks(holders, voters.len()) }<u>{ words::majority(has_majority).html() }</u> }
                 </span>
             }
         };

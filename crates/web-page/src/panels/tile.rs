@@ -80,7 +80,7 @@ pub(crate) fn name_of(label: &Label) -> Option<String> {
 /// Draws a label as code.
 pub(crate) fn code(label: &Label) -> Html {
     let [first, second] = halves(label);
-    html! { <code data-name={name_of(label)}><span>{ first }</span><span>{ second }</span></code> }
+    html! { <code class={matches!(label, Label::Other(_)).then_some("other")} data-name={name_of(label)}><span>{ first }</span><span>{ second }</span></code> }
 }
 
 /// Draws a followed write within a line of text.

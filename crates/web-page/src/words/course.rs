@@ -6,7 +6,6 @@ use super::SLOT;
 
 pub(crate) const COURSE: Text = text!("Course");
 pub(crate) const TO_COURSE: Text = text!("‹ Course");
-pub(crate) const COURSE_TITLE: Text = text!("How etcd and ZooKeeper keep your data");
 pub(crate) const CHALLENGES: Text = text!("Challenges");
 pub(crate) const FINISHED: Text = text!("a lesson" => "finished");
 pub(crate) const ALL_FINISHED: Text = text!("You have finished the course.");

@@ -13,6 +13,8 @@ use crate::model::view_model::Part;
 use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
 use super::walk;
 
+pub(crate) const COURSE_TITLE: Text = text!("How etcd and ZooKeeper keep your data");
+
 /// One engine's UI text.
 #[derive(Debug)]
 pub(crate) struct EngineText {

@@ -47,8 +47,8 @@ pub(crate) use actions::*;
 pub(crate) use course::*;
 pub(crate) use directory::*;
 pub(crate) use engine::{
-    EngineText, FLIPPED_SAMPLE, FORMS, GREETINGS, HEADLINE, INTRODUCTION, KUBERNETES_FOLDER,
-    TO_DISK, TO_KUBERNETES,
+    COURSE_TITLE, EngineText, FLIPPED_SAMPLE, FORMS, GREETINGS, HEADLINE, INTRODUCTION,
+    KUBERNETES_FOLDER, TO_DISK, TO_KUBERNETES,
 };
 pub(crate) use ensemble::*;
 pub(crate) use external_clients::*;

@@ -3,6 +3,8 @@
 //! A copy of the world runs ahead and measures for how long messages travel and for how long nothing does. A message then
 //! takes 0.6 s, and all quiet time at most 2 s. The whole way takes less than five seconds.
 
+use std::ops::RangeInclusive;
+
 use sim::timeline::Wanted;
 use sim::world::World;
 
@@ -15,6 +17,8 @@ const QUIET_MAX_NS: u64 = 2_000_000_000;
 /// A way with a `meanwhile` sentence lasts long enough to read it.
 const SHORTEST_TOLD_NS: u64 = 2_500_000_000;
 const LONGEST_NS: u64 = 3_800_000_000;
+/// A player makes many moves, and should not wait long for each.
+const LONGEST_TURN_NS: u64 = 1_800_000_000;
 /// Real time after which an animation jumps to its end, on a machine that cannot keep the speed.
 const DEADLINE_NS: u64 = 4_600_000_000;
 /// Maximum number of events to measure. Measuring blocks the worker, so longer ways are not animated.
@@ -61,8 +65,14 @@ impl Run {
     /// Skips to a time and plays from there. Returns false if there is nothing to animate, or too much.
     pub(super) fn animate_to(&mut self, destination: Destination, from_ns: u64) -> bool {
         let Some(way) = Way::measure(self.shown(), destination, from_ns) else { return false };
-        let is_told = matches!(destination, Destination::Step(number) if self.shown().meanwhile_ns(number).is_some());
-        let (busy, quiet) = way.speeds(self.shown(), is_told);
+        let length_ns = match destination {
+            Destination::Time(_) => 1..=LONGEST_TURN_NS,
+            Destination::Step(number) if self.shown().meanwhile_ns(number).is_some() => {
+                SHORTEST_TOLD_NS..=LONGEST_NS
+            }
+            Destination::Step(_) => 1..=LONGEST_NS,
+        };
+        let (busy, quiet) = way.speeds(self.shown(), &length_ns);
         self.end_animation();
         if from_ns > self.clock_ns() {
             self.look_for(None, Wanted::Time(from_ns - 1));
@@ -124,8 +134,8 @@ impl Way {
         None
     }
 
-    /// Returns the speeds for busy and for quiet time.
-    fn speeds(&self, world: &World, is_told: bool) -> (Speed, Speed) {
+    /// Returns the speeds for busy and for quiet time, so that the way takes a real time within `length_ns`.
+    fn speeds(&self, world: &World, length_ns: &RangeInclusive<u64>) -> (Speed, Speed) {
         let latency = &world.spec().latency;
         let message_ns = latency.low_ns.midpoint(latency.high_ns).max(1_000);
         let busy_ns =
@@ -133,7 +143,7 @@ impl Way {
         let quiet_ns =
             self.quiet_ns.saturating_mul(if self.busy_ns > 0 { 2 } else { 10 }).min(QUIET_MAX_NS);
         let planned_ns = (busy_ns + quiet_ns).max(1);
-        let real_ns = planned_ns.clamp(if is_told { SHORTEST_TOLD_NS } else { 1 }, LONGEST_NS);
+        let real_ns = planned_ns.clamp(*length_ns.start(), *length_ns.end());
         let speed = |virtual_ns: u64, share_ns: u64| {
             let microseconds =
                 |ns: u64| u32::try_from(ns.div_ceil(1_000)).unwrap_or(u32::MAX).max(1);

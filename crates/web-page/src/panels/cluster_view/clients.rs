@@ -13,6 +13,9 @@ use super::geometry::{Area, Extent, px};
 use super::ring::Ring;
 use super::seats::{TINY_CARD, VOTE, VOTERS_MAX};
 
+/// The smallest text that can be read from the back of a room.
+const FONT_MIN: f64 = 13.0;
+
 /// Draws a value on its color, centered on a point. `font` is the size of the text.
 pub(super) fn pill(text: &str, color: Option<Color>, (x, y): (f64, f64), font: f64) -> Html {
     let (width, height) = (pill_width(text, font), font * 1.4);
@@ -46,11 +49,8 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
     let Extent { width, height } = area.extent;
     let is_tiny = area.extent == TINY_CARD;
     // The height of the reply, and its middle.
-    let (font, line, reply_y) = if is_tiny {
-        (11.0, height, 0.0)
-    } else {
-        (height / 5.0 + 0.5, height / 3.0, height / 3.0)
-    };
+    let (line, reply_y) = if is_tiny { (height, 0.0) } else { (height / 3.0, height / 3.0) };
+    let font = (height / 5.0 + 0.5).max(FONT_MIN);
     let class = match view.reply {
         Reply::Waiting | Reply::Read(_) => "reply",
         Reply::Ok => "reply good",
@@ -72,7 +72,7 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
             <g {class}>
                 <path d={format!("M{left} {}h{}v{}q0 8-8 8h{}q-8 0-8-8z", px(reply_y - line / 2.0), px(width), px(line - 8.0), px(16.0 - width))} />
                 if let Reply::Read(Some(value)) = &view.reply {
-                    { pill(&short_value(&value.text), value.color, (0.0, reply_y), font - 1.5) }
+                    { pill(&short_value(&value.text), value.color, (0.0, reply_y), FONT_MIN) }
                 } else {
                     <text y={px(reply_y)}>{ words::reply(&view.reply).html() }</text>
                 }
@@ -91,7 +91,7 @@ fn request(label: &Label, color: Option<Color>, width: f64, font: f64) -> Html {
     let Label::Put { key, value } = label else {
         return html! { <text>{ fitted(&halves(label).concat(), width) }</text> };
     };
-    let (value, size) = (short_value(value), font - 1.5);
+    let (value, size) = (short_value(value), FONT_MIN);
     let value_width = pill_width(&value, size);
     let key = format!("{}=", fitted(key, width - value_width - font));
     let edge = (ems(&key) * font - value_width) / 2.0;

@@ -121,7 +121,7 @@ fn contents(props: &Props) -> Html {
     if *radius < TINY {
         return html! { <text class="name" y="0" font-size="10">{ node.0 }</text> };
     }
-    let font = (radius * 0.34).clamp(11.0, 22.0);
+    let font = (radius * 0.34).clamp(if *radius < 20.0 { 11.0 } else { 13.0 }, 22.0);
     let glyph = |size: f64, x: f64, y: f64| html! { <path class="glyph" d={role_path(*part, size)} transform={format!("translate({} {})", px(x), px(y))} /> };
     let Some(key) = key.as_ref().filter(|_| part.is_up()) else {
         return html! { <>{ glyph((radius * 0.26).clamp(5.0, 11.0), 0.0, radius * -0.34) }<text class="name" y={px(radius * 0.34)} font-size={px(font)}>{ name }</text></> };
@@ -133,13 +133,13 @@ fn contents(props: &Props) -> Html {
         value.as_ref().map_or_else(|| words::NOT_SET.to_string(), |value| short_value(&value.text));
     // A long value first gets a smaller font, and then loses its end.
     let room = radius * 1.65;
-    let size = (room / pill_width(&text, 1.0)).clamp(9.0, font * 0.92);
+    let size = (room / pill_width(&text, 1.0)).clamp(9.0, (font * 0.92).max(font.min(13.0)));
     let mut forms = (1..=text.chars().count()).rev().map(|count| words::shortened(&text, count));
     let text = forms.find(|form| pill_width(form, size) <= room + 6.0).unwrap_or_default();
     html! {
         <>
             { glyph(font * 0.34, -font * ems(name) / 2.0 - 1.0, top) }
-            <text class="name" x={px(font * 0.42)} y={px(top)} font-size={px(font)}>{ name }</text>
+            <text class="name after-glyph" x={px(font * 0.42)} y={px(top)} font-size={px(font)}>{ name }</text>
             if has_key { <text class="key" y={px(radius * -0.04)}>{ words::shortened(key, 12) }</text> }
             <g class={classes!(value.is_none().then_some("unset"))}>{ pill(&text, value.as_ref().and_then(|value| value.color), (0.0, bottom), size) }</g>
         </>

@@ -169,7 +169,8 @@ impl Ring {
         let (Extent { width, height }, count) = (area.extent, servers.len());
         let (words, beside) = (
             self.radius + self.detail.below().max(HALO),
-            (self.radius + HALO).max(self.detail.width() / 2.0),
+            // Two of four servers are at the edges, where an ensemble's long labels need more room.
+            (self.radius + HALO).max(self.detail.width() * if count == 4 { 0.7 } else { 0.5 }),
         );
         let is_row =
             count == 1 || !self.zones.is_empty() && self.stage.width < NARROW && count <= 5;
@@ -244,7 +245,7 @@ impl Ring {
     }
 
     /// Finds the center of a server's toolbar: beyond its labels, or else beside it. Between the servers, it would hide
-    /// messages. It may cover votes.
+    /// messages. It covers votes only if no other place is free.
     pub(super) fn toolbar(&self, server: usize) -> Option<Point> {
         let place = *self.places.get(server).filter(|_| self.stage.width >= NARROW)?;
         let beyond = self.radius + self.detail.below().max(HALO) + TOOLBAR.height / 2.0 + 2.0;
@@ -255,16 +256,17 @@ impl Ring {
         let top = self.zones.first().map_or(0.0, |zone| zone.corner().y + ZONE_LABEL);
         // The toolbar is slightly shorter than its reserved space.
         let tops = top - 4.0..=self.stage.height - TOOLBAR.height + 4.0;
+        let buttons = |at: Point| Area::new(at, Extent { height: TOOLBAR.height - 8.0, ..TOOLBAR });
         let fits = |at: &Point| {
-            let buttons = Area::new(*at, Extent { height: TOOLBAR.height - 8.0, ..TOOLBAR });
             tops.contains(&(at.y - TOOLBAR.height / 2.0))
-                && self.misses_servers(buttons)
-                && self.misses_seats(buttons)
+                && self.misses_servers(buttons(*at))
+                && !self.cards.iter().any(|(_, card)| card.overlaps(buttons(*at)))
         };
         [self.outside(server, beyond)]
             .into_iter()
             .chain(has_room_beside.then_some(Point { x, ..place }))
-            .find(fits)
+            .filter(fits)
+            .min_by_key(|at| !self.misses_seats(buttons(*at)))
     }
 
     /// Returns the toolbar's fallback position, used when it fits next to no server.

@@ -14,9 +14,9 @@ const DIRECTIONS: usize = 16;
 const REACH: f64 = 100.0;
 /// The sizes of a client's card.
 const CARD: Extent = Extent { width: 128.0, height: 66.0 };
-const SMALL_CARD: Extent = Extent { width: 98.0, height: 50.0 };
+const SMALL_CARD: Extent = Extent { width: 102.0, height: 56.0 };
 /// A card that has room only for the reply.
-pub(super) const TINY_CARD: Extent = Extent { width: 72.0, height: 22.0 };
+pub(super) const TINY_CARD: Extent = Extent { width: 78.0, height: 22.0 };
 /// The size of one vote.
 pub(super) const VOTE: Extent = Extent { width: 40.0, height: 20.0 };
 /// With more voters, only the count is drawn.

@@ -48,7 +48,7 @@ pub(super) fn Gallery(props: &Props) -> Html {
             <div class="filters">
                 { side(false, words::FEATURED.to_string()) }
                 { side(true, words::all_stories(all.iter().filter(|one| one.is_story()).count())) }
-                <button class="plain" onclick={actions.changing(|| PageEvent::Open(Card::Editor))}>{ words::WRITE_STORY.spoken() }</button>
+                <button class="plain" onclick={actions.clicking(write)}>{ words::WRITE_STORY.spoken() }</button>
                 <input type="search" value={(*query).clone()} placeholder={words::SEARCH_HINT.spoken()} aria-label={words::SEARCH.spoken()} {oninput} />
             </div>
             { if all.is_empty() { within("p", "quiet", words::SCENARIOS_WAIT) } else if is_list { list(&actions, all, &wanted) } else { cards(all) } }
@@ -133,4 +133,12 @@ fn entry(class: &'static str, one: &Scenario, picture: Html) -> Html {
         around("span", "facts", facts.into_iter().flatten().collect()),
     ];
     link(class, &Address::story(&one.name), inside.into_iter().collect::<Html>())
+}
+
+/// Opens the editor with the user's draft, or else with the template for a lesson.
+fn write(actions: &Actions) {
+    if actions.page().draft.is_none() {
+        crate::actions::scenarios::draft_from(actions, words::TEMPLATES[0].0);
+    }
+    actions.dispatch(PageEvent::Open(Card::Editor));
 }

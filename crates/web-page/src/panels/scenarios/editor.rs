@@ -153,12 +153,11 @@ fn run(
         match actions.request(|id| Command::Load { id, text: loaded }).await {
             Ok(_) => {
                 caret::remember(&before);
-                actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
                 let line = if to_here { before.split('\n').count() } else { 0 };
                 let line = u32::try_from(line).unwrap_or(u32::MAX);
-                if let Ok(Answer::Step(Some(step))) =
-                    actions.request(|id| Command::StepAtLine { id, line }).await
-                {
+                let step = actions.request(|id| Command::StepAtLine { id, line }).await;
+                actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
+                if let Ok(Answer::Step(Some(step))) = step {
                     actions.dispatch(PageEvent::Draft(Some(text.as_str().into())));
                     return navigation::start_story(
                         &actions,

@@ -7,6 +7,7 @@ use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::model::page::PageEvent;
+use crate::model::sentence::Reference;
 use crate::panels::glyph::drawn;
 use crate::panels::scroll::Props;
 use crate::panels::tabs::go_along;
@@ -77,7 +78,7 @@ fn cell(cell: Cell, shown: u64, stop: u64, is_picked: bool) -> Html {
     let Cell { index, state, is_covered, at, number, below, label } = cell;
     html! {
         <li key={index}>
-            <button class={classes!("entry", is_covered.then_some("covered"), (is_picked && index == shown).then_some("pointed"))} data-index={index.to_string()} data-state={style(state)}
+            <button class={classes!("entry", is_covered.then_some("covered"), (is_picked && index == shown).then_some("pointed"))} data-index={index.to_string()} data-name={Reference::Entry(index).id()} data-state={style(state)}
                 aria-pressed={(index == shown).to_string()} aria-label={label.clone()} title={label}
                 tabindex={if index == stop { "0" } else { "-1" }}>
                 <span class="at">{ at }</span><span class="index">{ number }</span><span class="term">{ below }</span>

@@ -9,6 +9,7 @@ use yew::prelude::*;
 use crate::actions::{use_actions, use_engine};
 use crate::model::inspected::RecordPick;
 use crate::model::page::PageEvent;
+use crate::model::sentence::Reference;
 use crate::panels::position::place;
 use crate::panels::scroll::Scroll;
 use crate::panels::tabs::go_along;
@@ -108,6 +109,7 @@ struct RowFacts {
     place: RecordPick,
     kind: AttrValue,
     numbers: String,
+    index: Option<u64>,
     crc_ok: Option<bool>,
     synced: bool,
     is_damaged: bool,
@@ -123,6 +125,7 @@ impl RowFacts {
             place: RecordPick { segment: row.segment, offset: row.piece.offset },
             kind: row.piece.kind.clone().into(),
             numbers: engine.record(row),
+            index: row.index,
             crc_ok: (!row.is_header).then_some(row.crc_ok),
             synced: row.synced,
             is_torn: row.is_torn,
@@ -151,7 +154,7 @@ fn Row(props: &RowProps) -> Html {
     let at = facts.place;
     let pick = actions.dispatching(move |_: MouseEvent| PageEvent::PickRecord(at));
     html! {
-        <tr class={classes!(facts.is_damaged.then_some("damaged"))} aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={facts.summary.spoken()} onclick={pick}>
+        <tr class={classes!(facts.is_damaged.then_some("damaged"))} data-name={facts.index.map(|index| Reference::Entry(index).id())} aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={facts.summary.spoken()} onclick={pick}>
             <td class="offset">{ at.offset }</td>
             <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button>if let Some(command) = &facts.command { <span class="holds">{ command.spoken().trim_start_matches(&*facts.kind).to_owned() }</span> }</td>
             <td class="number">{ &facts.numbers }</td>

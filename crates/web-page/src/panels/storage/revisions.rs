@@ -6,6 +6,7 @@ use sim_view::{
 use yew::prelude::*;
 
 use crate::model::inspected::{Detail, Panel};
+use crate::model::sentence::Reference;
 use crate::model::storage::Gap;
 use crate::panels::text::ToHtml as _;
 use crate::words::inside::{self as words, Unit};
@@ -100,7 +101,7 @@ fn facts(canvas: &Canvas<'_>, database: Option<&DatabaseView>) -> Html {
     let space = words::space(*bytes, *free_bytes);
     html! {
         <>
-            <p class="note"><span class={classes!(canvas.is_at(Stage::Apply).then_some("marked"))}>{ up_to }</span><small>{ CONSISTENT_INDEX }</small></p>
+            <p class="note" data-name={Reference::Entry(*consistent_index).id()}><span class={classes!(canvas.is_at(Stage::Apply).then_some("marked"))}>{ up_to }</span><small>{ CONSISTENT_INDEX }</small></p>
             <p class="usage">
                 <progress aria-hidden="true" max={bytes.to_string()} value={(bytes - free_bytes).to_string()} />
                 <span class={classes!(is_changed(canvas).then_some("marked"))}>{ space }</span>

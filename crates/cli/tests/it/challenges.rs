@@ -1,0 +1,45 @@
+//! Tests how `run` judges challenges.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use sim::Scenario;
+use sim::link::Link;
+
+use crate::directories::{json, quorarium};
+
+fn scenarios() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/scenarios")
+}
+
+#[test]
+fn challenge_solutions_are_played_and_pass() {
+    let files = fs::read_dir(scenarios().join("challenge")).unwrap();
+    let files: Vec<PathBuf> = files.map(|entry| entry.unwrap().path()).collect();
+    assert_eq!(files.len(), 12);
+    for file in files {
+        let output = quorarium(&["run", file.to_str().unwrap(), "--json"]);
+        assert_eq!(output.status.code(), Some(0), "{file:?}");
+        assert_eq!(json(&output)["challenge"]["solved"], true, "{file:?}");
+    }
+}
+
+#[test]
+fn challenge_attempts_are_judged_by_the_teachers_rules() {
+    let file = scenarios().join("my-challenge.scn");
+    let text = fs::read_to_string(&file).unwrap();
+    let run =
+        |link: &str| quorarium(&["run", file.to_str().unwrap(), "--attempt", link]).status.code();
+    let judged = |text: &str, moves: &str| {
+        let scenario = Scenario::parse(&format!("{text}{moves}\n")).unwrap();
+        run(&Link::new(scenario, 0, None, String::new()).encode().unwrap())
+    };
+    assert_eq!(judged(&text, "moves 'restart n1' 'campaign n1' 'on n1 put color blue'"), Some(0));
+    assert_eq!(judged(&text, "moves 'restart n1' 'on n1 put color blue'"), Some(1));
+    assert_eq!(judged(&text, ""), Some(1), "a link without moves does not get the solution");
+    let easy_goal = text.replace("answer 'put color blue' OK", "up n1");
+    assert_eq!(judged(&easy_goal, "moves 'restart n1'"), Some(2));
+    let easy_start = text.replace(" 'crash n1' 'crash n2'", "");
+    assert_eq!(judged(&easy_start, "moves 'on n1 put color blue'"), Some(2));
+    assert_eq!(run("#s1=nonsense"), Some(2));
+}
