@@ -90,7 +90,7 @@ async function addresses(visitor, context, address) {
   await page.keyboard.press("PageUp");
   await atStep(page, 1);
   await link(page, "‹ Course").click();
-  await link(page, "Library").click();
+  await link(page, /^Library$/).click();
   await until("nine featured stories", async () => (await page.locator(".tale:has(.pic path)").count()) === 9);
   await page.getByRole("searchbox").fill("ZXID election");
   await link(page, "Which server is elected?").waitFor();

@@ -185,7 +185,20 @@ async function allListed() {
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
 
+/** The ticks of the course in `localStorage`, by the commit that introduced their format. */
+const TICKS = [{ release: "cb5d464b", stored: "challenge/ok-means-ok one-server", titles: ["One server, one value", "OK means OK"] }];
+
+function ticksStay({ address }, { stored, titles }) {
+  return inWindow(async (context) => {
+    await context.addInitScript((stored) => localStorage.setItem("quorarium-finished", stored), stored);
+    const { page } = await Visitor.arrive(context, `${address}#course`);
+    await page.locator(".chapter .done").first().waitFor();
+    same(await page.locator(".chapter a:has(.done) span").allInnerTexts(), titles, "the ticks");
+  });
+}
+
 export const releases = [
+  ...TICKS.map((ticks) => ({ claim: `the ticks of an earlier release stay: ${ticks.release}`, test: (place) => ticksStay(place, ticks) })),
   { claim: "every sample of an earlier release is in the table of stored formats", test: allListed },
   ...SAMPLES.map((sample) => ({
     claim: `what an earlier release stored opens whole: ${sample.file}`,

@@ -61,7 +61,7 @@ function onScreen() {
   const pointed = [...document.querySelectorAll(".worlds .pointed")];
   return {
     address: location.hash,
-    title: texts(".top h1")[0],
+    title: texts(".top h1")[0]?.replace(/^\d\.\d /, ""),
     badge: all(".top .bug").map((badge) => badge.textContent.match(/[a-z-]+$/)[0]),
     steps: all(".way li").length,
     sentence: texts(".say h2")[0],

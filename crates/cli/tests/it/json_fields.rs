@@ -3,8 +3,8 @@
 //! In those files, comment lines before a list of fields direct this test:
 //!
 //! - `<!-- sample: ARGUMENTS -->` runs the CLI with `--json`, in a directory that has the samples from
-//!   `www/samples.tgz` and the scenarios from `www/scenarios` and `tests/json`. A trailing `> KEY` selects the objects
-//!   under that key, and `@ KEY` selects the output lines that have that key.
+//!   `www/samples.tgz` and the scenarios from `www/scenarios`, in their released form, and `tests/json`. A trailing
+//!   `> KEY` selects the objects under that key, and `@ KEY` selects the output lines that have that key.
 //! - `<!-- setup: ARGUMENTS -->` runs the CLI and ignores its output.
 //! - `<!-- unsampled: FIELDS -->` lists optional fields that no sample produces.
 //!
@@ -25,7 +25,7 @@ fn the_documented_json_fields_are_the_printed_ones() {
     let (root, folder) = (Path::new(env!("CARGO_MANIFEST_DIR")), scratch("json-fields"));
     let samples = File::open(root.join("../../www/samples.tgz")).unwrap();
     tar::Archive::new(flate2::read::GzDecoder::new(samples)).unpack(&folder).unwrap();
-    for scenarios in ["../../www/scenarios", "tests/json"] {
+    for scenarios in ["../../www/scenarios", "../sim/tests/released", "tests/json"] {
         let entries = fs::read_dir(root.join(scenarios)).unwrap().map(Result::unwrap);
         for file in entries.filter(|entry| entry.path().is_file()) {
             fs::copy(file.path(), folder.join(file.file_name())).unwrap();

@@ -28,6 +28,7 @@ mod requests;
 mod run;
 mod saving;
 mod session;
+mod stops;
 mod watch;
 mod workloads;
 

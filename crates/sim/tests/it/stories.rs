@@ -53,7 +53,7 @@ struct Step {
     cue: Cue,
     remark: Remark,
     view: View,
-    /// The step's conditions that are false there. A `then` step has those of the step before it.
+    /// The step's conditions that are false there. A `then` step has the conditions of the step before it.
     unmet: Vec<String>,
 }
 

@@ -27,11 +27,13 @@ pub(crate) fn unfinished<'a>(all: &'a [Scenario], finished: &Finished) -> Option
     open.min_by_key(|one| one.is_challenge())
 }
 
-/// Returns what follows a lesson, a challenge or a story of the library: the next of its kind.
+/// Returns what follows a lesson, a challenge or a story of the library: the next of its kind. A chapter leads back to
+/// the course map, which shows its challenges.
 pub(crate) fn sequel<'a>(all: &'a [Scenario], current: &Scenario) -> Option<&'a Scenario> {
     let kind = |one: &Scenario| (one.listing, one.is_challenge());
     let mut later = all.iter().skip_while(|one| one.name != current.name).skip(1);
-    later.find(|one| one.minutes > 0 && kind(one) == kind(current))
+    let next = later.find(|one| one.minutes > 0 && kind(one) == kind(current))?;
+    (next.listing != Listing::Course || next.group == current.group).then_some(next)
 }
 
 #[cfg(test)]
@@ -49,7 +51,7 @@ mod tests {
             lessons(&all).map(|(at, one)| format!("{at} {}", one.name)).collect();
         assert_eq!(numbered, ["1.1 a", "2.1 b", "2.2 c"]);
         let next = |at: usize| sequel(&all, &all[at]).map(|one| one.name.as_str());
-        assert_eq!([0, 1, 3, 4].map(next), [Some("b"), None, None, None]);
+        assert_eq!([0, 1, 2, 3, 4].map(next), [None, None, Some("c"), None, None]);
     }
 
     #[test]

@@ -190,7 +190,7 @@ impl Cluster {
         }
     }
 
-    /// Counts the disks that have each entry. Of different entries at one index, only one on a majority is counted.
+    /// Counts the disks that have each entry. If entries at one index differ, only one on a majority is counted.
     fn counts(&self, widths: &[(Column, Width)]) -> Html {
         let voters: Vec<&LogView> = self.logs().into_iter().filter(|log| log.is_voter).collect();
         let count = |&((first, last), width): &(Column, Width)| {

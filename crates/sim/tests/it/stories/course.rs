@@ -74,3 +74,22 @@ fn a_step_beside_another_story_has_a_partner_there() {
     }
     assert!(pairs > 0);
 }
+
+#[test]
+fn a_source_clause_names_only_functions_that_have_a_link() {
+    let table = include_str!("../../../../../www/sources.txt");
+    let mut linking = Vec::new();
+    for (name, scenario) in stories() {
+        let functions: Vec<&String> =
+            remarks(&scenario).flat_map(|(cue, _)| &cue.staging.sources).collect();
+        for function in &functions {
+            assert!(table.contains(&format!("| {function} ")), "{name}: {function}");
+        }
+        linking.extend((!functions.is_empty()).then_some(name));
+    }
+    assert_eq!(
+        linking,
+        ["lost-or-kept", "compaction", "ensemble-stale-read"],
+        "the ends of chapters"
+    );
+}
