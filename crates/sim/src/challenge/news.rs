@@ -178,8 +178,15 @@ fn response(ended: &Ended) -> Phrase {
 
 /// Returns what holds for each server besides its role.
 pub(super) fn remarks(table: &Table) -> Vec<Phrase> {
+    let mut watches = crate::viewer::cluster_view(&table.world).clients.watchers;
+    watches.retain(|_| !table.world.has_connections());
     let remark = |machine: &Machine| {
         let status = table.world.status(machine.node());
+        // Revisions matter only to a watch.
+        let revision = status.as_ref().filter(|_| !watches.is_empty());
+        let revision = revision.map(|status| say!("server" => "revision {0}", status.revision));
+        let own = watches.iter().filter(|watch| watch.node == machine.node());
+        let needs = own.map(|watch| say!("server" => "watch needs {0}", watch.next_revision));
         let is_leaderless =
             status.is_some_and(|status| status.leader.is_none()) && !table.world.has_connections();
         let facts = [
@@ -188,7 +195,8 @@ pub(super) fn remarks(table: &Table) -> Vec<Phrase> {
             (table.stalled.contains(&machine.node()), text!("server" => "disk stalled")),
             (machine.is_armed(), text!("server" => "about to crash")),
         ];
-        Phrase::list(facts.into_iter().filter(|(is, _)| *is).map(|(_, word)| Phrase::from(word)))
+        let facts = facts.into_iter().filter(|(is, _)| *is).map(|(_, word)| Phrase::from(word));
+        Phrase::list(facts.chain(revision).chain(needs))
     };
     table.world.machines().iter().map(remark).collect()
 }
