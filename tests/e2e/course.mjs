@@ -16,14 +16,13 @@ const says = (page, hasText) => page.locator("main:has([data-arrived=true]) .say
 const hasMoves = (page, count) => page.locator(`main:has([data-arrived=true]) .way li:nth-child(${count + 1}) [aria-current]`).waitFor();
 const at = (place, hash, test, options = LAPTOP) => visit({ address: place.address + hash }, test, options);
 
-/** Makes moves with clicks: first on the server, if the move has one, and then on its button. */
+/** Makes moves from the start with clicks: first on the server, if the move has one, and then on its button. */
 async function play(page, moves) {
-  const done = (await page.locator(".way li.been").count()) - 1;
   for (const [number, move] of moves.entries()) {
     const server = /\bn\d\b/.exec(move);
     if (server) await page.locator(`#server-${server[0]}`).click();
     await page.locator(`[data-move="${move}"]`).click();
-    await hasMoves(page, done + number + 1);
+    await hasMoves(page, number + 1);
   }
 }
 

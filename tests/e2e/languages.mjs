@@ -85,7 +85,10 @@ async function etcd(visitor, screen) {
     custom: () => visitor.choose("cluster", "自定义…"),
     help: () => visitor.choose("page", "帮助和快捷键"),
   });
-  await page.getByRole("link", { name: "演示", exact: true }).click();
+  await page.getByRole("link", { name: "课程", exact: true }).click();
+  await page.locator(".resume").waitFor();
+  await looked(visitor, screen, "course");
+  await page.getByRole("link", { name: "演示库", exact: true }).click();
   await page.locator(".tale").first().waitFor();
   await looked(visitor, screen, "gallery");
   await page.locator(".filters a").last().click();

@@ -214,7 +214,7 @@ async function looks(visitor, screen) {
   };
   await page.locator(".phase", { hasText: "The write is committed" }).waitFor();
   await look("welcome");
-  for (const [address, ready] of [["stories", ".tale"], ["stories/all", ".row"], ["figure-8/4", "[data-arrived=true] .pointed"], ["wrong-log/99", ".beside:not(:has(.behind)) .violated"]]) {
+  for (const [address, ready] of [["stories", ".tale"], ["stories/all", ".row"], ["figure-8/4", "[data-arrived=true] .pointed"], ["shorter-log/4", ".beside:not(:has(.behind)) .violated"]]) {
     await page.evaluate((address) => (location.hash = address), address);
     await page.locator(ready).first().waitFor({ state: "attached" });
     await look(address.replace("/", "-"));

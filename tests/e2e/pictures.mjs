@@ -1,8 +1,12 @@
 // Tests the storage panels: their interactions, their layout on any screen, and stepping back and forth.
 
+import { readFileSync } from "node:fs";
 import { check, same, until } from "./harness.mjs";
 import { accessible, fromTopBar, picture, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
+
+/** A torn record, and later a flipped bit. */
+const POWER_CUT = readFileSync("crates/sim/tests/released/power-cut.scn", "utf8");
 
 /** One server whose compactions take several batches, with two keys of some generations. */
 const COMPACTION = `cluster etcd nodes=1 seed=1 compaction-batch=3
@@ -29,7 +33,7 @@ const BEHIND = `cluster etcd nodes=3 seed=5 snapshot-count=20 catch-up=5
 /** Opens a scenario in the workbench and goes to a time. */
 async function at(visitor, scenario, seconds) {
   await visitor.call("load", scenario);
-  if (scenario === "power-cut") {
+  if (scenario === POWER_CUT) {
     // The top bar has this button only once the story is on the screen.
     await visitor.page.locator(".say h2").waitFor();
     await fromTopBar(visitor, "Open in workbench");
@@ -58,7 +62,7 @@ async function looks(visitor, screen) {
   for (const tab of ["Raft", "WAL", "Keys", "Recovery"]) {
     await visitor.show(tab);
     if (tab === "Recovery") {
-      await at(visitor, "power-cut", 10);
+      await at(visitor, POWER_CUT, 10);
       await page.locator("#server-n1").click();
       // The story shows what it talks about.
       await visitor.show(tab);
@@ -198,7 +202,7 @@ export const pictures = [
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;
-        await at(visitor, "power-cut", 14);
+        await at(visitor, POWER_CUT, 14);
         await page.locator("#server-n3").click();
         await visitor.show("Recovery");
         const says = page.locator(".step > p");

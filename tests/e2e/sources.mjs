@@ -83,7 +83,7 @@ function terms() {
 async function figures(visitor, screen) {
   const { page } = visitor;
   await story(visitor, "figure-7", "20ms");
-  await reads(page, ".told", "Which of these can never win?");
+  await reads(page, ".told", "Voters compare the last terms first");
   const paper = ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333", "1114455666"];
   await until("the logs of Figure 7", async () => (await page.evaluate(terms)).join() === paper.join());
   await page.locator("#server-n7").click();

@@ -196,6 +196,12 @@ impl Run {
         let begins = is_quick && !self.can_hurry(to_stop);
         if is_stop || begins {
             self.playhead.move_to(now_ns);
+        } else if self.shown().stops(now_ns) > stops {
+            // The time of a `then` question is known only now.
+            let asked_ns = self.shown().next_question_ns(now_ns, &self.guesses);
+            if let Some(asked_ns) = asked_ns.filter(|at_ns| *at_ns < self.playhead.now_ns()) {
+                self.playhead.move_to(asked_ns);
+            }
         }
         is_stop || begins
     }
