@@ -99,9 +99,9 @@ export const sharing = [
         await page.keyboard.type("# Another one\n");
         await press(page.getByRole("button", { name: "Run", exact: true }));
         await page.getByRole("heading", { name: "Another one", level: 1 }).waitFor();
-        // A step forward would stop at a question.
-        await press(page.locator(".way li:last-child button"));
-        await page.locator("main:has([data-arrived=true]) .way li:last-child [aria-current]").waitFor();
+        // Before step 6, a step forward would stop at a question.
+        await press(page.locator(".way li:nth-child(6) button"));
+        await page.locator("main:has([data-arrived=true]) .way li:nth-child(6) [aria-current]").waitFor();
         await press(page.getByRole("button", { name: "Open in workbench" }));
         await page.locator(".told", { hasText: "Another one" }).waitFor();
         for (const key of [".", "]"]) {
