@@ -4,34 +4,34 @@
 //! (server, tab, theme). [`Page::after`] is pure: components dispatch a [`PageEvent`], and tests do so without a DOM.
 //! Side effects belong in `actions`.
 
+mod event;
+mod reports;
+mod theme;
+
 use std::rc::Rc;
 
-use files::report::Piece;
 use ordered::Set;
 use phrase::Phrase;
+use sim_view::{MessageCard, MessageView, Node, NodeView};
+use web_protocol::{MemoryReason, Opening, Selection, StorageStatus, Usage};
 
-use sim_view::{MessageCard, MessageView, Node, NodeView, Stage, Tone, Window};
-
-use web_protocol::search::Finding;
-use web_protocol::{
-    Answer, Event, MemoryReason, Opening, Refusal, RequestId, Selection, StorageStatus, Usage,
-};
-
+pub(crate) use self::event::PageEvent;
+pub(crate) use self::theme::Theme;
 use super::address::Address;
-use super::card::{Card, Share, SharedRun};
+use super::card::{Card, Share};
 use super::console::Transcript;
 use super::course::Finished;
-use super::directory::{Reading, ReadingEvent};
+use super::directory::Reading;
 use super::engine::{ENGINES, Engine};
-use super::inspected::{Detail, Inspected, Panel, RecordPick};
+use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, Navigation, Origin};
 use super::scenarios::Scenario;
 use super::search::RunSearch;
 use super::sessions::Sessions;
 use super::sources::Source;
 use super::story::Story;
-use super::timeline::{Comparison, Timeline};
-use super::view_model::{Depth, ViewFrame, ViewModel};
+use super::timeline::Timeline;
+use super::view_model::{Depth, ViewModel};
 use super::walk::Walk;
 use super::welcome::Tour;
 
@@ -48,46 +48,6 @@ pub(crate) enum Worker {
         /// A link that reproduces the panic.
         link: Option<String>,
     },
-}
-
-/// The color theme.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Theme {
-    /// Follows the system setting.
-    #[default]
-    Auto,
-    Light,
-    Dark,
-}
-
-impl Theme {
-    /// Returns the next one.
-    #[must_use]
-    pub(crate) fn next(self) -> Theme {
-        match self {
-            Theme::Auto => Theme::Light,
-            Theme::Light => Theme::Dark,
-            Theme::Dark => Theme::Auto,
-        }
-    }
-
-    /// Returns the name used in storage and on the root element.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Theme::Auto => "auto",
-            Theme::Light => "light",
-            Theme::Dark => "dark",
-        }
-    }
-
-    /// Returns the theme of that name; `Auto` for any other.
-    pub(crate) fn named(name: &str) -> Theme {
-        match name {
-            "light" => Theme::Light,
-            "dark" => Theme::Dark,
-            _ => Theme::Auto,
-        }
-    }
 }
 
 /// The complete UI state.
@@ -199,116 +159,6 @@ impl Default for Page {
             said_event: 0,
         }
     }
-}
-
-/// An event that changes the UI state.
-#[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "a turn is moved once or twice, and then it is gone")]
-pub(crate) enum PageEvent {
-    /// The worker sent an event.
-    Worker(Event),
-    /// The worker sent a frame.
-    Frame(Box<ViewFrame>),
-    /// The worker failed to start, for this reason.
-    Failed(String),
-    /// A server was chosen.
-    Select(Node),
-    /// A server was marked or unmarked for the next partition.
-    Mark(Node),
-    /// A tab was chosen.
-    Show(Panel),
-    /// A row of a detailed panel was chosen in a picture.
-    OpenDetail(Detail),
-    /// A stage of the last startup was chosen. `None` selects the current state.
-    Stage(Option<Stage>),
-    /// A record of the write-ahead log was chosen.
-    PickRecord(RecordPick),
-    /// An entry of the raft log was chosen.
-    PickEntry(u64),
-    /// The write path selected a stage, given by its index and event.
-    Led(usize, u64),
-    /// Automatic stepping through the write path started or stopped.
-    Walking(bool),
-    /// The lookup of the traced request's log record finished.
-    Record(Option<Box<Piece>>),
-    /// Source links were enabled or disabled.
-    Sources(Option<Vec<Source>>),
-    /// A startup step was selected. `None` selects the last.
-    PickStep(Option<u64>),
-    /// The history of a key was opened or closed.
-    ToggleKey(String),
-    /// A compaction preview started or ended.
-    Cut(Option<i64>),
-    /// The key history was scrolled to end at this revision. `None` selects the newest.
-    Until(Option<i64>),
-    /// The list was scrolled.
-    Scroll(Window),
-    /// The prompt's text changed.
-    Type(String),
-    /// The prompt's target server changed. `None` picks any available server.
-    Prompt(Option<Node>),
-    /// A line was sent.
-    Asked(String),
-    /// Recall the previous history entry.
-    Older,
-    /// Recall the next history entry.
-    Newer,
-    /// A card was opened in place of the one that was open.
-    Open(Card),
-    /// The card was closed.
-    Close,
-    /// A dialog's task finished. The dialog closes unless another dialog has replaced it.
-    Done(fn(&Card) -> bool),
-    /// Copying the link succeeded or failed.
-    Copied(bool),
-    /// A session deletion awaits confirmation, or was canceled.
-    Doom(Option<u32>),
-    /// The scenarios were loaded.
-    Scenarios(Rc<Vec<Scenario>>),
-    /// The editor's text changed. `None` resets it to the current run.
-    Draft(Option<Rc<str>>),
-    /// A branch was compared with the run.
-    Comparison(Comparison),
-    /// The warning that this browser deletes saved clusters is shown, or was read.
-    DeletionWarned(bool),
-    /// An event for the open data directory.
-    Reading(ReadingEvent),
-    /// The language changed, so everything must render again.
-    Language,
-    /// A theme was chosen.
-    Theme(Theme),
-    /// A search started, or its result was dismissed.
-    Search(Option<RunSearch>),
-    /// The search reported a result.
-    Found(Finding),
-    /// A message was selected or deselected.
-    Pick(Option<u64>),
-    /// The user dismissed the notice about how the session opened.
-    OpeningRead,
-    /// A request was rejected, for this reason.
-    Refused(Phrase),
-    /// The user dismissed the notice about a rejected request.
-    RefusalRead,
-    /// Another layout shows the open run.
-    Go(Layout),
-    /// The worker is asked to open the run of Welcome, the file of `lab`, or a story at a step.
-    Loading(Origin, u32),
-    /// That run has opened, or will not.
-    Loaded(Origin),
-    /// A script has called the page's API.
-    Scripted,
-    /// A drawer was opened, or the open one was closed.
-    Drawer(Option<Drawer>),
-    /// Another step of the story was chosen.
-    Step(u32),
-    /// The user clicked another server than the step asks for.
-    Missed(Node),
-    /// The next of this many hints was asked for, or the hint is outdated.
-    Hint(Option<usize>),
-    /// These lessons and challenges are finished too.
-    Finished(Finished),
-    /// The step's question was answered.
-    Answer(usize),
 }
 
 impl Page {
@@ -494,61 +344,6 @@ impl Page {
         Some(format!("partition {} | {}", words(&apart), words(&rest))).filter(|_| !rest.is_empty())
     }
 
-    fn hear(&mut self, event: Event) {
-        match event {
-            Event::Ready { .. } => self.worker = Worker::Running,
-            Event::Engine { name, is_ensemble, version, verbs } => {
-                self.note_own_screen();
-                self.version = version.map(Rc::from);
-                self.run_engine(Engine::of(&name, is_ensemble), verbs);
-            }
-            Event::Opened(opening) => self.opened(opening),
-            Event::Reply { id, result } => self.replied(id, result),
-            Event::Timeline { branches, on, marks } => {
-                self.timeline = Rc::new(Timeline { branches, on, marks });
-            }
-            Event::Console(lines) => self.console_mut().heard(lines),
-            Event::Storage(status) => self.storage = Some(status),
-            Event::Panicked { message, link } => {
-                self.worker = Worker::Stopped { message: message.to_string(), link }
-            }
-            // The bridge handles this event.
-            Event::Home(_) => {}
-        }
-    }
-
-    /// Switches to another engine and discards the previous engine's frame data.
-    fn run_engine(&mut self, engine: &'static Engine, verbs: Vec<Usage>) {
-        if self.engine != engine {
-            (self.engine, self.scene) = (engine, None);
-            self.inspected.show(engine.inside[0]);
-        }
-        self.verbs = Rc::new(verbs);
-    }
-
-    /// Resets the selections after another run has opened.
-    fn opened(&mut self, opening: Opening) {
-        if !matches!(opening, Opening::LinkRefused { .. }) {
-            self.marked.clear();
-            (self.selected, self.picked) = (None, None);
-            self.inspected = Inspected::new(self.inspected.tab);
-            self.said_event = 0;
-            self.walk = Walk::default();
-            // The search results belong to the previous run.
-            self.search = None;
-            self.navigate_to(&opening);
-        }
-        if opening == Opening::Waiting {
-            self.scene = None;
-        }
-        // When a link is rejected, another session opens instead. Keep the notice about the link.
-        let refused = matches!(self.opening, Some(Opening::LinkRefused { .. }));
-        if !refused || !matches!(opening, Opening::Fresh | Opening::Recovered(_) | Opening::Resumed)
-        {
-            self.opening = Some(opening);
-        }
-    }
-
     /// Returns the selected message while it is in flight.
     pub(crate) fn picked_message(&self) -> Option<&MessageView> {
         self.messages.iter().find(|message| Some(message.id) == self.picked)
@@ -563,70 +358,6 @@ impl Page {
     pub(crate) fn next_message(&self) -> Option<u64> {
         let after = self.messages.iter().find(|message| Some(message.id) > self.picked);
         after.or(self.messages.first()).map(|message| message.id)
-    }
-
-    fn drawn(&mut self, mut picture: ViewFrame) {
-        self.messages = std::mem::take(&mut picture.view.cluster.messages);
-        let scene = ViewModel::after(self.scene.as_ref(), picture);
-        let cut = scene.groups.len() > 1;
-        if cut && self.scene.as_ref().is_some_and(|before| before.groups != scene.groups) {
-            self.marked.clear();
-        }
-        self.inspected.compacted(scene.server.as_ref());
-        self.selected = self.selected.or(scene.leader);
-        let runs = |scene: &ViewModel| scene.playback.playing && !scene.playback.span.is_earlier;
-        if self.inspected.is_led && runs(&scene) && !self.scene.as_ref().is_some_and(runs) {
-            self.inspected.release();
-        }
-        self.walk.follow(&scene);
-        self.say(&scene);
-        self.learn_names(&scene);
-        self.follow_story(&scene);
-        self.tour.follow(&scene);
-        let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
-        if was_sound && !scene.violations.is_empty() && scene.challenge.is_none() {
-            self.drawer = Some(Drawer::Invariants);
-        }
-        self.scene = Some(scene);
-    }
-
-    fn learn_names(&mut self, scene: &ViewModel) {
-        if self.servers.len() != scene.nodes.len() {
-            self.servers = Rc::new(scene.nodes.iter().map(|node| node.node).collect());
-        }
-        let names = scene.server.as_ref().map(|depth| depth.inside.names()).unwrap_or_default();
-        if !names.is_empty() && !self.keys.iter().eq(names.iter().copied()) {
-            self.keys = Rc::new(names.into_iter().cloned().collect());
-        }
-    }
-
-    fn say(&mut self, scene: &ViewModel) {
-        let newest = scene.log.iter().rev().find(|line| line.tone != Tone::Plain);
-        if let Some(line) = newest.filter(|line| line.event > self.said_event) {
-            let who = line.node.map_or_else(String::new, |node| format!("{node} "));
-            self.said = format!("{who}{}", line.text);
-            self.said_event = line.event;
-        }
-    }
-
-    fn replied(&mut self, id: RequestId, result: Result<Answer, Refusal>) {
-        let is_link = matches!(self.card, Some(Card::Share(Share::Asked(asked))) if asked == id);
-        match result {
-            Ok(Answer::Link(hash)) if is_link => {
-                let run = Rc::new(SharedRun::of(self));
-                self.card = Some(Card::Share(Share::Made { hash, copied: None, run }));
-            }
-            Err(refusal) if is_link => {
-                self.card = Some(Card::Share(Share::Refused(refusal.to_string())));
-            }
-            // The console already shows the errors of its own commands.
-            Err(refusal) if !self.console.knows(id) => {
-                self.refusal = Some(refusal.in_console());
-            }
-            // The footer has room for one line.
-            Ok(_) | Err(_) if self.console.is_long(id) => self.drawer = Some(Drawer::Console),
-            Ok(_) | Err(_) => {}
-        }
     }
 
     /// Goes to a step of the write path.

@@ -1,7 +1,11 @@
 use sim_view::{Condition, LogLine, Node, NodeView, Role, Timer, View};
 
+use sim_view::{Tone, Window};
+use web_protocol::{Answer, Event, Refusal};
+
 use super::*;
 use crate::model::inspected::ROWS;
+use crate::model::view_model::ViewFrame;
 use web_protocol::{ConsoleLine, Frame, Playback, Recovery};
 
 fn server(number: u32, role: Role) -> NodeView {

@@ -1,0 +1,131 @@
+//! The events that [`Page::after`](super::Page::after) applies.
+
+use std::rc::Rc;
+
+use files::report::Piece;
+use phrase::Phrase;
+use sim_view::{Node, Stage, Window};
+use web_protocol::Event;
+use web_protocol::search::Finding;
+
+use super::Theme;
+use crate::model::card::Card;
+use crate::model::course::Finished;
+use crate::model::directory::ReadingEvent;
+use crate::model::inspected::{Detail, Panel, RecordPick};
+use crate::model::layout::{Drawer, Layout, Origin};
+use crate::model::scenarios::Scenario;
+use crate::model::search::RunSearch;
+use crate::model::sources::Source;
+use crate::model::timeline::Comparison;
+use crate::model::view_model::ViewFrame;
+
+/// An event that changes the UI state.
+#[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "a turn is moved once or twice, and then it is gone")]
+pub(crate) enum PageEvent {
+    /// The worker sent an event.
+    Worker(Event),
+    /// The worker sent a frame.
+    Frame(Box<ViewFrame>),
+    /// The worker failed to start, for this reason.
+    Failed(String),
+    /// A server was chosen.
+    Select(Node),
+    /// A server was marked or unmarked for the next partition.
+    Mark(Node),
+    /// A tab was chosen.
+    Show(Panel),
+    /// A row of a detailed panel was chosen in a picture.
+    OpenDetail(Detail),
+    /// A stage of the last startup was chosen. `None` selects the current state.
+    Stage(Option<Stage>),
+    /// A record of the write-ahead log was chosen.
+    PickRecord(RecordPick),
+    /// An entry of the raft log was chosen.
+    PickEntry(u64),
+    /// The write path selected a stage, given by its index and event.
+    Led(usize, u64),
+    /// Automatic stepping through the write path started or stopped.
+    Walking(bool),
+    /// The lookup of the traced request's log record finished.
+    Record(Option<Box<Piece>>),
+    /// Source links were enabled or disabled.
+    Sources(Option<Vec<Source>>),
+    /// A startup step was selected. `None` selects the last.
+    PickStep(Option<u64>),
+    /// The history of a key was opened or closed.
+    ToggleKey(String),
+    /// A compaction preview started or ended.
+    Cut(Option<i64>),
+    /// The key history was scrolled to end at this revision. `None` selects the newest.
+    Until(Option<i64>),
+    /// The list was scrolled.
+    Scroll(Window),
+    /// The prompt's text changed.
+    Type(String),
+    /// The prompt's target server changed. `None` picks any available server.
+    Prompt(Option<Node>),
+    /// A line was sent.
+    Asked(String),
+    /// Recall the previous history entry.
+    Older,
+    /// Recall the next history entry.
+    Newer,
+    /// A card was opened in place of the one that was open.
+    Open(Card),
+    /// The card was closed.
+    Close,
+    /// A dialog's task finished. The dialog closes unless another dialog has replaced it.
+    Done(fn(&Card) -> bool),
+    /// Copying the link succeeded or failed.
+    Copied(bool),
+    /// A session deletion awaits confirmation, or was canceled.
+    Doom(Option<u32>),
+    /// The scenarios were loaded.
+    Scenarios(Rc<Vec<Scenario>>),
+    /// The editor's text changed. `None` resets it to the current run.
+    Draft(Option<Rc<str>>),
+    /// A branch was compared with the run.
+    Comparison(Comparison),
+    /// The warning that this browser deletes saved clusters is shown, or was read.
+    DeletionWarned(bool),
+    /// An event for the open data directory.
+    Reading(ReadingEvent),
+    /// The language changed, so everything must render again.
+    Language,
+    /// A theme was chosen.
+    Theme(Theme),
+    /// A search started, or its result was dismissed.
+    Search(Option<RunSearch>),
+    /// The search reported a result.
+    Found(Finding),
+    /// A message was selected or deselected.
+    Pick(Option<u64>),
+    /// The user dismissed the notice about how the session opened.
+    OpeningRead,
+    /// A request was rejected, for this reason.
+    Refused(Phrase),
+    /// The user dismissed the notice about a rejected request.
+    RefusalRead,
+    /// Another layout shows the open run.
+    Go(Layout),
+    /// The worker is asked to open the run of Welcome, the file of `lab`, or a story at a step.
+    Loading(Origin, u32),
+    /// That run has opened, or will not.
+    Loaded(Origin),
+    /// A script has called the page's API.
+    Scripted,
+    /// A drawer was opened, or the open one was closed.
+    Drawer(Option<Drawer>),
+    /// Another step of the story was chosen.
+    Step(u32),
+    /// The user clicked another server than the step asks for.
+    Missed(Node),
+    /// The next of this many hints was asked for, or the hint is outdated.
+    Hint(Option<usize>),
+    /// These lessons and challenges are finished too.
+    Finished(Finished),
+    /// The step's question was answered.
+    Answer(usize),
+}

@@ -1,0 +1,136 @@
+//! Applies the worker's events and frames to the page.
+
+use std::rc::Rc;
+
+use sim_view::Tone;
+use web_protocol::{Answer, Event, Opening, Refusal, RequestId, Usage};
+
+use super::{Page, Worker};
+use crate::model::card::{Card, Share, SharedRun};
+use crate::model::engine::Engine;
+use crate::model::inspected::Inspected;
+use crate::model::layout::Drawer;
+use crate::model::timeline::Timeline;
+use crate::model::view_model::{ViewFrame, ViewModel};
+use crate::model::walk::Walk;
+
+impl Page {
+    pub(super) fn hear(&mut self, event: Event) {
+        match event {
+            Event::Ready { .. } => self.worker = Worker::Running,
+            Event::Engine { name, is_ensemble, version, verbs } => {
+                self.note_own_screen();
+                self.version = version.map(Rc::from);
+                self.run_engine(Engine::of(&name, is_ensemble), verbs);
+            }
+            Event::Opened(opening) => self.opened(opening),
+            Event::Reply { id, result } => self.replied(id, result),
+            Event::Timeline { branches, on, marks } => {
+                self.timeline = Rc::new(Timeline { branches, on, marks });
+            }
+            Event::Console(lines) => self.console_mut().heard(lines),
+            Event::Storage(status) => self.storage = Some(status),
+            Event::Panicked { message, link } => {
+                self.worker = Worker::Stopped { message: message.to_string(), link }
+            }
+            // The bridge handles this event.
+            Event::Home(_) => {}
+        }
+    }
+
+    /// Switches to another engine and discards the previous engine's frame data.
+    fn run_engine(&mut self, engine: &'static Engine, verbs: Vec<Usage>) {
+        if self.engine != engine {
+            (self.engine, self.scene) = (engine, None);
+            self.inspected.show(engine.inside[0]);
+        }
+        self.verbs = Rc::new(verbs);
+    }
+
+    /// Resets the selections after another run has opened.
+    fn opened(&mut self, opening: Opening) {
+        if !matches!(opening, Opening::LinkRefused { .. }) {
+            self.marked.clear();
+            (self.selected, self.picked) = (None, None);
+            self.inspected = Inspected::new(self.inspected.tab);
+            self.said_event = 0;
+            self.walk = Walk::default();
+            // The search results belong to the previous run.
+            self.search = None;
+            self.navigate_to(&opening);
+        }
+        if opening == Opening::Waiting {
+            self.scene = None;
+        }
+        // When a link is rejected, another session opens instead. Keep the notice about the link.
+        let refused = matches!(self.opening, Some(Opening::LinkRefused { .. }));
+        if !refused || !matches!(opening, Opening::Fresh | Opening::Recovered(_) | Opening::Resumed)
+        {
+            self.opening = Some(opening);
+        }
+    }
+
+    pub(super) fn drawn(&mut self, mut picture: ViewFrame) {
+        self.messages = std::mem::take(&mut picture.view.cluster.messages);
+        let scene = ViewModel::after(self.scene.as_ref(), picture);
+        let cut = scene.groups.len() > 1;
+        if cut && self.scene.as_ref().is_some_and(|before| before.groups != scene.groups) {
+            self.marked.clear();
+        }
+        self.inspected.compacted(scene.server.as_ref());
+        self.selected = self.selected.or(scene.leader);
+        let runs = |scene: &ViewModel| scene.playback.playing && !scene.playback.span.is_earlier;
+        if self.inspected.is_led && runs(&scene) && !self.scene.as_ref().is_some_and(runs) {
+            self.inspected.release();
+        }
+        self.walk.follow(&scene);
+        self.say(&scene);
+        self.learn_names(&scene);
+        self.follow_story(&scene);
+        self.tour.follow(&scene);
+        let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
+        if was_sound && !scene.violations.is_empty() && scene.challenge.is_none() {
+            self.drawer = Some(Drawer::Invariants);
+        }
+        self.scene = Some(scene);
+    }
+
+    fn learn_names(&mut self, scene: &ViewModel) {
+        if self.servers.len() != scene.nodes.len() {
+            self.servers = Rc::new(scene.nodes.iter().map(|node| node.node).collect());
+        }
+        let names = scene.server.as_ref().map(|depth| depth.inside.names()).unwrap_or_default();
+        if !names.is_empty() && !self.keys.iter().eq(names.iter().copied()) {
+            self.keys = Rc::new(names.into_iter().cloned().collect());
+        }
+    }
+
+    fn say(&mut self, scene: &ViewModel) {
+        let newest = scene.log.iter().rev().find(|line| line.tone != Tone::Plain);
+        if let Some(line) = newest.filter(|line| line.event > self.said_event) {
+            let who = line.node.map_or_else(String::new, |node| format!("{node} "));
+            self.said = format!("{who}{}", line.text);
+            self.said_event = line.event;
+        }
+    }
+
+    fn replied(&mut self, id: RequestId, result: Result<Answer, Refusal>) {
+        let is_link = matches!(self.card, Some(Card::Share(Share::Asked(asked))) if asked == id);
+        match result {
+            Ok(Answer::Link(hash)) if is_link => {
+                let run = Rc::new(SharedRun::of(self));
+                self.card = Some(Card::Share(Share::Made { hash, copied: None, run }));
+            }
+            Err(refusal) if is_link => {
+                self.card = Some(Card::Share(Share::Refused(refusal.to_string())));
+            }
+            // The console already shows the errors of its own commands.
+            Err(refusal) if !self.console.knows(id) => {
+                self.refusal = Some(refusal.in_console());
+            }
+            // The footer has room for one line.
+            Ok(_) | Err(_) if self.console.is_long(id) => self.drawer = Some(Drawer::Console),
+            Ok(_) | Err(_) => {}
+        }
+    }
+}
