@@ -15,7 +15,9 @@ use thiserror::Error;
 
 use self::news::Snapshot;
 use self::turns::Table;
-use crate::scenario::{Action, Challenge, Expected, Move, Scenario, Statement, parse_command};
+use crate::scenario::{
+    Action, Challenge, Expected, Line, Move, Scenario, Statement, parse_command,
+};
 use crate::view::{ChallengeView, Role, View};
 
 /// The most events in an attempt. Twenty elections of seven servers take a quarter of that.
@@ -81,7 +83,7 @@ impl Attempt {
             hints: challenge.hints.clone(),
             best: Some(challenge.solution.len()).filter(|best| *best > 0),
             debrief: challenge.debrief.clone(),
-            has_bug: scenario.lines.iter().any(|line| is_bug(&line.statement)),
+            has_bug: scenario.lines.iter().any(Line::is_bug),
             is_fixed,
         };
         let (key, remarks) = (key_of(scenario, challenge), news::remarks(&table));
@@ -109,16 +111,12 @@ impl Attempt {
     }
 }
 
-fn is_bug(statement: &Statement) -> bool {
-    matches!(statement, Statement::At(_, Action::Bug(_)))
-}
-
 /// Returns the scenario with only its timed actions.
 fn timed_lines(scenario: &Scenario, is_fixed: bool) -> Scenario {
     let mut timed = Scenario { challenge: None, ..scenario.clone() };
-    timed.lines.retain(|line| {
-        matches!(line.statement, Statement::At(..)) && !(is_fixed && is_bug(&line.statement))
-    });
+    timed
+        .lines
+        .retain(|line| matches!(line.statement, Statement::At(..)) && !(is_fixed && line.is_bug()));
     timed
 }
 

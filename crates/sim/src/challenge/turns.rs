@@ -156,7 +156,7 @@ impl Table {
     }
 
     fn stop_all_votes(&mut self) {
-        if !self.world.spec().engine.engine().has_connections {
+        if !self.world.has_connections() {
             self.servers().for_each(|node| self.set_vote_loss(node, 100));
         }
     }
@@ -190,7 +190,7 @@ impl Table {
 
     fn turn(&mut self) -> Result<(), PlayError> {
         self.turn_ns = self.now_ns;
-        let is_slow = self.world.spec().engine.engine().has_connections;
+        let is_slow = self.world.has_connections();
         self.pass(if is_slow { ENSEMBLE_TURN_NS } else { TURN_NS })
     }
 

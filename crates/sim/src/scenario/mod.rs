@@ -139,6 +139,13 @@ pub enum Statement {
     End(u64),
 }
 
+impl Line {
+    /// Whether the line injects a bug.
+    pub fn is_bug(&self) -> bool {
+        matches!(self.statement, Statement::At(_, Action::Bug(_)))
+    }
+}
+
 impl Scenario {
     /// Creates a scenario with no commands.
     pub fn new(cluster: ClusterSpec) -> Scenario {

@@ -45,8 +45,7 @@ pub(super) fn run(scenario: &Scenario, invariant: Invariant) -> Option<Reproduct
 
 /// Returns the scenario without its injected bugs, or `None` if it has none.
 pub(super) fn without_bugs(scenario: &Scenario) -> Option<Scenario> {
-    let is_bug = |line: &Line| matches!(line.statement, Statement::At(_, Action::Bug(_)));
-    let lines = scenario.lines.iter().filter(|line| !is_bug(line)).cloned().collect::<Vec<_>>();
+    let lines = scenario.lines.iter().filter(|line| !line.is_bug()).cloned().collect::<Vec<_>>();
     (lines.len() < scenario.lines.len()).then(|| Scenario { lines, ..scenario.clone() })
 }
 

@@ -3,7 +3,6 @@
 //! It is another branch, or the same run without its injected bugs. It is a copy, so running it changes no branch.
 
 use super::{Timeline, Wanted};
-use crate::scenario::{Action, Statement};
 use crate::view::SideView;
 use crate::viewer::Viewer;
 use crate::world::World;
@@ -27,7 +26,7 @@ impl Beside {
     /// Restarts the run without its `bug` lines. Requires all actions since the start of the run.
     pub fn without_bugs(of: &Timeline) -> Option<Beside> {
         let mut scenario = of.newest().remembers_all().then(|| of.newest().recorded())?;
-        scenario.lines.retain(|line| !matches!(line.statement, Statement::At(_, Action::Bug(_))));
+        scenario.lines.retain(|line| !line.is_bug());
         let timeline = Timeline::new(World::of_scenario(&scenario));
         Some(Beside { timeline, viewer: Viewer::new(), made_from: Some(acts(of)) })
     }

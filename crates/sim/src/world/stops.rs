@@ -147,8 +147,8 @@ impl Reader {
 
 /// Returns a scenario's stops, and the lines of its narration, each with its time.
 pub(super) fn read(scenario: &Scenario) -> (Vec<Stop>, Vec<(u64, Line)>) {
-    let is_bug = |line: &Line| matches!(line.statement, Statement::At(_, Action::Bug(_)));
-    let mut reader = Reader { has_bug: scenario.lines.iter().any(is_bug), ..Reader::default() };
+    let mut reader =
+        Reader { has_bug: scenario.lines.iter().any(Line::is_bug), ..Reader::default() };
     for line in &scenario.lines {
         match &line.statement {
             Statement::Comment(_) => reader.comments.push(line.clone()),

@@ -228,7 +228,7 @@ pub(crate) fn told(number: u32, of: u32) -> String {
 
 #[cfg(test)]
 mod tests {
-    use sim::scenario::{Action, Line, Statement};
+    use sim::scenario::Line;
 
     use super::*;
 
@@ -244,11 +244,15 @@ mod tests {
             let scenario = Scenario::of("group", "name", &text);
             assert_eq!(Some(scenario.title.as_str()), parsed.title(), "{}", path.display());
             assert!(!scenario.says.is_empty(), "{}", path.display());
-            let is_bug = |line: &Line| matches!(line.statement, Statement::At(_, Action::Bug(_)));
-            assert_eq!(parsed.lines.iter().any(is_bug), scenario.has_bug, "{}", path.display());
+            assert_eq!(
+                parsed.lines.iter().any(Line::is_bug),
+                scenario.has_bug,
+                "{}",
+                path.display()
+            );
             let fixed =
                 sim::Scenario::parse(&fixed(&scenario)).expect("it is a scenario without the bug");
-            assert!(!fixed.lines.iter().any(is_bug), "{}", path.display());
+            assert!(!fixed.lines.iter().any(Line::is_bug), "{}", path.display());
         }
     }
 }
