@@ -173,6 +173,11 @@ export const moments = [
         await says(page, "stale read");
         await page.getByRole("button", { name: "Next lesson" }).click();
         await page.getByRole("heading", { name: "Is it linearizable?", level: 1 }).waitFor();
+        await page.evaluate(() => (location.hash = "#torn-snapshot/3"));
+        await page.getByRole("tabpanel", { name: "Recovery" }).waitFor();
+        await page.locator(".way li:last-child button").click();
+        await page.getByRole("button", { name: "Next story" }).click();
+        await until("the next story of the library", () => page.url().includes("#failed-fsync"));
       }),
   },
   {
@@ -187,12 +192,14 @@ export const moments = [
         await arrived(page, 2);
         await next(page);
         await arrived(page, 3);
+        await says(page, "can never win");
         await accessible(visitor, "question");
         await answers.getByRole("button", { name: "n4", exact: true }).press("Enter");
         await answers.getByText("Not quite.").waitFor();
         // The answer has moved the focus to Next.
         await page.keyboard.press("Enter");
         await arrived(page, 4);
+        await says(page, "Voters compare");
         await page.keyboard.press("Enter");
         await answers.getByRole("button", { name: "Yes", exact: true }).click();
         await answers.getByText("Correct.").waitFor();

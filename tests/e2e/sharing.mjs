@@ -109,7 +109,11 @@ export const sharing = [
           await page.keyboard.press(key);
           await until(`a later event by ${key}`, async () => (await visitor.state()).event > before);
         }
-        const { event } = await visitor.state();
+        // The seek of `]` takes several frames.
+        const { event } = await until("the next mark", async () => {
+          const state = await visitor.state();
+          return (await visitor.call("marks")).some(({ event }) => event === state.event) && state;
+        });
         await press(page.getByRole("button", { name: "Share" }));
         const link = page.locator(".link-box input");
         await link.waitFor();

@@ -81,7 +81,7 @@ function onScreen() {
 /** Lists how the screen differs from what is expected. A panel and a second run may come a few frames after the step. */
 async function differences(page, expected) {
   let found;
-  for (let looks = 0; looks < 15; looks += 1) {
+  for (let looks = 0; looks < 20; looks += 1) {
     await moment(200);
     const seen = await page.evaluate(onScreen);
     const differs = ([key, value]) => JSON.stringify(seen[key]) !== JSON.stringify(value);
@@ -145,10 +145,12 @@ async function played(visitor, name, language, isLesson) {
 
 /** Plays the stories of the groups that start with a mark: `+` for the course's lessons, `=` for the library. */
 async function everyStory(visitor, language, mark) {
-  const groups = (await readFile("www/gallery.txt", "utf8")).split(/^(?=[-+=] )/m).filter((group) => group.startsWith(mark));
+  const gallery = await readFile("www/gallery.txt", "utf8");
+  const offered = (await visitor.call("scenarios")).filter(({ minutes }) => minutes > 0).map(({ name }) => name);
+  same(offered, gallery.match(/^[\w/-]{2,}(?= \d)/gm), "the stories of the gallery");
+  const groups = gallery.split(/^(?=[-+=] )/m).filter((group) => group.startsWith(mark));
   const names = groups.join("").match(/^[\w-]+(?= \d)/gm);
-  const offered = (await visitor.call("scenarios")).map(({ name }) => name);
-  const faults = names.filter((name) => !offered.includes(name)).map((name) => `${name} is not offered`);
+  const faults = [];
   for (const name of names) {
     faults.push(...(await played(visitor, name, language, mark === "+")));
     if ((await written(name, language)).bug) faults.push(...(await played(visitor, `${name}-fixed`, language, mark === "+")));

@@ -268,8 +268,11 @@ fn every_scenario_is_canonical() {
 #[cfg_attr(not(target_arch = "wasm32"), test)]
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test)]
 fn every_scenario_meets_its_expectations_and_breaks_no_promise_that_it_does_not_announce() {
-    // The goal of a challenge is to break something.
-    for run in RUNS.iter().filter(|run| !run.name.contains("challenge")) {
+    // These are solved through an injected bug or a replaced disk, and a challenge has no `expect` lines.
+    let breaking = ["figure-8", "ok-means-ok", "old-news", "one-new-disk", "two-leaders"];
+    let breaks =
+        |name: &str| name.strip_prefix("challenge/").is_some_and(|it| breaking.contains(&it));
+    for run in RUNS.iter().filter(|run| !breaks(&run.name)) {
         assert_eq!(run.surprises, <[&str; 0]>::default(), "{}", run.name);
     }
 }

@@ -37,14 +37,10 @@ fn lessons() -> Vec<(String, Scenario)> {
     listed(&['+'])
 }
 
-fn is_bug(line: &Line) -> bool {
-    matches!(line.statement, Statement::At(_, Action::Bug(_)))
-}
-
 /// The story as it is, and without its bug if it has one.
 fn versions(scenario: Scenario) -> Vec<Scenario> {
     let mut fixed = scenario.clone();
-    fixed.lines.retain(|line| !is_bug(line));
+    fixed.lines.retain(|line| !line.is_bug());
     if fixed == scenario { vec![scenario] } else { vec![scenario, fixed] }
 }
 
@@ -55,6 +51,8 @@ struct Step {
     view: View,
     /// The step's conditions that are false there. A `then` step has the conditions of the step before it.
     unmet: Vec<String>,
+    /// Whether those conditions say that a server is down or has exited.
+    awaits_outage: bool,
 }
 
 impl Step {
@@ -65,7 +63,7 @@ impl Step {
 
 /// The notes and questions that apply to this version of a story.
 fn remarks(scenario: &Scenario) -> impl Iterator<Item = (&Cue, &Remark)> {
-    let other = if scenario.lines.iter().any(is_bug) { Runs::Fixed } else { Runs::Broken };
+    let other = if scenario.lines.iter().any(Line::is_bug) { Runs::Fixed } else { Runs::Broken };
     scenario.lines.iter().filter_map(move |line| {
         let Statement::Say(_, cue, remark) = &line.statement else { return None };
         let is_step = matches!(remark, Remark::Note(_) | Remark::Ask(_));
@@ -84,6 +82,9 @@ fn play(scenario: &Scenario) -> Vec<Step> {
         };
         when = if cue.is_then { when } else { &cue.when };
         let unmet = when.iter().filter(|one| !world.meets(one)).map(ToString::to_string).collect();
+        let awaits_outage = when.iter().any(|one| {
+            one.is_true && matches!(one.what, Expected::Down(_) | Expected::Failed { .. })
+        });
         let narration = world.narrate(at_ns, &[]);
         let look = narration.as_ref().and_then(|narration| narration.look.as_ref());
         let query = Query {
@@ -95,7 +96,7 @@ fn play(scenario: &Scenario) -> Vec<Step> {
         };
         let mut view = viewer.view(&world, &query);
         (view.cluster.now_ns, view.cluster.narration) = (at_ns, narration);
-        steps.push(Step { cue: cue.clone(), remark: remark.clone(), view, unmet });
+        steps.push(Step { cue: cue.clone(), remark: remark.clone(), view, unmet, awaits_outage });
     }
     steps
 }
@@ -125,7 +126,7 @@ fn is_drawn(step: &Step, look: &HighlightView) -> bool {
             is_up && awaited_key(&step.cue).is_none_or(has)
         }
         ("sessions", Inside::Zookeeper(_)) => is_up,
-        ("storage" | "messages", _) => true,
+        ("storage" | "messages", _) => is_up || step.awaits_outage,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {
@@ -170,7 +171,7 @@ fn every_step_is_reached_and_true_of_its_view() {
     let mut wrong = Vec::new();
     for (name, scenario) in stories() {
         for version in versions(scenario) {
-            let name = format!("{name}, bug {}", version.lines.iter().any(is_bug));
+            let name = format!("{name}, bug {}", version.lines.iter().any(Line::is_bug));
             let (steps, of) = (play(&version), remarks(&version).count());
             if steps.len() < of || of == 0 {
                 wrong.push(format!("{name}: step {} of {of} is not reached", steps.len() + 1));
@@ -238,13 +239,13 @@ fn every_text_fits_its_place_on_the_screen() {
 
 #[test]
 fn the_first_step_announces_an_injected_bug() {
-    // A lesson shows its bug in a banner above the picture.
-    for (name, scenario) in listed(&['=']) {
+    // The wording of `stale-read` names its bug in the last step.
+    for (name, scenario) in stories().into_iter().filter(|(name, _)| name != "stale-read") {
         for version in versions(scenario) {
             let first = remarks(&version).next().map(|(_, remark)| remark);
             let announces =
                 matches!(first, Some(Remark::Note(text)) if text.contains("an injected bug"));
-            assert_eq!(announces, version.lines.iter().any(is_bug), "{name}: {first:?}");
+            assert_eq!(announces, version.lines.iter().any(Line::is_bug), "{name}: {first:?}");
         }
     }
 }
