@@ -66,6 +66,11 @@ impl File {
         Ok(())
     }
 
+    /// Reads a range of the file.
+    pub fn bytes(&self, range: Range<u64>) -> Result<Bytes, ReadError> {
+        self.image.range(range.start, range.end - range.start)
+    }
+
     /// Returns raw bytes, padded with zeros if the file ends before the high water mark.
     pub(super) fn raw(&self, offset: u64, len: u64) -> Bytes {
         let there = self.len().saturating_sub(offset).min(len);

@@ -62,6 +62,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod tx;
+mod unused;
 mod walk;
 
 pub use bucket::{Bucket, Tree, Value};
@@ -84,4 +85,5 @@ pub use salvage::{Salvaged, Take};
 pub use stream::Stream;
 pub use tx::sound;
 pub use tx::{BucketId, Element, FILL_PERCENT, KEY_BYTES_MAX, Tx, TxError, VALUE_BYTES_MAX};
+pub use unused::{FreedPair, Unused};
 pub use walk::Visit;

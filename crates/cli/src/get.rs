@@ -21,9 +21,9 @@ pub(crate) use self::answer::Kv;
 use self::answer::{Answer, Footer, Form};
 use crate::failure::Failure;
 use crate::manifest::Format;
-use crate::number;
 use crate::output::{Output, warn};
 use crate::source::{self, Source};
+use crate::{encryption, number};
 
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
@@ -83,6 +83,8 @@ pub(crate) struct Arguments {
     /// Print the object as YAML that `kubectl apply` accepts, as in `objects`.
     #[arg(long, conflicts_with = "json")]
     for_apply: bool,
+    #[command(flatten)]
+    encryption: encryption::Arguments,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -116,6 +118,9 @@ enum Order {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let form = form(arguments)?;
+    if arguments.encryption.is_given() && !arguments.raw && !arguments.is_decoded() {
+        return Err(Failure::Usage("--encryption-config needs --raw, -o or --for-apply".into()));
+    }
     let directory = match source::open(&arguments.path)? {
         Source::Etcd(directory) => directory,
         Source::Zookeeper(directory) => return node(&directory, arguments),
@@ -248,6 +253,7 @@ fn node(
         || arguments.count_only
         || arguments.hex
         || arguments.is_decoded()
+        || arguments.encryption.is_given()
         || arguments.write_out != WriteOut::Simple;
     if is_for_etcd {
         return Err(fails(

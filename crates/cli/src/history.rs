@@ -17,7 +17,7 @@ use serde::Serialize;
 use crate::failure::Failure;
 use crate::manifest::{self, Format, UNKNOWN_REVISION};
 use crate::output::{Output, warn};
-use crate::source;
+use crate::{encryption, source};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -31,6 +31,8 @@ pub(crate) struct Arguments {
     /// Show the values in a Kubernetes Secret instead of masking them.
     #[arg(long)]
     show_secrets: bool,
+    #[command(flatten)]
+    encryption: encryption::Arguments,
     /// Print one JSON line per version.
     #[arg(long, conflicts_with = "output")]
     json: bool,
@@ -58,6 +60,7 @@ struct Line<'a> {
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (name, key) = (arguments.path.display().to_string(), arguments.key.as_encoded_bytes());
     let unreadable = |error| Failure::keys(name.clone(), &error);
+    let keyring = arguments.encryption.keyring()?;
     let directory = source::open_etcd(&arguments.path, "use `log` to list its transactions")?;
     let history = source::history(&arguments.path, &directory)?;
     let mut versions = history.of_key(key).map_err(unreadable)?.peekable();
@@ -69,7 +72,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         return Err(Failure::state(name, &detail));
     }
     let (mut output, mut steps, mut rows, mut has_unknown) =
-        (Output::new(), Steps::new(arguments.show_secrets), Vec::new(), false);
+        (Output::new(), Steps::new(arguments.show_secrets, &keyring), Vec::new(), false);
     let mut has_masked = false;
     for version in versions {
         let version = version.map_err(unreadable)?;
@@ -99,7 +102,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 fn is_secret(version: &Version, step: &Step) -> bool {
     match &step.object {
         Some(Ok(object)) => object.is_secret(),
-        Some(Err(DecodeError::Encrypted(_))) | None => false,
+        Some(Err(DecodeError::Encrypted(_) | DecodeError::NotDecrypted(..))) | None => false,
         Some(Err(_)) => may_be_secret(&version.key, version.value.as_deref().unwrap_or_default()),
     }
 }
@@ -128,8 +131,7 @@ fn row(version: &Version, step: Step, is_masked: bool) -> [String; 6] {
         Some(Err(DecodeError::NotAnObject)) => {
             excerpt(version.value.as_deref().unwrap_or_default())
         }
-        Some(Err(DecodeError::Encrypted(encryption))) => format!("encrypted with {encryption}"),
-        Some(Err(error)) => format!("cannot be decoded: {error}"),
+        Some(Err(error)) => encryption::summary(&error),
         Some(Ok(_)) | None => fields(&step.changes.unwrap_or_default()),
     };
     [
@@ -160,7 +162,9 @@ fn document(output: &mut Output, version: &Version, step: Step) -> Result<(), Fa
     output.line(&format!("# revision {revision}: {}, from {origin}", event(version)))?;
     match step.object {
         Some(Ok(object)) => return Format::Yaml.print(output, &object.without_managed_fields()),
-        Some(Err(error)) => warn(format_args!("revision {revision}: {error}")),
+        Some(Err(error)) => {
+            warn(format_args!("revision {revision}: {}", encryption::explain(&error)))
+        }
         None => {}
     }
     Ok(())

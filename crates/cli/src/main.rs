@@ -12,6 +12,7 @@ mod commands;
 mod completions;
 mod diff;
 mod do_command;
+mod encryption;
 mod export;
 mod failure;
 mod get;

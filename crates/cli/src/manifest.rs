@@ -7,7 +7,7 @@ use serde::Serialize as _;
 use serde_json::ser::{PrettyFormatter, Serializer};
 
 use crate::failure::Failure;
-use crate::output::{Output, warn};
+use crate::output::Output;
 
 /// The format of a decoded object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -16,27 +16,18 @@ pub(crate) enum Format {
     Json,
 }
 
-/// Converts an object for `kubectl apply`, and warns if that loses fields.
-pub(crate) fn for_apply(object: Object, key: &str) -> Object {
-    if object.has_unknown_fields() {
-        warn(format_args!(
-            "{key}: fields without a known name are left out; -o yaml shows them by number"
-        ));
-    }
-    object.for_apply()
-}
-
 /// Describes where a version was read.
 pub(crate) fn origin(origin: Origin) -> String {
-    entry_index(origin).map_or("database".into(), |index| format!("WAL entry {index}"))
+    match origin {
+        Origin::Database => "database".into(),
+        Origin::Log(index) => format!("WAL entry {index}"),
+        Origin::FreePage(page) => format!("free page {page}"),
+    }
 }
 
 /// Returns the index of the log entry, for a version that only the log has.
 pub(crate) fn entry_index(origin: Origin) -> Option<u64> {
-    match origin {
-        Origin::Database => None,
-        Origin::Log(index) => Some(index),
-    }
+    if let Origin::Log(index) = origin { Some(index) } else { None }
 }
 
 /// Formats a revision that may be unknown.

@@ -21,6 +21,7 @@ use disk::{Disk, EntryKind};
 use phrase::Phrase;
 
 pub use agreement::{Agreement, Conflict, ConflictKind, MemberReport};
+pub use bolt::FreedPair;
 pub use export::{Edited, Edits, Export, ExportAs, ExportError, Exported};
 pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces};
 use files::Content;
@@ -43,7 +44,9 @@ pub use read::log::{Damage, LogRecord, records_behind};
 pub use read::masking;
 pub use read::request::{Request, RequestValue};
 pub use repair::{RepairError, Repaired};
-pub use state::history::{History, KeyDifference, LiveKey, LiveKeys, Origin, Stored, Version};
+pub use state::history::{
+    FreePages, History, KeyDifference, LiveKey, LiveKeys, Origin, Search, Stored, Version,
+};
 pub use state::listing::Listing;
 pub use state::{State, StateError};
 

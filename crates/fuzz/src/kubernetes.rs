@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use kubernetes::decode::{DecodeError, check, decode, decode_metadata};
+use kubernetes::recovery::Manifest;
 use kubernetes::{Object, changes, to_yaml};
 
 /// The objects that an input is compared with.
@@ -19,7 +20,7 @@ pub(crate) fn value(bytes: &[u8]) {
         assert_eq!(checked.as_ref().err(), decoded.as_ref().err(), "the check finds the damage");
     }
     let Ok(object) = decoded else { return };
-    assert_eq!(checked, Ok(()), "an object passes the check");
+    assert_eq!(checked.as_deref(), Ok(object.api_version()), "an object passes the check");
     let head = head.expect("the metadata of an object can be decoded");
     assert_eq!(
         (head.api_version(), head.kind()),
@@ -27,7 +28,8 @@ pub(crate) fn value(bytes: &[u8]) {
         "its type"
     );
     compare(&object);
-    for form in [object.clone().masked(), object.clone().for_apply(), object.at_revision(Some(2))] {
+    let manifest = Manifest::of(&object).ok().map(|manifest| manifest.object);
+    for form in [object.clone().masked(), object.at_revision(Some(2))].into_iter().chain(manifest) {
         let is_raw = |one: char| one.is_control() && !matches!(one, '\n' | '\t');
         assert!(!to_yaml(&form).contains(is_raw), "YAML escapes control characters");
     }

@@ -7,26 +7,7 @@ use etcd_datadir::masking::is_secret_key;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use crate::decode::{DecodeError, decode};
-
-/// Fields of the metadata that the API server sets.
-const SERVER_METADATA: [&str; 8] = [
-    "creationTimestamp",
-    "deletionGracePeriodSeconds",
-    "deletionTimestamp",
-    "generation",
-    "managedFields",
-    "resourceVersion",
-    "selfLink",
-    "uid",
-];
-
-/// Finalizers that the API server adds when it starts a deletion. They would change how the next deletion works.
-const DELETION_FINALIZERS: [&str; 3] =
-    ["customresourcecleanup.apiextensions.k8s.io", "foregroundDeletion", "orphan"];
-
-/// Labels that tie the Pods of a Job to the uid of the Job.
-const JOB_LABELS: [&str; 2] = ["controller-uid", "batch.kubernetes.io/controller-uid"];
+use crate::decode::{DecodeError, Encryption, Keyring, decode};
 
 /// A JSON object with an `apiVersion` and a `kind`. Its fields are sorted by name, as `kubectl` prints them.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -38,19 +19,24 @@ pub struct Object {
     /// The key identifies a Secret whose kind is damaged.
     #[serde(skip)]
     has_secret_key: bool,
+    #[serde(skip)]
+    was_encrypted: bool,
 }
 
 impl Object {
     pub(crate) fn new(json: Value, has_unknown_fields: bool) -> Result<Object, DecodeError> {
-        let object = Object { json, has_unknown_fields, has_secret_key: false };
+        let object =
+            Object { json, has_unknown_fields, has_secret_key: false, was_encrypted: false };
         let is_typed = !object.api_version().is_empty() && !object.kind().is_empty();
         if is_typed { Ok(object) } else { Err(DecodeError::NotAnObject) }
     }
 
-    /// Decodes the value of a put, and sets its `resourceVersion`.
-    pub fn of_version(version: &Version) -> Result<Object, DecodeError> {
-        let object = decode(version.value.as_deref().unwrap_or_default())?;
+    /// Decrypts and decodes the value of a put, and sets its `resourceVersion`.
+    pub fn of_version(version: &Version, keyring: &Keyring) -> Result<Object, DecodeError> {
+        let value = version.value.as_deref().unwrap_or_default();
+        let object = decode(&keyring.decrypt(&version.key, value)?)?;
         Ok(Object {
+            was_encrypted: Encryption::of(value).is_some(),
             has_secret_key: is_secret_key(&version.key),
             ..object.at_revision(version.revision)
         })
@@ -81,6 +67,11 @@ impl Object {
         self.has_unknown_fields
     }
 
+    /// Returns whether the stored value is encrypted.
+    pub fn was_encrypted(&self) -> bool {
+        self.was_encrypted
+    }
+
     /// Returns whether the object holds passwords or keys.
     pub fn is_secret(&self) -> bool {
         self.has_secret_key || (self.api_version(), self.kind()) == ("v1", "Secret")
@@ -89,7 +80,7 @@ impl Object {
     /// Sets `resourceVersion`. It is not stored: the API server takes it from the key's `mod_revision`.
     #[must_use]
     pub fn at_revision(mut self, revision: Option<i64>) -> Object {
-        if let (Some(metadata), Some(revision)) = (self.fields("/metadata"), revision) {
+        if let (Some(metadata), Some(revision)) = (fields(&mut self.json, "/metadata"), revision) {
             metadata.insert("resourceVersion".into(), revision.to_string().into());
         }
         self
@@ -98,7 +89,7 @@ impl Object {
     /// Removes `managedFields`, as `kubectl get` does.
     #[must_use]
     pub fn without_managed_fields(mut self) -> Object {
-        self.remove("/metadata", &["managedFields"]);
+        remove(&mut self.json, "/metadata", &["managedFields"]);
         self
     }
 
@@ -123,82 +114,40 @@ impl Object {
         };
         let data = self.json["data"].as_object().filter(|_| self.is_secret());
         let texts: Map<String, Value> = data.into_iter().flatten().filter_map(text).collect();
-        if let Some(data) = self.fields("/data").filter(|_| !texts.is_empty()) {
+        if let Some(data) = fields(&mut self.json, "/data").filter(|_| !texts.is_empty()) {
             data.retain(|name, _| !texts.contains_key(name));
             if data.is_empty() {
-                self.remove("", &["data"]);
+                remove(&mut self.json, "", &["data"]);
             }
             self.json["stringData"] = texts.into();
         }
         self
     }
 
-    /// Returns a manifest that `kubectl apply` accepts, in the same cluster or another.
-    ///
-    /// It lacks the status and the metadata that the server sets. It also lacks owner references: the garbage collector
-    /// would delete the object at once if its owner is gone. Fields that are only known by number are removed. A
-    /// version that is stored but not served, such as `v1beta1` of a CRD, is converted to `v1`.
-    #[must_use]
-    pub fn for_apply(mut self) -> Object {
-        crate::served::convert(&mut self.json);
-        self.remove_deletion_finalizers();
-        self.remove("", &["status"]);
-        self.remove("/metadata", &SERVER_METADATA);
-        self.remove("/metadata", &["ownerReferences"]);
-        self.remove("/metadata/annotations", &["kubectl.kubernetes.io/last-applied-configuration"]);
-        match (self.api_version(), self.kind()) {
-            ("v1", "Service") => self.release_addresses(),
-            ("v1", "PersistentVolume") => {
-                self.remove("/spec/claimRef", &["uid", "resourceVersion"]);
-            }
-            ("batch/v1", "Job") if self.json["spec"]["manualSelector"] != true => {
-                self.remove("/spec", &["selector"]);
-                self.remove("/metadata/labels", &JOB_LABELS);
-                self.remove("/spec/template/metadata/labels", &JOB_LABELS);
-            }
-            _ => {}
-        }
-        if self.fields("/metadata/annotations").is_some_and(|left| left.is_empty()) {
-            self.remove("/metadata", &["annotations"]);
-        }
-        if std::mem::take(&mut self.has_unknown_fields) {
-            remove_numbered(&mut self.json);
-        }
-        self
-    }
-
-    fn remove_deletion_finalizers(&mut self) {
-        let is_deleting = !self.metadata("deletionTimestamp").is_empty();
-        let finalizers = self.json.pointer_mut("/metadata/finalizers").filter(|_| is_deleting);
-        let Some(Value::Array(finalizers)) = finalizers else { return };
-        finalizers.retain(|name| DELETION_FINALIZERS.iter().all(|added| name != added));
-        if finalizers.is_empty() {
-            self.remove("/metadata", &["finalizers"]);
-        }
-    }
-
-    /// Another Service may have the cluster IP by now. `None` marks a headless Service, and stays.
-    fn release_addresses(&mut self) {
-        if self.json["spec"]["clusterIP"] != "None" {
-            self.remove("/spec", &["clusterIP", "clusterIPs"]);
-        }
-    }
-
-    fn fields(&mut self, pointer: &str) -> Option<&mut Map<String, Value>> {
-        self.json.pointer_mut(pointer)?.as_object_mut()
-    }
-
-    fn remove(&mut self, pointer: &str, names: &[&str]) {
-        if let Some(fields) = self.fields(pointer) {
-            fields.retain(|name, _| !names.contains(&name.as_str()));
-        }
+    /// Returns the object with other fields, for a manifest.
+    pub(crate) fn with_json(&self, json: Value) -> Object {
+        Object { json, has_unknown_fields: false, ..*self }
     }
 }
 
-fn remove_numbered(value: &mut Value) {
-    if let Some(fields) = value.as_object_mut() {
-        fields.retain(|name, _| !name.starts_with('#'));
-        fields.values_mut().for_each(remove_numbered);
+/// Returns the map at a JSON pointer.
+pub(crate) fn fields<'a>(json: &'a mut Value, pointer: &str) -> Option<&'a mut Map<String, Value>> {
+    json.pointer_mut(pointer)?.as_object_mut()
+}
+
+/// Removes fields from the map at a JSON pointer.
+pub(crate) fn remove(json: &mut Value, pointer: &str, names: &[&str]) {
+    if let Some(fields) = fields(json, pointer) {
+        fields.retain(|name, _| !names.contains(&name.as_str()));
     }
-    value.as_array_mut().into_iter().flatten().for_each(remove_numbered);
+}
+
+/// Yields the items of a list, and nothing for any other value.
+pub(crate) fn items(list: &Value) -> impl Iterator<Item = &Value> + Clone {
+    list.as_array().into_iter().flatten()
+}
+
+/// Returns a string, or an empty string for any other value.
+pub(crate) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
 }

@@ -142,7 +142,7 @@ impl Changes {
         }
         // The changed objects are still sorted by key.
         let is_transient = |row: &Row| {
-            let deleted_at = row.listed.deletion.and_then(|deletion| deletion.revision);
+            let deleted_at = row.deleted_at();
             deleted_at.is_some_and(|revision| {
                 before.revision() < revision && revision <= after.revision()
             }) && found

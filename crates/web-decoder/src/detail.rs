@@ -2,8 +2,9 @@
 
 use etcd_datadir::{History, Origin, StateError, Version};
 use kubernetes::decode::DecodeError;
+use kubernetes::recovery::Manifest;
 use kubernetes::store::{Id, Source};
-use kubernetes::{Object, to_yaml};
+use kubernetes::{Keyring, Object, to_yaml};
 use phrase::{Phrase, Say as _, say};
 
 use super::lines::{Document, LINES_STEP, align, more_lines, split_field};
@@ -45,10 +46,14 @@ pub(super) struct Decoded {
 }
 
 impl Decoded {
-    pub(super) fn read(history: &History, source: &Source) -> Result<Decoded, StateError> {
+    pub(super) fn read(
+        history: &History,
+        keyring: &Keyring,
+        source: &Source,
+    ) -> Result<Decoded, StateError> {
         let version = source.read(history)?;
         Ok(Decoded {
-            value: version.value.is_some().then(|| Object::of_version(&version)),
+            value: version.value.is_some().then(|| Object::of_version(&version, keyring)),
             version,
         })
     }
@@ -71,7 +76,7 @@ impl Decoded {
         } else {
             say!("Copied without uid, resourceVersion, status and other server-set fields.")
         };
-        let text = to_yaml(&object.clone().for_apply());
+        let text = to_yaml(&Manifest::of(object).ok()?.object);
         Some(Reply::Copy { name: format!("{}.yaml", id.name), text, done })
     }
 
@@ -109,7 +114,7 @@ impl SelectedVersion<'_> {
         let at = at.unwrap_or(sources.len() - 1);
         Ok(SelectedVersion {
             row,
-            decoded: Decoded::read(&snapshot.history, &sources[at])?,
+            decoded: Decoded::read(&snapshot.history, &snapshot.keyring, &sources[at])?,
             sources,
             at,
         })
@@ -177,7 +182,7 @@ impl SelectedVersion<'_> {
             };
             return Some(note("", say!("This revision deleted the object."), advice));
         }
-        let title = match self.row.listed.deletion.and_then(|deletion| deletion.revision) {
+        let title = match self.row.deleted_at() {
             _ if !self.row.is_deleted => return None,
             Some(revision) => say!("Deleted at revision {revision}."),
             None => say!("This object no longer exists."),
@@ -212,8 +217,10 @@ pub(super) fn draw(snapshot: &Snapshot, selection: Selection) -> Element {
     let head = heading(&row.listed.id, text("code", "", &row.listed.key));
     let parts = || -> Result<Vec<Element>, StateError> {
         let shown = SelectedVersion::read(snapshot, selection)?;
-        let earlier =
-            shown.at.checked_sub(1).map(|at| Decoded::read(&snapshot.history, &shown.sources[at]));
+        let earlier = shown
+            .at
+            .checked_sub(1)
+            .map(|at| Decoded::read(&snapshot.history, &snapshot.keyring, &shown.sources[at]));
         let earlier = earlier.transpose()?;
         let earlier = earlier.as_ref().and_then(Decoded::object);
         let lines = shown.decoded.object().map(|object| annotated(object, earlier, selection));

@@ -9,7 +9,7 @@ use super::detail::{Decoded, copy_button, heading, read_error, secret_note};
 use super::lines::{Document, LINES_STEP, Pair, align, more_lines};
 use super::markup::{button, count, group, shortened, text};
 use super::session::Action;
-use super::snapshot::Snapshot;
+use super::snapshot::{Row, Snapshot};
 use super::versions::time_label;
 use web_protocol::decoder::Reply;
 use web_protocol::element::Element;
@@ -50,8 +50,13 @@ type Versions = [Option<Decoded>; 2];
 impl Difference<'_> {
     fn read(&self) -> Result<Versions, StateError> {
         let read = |side: usize| {
-            let read =
-                |key: LiveKey| Decoded::read(&self.states[side].history, &Source::Stored(key.at));
+            let read = |key: LiveKey| {
+                Decoded::read(
+                    &self.states[side].history,
+                    &self.open.keyring,
+                    &Source::Stored(key.at),
+                )
+            };
             self.versions[side].map(read).transpose()
         };
         Ok([read(0)?, read(1)?])
@@ -89,7 +94,7 @@ impl Difference<'_> {
     fn last_change(&self, [before, after]: &Versions) -> Phrase {
         let Some(after) = after else {
             let row = self.later.row_of(&self.listed.key).map(|at| &self.later.rows[at]);
-            let revision = row.and_then(|row| row.listed.deletion?.revision);
+            let revision = row.and_then(Row::deleted_at);
             // The row has only the last deletion, which may be outside the comparison.
             let [from, to] = self.states.map(|state| state.keys.revision());
             return match revision.filter(|revision| from < *revision && *revision <= to) {

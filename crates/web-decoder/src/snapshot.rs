@@ -1,10 +1,11 @@
 //! The objects of one data directory or snapshot file, live and deleted, with their versions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use etcd_datadir::{DataDir, DataFile, History, Kind, StateError, Version, is_database};
-use kubernetes::store::{Catalog, Checks, Content, Id, Listed, Source};
+use kubernetes::Keyring;
+use kubernetes::store::{Catalog, Checks, Content, KindLabels, Listed, Source};
 use phrase::{Phrase, Say as _};
 
 /// Receives an estimate of the work done, in percent.
@@ -31,8 +32,9 @@ pub(super) struct Snapshot {
     pub(super) without_log: Option<Phrase>,
     /// The versions that a compaction has removed and the log still has, by key.
     logged: BTreeMap<Bytes, Vec<Version>>,
-    /// The kinds that exist in several API groups.
-    ambiguous: BTreeSet<String>,
+    pub(super) kinds: KindLabels,
+    /// The keys that the user has loaded. They stay in this worker.
+    pub(super) keyring: Keyring,
 }
 
 /// Whether a snapshot file is rejected if the SHA-256 at its end does not match.
@@ -53,7 +55,7 @@ pub(super) struct Pages {
 /// One object.
 pub(super) struct Row {
     pub(super) listed: Listed,
-    /// See [`Snapshot::kind_label`].
+    /// See [`KindLabels::label`].
     pub(super) kind: String,
     /// `KIND NAMESPACE/NAME` in lower case.
     pub(super) search_text: String,
@@ -103,13 +105,17 @@ impl Snapshot {
             logged.entry(version.key.clone()).or_default().push(version.clone());
         }
         let live = catalog.live(0).map(|listed| (listed, false));
-        let deleted =
-            catalog.deleted_among(&history, versions).into_iter().map(|listed| (listed, true));
+        let deleted = catalog
+            .deleted_among(&history, &Keyring::default(), versions, None)?
+            .objects
+            .into_iter()
+            .map(|listed| (listed, true));
         let listed: Vec<(Listed, bool)> = live.chain(deleted).collect();
         let mut snapshot = Snapshot {
             name: name.to_owned(),
             is_file: directory.kind() != Kind::Etcd,
-            ambiguous: ambiguous_kinds(listed.iter().map(|(listed, _)| &listed.id)),
+            keyring: Keyring::default(),
+            kinds: KindLabels::of(listed.iter().map(|(listed, _)| &listed.id)),
             pages: pages(directory),
             rows: Vec::new(),
             by_key: Vec::new(),
@@ -126,19 +132,13 @@ impl Snapshot {
 
     fn sorted_rows(&self, listed: Vec<(Listed, bool)>) -> Vec<Row> {
         let row = |(listed, is_deleted): (Listed, bool)| {
-            let kind = self.kind_label(&listed.id.resource.kind, &listed.id.resource.group);
+            let kind = self.kinds.label(&listed.id.resource.kind, &listed.id.resource.group);
             let search_text = format!("{kind} {}", listed.id.path()).to_lowercase();
             Row { listed, kind, search_text, is_deleted }
         };
         let mut rows: Vec<Row> = listed.into_iter().map(row).collect();
         ordered::sort_by(&mut rows, |one, other| one.order().cmp(&other.order()));
         rows
-    }
-
-    /// Returns the kind, followed by its API group if another group has a kind of that name.
-    pub(super) fn kind_label(&self, kind: &str, group: &str) -> String {
-        let needs_group = self.ambiguous.contains(kind) && !group.is_empty();
-        if needs_group { format!("{kind}.{group}") } else { kind.to_owned() }
     }
 
     /// Returns the position of the object with a key.
@@ -163,6 +163,11 @@ impl Snapshot {
 impl Row {
     fn order(&self) -> [&str; 3] {
         [&self.kind, &self.listed.id.namespace, &self.listed.id.name]
+    }
+
+    /// Returns the revision of its deletion, if the files show it.
+    pub(super) fn deleted_at(&self) -> Option<i64> {
+        self.listed.deletion.as_ref()?.revision()
     }
 
     pub(super) fn is_secret(&self) -> bool {
@@ -192,14 +197,4 @@ fn pages(directory: &DataDir) -> Option<Pages> {
     let file = backend.file();
     let free_bytes = file.check().statistics.free_pages * u64::from(file.meta().page_bytes);
     Some(Pages { bytes: file.size_bytes(), free_bytes })
-}
-
-fn ambiguous_kinds<'a>(ids: impl Iterator<Item = &'a Id>) -> BTreeSet<String> {
-    let (mut groups, mut ambiguous) = (BTreeMap::new(), BTreeSet::new());
-    for resource in ids.map(|id| &id.resource) {
-        if *groups.entry(&resource.kind).or_insert(&resource.group) != &resource.group {
-            ambiguous.insert(resource.kind.clone());
-        }
-    }
-    ambiguous
 }

@@ -23,7 +23,8 @@ struct Part {
 
 pub(super) fn space(snapshot: &Snapshot, summary: &Summary) -> Element {
     let labelled = |share: &Share| {
-        let label = |kind: &String| snapshot.kind_label(kind, share.group.as_deref().unwrap_or(""));
+        let label =
+            |kind: &String| snapshot.kinds.label(kind, share.group.as_deref().unwrap_or(""));
         Share { kind: share.kind.as_ref().map(label), ..share.clone() }
     };
     let by_kind: Vec<Share> = summary.kinds.iter().map(labelled).collect();

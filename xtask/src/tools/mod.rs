@@ -28,7 +28,7 @@ const BINARYEN: &str = "132";
 /// The release that the proof against a real API server expects.
 const KUBERNETES: &str = "1.34.3";
 const KUBERNETES_PACKAGES: [&str; 2] = ["kubernetes-server", "kubernetes-client"];
-const KUBERNETES_PROGRAMS: [&str; 2] = ["kube-apiserver", "kubectl"];
+const KUBERNETES_PROGRAMS: [&str; 3] = ["kube-apiserver", "kube-controller-manager", "kubectl"];
 /// The Debian packages for Go and etcd's source.
 const ETCD_SOURCE: &[&str] = &["golang-go", "golang-etcd-server-dev"];
 /// Where Debian installs Go sources.
@@ -119,7 +119,7 @@ impl Tool {
             Tool::NewerEtcd => "etcd 3.5".to_owned(),
             Tool::ZooKeeper => "ZooKeeper and Java".to_owned(),
             Tool::Kazoo => "kazoo, a Python client for ZooKeeper".to_owned(),
-            Tool::Kubernetes => format!("kube-apiserver and kubectl {KUBERNETES}"),
+            Tool::Kubernetes => format!("kube-apiserver, its controllers and kubectl {KUBERNETES}"),
             Tool::Pifpaf => "pifpaf, a test harness".to_owned(),
             Tool::Patroni => "Patroni and PostgreSQL".to_owned(),
             Tool::EtcdSource => "Go and etcd's source".to_owned(),
@@ -391,7 +391,7 @@ fn kubernetes_prefix() -> PathBuf {
     cargo_home().join(format!("kubernetes-{KUBERNETES}"))
 }
 
-/// Returns the folder of kube-apiserver and kubectl. In Cargo's bin folder, this kubectl would hide the user's.
+/// Returns the folder of the Kubernetes programs. In Cargo's bin folder, this kubectl would hide the user's.
 fn kubernetes_bin() -> PathBuf {
     kubernetes_prefix().join("bin")
 }

@@ -8,14 +8,14 @@ use etcd_datadir::masking::{masked_name, may_be_secret};
 use etcd_datadir::{DataDir, History, KeyDifference, LiveKey, LiveKeys, Version};
 use files::report::excerpt;
 use kubernetes::decode::DecodeError;
-use kubernetes::{Change, HIDDEN, Object, changes};
+use kubernetes::{Change, HIDDEN, Keyring, Object, changes};
 use serde::Serialize;
 
 use super::Arguments;
 use crate::failure::Failure;
 use crate::output::Output;
 use crate::parallel::in_parallel;
-use crate::source;
+use crate::{encryption, source};
 
 struct Side<'a> {
     path: &'a Path,
@@ -49,6 +49,7 @@ pub(super) fn print(
     second: &DataDir,
     arguments: &Arguments,
 ) -> Result<bool, Failure> {
+    let keyring = arguments.encryption.keyring()?;
     let (first, second) = in_parallel(
         || Side::read(&arguments.path, first, arguments.rev),
         || Side::read(arguments.other_path(), second, arguments.other_rev),
@@ -58,7 +59,8 @@ pub(super) fn print(
     for difference in first.keys.differences(&second.keys).filter(|one| !one.is_same_value()) {
         let detail = match difference.first.zip(difference.second) {
             Some((old, new)) => {
-                Some(detail(&first.version(old)?, &second.version(new)?, arguments.show_secrets))
+                let versions = [&first.version(old)?, &second.version(new)?];
+                Some(detail(versions, &keyring, arguments.show_secrets))
             }
             None => None,
         };
@@ -125,8 +127,8 @@ fn line(key: &[u8], difference: &KeyDifference<'_>, detail: Option<Detail>) -> L
     }
 }
 
-fn detail(before: &Version, after: &Version, shows_secrets: bool) -> Detail {
-    let objects = [before, after].map(Object::of_version);
+fn detail([before, after]: [&Version; 2], keyring: &Keyring, shows_secrets: bool) -> Detail {
+    let objects = [before, after].map(|version| Object::of_version(version, keyring));
     if let [Ok(old), Ok(new)] = &objects {
         return Detail::Fields(changes(old, new, shows_secrets));
     }
@@ -135,12 +137,12 @@ fn detail(before: &Version, after: &Version, shows_secrets: bool) -> Detail {
     let is_masked = !shows_secrets && (is_secret(before) || is_secret(after));
     Detail::Values([(before, &objects[0]), (after, &objects[1])].map(|(version, object)| {
         match object {
+            Ok(object) if object.was_encrypted() => format!("({}, decrypted)", object.kind()),
             Ok(object) if object.is_secret() => "(Secret in clear text)".into(),
             Ok(object) => format!("({} in clear text)", object.kind()),
             Err(DecodeError::NotAnObject) if is_masked => HIDDEN.into(),
             Err(DecodeError::NotAnObject) => excerpt(version.value.as_deref().unwrap_or_default()),
-            Err(DecodeError::Encrypted(encryption)) => format!("(encrypted with {encryption})"),
-            Err(error) => format!("(cannot be decoded: {error})"),
+            Err(error) => format!("({})", encryption::summary(error)),
         }
     }))
 }

@@ -9,8 +9,8 @@ use std::process::ExitCode;
 use ::zookeeper::Zxid;
 
 use crate::failure::Failure;
-use crate::number;
 use crate::source::{self, Source};
+use crate::{encryption, number};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -28,6 +28,8 @@ pub(crate) struct Arguments {
     /// Show the values in Kubernetes Secrets instead of masking them (etcd).
     #[arg(long)]
     show_secrets: bool,
+    #[command(flatten)]
+    encryption: encryption::Arguments,
     /// Read PATH as of this transaction (ZooKeeper) [default: the last].
     #[arg(long, value_name = "ZXID", value_parser = number::zxid)]
     at: Option<Zxid>,
@@ -58,10 +60,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         }
         (Source::Etcd(first), Source::Etcd(second)) => etcd::print(&first, &second, arguments)?,
         (Source::Zookeeper(..), Source::Zookeeper(..))
-            if arguments.rev.or(arguments.other_rev).is_some() || arguments.show_secrets =>
+            if arguments.rev.or(arguments.other_rev).is_some()
+                || arguments.show_secrets
+                || arguments.encryption.is_given() =>
         {
             return usage(
-                "--rev, --other-rev and --show-secrets apply only to etcd; use --at for ZooKeeper",
+                "--rev, --other-rev, --encryption-config and --show-secrets apply only to etcd; use --at for ZooKeeper",
             );
         }
         (Source::Zookeeper(first), Source::Zookeeper(second)) => {

@@ -1,15 +1,19 @@
 //! Reads the value of one etcd key, for `get --raw`, `get -o` and for a compacted revision that the WAL still has.
 
+use std::fmt::Display;
+
 use etcd::request::{KeyValue, Range, RequestError, ResponseHeader};
 use etcd_datadir::{DataDir, Origin, StateError, Version};
 use files::report::excerpt;
+use kubernetes::Object;
+use kubernetes::recovery::Manifest;
 
 use super::Arguments;
 use super::answer::{Answer, Footer, Form};
 use crate::failure::Failure;
 use crate::manifest::{self, Format};
 use crate::output::{Output, print_raw, warn};
-use crate::source;
+use crate::{encryption, source};
 
 /// Prints the exact bytes of a value, or the Kubernetes object in it.
 pub(super) fn print(
@@ -26,13 +30,23 @@ pub(super) fn print(
             &format!("key {key} not found; `history` lists its earlier versions"),
         ));
     };
-    if arguments.raw {
+    let keyring = arguments.encryption.keyring()?;
+    let fails = |why: &dyn Display| Failure::state(name.clone(), &format!("{key}: {why}"));
+    if arguments.raw && !keyring.is_configured() {
         return print_raw(value);
+    } else if arguments.raw {
+        return print_raw(&keyring.decrypt(&version.key, value).map_err(|error| fails(&error))?);
     }
-    let object = kubernetes::Object::of_version(version).map_err(|error| {
-        Failure::state(name, &format!("{key}: {error}; use --raw to get the stored bytes"))
+    let mut object = Object::of_version(version, &keyring).map_err(|error| {
+        fails(&format!("{}; use --raw to get the stored bytes", encryption::explain(&error)))
     })?;
-    let object = if arguments.for_apply { manifest::for_apply(object, &key) } else { object };
+    if arguments.for_apply {
+        let manifest = Manifest::of(&object).map_err(|error| fails(&error))?;
+        for (topic, message) in &manifest.notes {
+            warn(format_args!("{topic}: {key}: {message}"));
+        }
+        object = manifest.object;
+    }
     let mut output = Output::new();
     arguments.output.unwrap_or(Format::Yaml).print(&mut output, &object)?;
     output.finish()

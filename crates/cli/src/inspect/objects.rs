@@ -2,7 +2,7 @@
 
 use etcd_datadir::{DataDir, StateError};
 use files::report::{Fact, Topic, fact};
-use kubernetes::store::{Catalog, Checks, Contested, SecretGroup, Share, Summary};
+use kubernetes::store::{Catalog, Checks, Contested, Exposure, SecretGroup, Share, Summary};
 use serde::Serialize;
 
 /// The rows of each list, and the names in a row. JSON has more.
@@ -13,6 +13,8 @@ const NAMES_SHOWN: usize = 5;
 pub(super) struct Objects {
     #[serde(flatten)]
     summary: Summary,
+    #[serde(flatten)]
+    exposure: Exposure,
     contested: Vec<Contested>,
 }
 
@@ -23,7 +25,8 @@ impl Objects {
             return Ok(None);
         };
         let contested = catalog.contested(&history)?;
-        Ok(catalog.summary().map(|summary| Objects { summary, contested }))
+        let exposure = catalog.exposure(&history, history.free_pages().as_ref())?;
+        Ok(catalog.summary().map(|summary| Objects { summary, exposure, contested }))
     }
 
     pub(super) fn topics(&self) -> Vec<Topic> {
@@ -47,8 +50,33 @@ impl Objects {
 
     fn secrets(&self) -> Vec<Fact> {
         let Summary { secrets, exposed_secrets, exposed_secret_names, .. } = &self.summary;
-        let exposed = (*exposed_secrets > 0).then(|| {
-            fact("clear text in old revisions", named(*exposed_secrets, exposed_secret_names))
+        let Exposure { secrets_in_free_pages: free, secrets_in_wal: wal } = &self.exposure;
+        let places = [
+            (
+                "old revisions",
+                *exposed_secrets,
+                exposed_secret_names,
+                "`etcdctl compact`, then `etcdctl defrag`",
+            ),
+            (
+                "free pages",
+                free.count,
+                &free.names,
+                "`etcdctl defrag`, or `quorarium export` for a copy",
+            ),
+            (
+                "the WAL",
+                wal.count,
+                &wal.names,
+                "replace the member, or wait until etcd purges these segments",
+            ),
+        ];
+        let exposed = places.into_iter().filter(|(_, count, ..)| *count > 0);
+        let exposed = exposed.flat_map(|(place, count, names, remedy)| {
+            [
+                fact(format!("clear text in {place}"), named(count, names)),
+                fact("  to remove it", remedy),
+            ]
         });
         secrets.iter().map(secret_group).chain(exposed).collect()
     }

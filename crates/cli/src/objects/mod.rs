@@ -1,5 +1,7 @@
 //! `quorarium objects PATH [KIND [NAME…]]`: lists and prints Kubernetes objects, as `kubectl get` does.
 
+mod contents;
+mod requests;
 mod rows;
 mod selection;
 
@@ -7,15 +9,14 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
-use etcd_datadir::{Origin, StateError};
-use kubernetes::Object;
-use kubernetes::store::Listed;
+use etcd_datadir::StateError;
+use kubernetes::store::LabelSelector;
 
 use self::selection::Selection;
 use crate::failure::Failure;
-use crate::manifest::{self, Format};
+use crate::manifest::Format;
 use crate::output::{Output, warn};
-use crate::source;
+use crate::{encryption, source};
 
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
@@ -33,18 +34,34 @@ pub(crate) struct Arguments {
     /// Select all namespaces, which is the default.
     #[arg(short = 'A', long, conflicts_with = "namespace", hide = true)]
     all_namespaces: bool,
-    /// Output format; wide adds the etcd key to the table.
+    /// Select by labels as in kubectl: app=web,tier!=db or 'zone in (a,b)'.
+    #[arg(short = 'l', long, value_name = "SELECTOR")]
+    selector: Option<LabelSelector>,
+    /// Select one of several clusters in one etcd, by its API server's --etcd-prefix.
+    #[arg(long, value_name = "PREFIX")]
+    etcd_prefix: Option<String>,
+    /// Output format; wide adds the stored version and the etcd key to the table.
     #[arg(short, long, value_name = "FORMAT")]
     output: Option<Form>,
     /// List the objects at this revision; 0 means the latest.
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(i64).range(0..))]
     rev: i64,
-    /// List deleted objects that the database or the WAL still has, each with its last value.
+    /// List deleted objects that the database, its free pages or the WAL still has, each with its last value.
     #[arg(long, conflicts_with = "rev")]
     deleted: bool,
-    /// Print YAML that `kubectl apply` accepts: without status, owner references and server-set fields.
+    /// Select only what was deleted after this revision; 0 selects all [default with -n or --for-apply: since the
+    /// deletion of the namespace began].
+    #[arg(long, value_name = "N", requires = "deleted", value_parser = clap::value_parser!(i64).range(0..))]
+    since_rev: Option<i64>,
+    /// Print manifests for `kubectl apply`, in the order of their dependencies. Leaves out finished work and what
+    /// controllers create, unless you select its type or name.
     #[arg(long)]
     for_apply: bool,
+    /// Print the data of Secrets that are not selected by name.
+    #[arg(long)]
+    show_secrets: bool,
+    #[command(flatten)]
+    encryption: encryption::Arguments,
     /// Keep managedFields in YAML and JSON.
     #[arg(long, conflicts_with = "for_apply")]
     show_managed_fields: bool,
@@ -85,64 +102,17 @@ impl Arguments {
 
 /// Exits with 1 if some of the selected objects cannot be printed.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let format = arguments.format()?;
+    let (format, keyring) = (arguments.format()?, arguments.encryption.keyring()?);
     let directory = source::open_etcd(&arguments.path, "use `tree` to list its nodes")?;
-    let selection = Selection::read(&source::history(&arguments.path, &directory)?, arguments)?;
-    let (mut output, mut left_out) = (Output::new(), 0);
-    match (format, &selection.objects[..]) {
-        (None, _) => rows::print(&mut output, &selection, arguments)?,
-        (Some(format), [only]) if selection.is_by_name => {
-            let object = printable(only, &selection, arguments)?;
-            format.print(
-                &mut output,
-                &object.map_err(|why| arguments.fails(&format!("{}: {why}", only.key)))?,
-            )?;
-        }
-        (Some(format), all) => {
-            let item = |listed: &Listed| {
-                let object = printable(listed, &selection, arguments).map(|object| {
-                    object.inspect_err(|why| warn(format_args!("{}: {why}", listed.key))).ok()
-                });
-                left_out += usize::from(matches!(object, Ok(None)));
-                object.transpose()
-            };
-            format.print_list(&mut output, all.iter().filter_map(item))?;
-        }
+    let history = source::history(&arguments.path, &directory)?;
+    let (selection, mut notes) = Selection::read(&history, keyring, arguments)?;
+    let mut output = Output::new();
+    match format {
+        None => rows::print(&mut output, &selection, arguments)?,
+        Some(format) => contents::print(&mut output, format, &selection, &mut notes, arguments)?,
     }
     output.finish()?;
+    notes.iter().for_each(|note| warn(note.line()));
     source::check_log(&arguments.path, &directory)?;
-    Ok(if left_out == 0 { ExitCode::SUCCESS } else { ExitCode::from(1) })
-}
-
-/// Returns the object as it is printed, or why it cannot be printed. A Secret is masked unless it was selected by name.
-fn printable(
-    listed: &Listed,
-    selection: &Selection,
-    arguments: &Arguments,
-) -> Result<Result<Object, String>, Failure> {
-    let Some(version) = selection.version(listed).map_err(|error| arguments.unreadable(&error))?
-    else {
-        return Ok(Err("its last value was compacted, and the WAL does not have it".into()));
-    };
-    let object = match Object::of_version(&version) {
-        Ok(object) => object,
-        Err(error) => return Ok(Err(error.to_string())),
-    };
-    if version.revision.is_none() {
-        warn(format_args!(
-            "{}: this value is from {}, which may not have taken effect",
-            listed.key,
-            manifest::origin(version.origin)
-        ));
-    } else if version.origin != Origin::Database && arguments.deleted {
-        warn(format_args!("{}: recovered from {}", listed.key, manifest::origin(version.origin)));
-    }
-    let is_masked = object.is_secret() && !selection.is_by_name;
-    let object = if is_masked { object.masked() } else { object };
-    Ok(match (arguments.for_apply, arguments.show_managed_fields) {
-        (true, _) if is_masked => Err("left out; select a Secret by name to print its data".into()),
-        (true, _) => Ok(manifest::for_apply(object, &listed.key)),
-        (false, true) => Ok(object),
-        (false, false) => Ok(object.without_managed_fields()),
-    })
+    Ok(if notes.has_failures() { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }

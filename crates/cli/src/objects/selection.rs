@@ -1,124 +1,169 @@
 //! Selects objects by the arguments of `objects`.
 
-use etcd_datadir::{History, StateError, Version};
-use kubernetes::store::{Catalog, Checks, Id, Listed, Selector};
+use std::collections::BTreeSet;
+
+use etcd_datadir::{History, StateError};
+use kubernetes::Keyring;
+use kubernetes::recovery::{Notes, Since, Topic, keep_accident};
+use kubernetes::store::{
+    Catalog, Checks, Definitions, Deleted, Id, LabelSelector, Listed, Types, cluster_prefix,
+};
 
 use super::Arguments;
+use super::requests::{self, Request};
 use crate::failure::Failure;
+use crate::output::warn;
 
-/// The selected objects, and the history that has their values.
+/// The selected objects, and the file that has their values.
 pub(super) struct Selection {
-    history: History,
+    pub(super) history: History,
+    pub(super) catalog: Catalog,
+    pub(super) keyring: Keyring,
     /// Sorted by kind, namespace and name.
     pub(super) objects: Vec<Listed>,
-    /// Whether the arguments name the objects.
-    pub(super) is_by_name: bool,
+    /// Whether they belong to several clusters.
+    pub(super) is_mixed: bool,
+    requests: Vec<Request>,
 }
-
-/// One type, and perhaps a name, as the arguments give them.
-struct Request<'a> {
-    kind: &'a str,
-    selector: Selector,
-    name: Option<&'a str>,
-}
-
-/// The types that kubectl's `all` stands for.
-const ALL: &str = "po,rc,svc,ds,deploy,rs,sts,hpa,cj,jobs";
 
 impl Selection {
     /// Fails if the arguments name an unknown type, or an object that does not exist.
-    pub(super) fn read(history: &History, arguments: &Arguments) -> Result<Selection, Failure> {
+    pub(super) fn read(
+        history: &History,
+        keyring: Keyring,
+        arguments: &Arguments,
+    ) -> Result<(Selection, Notes), Failure> {
         let unreadable = |error| arguments.unreadable(&error);
-        let (requests, namespace) = (requests(arguments)?, arguments.namespace.as_deref());
+        let written = requests::written(arguments)?;
         let history = history.reaching(arguments.rev).map_err(unreadable)?;
         let catalog = Catalog::read(&history, Checks::Encoding).map_err(unreadable)?;
         if catalog.entries().is_empty() {
             return Err(arguments.fails(&"no Kubernetes objects found; use `get` to list the keys"));
         }
-        let mut objects = if arguments.deleted {
-            catalog.deleted(&history).map_err(unreadable)?
-        } else {
-            catalog.live(arguments.rev).collect()
-        };
-        if let Some(problem) =
-            requests.iter().find_map(|one| one.problem(&catalog, &objects, arguments))
-        {
-            return Err(arguments.fails(&problem));
+        let deleted = arguments.deleted.then(|| catalog.deleted(&history, &keyring));
+        let deleted = deleted.transpose().map_err(unreadable)?;
+        let (objects, requests) = Default::default();
+        let mut selection =
+            Selection { history, catalog, keyring, objects, is_mixed: false, requests };
+        selection.objects = selection.candidates(deleted.as_ref(), arguments);
+        selection.keep_cluster(arguments)?;
+        if !written.is_empty() {
+            let types = selection.types().map_err(unreadable)?;
+            selection.requests = requests::resolve(&written, &types, arguments)?;
         }
-        objects.retain(|listed| match &requests[..] {
-            [] => namespace.is_none_or(|namespace| namespace == listed.id.namespace),
-            some => some.iter().any(|request| request.matches(&listed.id, namespace)),
+        selection.keep_requested(arguments)?;
+        let mut notes = Notes::default();
+        if let Some(labels) = &arguments.selector {
+            selection.keep_labelled(labels, &mut notes).map_err(unreadable)?;
+        }
+        if let Some((deleted, since)) = deleted.zip(selection.since(arguments)) {
+            keep_accident(&mut selection.objects, &deleted, since, &mut notes);
+        }
+        selection.check_clusters(arguments)?;
+        selection.objects.sort_by(|one, other| one.id.cmp(&other.id));
+        Ok((selection, notes))
+    }
+
+    /// Returns whether the arguments name the objects.
+    pub(super) fn is_by_name(&self) -> bool {
+        self.requests.iter().any(|request| request.name.is_some())
+    }
+
+    /// Returns whether the arguments name an object or its type.
+    pub(super) fn is_demanded(&self, id: &Id) -> bool {
+        let is_specific = |it: &&Request| it.name.is_some() || !it.types.is_category;
+        self.requests.iter().filter(is_specific).any(|request| request.matches(id, None))
+    }
+
+    fn candidates(&self, deleted: Option<&Deleted>, arguments: &Arguments) -> Vec<Listed> {
+        let live = self.catalog.live(arguments.rev);
+        let Some(deleted) = deleted else { return live.collect() };
+        let doomed = live.filter(|listed| arguments.for_apply && deleted.is_doomed(listed));
+        deleted.objects.iter().cloned().chain(doomed).collect()
+    }
+
+    fn keep_cluster(&mut self, arguments: &Arguments) -> Result<(), Failure> {
+        let Some(written) = &arguments.etcd_prefix else { return Ok(()) };
+        let (prefix, known) = (cluster_prefix(written), self.catalog.clusters());
+        if !known.contains(&prefix) {
+            let known = known.join(", ");
+            return Err(arguments
+                .fails(&format!("no cluster has the prefix {written:?}; the file has {known}")));
+        }
+        self.objects.retain(|listed| listed.cluster == prefix);
+        Ok(())
+    }
+
+    /// Includes the types that have no candidate, so that such a type gives an empty list and not an error.
+    fn types(&self) -> Result<Types, StateError> {
+        let listed = self.objects.iter().map(|it| (it.cluster.clone(), &*it.id.resource));
+        let all: BTreeSet<_> = self.catalog.types().into_iter().chain(listed).collect();
+        let all = || all.iter().map(|(cluster, resource)| (cluster.as_str(), *resource));
+        let definitions = Definitions::read((&self.catalog, &self.history, &self.keyring), all())?;
+        Ok(Types::new(all(), &definitions))
+    }
+
+    fn keep_requested(&mut self, arguments: &Arguments) -> Result<(), Failure> {
+        let namespace = arguments.namespace.as_deref();
+        self.objects.retain(|Listed { id, .. }| match &self.requests[..] {
+            // The manifests of a whole namespace start with the Namespace.
+            [] if arguments.for_apply => namespace.is_none_or(|name| name == id.home()),
+            [] => namespace.is_none_or(|name| name == id.namespace),
+            some => some.iter().any(|request| request.matches(id, namespace)),
         });
-        objects.sort_by(|one, other| one.id.cmp(&other.id));
-        let is_by_name = requests.iter().any(|request| request.name.is_some());
-        Ok(Selection { history, objects, is_by_name })
-    }
-
-    /// Reads an object's value. A deleted object may have none.
-    pub(super) fn version(&self, listed: &Listed) -> Result<Option<Version>, StateError> {
-        listed.source.as_ref().map(|source| source.read(&self.history)).transpose()
-    }
-}
-
-/// Accepts `KIND[,KIND…] [NAME…]` and `KIND/NAME…`. Either all requests have a name, or none has.
-fn requests(arguments: &Arguments) -> Result<Vec<Request<'_>>, Failure> {
-    let Some(first) = arguments.kind.as_deref() else { return Ok(Vec::new()) };
-    let request = |kind, name| Request { kind, selector: Selector::new(kind), name };
-    let names = arguments.names.iter().map(String::as_str);
-    if first.starts_with('/') {
-        return Err(Failure::Usage(
-            "expected a resource type, not a key; use `get PATH KEY -o yaml`".into(),
-        ));
-    }
-    if first.contains('/') {
-        let pairs = std::iter::once(first).chain(names).map(|pair| pair.split_once('/'));
-        let requests = pairs.map(|pair| pair.map(|(kind, name)| request(kind, Some(name))));
-        let mixed = || Failure::Usage("use either KIND NAME… or KIND/NAME…, not both".into());
-        return requests.collect::<Option<_>>().ok_or_else(mixed);
-    }
-    let names: Vec<Option<&str>> =
-        if arguments.names.is_empty() { vec![None] } else { names.map(Some).collect() };
-    let kinds = first.split(',').flat_map(|kind| if kind == "all" { ALL } else { kind }.split(','));
-    Ok(kinds.flat_map(|kind| names.iter().map(move |name| request(kind, *name))).collect())
-}
-
-impl Request<'_> {
-    /// As in kubectl, a namespace does not apply to a cluster-scoped type.
-    fn matches(&self, id: &Id, namespace: Option<&str>) -> bool {
-        self.selector.matches(&id.resource)
-            && self.name.is_none_or(|name| name == id.name)
-            && (id.namespace.is_empty()
-                || namespace.is_none_or(|namespace| namespace == id.namespace))
-    }
-
-    /// Returns an error message if the type is unknown, or if the named object is not among `objects`.
-    fn problem(
-        &self,
-        catalog: &Catalog,
-        objects: &[Listed],
-        arguments: &Arguments,
-    ) -> Option<String> {
-        let (kind, namespace) = (self.kind, arguments.namespace.as_deref());
-        let mut ids = catalog
-            .entries()
-            .iter()
-            .map(|entry| &entry.id)
-            .chain(objects.iter().map(|one| &one.id));
-        if !self.selector.is_built_in() && !ids.any(|id| self.selector.matches(&id.resource)) {
-            return Some(format!(
-                "no objects of type {kind:?} found; omit the type to list all objects"
-            ));
-        }
-        let name =
-            self.name.filter(|_| !objects.iter().any(|one| self.matches(&one.id, namespace)))?;
+        let is_found =
+            |request: &Request| self.objects.iter().any(|it| request.matches(&it.id, None));
+        let mut missing = self.requests.iter().filter(|request| !is_found(request));
+        let Some((kind, name)) = missing.find_map(|it| Some((&it.kind, it.name.as_ref()?))) else {
+            return Ok(());
+        };
         let place =
             namespace.map_or(String::new(), |namespace| format!(" in namespace {namespace:?}"));
-        Some(if arguments.deleted {
-            format!(
-                "no deleted {kind} {name:?} found{place}; omit --deleted if it still exists, or try an older backup"
-            )
+        Err(arguments.fails(&if arguments.deleted {
+            format!("no deleted {kind} {name:?} found{place}; omit --deleted if it still exists, or try an older backup")
         } else {
             format!("{kind} {name:?} not found{place}; if it was deleted, add --deleted")
-        })
+        }))
+    }
+
+    fn keep_labelled(
+        &mut self,
+        labels: &LabelSelector,
+        notes: &mut Notes,
+    ) -> Result<(), StateError> {
+        self.objects.sort_by_key(Listed::file_order);
+        for listed in std::mem::take(&mut self.objects) {
+            let version = listed.version(&self.history)?;
+            match version.and_then(|version| labels.selects(&version, &self.keyring).ok()) {
+                Some(true) => self.objects.push(listed),
+                Some(false) => {}
+                None => notes.add(Topic::LeftOut, &listed.id, "the labels cannot be read".into()),
+            }
+        }
+        Ok(())
+    }
+
+    fn since(&self, arguments: &Arguments) -> Option<Since> {
+        let has_default =
+            (arguments.namespace.is_some() || arguments.for_apply) && !self.is_by_name();
+        arguments.since_rev.map(Since::Revision).or(has_default.then_some(Since::NamespaceDeletion))
+    }
+
+    /// One cluster's manifest would overwrite that of another.
+    fn check_clusters(&mut self, arguments: &Arguments) -> Result<(), Failure> {
+        let clusters: BTreeSet<&str> = self.objects.iter().map(|it| it.cluster.as_str()).collect();
+        let is_mixed = clusters.len() > 1;
+        let message = format!(
+            "the objects belong to {} clusters; select one with --etcd-prefix: {}",
+            clusters.len(),
+            Vec::from_iter(clusters).join(", ")
+        );
+        if is_mixed && arguments.for_apply {
+            return Err(arguments.fails(&message));
+        } else if is_mixed {
+            warn(message);
+        }
+        self.is_mixed = is_mixed;
+        Ok(())
     }
 }

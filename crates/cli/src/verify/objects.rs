@@ -1,13 +1,13 @@
-//! Warns about Kubernetes objects that the API server cannot decode. etcd serves such a value, so it is not damage.
+//! Warns about Kubernetes objects that the API server cannot read. etcd serves such a value, so it is not damage.
 
 use etcd_datadir::{DataDir, StateError};
 use files::report::Verification;
-use kubernetes::store::{Catalog, Checks, Undecodable};
+use kubernetes::store::{Catalog, Checks, Stranded, Undecodable};
 
 /// Further objects are only counted.
 const NAMED_MAX: usize = 20;
 
-/// Adds a warning for each undecodable object, and returns whether there is one. Does nothing if the keys are not those
+/// Adds a warning for each such object, and returns whether there is one. Does nothing if the keys are not those
 /// of Kubernetes.
 pub(super) fn check(directory: &DataDir, found: &mut Verification) -> bool {
     let warnings = warnings(directory).unwrap_or_else(|error| {
@@ -34,7 +34,23 @@ fn warnings(directory: &DataDir) -> Result<Vec<String>, StateError> {
             format!("{more} more objects cannot be decoded; `quorarium objects` marks them")
         }),
     );
+    let stranded = catalog.stranded(&history)?;
+    warnings.extend(stranded.iter().take(NAMED_MAX).map(dropped_version));
+    if let Some(more @ 1..) = stranded.len().checked_sub(NAMED_MAX) {
+        warnings.push(format!(
+            "{more} more objects are stored in a version that their CRD no longer has; `quorarium objects -o wide` \
+             shows the versions"
+        ));
+    }
     Ok(warnings)
+}
+
+fn dropped_version(Stranded { key, id, version }: &Stranded) -> String {
+    format!(
+        "{id} is stored as {version}, which its CRD no longer has. The Kubernetes API server cannot list {} while the \
+         key {key} has that version. Add {version} to the CRD again, and write the object once",
+        id.resource.plural
+    )
 }
 
 fn warning(Undecodable { key, id, error }: &Undecodable) -> String {

@@ -35,6 +35,31 @@ pub enum DataDirError {
         /// The first bytes, escaped.
         head: String,
     },
+    /// The file is an `SQLite` database.
+    #[say(
+        "{path} is an SQLite database, not an etcd database. k3s and k0s write such a file through kine; open it \
+         with `sqlite3`"
+    )]
+    Sqlite {
+        /// Path of the file.
+        path: String,
+    },
+    /// A Gardener snapshot has a compression that is not supported.
+    #[say(
+        "{path} is compressed with {format}, and only gzip is supported; decompress the files first"
+    )]
+    Compression {
+        /// Path of the file.
+        path: String,
+        /// The name of the compression.
+        format: &'static str,
+    },
+    /// The newest of Gardener's full snapshots has other contents.
+    #[say("{path} is the newest full snapshot, but it is not an etcd database; name an older one")]
+    NotFull {
+        /// Path of the file.
+        path: String,
+    },
     /// There is no data directory, but there are several databases, as in a directory of snapshots.
     #[say("found several databases and no data directory; choose one: {}", first_of(paths))]
     Databases {

@@ -4,6 +4,7 @@ use ordered::Set;
 use phrase::Say;
 use serde::Serialize;
 
+use super::gardener;
 use super::masking::masked_name;
 use crate::{DataDir, DataDirError, DataFile};
 use bolt::PIECE_BYTES;
@@ -89,13 +90,18 @@ pub(crate) fn recognise(files: &[DataFile]) -> Result<DetectedInput, DataDirErro
             return Ok(DetectedInput::Here(Kind::Etcd, root));
         }
     }
-    let mut databases = files.iter().filter(|file| has_database(file));
-    let Some(only) = databases.next() else { return Err(nothing_in(files)) };
-    let others: Vec<String> = databases.map(|file| file.path.clone()).collect();
-    if !others.is_empty() {
-        let paths = std::iter::once(only.path.clone()).chain(others).collect();
-        return Err(DataDirError::Databases { paths });
-    }
+    let databases: Vec<&DataFile> = files.iter().filter(|file| has_database(file)).collect();
+    let only = match (gardener::newest_full(files), &databases[..]) {
+        // An older snapshot must not stand in for a newer one that cannot be read.
+        (Some(full), _) if !has_database(full) => return Err(unreadable_full(full)),
+        (_, []) => return Err(nothing_in(files)),
+        (_, [only]) => *only,
+        (Some(full), several) if several.iter().all(|it| gardener::is_full(it)) => full,
+        (_, several) => {
+            let paths = several.iter().map(|file| file.path.clone()).collect();
+            return Err(DataDirError::Databases { paths });
+        }
+    };
     if !is_bbolt(only) {
         return Ok(DetectedInput::Packed(only.clone()));
     }
@@ -104,6 +110,17 @@ pub(crate) fn recognise(files: &[DataFile]) -> Result<DetectedInput, DataDirErro
 
 /// Bytes of a non-database file to show in the error. A failed backup often contains an error message.
 const HEAD_BYTES: u64 = 48;
+
+/// How every `SQLite` database starts.
+const SQLITE: &[u8] = b"SQLite format 3\0";
+
+fn unreadable_full(file: &DataFile) -> DataDirError {
+    match (gardener::unsupported_compression(file), nothing_in(std::slice::from_ref(file))) {
+        (Some(format), _) => DataDirError::Compression { path: file.path.clone(), format },
+        (None, DataDirError::NotFound { .. }) => DataDirError::NotFull { path: file.path.clone() },
+        (None, error) => error,
+    }
+}
 
 /// Builds the error for input without a database. It names a failed backup if there is one.
 fn nothing_in(files: &[DataFile]) -> DataDirError {
@@ -126,6 +143,13 @@ fn nothing_in(files: &[DataFile]) -> DataDirError {
         let head = masked_name(&head[..end]).escape_ascii().to_string();
         Some(DataDirError::NoDatabase { path: file.path.clone(), len: file.len(), head })
     };
+    let is_sqlite = |file: &&DataFile| {
+        let head = files::archive::packed_head(file).map(Into::into);
+        head.or_else(|| file.head(HEAD_BYTES).ok()).is_some_and(|head| head.starts_with(SQLITE))
+    };
+    if let Some(file) = files.iter().filter(is_meant).find(is_sqlite) {
+        return DataDirError::Sqlite { path: file.path.clone() };
+    }
     let failed = files.iter().filter(is_meant).find_map(|file| empty(file).or_else(|| other(file)));
     failed.unwrap_or(DataDirError::NotFound { files: files.len() })
 }

@@ -6,6 +6,7 @@ pub(crate) mod detached_log;
 pub(crate) mod differences;
 pub(crate) mod error;
 pub(crate) mod etcd_2;
+pub(crate) mod gardener;
 pub(crate) mod ignored;
 pub(crate) mod kind;
 pub(crate) mod leaves;

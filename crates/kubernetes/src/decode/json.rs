@@ -35,13 +35,13 @@ pub(super) fn metadata(text: &[u8]) -> Result<Value, DecodeError> {
     Ok(json!({ "apiVersion": head.api_version, "kind": head.kind, "metadata": head.metadata }))
 }
 
-/// Checks the syntax, and that the value has a kind.
-pub(super) fn check(text: &[u8]) -> Result<(), DecodeError> {
+/// Checks the syntax, and returns an object with only `apiVersion` and `kind`.
+pub(super) fn check(text: &[u8]) -> Result<Object, DecodeError> {
     let fields = match head::<IgnoredAny>(text)? {
         Some(head) => json!({ "apiVersion": head.api_version, "kind": head.kind }),
         None => value(text)?,
     };
-    Object::new(fields, false).map(drop)
+    Object::new(fields, false)
 }
 
 /// Returns `None` if a field has another type, or occurs twice. The API server accepts the latter, and takes the last.

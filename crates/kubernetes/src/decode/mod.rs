@@ -5,7 +5,7 @@
 //! | `k8s\0` | protobuf in an envelope, for built-in kinds |
 //! | `{` | JSON, for custom resources |
 //! | `d9 d9 f7` | CBOR, optional for custom resources |
-//! | `k8s:enc:PROVIDER:VERSION:KEY:` | encrypted |
+//! | `k8s:enc:PROVIDER:VERSION:KEY:` | encrypted; a [`Keyring`] decrypts it |
 //!
 //! Time and memory are bounded by [`VALUE_BYTES_MAX`], [`FIELDS_MAX`] and [`DEPTH_MAX`].
 
@@ -13,9 +13,12 @@ mod budget;
 mod cbor;
 mod encryption;
 mod envelope;
+pub(crate) mod fit;
 mod json;
+mod keyring;
 mod protobuf;
 pub(crate) mod schema;
+pub(crate) mod secret_start;
 mod unknown;
 mod wire;
 
@@ -24,6 +27,7 @@ use serde_json::Value;
 
 pub use self::encryption::Encryption;
 use self::envelope::Envelope;
+pub use self::keyring::{CONFIGURATION_BYTES_MAX, ConfigurationError, KeyProblem, Keyring};
 use crate::Object;
 
 /// The largest value that is decoded. etcd accepts 1.5 MiB by default, and warns about limits above 10 MiB.
@@ -42,6 +46,9 @@ pub enum DecodeError {
     /// The value is encrypted at rest.
     #[say("the value is encrypted with {0}, and etcd does not store the encryption key")]
     Encrypted(Encryption),
+    /// The user's keys do not decrypt the value.
+    #[say("the value is encrypted with {0}: {1}")]
+    NotDecrypted(Encryption, KeyProblem),
     /// A protobuf field has another wire type than its schema.
     #[say("field {field} has wire type {found}, expected {expected}")]
     WireType {
@@ -72,7 +79,12 @@ pub enum DecodeError {
 impl DecodeError {
     /// Returns whether the API server fails on the value too. It has the encryption keys, and higher limits.
     pub fn stops_api_server(&self) -> bool {
-        !matches!(self, Self::Encrypted(_) | Self::TooLarge | Self::TooDeep)
+        !matches!(self, Self::TooLarge | Self::TooDeep) && self.encryption().is_none()
+    }
+
+    /// Returns how the value is encrypted, if that is why it was not decoded.
+    pub fn encryption(&self) -> Option<&Encryption> {
+        if let Self::Encrypted(it) | Self::NotDecrypted(it, _) = self { Some(it) } else { None }
     }
 }
 
@@ -116,13 +128,17 @@ pub fn decode_metadata(value: &[u8]) -> Result<Object, DecodeError> {
     }
 }
 
-/// Checks the structure of a value without building the object. Damage inside a string is not detected.
-pub fn check(value: &[u8]) -> Result<(), DecodeError> {
-    match Encoded::of(value)? {
-        Encoded::Protobuf(envelope) => protobuf::check(&envelope),
-        Encoded::Json(text) => json::check(text),
-        Encoded::Cbor(item) => Object::new(cbor::value(item)?, false).map(drop),
-    }
+/// Checks the structure of a value without building the object, and returns its `apiVersion`. Damage inside a string is
+/// not detected.
+pub fn check(value: &[u8]) -> Result<String, DecodeError> {
+    Ok(match Encoded::of(value)? {
+        Encoded::Protobuf(envelope) => {
+            protobuf::check(&envelope)?;
+            envelope.api_version.into()
+        }
+        Encoded::Json(text) => json::check(text)?.api_version().into(),
+        Encoded::Cbor(item) => Object::new(cbor::value(item)?, false)?.api_version().into(),
+    })
 }
 
 /// Returns whether a value may be an object. It looks for a marker and parses nothing.

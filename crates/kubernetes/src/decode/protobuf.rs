@@ -94,7 +94,8 @@ impl<'a> Decoder<'a> {
                 None => self.unknown(number, content, &mut found)?,
             }
         }
-        let nullable = message.fields.iter().filter(|field| field.if_empty == IfEmpty::Null);
+        let nullable =
+            message.fields.iter().filter(|it| it.if_empty == IfEmpty::Null && !it.is_removed);
         for name in nullable.filter_map(|field| field.name).filter(|_| self.keeps_values) {
             self.budget.spend(self.path.len())?;
             found.entry(name).or_insert(Value::Null);
@@ -293,7 +294,7 @@ impl<'a> Decoder<'a> {
     }
 }
 
-fn is_empty(value: &Value) -> bool {
+pub(super) fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Bool(is_set) => !is_set,

@@ -8,6 +8,7 @@
 //!  4 names []string null                 a list; JSON has `null` if it is absent
 //!  5 labels {}string                     a map with string keys
 //!  6 paused bool omit                    JSON omits it if it is empty
+//!  7 clusterName string removed          only an older release has it
 //! ```
 
 use std::collections::BTreeMap;
@@ -39,6 +40,7 @@ pub(super) struct Field {
     pub(super) shape: Shape,
     pub(super) of: Type,
     pub(super) if_empty: IfEmpty,
+    pub(super) is_removed: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,6 +83,29 @@ impl Type {
 }
 
 impl Message {
+    /// Returns the API group, which is empty for the core group.
+    pub(crate) fn group(&self) -> &'static str {
+        self.api_version.split_once('/').map_or("", |(group, _)| group)
+    }
+
+    /// Returns whether the version is neither alpha nor beta.
+    pub(crate) fn is_stable(&self) -> bool {
+        let version = self.api_version.rsplit('/').next().unwrap_or_default();
+        !version.contains("alpha") && !version.contains("beta")
+    }
+
+    /// Returns the field with a JSON name, which may be in a merged message.
+    pub(super) fn named(&self, name: &str) -> Option<&Field> {
+        // A name that moved to another number has a removed field too.
+        let own = self.fields.iter().filter(|field| field.name == Some(name));
+        own.min_by_key(|field| field.is_removed).or_else(|| {
+            self.fields.iter().find_map(|field| match (field.name, field.of) {
+                (None, Type::Message(at)) => message(at).named(name),
+                _ => None,
+            })
+        })
+    }
+
     pub(super) fn field(&self, number: u32) -> Option<&Field> {
         self.fields.iter().find(|field| field.number == number)
     }
@@ -97,10 +122,15 @@ pub(crate) fn kind(api_version: &str, name: &str) -> Option<&'static Message> {
     Some(message(*names.get(&(api_version, name))?)).filter(|found| !found.plural.is_empty())
 }
 
+/// Yields every version of every built-in kind.
+pub(crate) fn kinds() -> impl Iterator<Item = &'static Message> {
+    SCHEMA.messages.iter().filter(|one| !one.plural.is_empty())
+}
+
 /// Returns the built-in kind with a resource name. If several API versions have it, a stable version comes first.
 pub(crate) fn kind_of_plural(plural: &str) -> Option<&'static Message> {
-    let found = SCHEMA.messages.iter().filter(|one| one.plural == plural && !plural.is_empty());
-    found.min_by_key(|one| (!one.api_version.ends_with("v1"), one.api_version.contains('/')))
+    let found = kinds().filter(|one| one.plural == plural);
+    found.min_by_key(|one| (!one.is_stable(), !one.group().is_empty()))
 }
 
 /// Returns the metadata field, which is field 1 in every kind.
@@ -138,13 +168,15 @@ impl Schema {
             Some(("{}", item)) => (Shape::Map, item),
             _ => (Shape::Single, written),
         };
+        let is_removed = line.ends_with(" removed");
         let if_empty = match words.next() {
             Some("omit") => IfEmpty::Omit,
             Some("null") => IfEmpty::Null,
             _ => IfEmpty::AsStored,
         };
         let of = self.parse_type(api_version, written)?;
-        Some(Field { number, name: Some(name).filter(|name| *name != "-"), shape, of, if_empty })
+        let name = Some(name).filter(|name| *name != "-");
+        Some(Field { number, name, shape, of, if_empty, is_removed })
     }
 
     fn parse_type(&self, api_version: &'static str, written: &'static str) -> Option<Type> {
@@ -178,7 +210,7 @@ mod tests {
 
     #[test]
     fn every_kind_has_its_metadata_in_field_1() {
-        let kinds: Vec<_> = SCHEMA.messages.iter().filter(|one| !one.plural.is_empty()).collect();
+        let kinds: Vec<_> = kinds().collect();
         assert!(kinds.len() > 100, "{} kinds", kinds.len());
         for kind in kinds {
             assert_eq!(

@@ -9,7 +9,7 @@ use etcd::mvcc::revision::StoredRevision;
 use etcd_datadir::masking::masked_name;
 use etcd_datadir::{DataDir, History, StateError, Stored};
 
-use super::layout::{Id, Layout};
+use super::layout::{Id, Layout, Resource, cluster_prefix};
 use crate::decode::{self, Encryption};
 
 /// Every object that the database has a version of.
@@ -42,6 +42,8 @@ pub struct Stamp {
     pub bytes: u64,
     /// What the value is.
     pub content: Content,
+    /// Known for a value in clear text whose structure was checked.
+    pub api_version: Option<Arc<str>>,
 }
 
 /// What a version contains.
@@ -105,6 +107,22 @@ impl Catalog {
         &self.entries
     }
 
+    /// Returns the prefix of each cluster, sorted.
+    pub fn clusters(&self) -> Vec<String> {
+        let mut all: Vec<String> =
+            self.layout.prefixes.iter().map(|it| cluster_prefix(it)).collect();
+        ordered::sort_by(&mut all, Ord::cmp);
+        all.dedup();
+        all
+    }
+
+    /// Returns the types of the objects, each with the prefix of its cluster.
+    pub fn types(&self) -> Vec<(String, &Resource)> {
+        let runs =
+            self.entries.chunk_by(|one, next| Arc::ptr_eq(&one.id.resource, &next.id.resource));
+        runs.map(|run| (self.layout.cluster_of(&run[0].key), &*run[0].id.resource)).collect()
+    }
+
     /// Returns the object with a key.
     pub fn entry(&self, key: &[u8]) -> Option<&Entry> {
         let found = self.entries.binary_search_by(|entry| entry.key.as_bytes().cmp(key));
@@ -118,6 +136,7 @@ struct Scan {
     /// The keys that may be objects. Which of them are is decided when the layout is complete.
     keys: BTreeMap<String, Vec<Stamp>>,
     encryptions: BTreeSet<Arc<Encryption>>,
+    api_versions: BTreeSet<Arc<str>>,
     all_bytes: u64,
 }
 
@@ -133,28 +152,27 @@ impl Scan {
         } else if self.layout.prefix_of(key).is_none() && !self.keys.contains_key(key) {
             return;
         }
-        let stamp =
-            Stamp { at: stored.at, bytes, content: self.content(stored, has_marker, checks) };
+        let (content, api_version) =
+            self.content(stored, checks == Checks::Structure || !has_marker);
+        let stamp = Stamp { at: stored.at, bytes, content, api_version };
         match self.keys.get_mut(key) {
             Some(versions) => versions.push(stamp),
             None => _ = self.keys.insert(key.into(), vec![stamp]),
         }
     }
 
-    fn content(&mut self, stored: Stored<'_>, has_marker: bool, checks: Checks) -> Content {
+    fn content(&mut self, stored: Stored<'_>, is_checked: bool) -> (Content, Option<Arc<str>>) {
         if stored.at.tombstone {
-            return Content::Deleted;
+            return (Content::Deleted, None);
         }
         if let Some(encryption) = Encryption::of(stored.value) {
-            let shared =
-                self.encryptions.get(&encryption).cloned().unwrap_or_else(|| Arc::new(encryption));
-            self.encryptions.insert(shared.clone());
-            return Content::Encrypted(shared);
+            return (Content::Encrypted(shared(&mut self.encryptions, encryption.into())), None);
         }
-        let is_checked = checks == Checks::Structure || !has_marker;
-        let fails =
-            is_checked && decode::check(stored.value).is_err_and(|error| error.stops_api_server());
-        if fails { Content::Undecodable } else { Content::Plain }
+        match is_checked.then(|| decode::check(stored.value)) {
+            Some(Ok(it)) => (Content::Plain, Some(shared(&mut self.api_versions, it.into()))),
+            Some(Err(error)) if error.stops_api_server() => (Content::Undecodable, None),
+            Some(Err(_)) | None => (Content::Plain, None),
+        }
     }
 
     fn finish(self) -> Catalog {
@@ -170,4 +188,12 @@ impl Scan {
             entries.iter().flat_map(|entry| &entry.versions).map(|stamp| stamp.bytes).sum();
         Catalog { entries, layout, other_bytes: all_bytes - object_bytes }
     }
+}
+
+/// Returns the one copy of a value that many versions have.
+fn shared<T: Ord + ?Sized>(known: &mut BTreeSet<Arc<T>>, value: Arc<T>) -> Arc<T> {
+    known.get(&value).cloned().unwrap_or_else(|| {
+        known.insert(value.clone());
+        value
+    })
 }

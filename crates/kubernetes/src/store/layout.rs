@@ -25,6 +25,11 @@ const RENAMED: [(&str, &str); 5] = [
     ("services/specs", "services"),
     ("services/endpoints", "endpoints"),
 ];
+/// The built-in kinds that are stored as JSON, and so are not in the table of schemas: kind, group and resource name.
+pub(super) const JSON_KINDS: [(&str, &str, &str); 2] = [
+    ("APIService", "apiregistration.k8s.io", "apiservices"),
+    ("CustomResourceDefinition", "apiextensions.k8s.io", "customresourcedefinitions"),
+];
 /// Further prefixes are not recorded. Their objects are still found by their values.
 const PREFIXES_MAX: usize = 64;
 
@@ -37,6 +42,15 @@ pub struct Resource {
     pub group: String,
     /// The resource name, such as `deployments`.
     pub plural: String,
+}
+
+impl Resource {
+    /// Returns whether the API server defines the type, and not a CRD.
+    pub fn is_built_in(&self) -> bool {
+        let is_it = |group, plural| self.plural == plural && self.group == group;
+        JSON_KINDS.iter().any(|(_, group, plural)| is_it(*group, *plural))
+            || schema::kinds().any(|kind| is_it(kind.group(), kind.plural))
+    }
 }
 
 /// The type and name of an object.
@@ -65,6 +79,16 @@ impl Id {
         let Resource { kind, group, .. } = &*self.resource;
         let dot = if group.is_empty() { "" } else { "." };
         format!("{}{dot}{group}/{}", kind.to_lowercase(), self.name)
+    }
+
+    /// Returns whether the object is a Namespace.
+    pub fn is_namespace(&self) -> bool {
+        self.resource.kind == "Namespace" && self.resource.group.is_empty()
+    }
+
+    /// Returns the object's namespace, or the name of a Namespace.
+    pub fn home(&self) -> &str {
+        if self.is_namespace() { &self.name } else { &self.namespace }
     }
 
     /// Returns whether the object holds passwords or keys.
@@ -123,7 +147,15 @@ impl Layout {
             schema::kind(object.api_version(), kind).map_or(stored_as, |known| known.plural);
         let before =
             without_last(folder, stored_as).map(|it| without_last(it, group).unwrap_or(it));
-        self.add_prefix(before.map(|before| &key[..=before.len()]));
+        let prefix = before.map(|before| &key[..=before.len()]);
+        // Other kinds may have further folders below the prefix. Namespaces there belong to another cluster.
+        let is_cluster = (kind, group) == ("Namespace", "") && self.prefixes.len() < PREFIXES_MAX;
+        match prefix.map(String::from) {
+            Some(prefix) if is_cluster && !self.prefixes.contains(&prefix) => {
+                self.prefixes.push(prefix);
+            }
+            _ => self.add_prefix(prefix),
+        }
         let resource = Resource { kind: kind.into(), group: group.into(), plural: plural.into() };
         self.folders[usize::from(!namespace.is_empty())].insert(folder.into(), Arc::new(resource));
     }
@@ -138,6 +170,11 @@ impl Layout {
     /// Returns the longest prefix that a key starts with.
     pub(super) fn prefix_of(&self, key: &str) -> Option<&str> {
         self.prefixes.iter().map(String::as_str).filter(|prefix| key.starts_with(prefix)).max()
+    }
+
+    /// Returns the prefix of the cluster that a key belongs to.
+    pub(super) fn cluster_of(&self, key: &str) -> String {
+        cluster_prefix(self.prefix_of(key).unwrap_or_default())
     }
 
     /// Returns the object that a key names. `has_marker` says whether one of its values looked like an object: under the
@@ -169,6 +206,14 @@ impl Layout {
     }
 }
 
+/// Returns the value of `--etcd-prefix` with one `/` at each end. `OpenShift`'s second prefix stands for its first.
+pub fn cluster_prefix(prefix: &str) -> String {
+    let parts = prefix.split('/').filter(|part| !part.is_empty());
+    let prefix = parts.fold(String::from("/"), |path, part| path + part + "/");
+    let openshift = prefix.split_once("/openshift.io/");
+    openshift.map(|(before, _)| format!("{before}/kubernetes.io/")).unwrap_or(prefix)
+}
+
 /// Removes `/last` from the end of a path.
 fn without_last<'a>(path: &'a str, last: &str) -> Option<&'a str> {
     path.strip_suffix(last)?.strip_suffix('/').filter(|_| !last.is_empty())
@@ -179,13 +224,9 @@ fn group_of(api_version: &str) -> &str {
 }
 
 /// Returns the built-in type with a resource name.
-pub(super) fn built_in_resource(plural: &str) -> Option<Resource> {
+fn built_in_resource(plural: &str) -> Option<Resource> {
     let known = schema::kind_of_plural(plural)?;
-    Some(Resource {
-        kind: known.name.into(),
-        group: group_of(known.api_version).into(),
-        plural: plural.into(),
-    })
+    Some(Resource { kind: known.name.into(), group: known.group().into(), plural: plural.into() })
 }
 
 /// Splits `PLURAL/PATH`.
@@ -232,6 +273,25 @@ mod tests {
         assert_eq!(found("shop.test/lids/large").unwrap(), "lids large");
         assert_eq!(found("masterleases/10.0.0.1"), None);
         assert_eq!(located(&layout, "/registry/pods/a/web"), None);
+    }
+
+    #[test]
+    fn clusters_are_told_apart_by_prefix_and_openshift_is_one() {
+        let namespace = r#"{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"a"}}"#;
+        let token = r#"{"apiVersion":"oauth.test/v1","kind":"Token","metadata":{"name":"t"}}"#;
+        let keys = [
+            ("/registry/namespaces/a", namespace),
+            ("/registry/tenant/namespaces/a", namespace),
+            ("/registry/extension/oauth.test/tokens/t", token),
+            ("/openshift.io/oauth/tokens/t", token),
+            ("/kubernetes.io/namespaces/a", namespace),
+        ];
+        let clusters = keys.map(|(key, _)| layout(&keys).cluster_of(key));
+        let openshift = "/kubernetes.io/";
+        assert_eq!(
+            clusters,
+            ["/registry/", "/registry/tenant/", "/registry/", openshift, openshift]
+        );
     }
 
     #[test]

@@ -1,11 +1,12 @@
-//! Lists the objects that exist at a revision, and those that were deleted.
+//! The rows of a list of objects, and the objects that exist at a revision.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use etcd::mvcc::revision::StoredRevision;
-use etcd_datadir::{History, Origin, StateError, Version};
+use etcd_datadir::{FreedPair, History, Origin, StateError, Version};
 
-use super::catalog::{Catalog, Content, Entry};
+use super::catalog::Catalog;
 use super::layout::Id;
 
 /// One row of a list.
@@ -13,30 +14,41 @@ use super::layout::Id;
 pub struct Listed {
     /// The key in etcd.
     pub key: String,
+    /// The prefix of its cluster: see [`cluster_prefix`](super::cluster_prefix).
+    pub cluster: String,
     /// The type and name.
     pub id: Id,
     /// The value to show. For a deleted object it is the last value, or `None` if no file has one.
     pub source: Option<Source>,
-    /// How a deleted object ended, if the files show it.
+    /// How the object ended. `None` if it exists.
     pub deletion: Option<Deletion>,
 }
 
 /// Where a value is.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
     /// It is read on demand.
     Stored(StoredRevision),
     /// Only the log has it.
     Logged(Version),
+    /// Only a free page has it. A later value may have been overwritten.
+    Free(FreedPair),
 }
 
 /// The deletion of an object.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deletion {
-    /// `None` if the log has the request, but does not show its revision.
-    pub revision: Option<i64>,
-    /// Where it was read.
-    pub origin: Origin,
+    /// The revisions in which it may have happened.
+    pub within: RangeInclusive<i64>,
+    /// Where it was read. `None` if the files show only that the object is gone.
+    pub origin: Option<Origin>,
+}
+
+impl Deletion {
+    /// Returns the revision, if the files show it.
+    pub fn revision(&self) -> Option<i64> {
+        Some(*self.within.start()).filter(|first| first == self.within.end())
+    }
 }
 
 impl Source {
@@ -45,39 +57,20 @@ impl Source {
         match self {
             Source::Stored(at) => history.version(*at),
             Source::Logged(version) => Ok(version.clone()),
+            Source::Free(at) => history.free_version(*at),
         }
     }
 }
 
 impl Listed {
-    fn new(key: &str, id: Id) -> Listed {
-        Listed { key: key.into(), id, source: None, deletion: None }
+    /// Reads the value. A deleted object may have none.
+    pub fn version(&self, history: &History) -> Result<Option<Version>, StateError> {
+        self.source.as_ref().map(|source| source.read(history)).transpose()
     }
 
-    /// Takes the next version from the log. A request with an unknown outcome does not replace a certain value.
-    fn follow_logged(&mut self, version: Version) {
-        let is_certain =
-            matches!(&self.source, Some(Source::Logged(last)) if last.revision.is_some());
-        if version.value.is_none() {
-            // A repeated deletion has no effect.
-            if self.deletion.is_none() || version.revision.is_some() {
-                self.deletion =
-                    Some(Deletion { revision: version.revision, origin: version.origin });
-            }
-        } else if version.revision.is_some() || !is_certain || self.deletion.is_some() {
-            (self.source, self.deletion) = (Some(Source::Logged(version)), None);
-        }
-    }
-
-    fn follow_stored(&mut self, entry: &Entry, history: &History) {
-        for stamp in &entry.versions {
-            if stamp.content == Content::Deleted {
-                let (revision, origin) = (Some(stamp.at.revision.main), history.origin(stamp.at));
-                self.deletion = Some(Deletion { revision, origin });
-            } else {
-                self.source = Some(Source::Stored(stamp.at));
-            }
-        }
+    /// Returns a sort key that reads the values in the order of the file, which is several times faster.
+    pub fn file_order(&self) -> Option<i64> {
+        if let Some(Source::Stored(at)) = self.source { Some(at.revision.main) } else { None }
     }
 }
 
@@ -86,48 +79,34 @@ impl Catalog {
     pub fn live(&self, revision: i64) -> impl Iterator<Item = Listed> {
         self.entries().iter().filter_map(move |entry| {
             let source = Some(Source::Stored(entry.at(revision)?.at));
-            Some(Listed { source, ..Listed::new(&entry.key, entry.id.clone()) })
+            let (key, cluster) = (entry.key.clone(), self.layout.cluster_of(&entry.key));
+            Some(Listed { key, cluster, id: entry.id.clone(), source, deletion: None })
         })
     }
+}
 
-    /// Returns the objects that no longer exist and that the database or the log has a trace of, sorted by key.
-    pub fn deleted(&self, history: &History) -> Result<Vec<Listed>, StateError> {
-        Ok(self.deleted_among(history, history.only_in_log(&|key| self.may_be_deleted(key))?))
-    }
+/// Names the kinds of a list so that they can be told apart.
+#[derive(Debug, Default)]
+pub struct KindLabels {
+    /// The kinds that exist in several API groups.
+    ambiguous: BTreeSet<String>,
+}
 
-    /// Returns whether a key is under a prefix of Kubernetes, and has no live object.
-    fn may_be_deleted(&self, key: &[u8]) -> bool {
-        str::from_utf8(key).is_ok_and(|key| self.layout.prefix_of(key).is_some())
-            && self.entry(key).is_none_or(|entry| entry.current().is_none())
-    }
-
-    /// Like [`Catalog::deleted`], for a caller that has already read [`History::only_in_log`].
-    pub fn deleted_among(&self, history: &History, mut logged: Vec<Version>) -> Vec<Listed> {
-        logged.retain(|version| self.may_be_deleted(&version.key));
-        // The log may have the only values of a custom resource, and so the only mention of its kind.
-        let mut layout = self.layout.clone();
-        for version in &logged {
-            layout.learn(
-                &String::from_utf8_lossy(&version.key),
-                version.value.as_deref().unwrap_or_default(),
-            );
-        }
-        let mut found: BTreeMap<String, Listed> = BTreeMap::new();
-        for version in logged {
-            let key = String::from_utf8_lossy(&version.key).into_owned();
-            if let Some(id) = layout.locate(&key, false) {
-                found
-                    .entry(key)
-                    .or_insert_with_key(|key| Listed::new(key, id))
-                    .follow_logged(version);
+impl KindLabels {
+    /// Takes the objects of the list.
+    pub fn of<'a>(ids: impl Iterator<Item = &'a Id>) -> KindLabels {
+        let (mut groups, mut ambiguous) = (BTreeMap::new(), BTreeSet::new());
+        for resource in ids.map(|id| &id.resource) {
+            if *groups.entry(&resource.kind).or_insert(&resource.group) != &resource.group {
+                ambiguous.insert(resource.kind.clone());
             }
         }
-        for entry in self.entries().iter().filter(|entry| entry.current().is_none()) {
-            let listed = found.entry(entry.key.clone());
-            listed
-                .or_insert_with(|| Listed::new(&entry.key, entry.id.clone()))
-                .follow_stored(entry, history);
-        }
-        found.into_values().collect()
+        KindLabels { ambiguous }
+    }
+
+    /// Returns the kind, followed by its API group if another group has a kind of that name.
+    pub fn label(&self, kind: &str, group: &str) -> String {
+        let needs_group = self.ambiguous.contains(kind) && !group.is_empty();
+        if needs_group { format!("{kind}.{group}") } else { kind.to_owned() }
     }
 }

@@ -3,7 +3,7 @@
 use etcd_datadir::Version;
 
 use crate::decode::DecodeError;
-use crate::{Change, Object, Writer, changes};
+use crate::{Change, Keyring, Object, Writer, changes};
 
 /// One version, compared with the one before it.
 #[derive(Debug, Clone)]
@@ -21,17 +21,18 @@ pub struct Step {
 pub struct Steps {
     previous: Option<Object>,
     shows_secrets: bool,
+    keyring: Keyring,
 }
 
 impl Steps {
     /// Starts before the first version. The default masks the values of a Secret.
-    pub fn new(shows_secrets: bool) -> Steps {
-        Steps { previous: None, shows_secrets }
+    pub fn new(shows_secrets: bool, keyring: &Keyring) -> Steps {
+        Steps { previous: None, shows_secrets, keyring: keyring.clone() }
     }
 
     /// Describes the next version.
     pub fn describe(&mut self, version: &Version) -> Step {
-        let object = version.value.is_some().then(|| Object::of_version(version));
+        let object = version.value.is_some().then(|| Object::of_version(version, &self.keyring));
         let current = object.as_ref().and_then(|object| object.as_ref().ok());
         let previous = std::mem::replace(&mut self.previous, current.cloned());
         Step {

@@ -13,7 +13,7 @@ use crate::decode::Encryption;
 
 /// The longest list of shares, and of names.
 const SHARES_MAX: usize = 1000;
-const NAMES_MAX: usize = 100;
+pub(super) const NAMES_MAX: usize = 100;
 
 /// The objects of a database, in numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

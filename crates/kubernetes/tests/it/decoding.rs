@@ -3,6 +3,7 @@
 use kubernetes::decode::{
     DEPTH_MAX, DecodeError, FIELDS_MAX, VALUE_BYTES_MAX, check, decode, decode_metadata,
 };
+use kubernetes::recovery::Manifest;
 use serde_json::{Value, json};
 
 use crate::wire::{bytes, integer, message, metadata, stored};
@@ -76,7 +77,7 @@ fn unknown_kinds_and_fields_are_shown_by_number() {
     let newer = decode(&stored("v1", "ConfigMap", &[metadata("web"), bytes(99, "soon")])).unwrap();
     assert!(newer.has_unknown_fields());
     assert_eq!(newer.json()["#99"], "soon");
-    assert_eq!(newer.for_apply().json().get("#99"), None);
+    assert_eq!(Manifest::of(&newer).unwrap().object.json().get("#99"), None);
     assert_eq!(json_of(&stored("a.test/v1", "Odd", &[integer(1, 5)]))["#1"], 5);
 }
 

@@ -1,10 +1,10 @@
-//! YAML, masked Secrets, manifests for `kubectl apply`, and differences between versions.
+//! YAML, masked Secrets and differences between versions.
 
 use kubernetes::decode::decode;
 use kubernetes::{HIDDEN, Object, changes, to_yaml};
 use serde_json::{Value, json};
 
-fn object(api_version: &str, kind: &str, mut fields: Value) -> Object {
+pub(crate) fn object(api_version: &str, kind: &str, mut fields: Value) -> Object {
     (fields["apiVersion"], fields["kind"]) = (api_version.into(), kind.into());
     decode(fields.to_string().as_bytes()).unwrap()
 }
@@ -93,26 +93,6 @@ fn a_secret_is_masked_in_its_data_its_annotations_and_its_differences() {
 }
 
 #[test]
-fn a_manifest_lacks_what_the_server_sets_or_would_reject() {
-    let metadata = json!({
-        "name": "web", "uid": "1", "deletionTimestamp": "2026-01-02T03:04:05Z", "ownerReferences": [{}],
-        "labels": { "app": "web", "controller-uid": "1" },
-    });
-    let spec = json!({ "selector": {}, "template": { "metadata": { "labels": { "batch.kubernetes.io/controller-uid": "1" } } } });
-    let job =
-        object("batch/v1", "Job", json!({ "metadata": metadata, "spec": spec, "status": {} }));
-    let expected = json!({
-        "metadata": { "name": "web", "labels": { "app": "web" } }, "spec": { "template": { "metadata": { "labels": {} } } },
-    });
-    assert_eq!(job.at_revision(Some(5)).for_apply(), object("batch/v1", "Job", expected));
-    let service = |ip: &str| {
-        object("v1", "Service", json!({ "spec": { "clusterIP": ip, "clusterIPs": [ip] } }))
-    };
-    assert_eq!(service("10.0.0.7").for_apply().json()["spec"], json!({}));
-    assert_eq!(service("None").for_apply(), service("None"));
-}
-
-#[test]
 fn differences_name_fields_and_match_list_items_by_name() {
     let pod = |spec: Value| object("v1", "Pod", json!({ "spec": spec }));
     let paths = |before: Value, after: Value| -> Vec<String> {
@@ -130,40 +110,4 @@ fn differences_name_fields_and_match_list_items_by_name() {
         ["spec[\"a.b\"]", "spec.args[1]"]
     );
     assert_eq!(paths(json!({ "a": { "b": 1 } }), json!({ "a": 1 })), ["spec.a"]);
-}
-
-#[test]
-fn a_manifest_has_a_version_that_the_api_server_serves() {
-    let (schema, config) = (json!({ "openAPIV3Schema": {} }), json!({ "caBundle": "AA==" }));
-    let stored = json!({ "spec": {
-        "version": "v1", "validation": schema,
-        "versions": [{ "name": "v1" }, { "name": "v2", "additionalPrinterColumns": [{ "JSONPath": ".a" }] }],
-        "conversion": { "webhookClientConfig": config, "conversionReviewVersions": ["v1"] },
-    } });
-    let served = json!({ "spec": {
-        "versions": [
-            { "name": "v1", "schema": schema },
-            { "name": "v2", "schema": schema, "additionalPrinterColumns": [{ "jsonPath": ".a" }] },
-        ],
-        "conversion": { "webhook": { "clientConfig": config, "conversionReviewVersions": ["v1"] } },
-    } });
-    let definition = |version, fields| object(version, "CustomResourceDefinition", fields);
-    let manifest = definition("apiextensions.k8s.io/v1beta1", stored).for_apply();
-    assert_eq!(manifest, definition("apiextensions.k8s.io/v1", served));
-    let claim = |version| object(version, "ResourceClaim", json!({}));
-    assert_eq!(claim("resource.k8s.io/v1beta2").for_apply(), claim("resource.k8s.io/v1"));
-    assert_eq!(claim("resource.k8s.io/v1beta1").for_apply(), claim("resource.k8s.io/v1beta1"));
-}
-
-#[test]
-fn a_manifest_lacks_the_finalizers_that_a_deletion_added() {
-    let kept = |time: Option<&str>, finalizers: &[&str]| {
-        let metadata = json!({ "deletionTimestamp": time, "finalizers": finalizers });
-        let pod = object("v1", "Pod", json!({ "metadata": metadata }));
-        pod.for_apply().json()["metadata"].get("finalizers").cloned()
-    };
-    let time = Some("2026-01-02T03:04:05Z");
-    assert_eq!(kept(time, &["orphan", "a.test/own"]), Some(json!(["a.test/own"])));
-    assert_eq!(kept(time, &["customresourcecleanup.apiextensions.k8s.io"]), None);
-    assert_eq!(kept(None, &["orphan"]), Some(json!(["orphan"])));
 }

@@ -7,5 +7,6 @@
 
 mod decoding;
 mod forms;
+mod manifests;
 mod samples;
 mod wire;

@@ -1,6 +1,7 @@
 //! Files that a real API server wrote. The expected values are in the index of the reference data.
 
 use etcd_datadir::{DataDir, History, Origin};
+use kubernetes::Keyring;
 use kubernetes::decode::decode;
 use kubernetes::store::{Catalog, Checks, Listed, Steps};
 
@@ -99,10 +100,10 @@ fn objects_that_only_a_purged_log_has_equal_those_of_an_earlier_snapshot() {
     let Some((history, catalog)) = open("deleted-object-only-in-the-log.tar.gz") else { return };
     let last_value = |listed: &Listed, history: &History| {
         let version = listed.source.as_ref()?.read(history).unwrap();
-        Some((listed.id.to_string(), version.revision, version.value, listed.deletion?.revision))
+        Some((listed.id.to_string(), version.revision, version.value, listed.deletion.as_ref()?.revision()))
     };
-    let expected = earlier_catalog.deleted(&earlier).unwrap();
-    let found = catalog.deleted(&history).unwrap();
+    let expected = earlier_catalog.deleted(&earlier, &Keyring::default()).unwrap().objects;
+    let found = catalog.deleted(&history, &Keyring::default()).unwrap().objects;
     let found: Vec<_> = found.iter().filter_map(|listed| last_value(listed, &history)).collect();
     let names: Vec<&str> = found.iter().map(|(name, ..)| name.as_str()).collect();
     let crd = "CustomResourceDefinition databases.db.example.test";

@@ -97,12 +97,15 @@ fn flipped_bits_that_turn_a_damaged_secret_into_a_key_reveal_nothing() {
 fn flipped_bits_in_a_secret_reveal_nothing_in_its_masked_form_or_its_changes() {
     let markers = super::of_scenarios();
     let decoded = |value: Vec<u8>| {
-        Object::of_version(&Version {
-            key: KEY.into(),
-            revision: None,
-            value: Some(value.into()),
-            origin: Origin::Database,
-        })
+        Object::of_version(
+            &Version {
+                key: KEY.into(),
+                revision: None,
+                value: Some(value.into()),
+                origin: Origin::Database,
+            },
+            &kubernetes::Keyring::default(),
+        )
     };
     for secret in [sample::protobuf_secret, sample::json_secret] {
         let before = decoded(secret(1)).unwrap();

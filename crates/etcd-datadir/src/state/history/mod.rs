@@ -8,6 +8,7 @@
 
 mod comparison;
 mod inference;
+mod leftovers;
 
 use std::ops::ControlFlow;
 
@@ -16,6 +17,7 @@ use prost::Message as _;
 use serde::{Deserialize, Serialize};
 
 pub use self::comparison::{KeyDifference, LiveKey, LiveKeys};
+pub use self::leftovers::{FreePages, Search};
 use super::compacted;
 use crate::{DataDir, Kind, State, StateError, Uncommitted};
 use etcd::mvcc::revision::StoredRevision;
@@ -64,6 +66,8 @@ pub enum Origin {
     Database,
     /// The log entry with this index.
     Log(u64),
+    /// The free page of the database with this ID.
+    FreePage(u64),
 }
 
 impl DataDir {
