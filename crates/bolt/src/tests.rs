@@ -598,3 +598,32 @@ fn keys_and_values_have_their_limits() {
     assert_eq!(tx.create_bucket(bucket, &vec![1; KEY_BYTES_MAX]), Err(TxError::IncompatibleValue));
     assert_eq!(tx.delete_bucket(bucket, b"none"), Err(TxError::BucketNotFound));
 }
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
+
+    /// Values span several pages, so later commits overwrite parts of freed leaves.
+    #[test]
+    fn free_pages_yield_only_pairs_that_were_written(
+        work in proptest::collection::vec((0..12u16, prop_oneof![0..200usize, 900..6000usize]), 8..60),
+    ) {
+        let mut disk = Disk::new(1 << 30);
+        let mut db = new_db(&mut disk, options(0, true));
+        let mut written = Vec::new();
+        for (fill, (number, len)) in (1u8..).zip(work) {
+            let mut tx = db.begin();
+            let bucket = tx.create_bucket_if_missing(tx.root(), b"key").unwrap();
+            written.push((key(number), vec![fill; len + 300]));
+            tx.put(bucket, &key(number), vec![fill; len + 300].into()).unwrap();
+            let commit = db.commit(tx, &mut disk).unwrap();
+            settle(commit, &mut db, &mut disk).unwrap();
+        }
+        let (file, mut found) = (db.file(), Vec::new());
+        file.unused().each_pair(&mut |at, key, value| found.push((at, (key.to_vec(), value.to_vec()))));
+        prop_assert!(!found.is_empty(), "the last commit freed a leaf");
+        for (at, pair) in found {
+            prop_assert!(written.contains(&pair), "page {}", at.page);
+            prop_assert_eq!(file.freed_pair(at), Some((pair.0.into(), pair.1.into())));
+        }
+    }
+}

@@ -8,7 +8,9 @@ use sim_view::Window;
 use super::changes::{Changes, Item, Side, State, Which, totals};
 use super::difference::{Difference, View};
 use super::lines::LINES_STEP;
-use super::markup::{FIRST_WINDOW, button, choice, count, element, group, long_list, select, text};
+use super::markup::{
+    FIRST_WINDOW, button, choice, count, element, file_button, group, long_list, select, text,
+};
 use super::session::Action;
 use super::snapshot::Snapshot;
 use web_protocol::SLOT;
@@ -94,6 +96,7 @@ impl Comparison {
                 let file = self.sides[side].file;
                 self.sides[side] = Side::read(file, self.file(open, file), value);
             }
+            Action::LoadKeys => self.drawn = None,
             Action::Swap => self.sides.reverse(),
             _ => {}
         }
@@ -249,7 +252,7 @@ impl Comparison {
             self.picker(open, 0, &say!("side" => "Before")),
             button("", "⇄", &Action::Swap).set("title", &swap).set("aria-label", swap),
             self.picker(open, 1, &say!("side" => "After")),
-            file_button("choice", second),
+            file_button("choice", second, None),
         ];
         group("div", "pickers", pickers)
     }
@@ -298,15 +301,11 @@ pub(super) fn invitation(open: &Snapshot, error: Option<&Phrase>) -> Reply {
     );
     let error = error.map(|why| text("p", "fatal", why).set("role", "alert"));
     let choices = [
-        file_button("choice strong", say!("Choose a second file")),
+        file_button("choice strong", say!("Choose a second file"), None),
         button("choice", say!("Compare two revisions"), &Action::CompareRevisions),
     ];
     let card = group("div", "reading-card", [title, text("p", "", what)]).with(error);
     Reply::Screen(Tab::Compare, Box::new(card.with([group("div", "choices", choices)])))
-}
-
-fn file_button(class: &str, label: Phrase) -> Element {
-    text("label", class, label).with([element("input", "only-heard").set("type", "file")])
 }
 
 /// Returns the parts of "5 objects were removed and 4 changed".

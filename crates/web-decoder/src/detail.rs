@@ -1,14 +1,14 @@
 //! The selected object of the Objects tab: one version as YAML, and the ways to get it back.
 
 use etcd_datadir::{History, Origin, StateError, Version};
-use kubernetes::decode::DecodeError;
+use kubernetes::decode::{DecodeError, KeyProblem};
 use kubernetes::recovery::Manifest;
 use kubernetes::store::{Id, Source};
 use kubernetes::{Keyring, Object, to_yaml};
 use phrase::{Phrase, Say as _, say};
 
 use super::lines::{Document, LINES_STEP, align, more_lines, split_field};
-use super::markup::{back, button, group, note, shortened, text};
+use super::markup::{back, button, file_button, group, note, shortened, text};
 use super::session::Action;
 use super::snapshot::{Row, Snapshot};
 use super::versions::{VERSIONS_STEP, history};
@@ -69,25 +69,39 @@ impl Decoded {
     /// Returns the YAML for `kubectl apply`. A Secret must be revealed first.
     pub(super) fn manifest(&self, id: &Id, is_revealed: bool) -> Option<Reply> {
         let object = self.object().filter(|object| is_revealed || !object.is_secret())?;
-        let done = if object.has_unknown_fields() {
-            say!(
-                "Copied without status, server-set fields and the fields that are only known by number."
-            )
-        } else {
+        let Manifest { object, notes } = Manifest::of(object).ok()?;
+        let done = if notes.is_empty() {
             say!("Copied without uid, resourceVersion, status and other server-set fields.")
+        } else {
+            say!("Copied. Read the comments at its top before you apply it.")
         };
-        let text = to_yaml(&Manifest::of(object).ok()?.object);
+        let comments = notes.iter().map(|(topic, message)| comment(&say!("{topic}: {message}")));
+        let text = comments.chain([to_yaml(&object)]).collect();
         Some(Reply::Copy { name: format!("{}.yaml", id.name), text, done })
     }
 
     /// Explains why there is no YAML for a value.
     pub(super) fn error_note(&self) -> Option<Element> {
         let error = self.value.as_ref()?.as_ref().err()?;
-        let DecodeError::Encrypted(key) = error else {
+        let Some(key) = error.encryption() else {
             return Some(note("alarming", say!("This value cannot be decoded:"), error.say()));
         };
-        let why = say!("etcd does not store the encryption key, so the object cannot be shown.");
-        Some(note("", say!("Encrypted with {key}."), why))
+        let why = if let DecodeError::NotDecrypted(_, problem) = error {
+            say!("It was not decrypted: {problem}.")
+        } else if key.is_kms() {
+            say!("It was not decrypted: {}.", KeyProblem::Kms)
+        } else {
+            say!(
+                "To decrypt it, load the API server's EncryptionConfiguration. The keys are not saved."
+            )
+        };
+        Some(note("", say!("Encrypted with {key}."), why).with((!key.is_kms()).then(keys_button)))
+    }
+
+    /// Returns whether [`Decoded::manifest`] has a result.
+    pub(super) fn can_be_copied(&self, is_revealed: bool) -> bool {
+        let object = self.object().filter(|object| is_revealed || !object.is_secret());
+        object.is_some_and(|object| Manifest::of(object).is_ok())
     }
 }
 
@@ -100,24 +114,20 @@ struct SelectedVersion<'a> {
 }
 
 impl SelectedVersion<'_> {
-    fn read(snapshot: &Snapshot, selection: Selection) -> Result<SelectedVersion<'_>, StateError> {
+    /// Returns `None` if the files have no version.
+    fn read(
+        snapshot: &Snapshot,
+        selection: Selection,
+    ) -> Result<Option<SelectedVersion<'_>>, StateError> {
         let row = &snapshot.rows[selection.row];
         let sources = snapshot.versions(&row.listed.key);
-        let is_last_value = |source: &Source| match (source, &row.listed.source) {
-            (Source::Stored(one), Some(Source::Stored(other))) => one == other,
-            (Source::Logged(one), Some(Source::Logged(other))) => one == other,
-            _ => false,
-        };
         let chosen = selection.version.filter(|at| *at < sources.len());
-        let at = chosen.or_else(|| sources.iter().rposition(is_last_value));
-        // Every row has a version: the database or the log had one when the rows were listed.
-        let at = at.unwrap_or(sources.len() - 1);
-        Ok(SelectedVersion {
-            row,
-            decoded: Decoded::read(&snapshot.history, &snapshot.keyring, &sources[at])?,
-            sources,
-            at,
-        })
+        let last_value = || sources.iter().rposition(|it| Some(it) == row.listed.source.as_ref());
+        let Some(at) = chosen.or_else(last_value).or(sources.len().checked_sub(1)) else {
+            return Ok(None);
+        };
+        let decoded = Decoded::read(&snapshot.history, &snapshot.keyring, &sources[at])?;
+        Ok(Some(SelectedVersion { row, sources, at, decoded }))
     }
 
     /// Returns the command that deletes the key, if its current value stops the API server.
@@ -142,10 +152,7 @@ impl SelectedVersion<'_> {
         let copy = if self.delete_command().is_some() {
             button("strong", say!("Copy the delete command"), &Action::CopyDeleteCommand)
         } else {
-            copy_button(
-                say!("Copy for kubectl apply"),
-                has_bytes && self.decoded.object().is_some(),
-            )
+            copy_button(say!("Copy for kubectl apply"), self.decoded.can_be_copied(is_revealed))
         };
         [download.set_if(!has_bytes, "disabled", ""), copy]
     }
@@ -158,6 +165,10 @@ impl SelectedVersion<'_> {
             let is_certain = self.decoded.version.revision.is_some();
             notes.push(note("", title, if is_certain { Phrase::new() } else { doubt }));
         }
+        if let Origin::FreePage(page) = self.decoded.version.origin {
+            let title = say!("Only free page {page} has this value.");
+            notes.push(note("cautious", title, say!("It may not be the last version.")));
+        }
         notes.extend(self.decoded.error_note());
         if let Some(command) = self.delete_command() {
             let advice = say!(
@@ -165,11 +176,16 @@ impl SelectedVersion<'_> {
             );
             notes.extend([note("", Phrase::new(), advice), text("pre", "remark", command)]);
         }
-        if self.decoded.object().is_some_and(Object::has_unknown_fields) {
-            let why = say!("They are not in the table of built-in kinds.");
+        if let Some(object) = self.decoded.object().filter(|object| object.has_unknown_fields()) {
+            let why = match Manifest::of(object) {
+                Ok(_) => say!("They are not in the table of built-in kinds."),
+                Err(_) => {
+                    say!("The schema of this kind is not known, so the object has no manifest.")
+                }
+            };
             notes.push(note("", say!("Some fields are shown by number."), why));
         }
-        notes.extend(self.decoded.is_secret().then(|| secret_note(is_revealed)));
+        notes.extend(secret_note([&self.decoded], is_revealed));
         notes
     }
 
@@ -199,7 +215,7 @@ impl SelectedVersion<'_> {
 /// Returns the download or the copied text that an action asks for.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other actions export nothing")]
 pub(super) fn export(snapshot: &Snapshot, selection: Selection, action: &Action) -> Option<Reply> {
-    let shown = || SelectedVersion::read(snapshot, selection).ok();
+    let shown = || SelectedVersion::read(snapshot, selection).ok()?;
     let id = &snapshot.rows[selection.row].listed.id;
     match action {
         Action::Download => shown()?.download(selection.is_revealed),
@@ -216,7 +232,11 @@ pub(super) fn draw(snapshot: &Snapshot, selection: Selection) -> Element {
     let row = &snapshot.rows[selection.row];
     let head = heading(&row.listed.id, text("code", "", &row.listed.key));
     let parts = || -> Result<Vec<Element>, StateError> {
-        let shown = SelectedVersion::read(snapshot, selection)?;
+        let Some(shown) = SelectedVersion::read(snapshot, selection)? else {
+            let why = say!("The files no longer have any of its values.");
+            let remark = note("", say!("This object no longer exists."), why);
+            return Ok(vec![head.clone(), group("div", "yaml", [remark])]);
+        };
         let earlier = shown
             .at
             .checked_sub(1)
@@ -252,14 +272,35 @@ pub(super) fn copy_button(label: Phrase, is_enabled: bool) -> Element {
     button(class, label, &Action::CopyManifest).set_if(!is_enabled, "disabled", "")
 }
 
-pub(super) fn secret_note(is_revealed: bool) -> Element {
+/// Returns the input for an `EncryptionConfiguration`.
+pub(super) fn keys_button() -> Element {
+    file_button("choice", say!("Load keys"), Some(&Action::LoadKeys))
+}
+
+/// Returns a line of YAML that is a comment, whatever names the text has.
+pub(super) fn comment(text: &Phrase) -> String {
+    let is_break = |one: char| one.is_control() || matches!(one, '\u{2028}' | '\u{2029}');
+    format!("# {}\n", text.english().replace(is_break, " "))
+}
+
+/// Returns `None` if none of the shown versions is a Secret.
+pub(super) fn secret_note<'a>(
+    shown: impl IntoIterator<Item = &'a Decoded>,
+    is_revealed: bool,
+) -> Option<Element> {
+    let secrets = shown.into_iter().filter_map(Decoded::object).filter(|object| object.is_secret());
+    let is_encrypted = secrets.map(Object::was_encrypted).min()?;
     let toggle = if is_revealed {
         button("", say!("secret" => "Hide"), &Action::Reveal(false))
     } else {
         button("strong", say!("Reveal"), &Action::Reveal(true))
     };
-    let risk = say!("Anyone with this file can read it.");
-    note("cautious", say!("Stored in clear text."), risk).with([toggle])
+    let remark = if is_encrypted {
+        note("", say!("Decrypted with your keys."), Phrase::new())
+    } else {
+        note("cautious", say!("Stored in clear text."), say!("Anyone with this file can read it."))
+    };
+    Some(remark.with([toggle]))
 }
 
 pub(super) fn read_error(error: &StateError) -> Element {

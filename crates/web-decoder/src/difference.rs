@@ -84,8 +84,8 @@ impl Difference<'_> {
         } else {
             say!("Copy “after” for kubectl apply")
         };
-        let copied = versions.iter().flatten().next().and_then(Decoded::object);
-        let is_enabled = copied.is_some_and(|object| self.view.is_revealed || !object.is_secret());
+        let copied = versions.iter().flatten().next();
+        let is_enabled = copied.is_some_and(|copied| copied.can_be_copied(self.view.is_revealed));
         heading(&self.listed.id, text("span", "", self.last_change(versions)))
             .with(history)
             .with([copy_button(label, is_enabled)])
@@ -118,9 +118,8 @@ impl Difference<'_> {
         let [old, new] = versions.each_ref().map(|it| it.as_ref().and_then(Decoded::object));
         let before = old.map(|old| Document::new(old, None, is_revealed)).unwrap_or_default();
         let after = new.map(|new| Document::new(new, old, is_revealed)).unwrap_or_default();
-        let has_secret = versions.iter().flatten().any(Decoded::is_secret);
         let titles = [self.title(versions, 0, "earlier"), self.title(versions, 1, "later")];
-        group("div", "yaml diff", has_secret.then(|| secret_note(is_revealed)))
+        group("div", "yaml diff", secret_note(versions.iter().flatten(), is_revealed))
             .with(titles)
             .with(self.lines(&before, &after))
             .scrolling("YAML".into())

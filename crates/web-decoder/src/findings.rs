@@ -1,20 +1,20 @@
-//! Lists the findings on the objects: values that cannot be decoded, deleted objects, the encryption of Secrets, and contested objects.
+//! Lists the findings on the objects: values that the API server cannot read, deletions, and contested objects.
 
 use etcd_datadir::StateError;
-use kubernetes::store::{Content, Contested, Entry, SecretGroup, Summary, Undecodable};
+use kubernetes::store::{Content, Contested, Entry, Stranded, Summary, Undecodable};
 use phrase::{Phrase, Say as _, say};
 
 use super::markup::{badge, button, count, group, text};
+use super::secrets::secrets;
 use super::session::Action;
 use super::snapshot::Snapshot;
-use web_protocol::SLOT;
 use web_protocol::element::Element;
 
 /// The most findings of one type, and the most names in one finding.
-const LISTED_MAX: usize = 5;
+pub(super) const LISTED_MAX: usize = 5;
 
 #[derive(Clone, Copy)]
-enum Severity {
+pub(super) enum Severity {
     Error,
     Warning,
     Note,
@@ -41,8 +41,11 @@ pub(super) fn findings(
         let title = say!("The objects come only from the database");
         finding(Severity::Warning, title).with([text("pre", "", why)])
     }));
+    all.extend(stranded(snapshot, &catalog.stranded(history)?));
+    all.extend(deleted_namespaces(snapshot));
     all.extend(deleted(snapshot));
-    all.extend(secrets(snapshot, summary));
+    all.extend(secrets(snapshot, summary)?);
+    all.extend(clusters(snapshot));
     all.extend(
         catalog.contested(history)?.iter().take(LISTED_MAX).map(|it| contested(snapshot, it)),
     );
@@ -54,7 +57,7 @@ pub(super) fn findings(
     Ok(group("section", "concerns", [text("h2", "", title)]).with(all))
 }
 
-fn finding(severity: Severity, title: Phrase) -> Element {
+pub(super) fn finding(severity: Severity, title: Phrase) -> Element {
     let badge = match severity {
         Severity::Error => badge("broken", say!("Error")),
         Severity::Warning => badge("undecided", say!("Warning")),
@@ -99,6 +102,48 @@ fn undecodable(snapshot: &Snapshot, found: &Undecodable, export: Option<Element>
         .with([buttons])
 }
 
+fn stranded(snapshot: &Snapshot, all: &[Stranded]) -> Option<Element> {
+    let title = match all.len() {
+        0 => return None,
+        1 => say!("1 object is stored in a version that its CRD no longer has"),
+        total => {
+            say!("{} objects are stored in a version that their CRD no longer has", count(total))
+        }
+    };
+    let advice = say!(
+        "The API server cannot list their kind. Add the version to the CRD again, and write each object once."
+    );
+    let named = |Stranded { key, id, version }: &Stranded| {
+        group("p", "", link(snapshot, "link", format!("{id} ({version})").into(), key))
+    };
+    Some(
+        finding(Severity::Warning, title)
+            .with([text("p", "", advice)])
+            .with(all.iter().take(LISTED_MAX).map(named)),
+    )
+}
+
+fn deleted_namespaces(snapshot: &Snapshot) -> impl Iterator<Item = Element> {
+    snapshot.deleted.namespaces().take(LISTED_MAX).map(|(cluster, name)| {
+        let start =
+            snapshot.deleted.of_namespace(cluster, name).and_then(|deletion| deletion.start);
+        let start =
+            start.map(|start| text("p", "", say!("Its deletion began at revision {start}.")));
+        let action = Action::Recover { cluster: cluster.into(), namespace: name.into() };
+        finding(Severity::Warning, say!("The namespace {name} was deleted"))
+            .with(start)
+            .with([button("strong", say!("Recover this namespace"), &action)])
+    })
+}
+
+fn clusters(snapshot: &Snapshot) -> Option<Element> {
+    let all = Some(snapshot.catalog.clusters()).filter(|all| all.len() > 1)?;
+    let advice =
+        say!("The numbers on this page include all of them. Choose one in the Objects tab.");
+    let title = say!("{} clusters share this etcd", count(all.len()));
+    Some(finding(Severity::Note, title).with([text("p", "", advice)]))
+}
+
 /// Names the deleted objects that still have an earlier version.
 fn deleted(snapshot: &Snapshot) -> Option<Element> {
     let all: Vec<usize> =
@@ -129,58 +174,4 @@ fn contested(snapshot: &Snapshot, found: &Contested) -> Element {
     let what = say!("{managers} overwrote each other's changes to {path} at least {times} times.");
     let history = link(snapshot, "link", say!("Show its history"), &found.key);
     finding(Severity::Note, title).with([text("p", "", what)]).with(history)
-}
-
-fn secrets(snapshot: &Snapshot, summary: &Summary) -> Option<Element> {
-    let is_needed = |group: &&SecretGroup| group.count + group.other_objects > 0;
-    let (clear, encrypted): (Vec<&SecretGroup>, Vec<&SecretGroup>) =
-        summary.secrets.iter().filter(is_needed).partition(|group| group.encryption.is_none());
-    let total: usize = summary.secrets.iter().map(|group| group.count).sum();
-    let head = match (clear.first().map_or(0, |group| group.count), summary.exposed_secrets) {
-        (0, 0) if encrypted.is_empty() => return None,
-        (0, 0) => finding(Severity::Note, say!("No Secret is in clear text")),
-        (0, _) => finding(Severity::Warning, say!("Old revisions of Secrets are in clear text")),
-        (1, _) if total == 1 => {
-            finding(Severity::Warning, say!("The only Secret is in clear text"))
-        }
-        (1, _) => {
-            finding(Severity::Warning, say!("1 of {} Secrets is in clear text", count(total)))
-        }
-        (clear, _) => {
-            let (clear, total) = (count(clear), count(total));
-            finding(Severity::Warning, say!("{clear} of {total} Secrets are in clear text"))
-        }
-    };
-    let groups = encrypted.iter().chain(&clear).map(|group| secret_group(snapshot, group));
-    let keep = (!encrypted.is_empty()).then(|| {
-        text("p", "", say!("Keep each encryption key above: without it, the API server cannot list these objects."))
-    });
-    let exposed = (summary.exposed_secrets > 0).then(|| {
-        let names = secret_links(snapshot, &summary.exposed_secret_names, summary.exposed_secrets);
-        text("p", "", say!("Old revisions of {SLOT} are still in clear text.")).with([names])
-    });
-    Some(head.with([group("ul", "providers", groups)]).with(keep).with(exposed))
-}
-
-fn secret_group(snapshot: &Snapshot, secrets: &SecretGroup) -> Element {
-    let (class, label) = match &secrets.encryption {
-        Some(encryption) => ("", encryption.say()),
-        None => ("undecided", say!("Clear text")),
-    };
-    let others = (secrets.other_objects > 0)
-        .then(|| text("span", "", say!("other objects: {}", count(secrets.other_objects))));
-    let names = secret_links(snapshot, &secrets.names, secrets.count).with(others);
-    group("li", "", [text("span", class, label), text("b", class, count(secrets.count)), names])
-}
-
-/// Links to the first of `total` Secrets, which are given as `NAMESPACE/NAME`.
-fn secret_links(snapshot: &Snapshot, paths: &[String], total: usize) -> Element {
-    let link = |path: &String| {
-        let row =
-            snapshot.rows.iter().position(|row| row.is_secret() && row.listed.id.path() == *path);
-        Some(button("link", path, &Action::Open(row?)))
-    };
-    let more =
-        (total > LISTED_MAX).then(|| text("span", "", say!("{} more", count(total - LISTED_MAX))));
-    group("span", "commas", paths.iter().take(LISTED_MAX).filter_map(link).chain(more))
 }

@@ -4,14 +4,17 @@
 //! reader, so the objects appear while the reader is still verifying.
 //!
 //! The decoder keeps the state of its three tabs and lays them out as [`web_protocol::element::Element`]s. The page only draws these,
-//! so a first visit downloads little code for them. The value of a Secret stays in the worker until the user reveals it.
+//! so a first visit downloads little code for them. The value of a Secret stays in the worker until the user reveals it
+//! or downloads a recovery. Encryption keys never leave it.
 //!
 //! | module | contents |
 //! |---|---|
 //! | [`session`] | the open files, and the dispatch of the user's actions |
 //! | `snapshot` | the objects of one file, and their versions |
-//! | `overview`, `space`, `findings` | the Overview tab |
+//! | `overview`, `space`, `findings`, `secrets` | the Overview tab |
 //! | `objects`, `detail`, `versions` | the Objects tab: the list, the selected object, its history |
+//! | `filter`, `facets` | which objects that tab lists |
+//! | `recovery` | *Recover this namespace* |
 //! | `changes`, `compare`, `difference` | the Compare tab: what differs, the list, and one object side by side |
 //! | `lines` | YAML lines, masked and aligned |
 //! | `markup` | builds elements |
@@ -21,11 +24,15 @@ mod changes;
 mod compare;
 mod detail;
 mod difference;
+mod facets;
+mod filter;
 mod findings;
 mod lines;
 mod markup;
 mod objects;
 mod overview;
+mod recovery;
+mod secrets;
 pub mod session;
 #[cfg(target_arch = "wasm32")]
 mod shell;

@@ -33,6 +33,13 @@ pub(super) fn button(class: &str, label: impl Into<Phrase>, action: &Action) -> 
     text("button", class, label).acting(action.encoded())
 }
 
+/// Returns a button that asks for a file. Without an action, the file is the second one to compare.
+pub(super) fn file_button(class: &str, label: Phrase, action: Option<&Action>) -> Element {
+    let input = element("input", "only-heard").set("type", "file");
+    let input = action.into_iter().fold(input, |input, action| input.acting(action.encoded()));
+    text("label", class, label).with([input])
+}
+
 /// Returns a button in a list. Only the list's tab stop is reached with Tab, and the other buttons with the arrow keys.
 pub(super) fn choice(action: &Action, is_selected: bool, is_stop: bool) -> Element {
     let pressed = button("", "", action).set("aria-pressed", is_selected.to_string());

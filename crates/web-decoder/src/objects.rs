@@ -1,53 +1,36 @@
-//! The Objects tab: filters by namespace, kind and name, and the list of objects.
-
-use std::collections::BTreeMap;
+//! The Objects tab: the list of objects, and beside it the selected object or the recovery of a namespace.
 
 use kubernetes::store::{Content, Source};
-use phrase::{Phrase, say};
+use phrase::say;
 use sim_view::Window;
 
 use super::detail::{self, Selection};
+use super::facets::Facet;
+use super::filter::{Filter, Labelled};
 use super::lines::LINES_STEP;
-use super::markup::{
-    FIRST_WINDOW, badge, choice, count, element, group, long_list, namespace_label, select, text,
-};
+use super::markup::{FIRST_WINDOW, badge, button, choice, count, element, group, long_list, text};
+use super::recovery::NamespaceRecovery;
 use super::session::Action;
 use super::snapshot::{Row, Snapshot};
 use super::versions::VERSIONS_STEP;
 use web_protocol::decoder::{Reply, Tab};
-use web_protocol::element::Element;
-
-/// The most namespaces or kinds that are offered. The search finds the objects of the others.
-const FACETS_MAX: usize = 200;
-
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct Filter {
-    namespace: Option<String>,
-    kind: Option<String>,
-    search: String,
-    hides_deleted: bool,
-}
-
-/// The values of one filter, each with its number of live objects.
-#[derive(Default)]
-struct Facet {
-    values: Vec<(String, usize)>,
-    live: usize,
-    /// The number of values beyond [`FACETS_MAX`].
-    omitted: usize,
-}
+use web_protocol::element::{Element, OBJECT};
 
 /// The state of the tab.
 pub(super) struct Objects {
     filter: Filter,
+    labelled: Labelled,
     /// The rows that pass the filter, with deleted objects first and changed objects second.
     matches: Vec<usize>,
     deleted_matches: usize,
+    clusters: Facet,
     namespaces: Facet,
     kinds: Facet,
     window: Window,
     selection: Option<Selection>,
-    /// Whether a phone shows the selected object instead of the list.
+    /// Shown in place of the selected object.
+    recovery: Option<NamespaceRecovery>,
+    /// Whether the user has selected an object. It then has an address, and a phone shows it instead of the list.
     is_open: bool,
     /// The last object that was drawn. Scrolling and searching do not decode it again.
     drawn: Option<(Selection, Element)>,
@@ -57,6 +40,9 @@ impl Objects {
     pub(super) fn new(snapshot: &Snapshot) -> Objects {
         let mut objects = Objects {
             filter: Filter::default(),
+            labelled: Ok(None),
+            recovery: None,
+            clusters: Facet::default(),
             matches: Vec::new(),
             deleted_matches: 0,
             namespaces: Facet::default(),
@@ -76,8 +62,12 @@ impl Objects {
 
     pub(super) fn act(&mut self, snapshot: &Snapshot, action: &Action, value: &str) -> Reply {
         self.change(snapshot, action, value);
-        let export =
-            self.selection.and_then(|selection| detail::export(snapshot, selection, action));
+        let export = match &self.recovery {
+            Some(recovery) => recovery.download().filter(|_| *action == Action::Download),
+            None => {
+                self.selection.and_then(|selection| detail::export(snapshot, selection, action))
+            }
+        };
         export.unwrap_or_else(|| Reply::Screen(Tab::Objects, Box::new(self.draw(snapshot))))
     }
 
@@ -92,32 +82,63 @@ impl Objects {
             }
             Action::Open(at) | Action::Select(at) if at < snapshot.rows.len() => {
                 (self.selection, self.is_open) = (Some(Selection::of(at)), true);
+                self.recovery = None;
                 if matches!(action, Action::Open(_)) {
-                    let namespace = Some(snapshot.rows[at].listed.id.namespace.clone());
-                    self.filter = Filter { namespace, ..Filter::default() };
+                    self.filter = within(&snapshot.rows[at].listed.id.namespace);
                 }
             }
+            Action::Recover { cluster, namespace } => {
+                let cluster = Some(cluster).filter(|_| self.clusters.has_choice());
+                self.filter = Filter { cluster, ..within(&namespace) };
+            }
+            Action::Cluster(cluster) => self.filter.cluster = cluster,
+            Action::Labels => value.clone_into(&mut self.filter.labels),
             Action::Namespace(namespace) => {
                 (self.filter.namespace, self.filter.kind) = (namespace, None);
             }
             Action::Kind(kind) => self.filter.kind = kind,
             Action::Search => value.clone_into(&mut self.filter.search),
             Action::ShowDeleted(is_shown) => self.filter.hides_deleted = !is_shown,
-            Action::Back => self.is_open = false,
+            Action::Back => (self.is_open, self.recovery) = (false, None),
+            Action::LoadKeys => self.drawn = None,
             _ => {}
         }
         self.selection = self.selection.map(|selection| changed(selection, action));
-        if self.filter != before {
+        let has_new_labels = self.filter.labels != before.labels || *action == Action::LoadKeys;
+        if has_new_labels {
+            self.labelled = self.filter.labelled(snapshot);
+        }
+        if self.filter != before || has_new_labels {
             if *action != Action::Search {
                 self.count_facets(snapshot);
             }
             self.find_matches(snapshot);
         }
+        self.change_recovery(snapshot, action, value, self.filter != before);
+    }
+
+    fn change_recovery(
+        &mut self,
+        snapshot: &Snapshot,
+        action: &Action,
+        value: &str,
+        has_new_filter: bool,
+    ) {
+        if let Action::Recover { cluster, namespace } = action {
+            self.recovery = Some(NamespaceRecovery::new(snapshot, cluster, namespace));
+        } else if has_new_filter {
+            self.recovery = None;
+        } else if let Some(recovery) = &mut self.recovery {
+            recovery.change(snapshot, action, value);
+        }
     }
 
     fn count_facets(&mut self, snapshot: &Snapshot) {
         let filter = &self.filter;
-        let rows = snapshot.rows.iter().filter(|row| !(filter.hides_deleted && row.is_deleted));
+        let rows = snapshot.rows.iter().filter(|row| filter.shows(row));
+        let clusters = rows.clone().map(|row| (row.listed.cluster.as_str(), row));
+        self.clusters = Facet::of(clusters, filter.cluster.as_deref());
+        let rows = rows.filter(|row| filter.has_cluster(row));
         let namespaces = rows.clone().map(|row| (row.listed.id.namespace.as_str(), row));
         self.namespaces = Facet::of(namespaces, filter.namespace.as_deref());
         let kinds =
@@ -127,14 +148,7 @@ impl Objects {
 
     /// Applies the filter. If the selected object does not pass it, the first object that does is selected.
     fn find_matches(&mut self, snapshot: &Snapshot) {
-        let (filter, search) = (&self.filter, self.filter.search.to_lowercase());
-        let passes = |row: &Row| {
-            !(filter.hides_deleted && row.is_deleted)
-                && filter.has_namespace(row)
-                && filter.kind.as_ref().is_none_or(|kind| *kind == row.kind)
-                && search.split_whitespace().all(|word| row.search_text.contains(word))
-        };
-        self.matches = (0..snapshot.rows.len()).filter(|at| passes(&snapshot.rows[*at])).collect();
+        self.matches = self.filter.matches(snapshot, &self.labelled);
         self.matches.sort_by_cached_key(|at| {
             let row = &snapshot.rows[*at];
             (!row.is_deleted, snapshot.versions(&row.listed.key).len() < 2)
@@ -157,24 +171,47 @@ impl Objects {
     fn draw(&mut self, snapshot: &Snapshot) -> Element {
         let drawn = self.drawn.take().filter(|(drawn, _)| Some(*drawn) == self.selection);
         self.drawn = drawn.or_else(|| self.selection.map(|it| (it, detail::draw(snapshot, it))));
-        let namespaces =
-            self.namespaces.options(self.filter.namespace.as_deref(), Action::Namespace);
-        let kinds = self.kinds.options(self.filter.kind.as_deref(), Action::Kind);
-        let facets = [
-            facet_list(say!("Namespace"), &namespaces, self.namespaces.omitted),
-            facet_list(say!("object" => "Kind"), &kinds, self.kinds.omitted),
-        ];
-        let selects = [
-            facet_select(say!("Namespace"), &say!("All namespaces"), namespaces),
-            facet_select(say!("object" => "Kind"), &say!("All kinds"), kinds),
-        ];
-        let list = group("div", "listing", [self.finder(selects), self.list(snapshot)]);
-        let class = if self.is_open { "browser opened" } else { "browser" };
+        let Filter { cluster, namespace, kind, .. } = &self.filter;
+        let clusters = self.clusters.has_choice().then(|| {
+            self.clusters.draw(
+                [say!("Cluster"), say!("All clusters")],
+                cluster.as_deref(),
+                Action::Cluster,
+            )
+        });
+        let titles = [say!("Namespace"), say!("All namespaces")];
+        let namespaces = self.namespaces.draw(titles, namespace.as_deref(), Action::Namespace);
+        let titles = [say!("object" => "Kind"), say!("All kinds")];
+        let kinds = self.kinds.draw(titles, kind.as_deref(), Action::Kind);
+        let (facets, selects): (Vec<_>, Vec<_>) =
+            clusters.into_iter().chain([namespaces, kinds]).unzip();
+        let finder = self.finder(selects, self.recover_button(snapshot));
+        let list = group("div", "listing", [finder, self.list(snapshot)]);
+        let recovery = self.recovery.as_ref().map(NamespaceRecovery::draw);
+        let class = if self.is_open || recovery.is_some() { "browser opened" } else { "browser" };
+        let open = self.selection.filter(|_| self.is_open && recovery.is_none());
         group("div", class, [group("div", "facets", facets), list])
-            .with(self.drawn.as_ref().map(|(_, drawn)| drawn.clone()))
+            .set(OBJECT, open.map_or("", |it| &snapshot.rows[it.row].listed.key))
+            .with(recovery.or_else(|| self.drawn.as_ref().map(|(_, drawn)| drawn.clone())))
     }
 
-    fn finder(&self, selects: [Element; 2]) -> Element {
+    /// One cluster's manifest would overwrite that of another, so the button needs one cluster.
+    fn recover_button(&self, snapshot: &Snapshot) -> Option<Element> {
+        let namespace = self.filter.namespace.clone().filter(|name| !name.is_empty())?;
+        let rows = snapshot
+            .rows
+            .iter()
+            .filter(|row| self.filter.has_cluster(row) && self.filter.has_namespace(row));
+        let mut clusters = rows.map(|row| &row.listed.cluster);
+        let cluster = clusters.next()?.clone();
+        Some(if clusters.all(|other| *other == cluster) {
+            button("", say!("Recover this namespace"), &Action::Recover { cluster, namespace })
+        } else {
+            text("p", "quiet", say!("To recover this namespace, choose a cluster."))
+        })
+    }
+
+    fn finder(&self, selects: Vec<Element>, recover: Option<Element>) -> Element {
         let hint = say!("Search by name or kind");
         let search = element("input", "").set("type", "search").set("aria-label", &hint);
         let search = search.set("placeholder", hint).set("value", &self.filter.search);
@@ -191,21 +228,26 @@ impl Objects {
         ];
         let status =
             [text("span", "quiet", found).set("role", "status"), group("label", "", toggle)];
-        let parts = [
-            search.acting(Action::Search.encoded()),
-            group("div", "phone", selects),
-            group("div", "", status),
-        ];
-        group("div", "finder", parts)
+        let labels = element("input", "").set("type", "text").set("value", &self.filter.labels);
+        let labels = labels
+            .set("aria-label", say!("Label selector"))
+            .set("placeholder", say!("Labels, such as app=web"));
+        let inputs =
+            [search.acting(Action::Search.encoded()), labels.acting(Action::Labels.encoded())];
+        group("div", "finder", inputs)
+            .with([group("div", "phone", selects)])
+            .with(recover)
+            .with([group("div", "", status)])
     }
 
     fn list(&self, snapshot: &Snapshot) -> Element {
         if self.matches.is_empty() {
             let advice =
                 say!("No objects match. Clear the search, or choose all namespaces and kinds.");
-            return text("p", "remark", advice);
+            return text("p", "remark", self.labelled.as_ref().err().cloned().unwrap_or(advice));
         }
-        let selected = self.position();
+        let selected = self.position().filter(|_| self.recovery.is_none());
+        let is_mixed = self.clusters.has_choice() && self.filter.cluster.is_none();
         let item = |position: usize, is_stop: bool| {
             let at = self.matches[position];
             let row = &snapshot.rows[at];
@@ -214,12 +256,17 @@ impl Objects {
             choice(&Action::Select(at), selected == Some(position), is_stop)
                 .set("title", id.to_string())
                 .with([text(if row.is_deleted { "s" } else { "span" }, "", name)])
+                .with(is_mixed.then(|| text("i", "", &row.listed.cluster)))
                 .with(mark(snapshot, row))
                 .with([text("small", "", &row.kind)])
         };
         long_list(self.matches.len(), self.window, selected, item)
             .keyed(format!("{:?}", self.filter))
     }
+}
+
+fn within(namespace: &str) -> Filter {
+    Filter { namespace: Some(namespace.into()), ..Filter::default() }
 }
 
 /// Returns the selection after an action. A Secret is masked again unless the same version stays in view.
@@ -250,6 +297,9 @@ fn mark(snapshot: &Snapshot, row: &Row) -> Option<Element> {
         None if matches!(row.listed.source, Some(Source::Logged(_))) => {
             badge("quiet", say!("deleted, in the WAL"))
         }
+        None if matches!(row.listed.source, Some(Source::Free(_))) => {
+            badge("quiet", say!("deleted, in a free page"))
+        }
         None | Some(Content::Deleted) => badge("quiet", say!("object" => "deleted")),
         Some(Content::Undecodable) => badge("broken", say!("cannot be decoded")),
         Some(Content::Encrypted(_)) => badge("quiet", say!("encrypted")),
@@ -259,72 +309,4 @@ fn mark(snapshot: &Snapshot, row: &Row) -> Option<Element> {
             text("i", "", say!("{} revisions", count(versions)))
         }
     })
-}
-
-impl Filter {
-    fn has_namespace(&self, row: &Row) -> bool {
-        self.namespace.as_ref().is_none_or(|namespace| *namespace == row.listed.id.namespace)
-    }
-}
-
-/// One value of a facet. The label of "all" is `None`.
-struct FacetOption {
-    label: Option<Phrase>,
-    live: usize,
-    action: Action,
-    is_selected: bool,
-}
-
-impl Facet {
-    /// Keeps the selected value, and the values with the most objects.
-    fn of<'a>(rows: impl Iterator<Item = (&'a str, &'a Row)>, selected: Option<&'a str>) -> Facet {
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        counts.extend(selected.map(|it| (it, 0)));
-        for (value, row) in rows {
-            *counts.entry(value).or_default() += usize::from(!row.is_deleted);
-        }
-        let (live, omitted) = (counts.values().sum(), counts.len().saturating_sub(FACETS_MAX));
-        let mut values: Vec<(&str, usize)> = counts.into_iter().collect();
-        ordered::sort_by_key(&mut values, |(value, live)| {
-            (Some(*value) != selected, std::cmp::Reverse(*live))
-        });
-        values.truncate(FACETS_MAX);
-        ordered::sort_by(&mut values, Ord::cmp);
-        let values = values.into_iter().map(|(value, live)| (value.to_owned(), live)).collect();
-        Facet { values, live, omitted }
-    }
-
-    fn options(
-        &self,
-        selected: Option<&str>,
-        action: fn(Option<String>) -> Action,
-    ) -> Vec<FacetOption> {
-        let values = self.values.iter().map(|(value, live)| (Some(value.as_str()), *live));
-        let option = |(value, live): (Option<&str>, usize)| FacetOption {
-            label: value.map(namespace_label),
-            live,
-            action: action(value.map(String::from)),
-            is_selected: value == selected,
-        };
-        [(None, self.live)].into_iter().chain(values).map(option).collect()
-    }
-}
-
-fn facet_list(title: Phrase, options: &[FacetOption], omitted: usize) -> Element {
-    let item = |option: &FacetOption| {
-        let label = option.label.clone().unwrap_or_else(|| say!("filter" => "All"));
-        let parts = [text("span", "", &label), text("small", "", count(option.live))];
-        let button = choice(&option.action, option.is_selected, option.is_selected);
-        group("li", "", [button.set("title", label).with(parts)])
-    };
-    let more = (omitted > 0)
-        .then(|| text("p", "quiet", say!("Use the search for {} more.", count(omitted))));
-    let list = group("ul", "", options.iter().map(item)).set("aria-label", &title);
-    group("div", "", [text("p", "cap", title), list]).with(more)
-}
-
-fn facet_select(title: Phrase, all: &Phrase, options: Vec<FacetOption>) -> Element {
-    let option =
-        |it: FacetOption| (it.label.unwrap_or_else(|| all.clone()), it.action, it.is_selected);
-    select(options.into_iter().map(option)).set("aria-label", title)
 }

@@ -53,7 +53,7 @@ fn facts(snapshot: &Snapshot, summary: &Summary) -> Element {
         (say!("Revision"), Some(snapshot.history.revision().to_string())),
         (say!("Compacted at"), compacted.map(|revision| revision.to_string())),
         (say!("Objects"), Some(quantity::count(summary.total.objects))),
-        (say!("Size"), snapshot.pages.map(|pages| quantity::size(pages.bytes))),
+        (say!("Size"), snapshot.pages.as_ref().map(|pages| quantity::size(pages.bytes))),
     ];
     let fact = |(name, value): (Phrase, Option<String>)| {
         Some(group("div", "", [text("dt", "", name), text("dd", "", value?)]))

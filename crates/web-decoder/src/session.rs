@@ -1,19 +1,21 @@
 //! The decoder's state: the open file, and the state of the Objects and Compare tabs.
 
 use files::DataFile;
-use phrase::{Phrase, say};
+use kubernetes::Keyring;
+use phrase::{Phrase, Say as _, say};
 use serde::{Deserialize, Serialize};
 use sim_view::Window;
 
 use super::changes::Which;
 use super::compare::{self, Comparison};
 use super::findings::undecodable_keys;
+use super::markup::shortened;
 use super::objects::Objects;
 use super::overview::overview;
 use super::snapshot::{Digest, Snapshot};
-use web_protocol::decoder::{Reply, SCROLL, Tab};
+use web_protocol::decoder::{OPEN, Reply, SCROLL, Tab};
 
-/// What a button or an input does. `None` stands for all kinds or namespaces.
+/// What a button or an input does. `None` stands for all clusters, kinds or namespaces.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Action {
     /// The tab was opened.
@@ -29,6 +31,20 @@ pub(super) enum Action {
     },
     /// A link to an object in the Objects tab, by its row in the open file.
     Open(usize),
+    /// A link to *Recover this namespace*.
+    Recover {
+        cluster: String,
+        namespace: String,
+    },
+    /// Whether the recovery takes the deleted objects, or those that exist.
+    TakeDeleted(bool),
+    /// The input's value is the revision after which a recovery's objects were deleted.
+    Since,
+    /// The input's file is an `EncryptionConfiguration`.
+    LoadKeys,
+    /// The input's value is a label selector.
+    Labels,
+    Cluster(Option<String>),
     Namespace(Option<String>),
     Kind(Option<String>),
     /// The input's value is the search text.
@@ -129,8 +145,13 @@ impl Session {
 
     /// Performs an action in a tab. Returns `None` if the page needs no reply.
     pub fn act(&mut self, tab: Tab, action: &str, value: &str) -> Option<Reply> {
+        if action == OPEN {
+            return Some(self.open_key(value));
+        }
         let action = Action::parse(action, value)?;
-        if matches!(action, Action::Browse { .. } | Action::Open(_)) {
+        let is_link =
+            matches!(action, Action::Browse { .. } | Action::Open(_) | Action::Recover { .. });
+        if is_link && tab != Tab::Objects {
             self.objects.change(&self.snapshot, &action, value);
             return Some(Reply::ShowObjects);
         }
@@ -145,6 +166,25 @@ impl Session {
             Tab::Objects => Some(self.objects.act(&self.snapshot, &action, value)),
             Tab::Compare => Some(self.act_on_comparison(&action, value)),
         }
+    }
+
+    fn open_key(&mut self, key: &str) -> Reply {
+        match self.snapshot.row_of(key) {
+            Some(at) => self.objects.act(&self.snapshot, &Action::Open(at), ""),
+            None => Reply::Refused(say!("No object has the key {}.", shortened(key, 200))),
+        }
+    }
+
+    /// Reads the keys of an `EncryptionConfiguration`, and returns the tab. An invalid file leaves the earlier keys.
+    pub fn load_keys(&mut self, tab: Tab, name: &str, file: &[u8]) -> Reply {
+        let keyring = Keyring::parse(file).map_err(|error| error.say());
+        if let Err(why) =
+            keyring.and_then(|it| self.snapshot.set_keyring(it).map_err(|error| error.say()))
+        {
+            return Reply::Refused(say!("{name}: {why}"));
+        }
+        let objects = self.objects.act(&self.snapshot, &Action::LoadKeys, "");
+        if tab == Tab::Compare { self.act_on_comparison(&Action::LoadKeys, "") } else { objects }
     }
 
     fn act_on_comparison(&mut self, action: &Action, value: &str) -> Reply {

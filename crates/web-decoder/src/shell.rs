@@ -2,10 +2,11 @@
 
 use std::cell::RefCell;
 
-use js_sys::Array;
+use js_sys::{Array, Uint8Array};
+use kubernetes::decode::CONFIGURATION_BYTES_MAX;
 use phrase::Say as _;
 use wasm_bindgen::prelude::*;
-use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
+use web_sys::{DedicatedWorkerGlobalScope, File, FileReaderSync, MessageEvent};
 
 use super::session::Session;
 use web_protocol::decoder::{Reply, Tab};
@@ -55,7 +56,21 @@ fn answer(session: &mut Option<Session>, message: &Array, post: &dyn Fn(&Reply))
         _ => {
             let mut tabs = [Tab::Overview, Tab::Objects, Tab::Compare].into_iter();
             let tab = tabs.find(|tab| message.get(0) == *tab as u8)?;
-            session.as_mut()?.act(tab, &text(1), &text(2))
+            let Ok(file) = message.get(2).dyn_into::<File>() else {
+                return session.as_mut()?.act(tab, &text(1), &text(2));
+            };
+            Some(match configuration(&file) {
+                Ok(bytes) => session.as_mut()?.load_keys(tab, &file.name(), &bytes),
+                Err(error) => Reply::Refused(format!("{error:?}").into()),
+            })
         }
     }
+}
+
+/// Reads one byte more than the limit, so that the parser reports a file that is too large.
+fn configuration(file: &File) -> Result<Vec<u8>, JsValue> {
+    let end = i32::try_from(CONFIGURATION_BYTES_MAX + 1).expect("a small limit");
+    let buffer =
+        FileReaderSync::new()?.read_as_array_buffer(&file.slice_with_i32_and_i32(0, end)?)?;
+    Ok(Uint8Array::new(&buffer).to_vec())
 }

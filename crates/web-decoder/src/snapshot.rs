@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use etcd_datadir::{DataDir, DataFile, History, Kind, StateError, Version, is_database};
+use etcd_datadir::{DataDir, DataFile, FreePages, History, Kind, StateError, Version, is_database};
 use kubernetes::Keyring;
-use kubernetes::store::{Catalog, Checks, Content, KindLabels, Listed, Source};
+use kubernetes::store::{Catalog, Checks, Content, Deleted, KindLabels, Listed, Source, Types};
 use phrase::{Phrase, Say as _};
 
 /// Receives an estimate of the work done, in percent.
@@ -28,6 +28,9 @@ pub(super) struct Snapshot {
     by_key: Vec<usize>,
     /// `None` if there is no database file.
     pub(super) pages: Option<Pages>,
+    /// The deletions of Namespaces. The deleted objects are in `rows`.
+    pub(super) deleted: Deleted,
+    pub(super) types: Types,
     /// Why the log could not be read, if the objects come only from the database.
     pub(super) without_log: Option<Phrase>,
     /// The versions that a compaction has removed and the log still has, by key.
@@ -45,11 +48,10 @@ pub(super) enum Digest {
     Ignored,
 }
 
-/// The size of a database file.
-#[derive(Clone, Copy)]
+/// The pages of a database file.
 pub(super) struct Pages {
     pub(super) bytes: u64,
-    pub(super) free_bytes: u64,
+    pub(super) free: FreePages,
 }
 
 /// One object.
@@ -63,9 +65,9 @@ pub(super) struct Row {
 }
 
 impl Snapshot {
-    /// Returns whether a row is a deleted object that has a version besides its deletion.
+    /// Returns whether a row is a deleted object whose last value is known.
     pub(super) fn is_recoverable(&self, at: usize) -> bool {
-        self.rows[at].is_deleted && self.versions(&self.rows[at].listed.key).len() > 1
+        self.rows[at].is_deleted && self.rows[at].listed.source.is_some()
     }
 
     /// Reads every value once. If the log cannot be read, only the database is used.
@@ -104,19 +106,19 @@ impl Snapshot {
         for version in &versions {
             logged.entry(version.key.clone()).or_default().push(version.clone());
         }
-        let live = catalog.live(0).map(|listed| (listed, false));
-        let deleted = catalog
-            .deleted_among(&history, &Keyring::default(), versions, None)?
-            .objects
-            .into_iter()
-            .map(|listed| (listed, true));
-        let listed: Vec<(Listed, bool)> = live.chain(deleted).collect();
+        let (keyring, pages) = (Keyring::default(), pages(directory, &history));
+        let free = pages.as_ref().map(|pages| &pages.free);
+        let mut deleted = catalog.deleted_among(&history, &keyring, versions, free)?;
+        let listed: Vec<Listed> =
+            catalog.live(0).chain(std::mem::take(&mut deleted.objects)).collect();
         let mut snapshot = Snapshot {
             name: name.to_owned(),
             is_file: directory.kind() != Kind::Etcd,
-            keyring: Keyring::default(),
-            kinds: KindLabels::of(listed.iter().map(|(listed, _)| &listed.id)),
-            pages: pages(directory),
+            types: Types::read((&catalog, &history, &keyring), &listed)?,
+            kinds: KindLabels::of(listed.iter().map(|listed| &listed.id)),
+            pages,
+            deleted,
+            keyring,
             rows: Vec::new(),
             by_key: Vec::new(),
             without_log: None,
@@ -130,15 +132,26 @@ impl Snapshot {
         Ok(snapshot)
     }
 
-    fn sorted_rows(&self, listed: Vec<(Listed, bool)>) -> Vec<Row> {
-        let row = |(listed, is_deleted): (Listed, bool)| {
+    fn sorted_rows(&self, listed: Vec<Listed>) -> Vec<Row> {
+        let row = |listed: Listed| {
             let kind = self.kinds.label(&listed.id.resource.kind, &listed.id.resource.group);
             let search_text = format!("{kind} {}", listed.id.path()).to_lowercase();
-            Row { listed, kind, search_text, is_deleted }
+            Row { is_deleted: listed.deletion.is_some(), listed, kind, search_text }
         };
         let mut rows: Vec<Row> = listed.into_iter().map(row).collect();
         ordered::sort_by(&mut rows, |one, other| one.order().cmp(&other.order()));
         rows
+    }
+
+    /// Replaces the keys. With them, the deletion of an encrypted Namespace becomes readable.
+    pub(super) fn set_keyring(&mut self, keyring: Keyring) -> Result<(), StateError> {
+        let namespaces = self.catalog.entries().iter().filter(|entry| entry.id.is_namespace());
+        let mut versions = namespaces.flat_map(|entry| &entry.versions);
+        if versions.any(|stamp| matches!(stamp.content, Content::Encrypted(_))) {
+            self.deleted = self.catalog.deleted(&self.history, &keyring)?;
+        }
+        self.keyring = keyring;
+        Ok(())
     }
 
     /// Returns the position of the object with a key.
@@ -147,11 +160,14 @@ impl Snapshot {
         found.ok().map(|position| self.by_key[position])
     }
 
-    /// Returns where the versions of a key are, oldest first.
+    /// Returns where the versions of a key are, oldest first. There are none if only a free page shows its deletion.
     pub(super) fn versions(&self, key: &str) -> Vec<Source> {
         let logged = self.logged.get(key.as_bytes()).into_iter().flatten().cloned();
         let stored = self.catalog.entry(key.as_bytes()).into_iter().flat_map(|it| &it.versions);
-        logged.map(Source::Logged).chain(stored.map(|stamp| Source::Stored(stamp.at))).collect()
+        let last = self.row_of(key).and_then(|at| self.rows[at].listed.source.as_ref());
+        let free = last.filter(|source| matches!(source, Source::Free(_))).cloned();
+        let stored = stored.map(|stamp| Source::Stored(stamp.at));
+        free.into_iter().chain(logged.map(Source::Logged)).chain(stored).collect()
     }
 
     /// Returns what the current version of a key contains, unless the key is deleted.
@@ -192,9 +208,9 @@ fn in_memory(file: &DataFile, directory: &DataDir, progress: Progress<'_>) -> Da
     is_wanted.then(copy).flatten().unwrap_or_else(|| file.clone())
 }
 
-fn pages(directory: &DataDir) -> Option<Pages> {
-    let backend = directory.backend().ok()?;
-    let file = backend.file();
-    let free_bytes = file.check().statistics.free_pages * u64::from(file.meta().page_bytes);
-    Some(Pages { bytes: file.size_bytes(), free_bytes })
+fn pages(directory: &DataDir, history: &History) -> Option<Pages> {
+    Some(Pages {
+        bytes: directory.backend().ok()?.file().size_bytes(),
+        free: history.free_pages()?,
+    })
 }

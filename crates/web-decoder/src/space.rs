@@ -96,7 +96,8 @@ fn headline(main: &Share, largest_namespace: Option<&Share>, total: &Share) -> P
 
 fn whole_file(snapshot: &Snapshot, summary: &Summary) -> Element {
     let records = summary.total.bytes() + summary.other_bytes;
-    let (bytes, free) = snapshot.pages.map_or((0, 0), |pages| (pages.bytes, pages.free_bytes));
+    let (bytes, free) =
+        snapshot.pages.as_ref().map_or((0, 0), |pages| (pages.bytes, pages.free.bytes()));
     let mut parts = vec![
         ("live", say!("Live objects"), summary.total.live_bytes),
         ("old", say!("Old revisions"), summary.total.old_bytes),

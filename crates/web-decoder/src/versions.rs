@@ -1,9 +1,9 @@
 //! The history of the selected object: each version with its writer, its origin and what it changed.
 
 use etcd_datadir::{Origin, StateError, Version};
+use kubernetes::Change;
 use kubernetes::decode::DecodeError;
 use kubernetes::store::{Source, Step, Steps};
-use kubernetes::{Change, Object};
 use phrase::{Phrase, say};
 use serde_json::Value;
 
@@ -25,7 +25,7 @@ pub(super) fn history(
     listed: usize,
 ) -> Result<Element, StateError> {
     let first = sources.len().saturating_sub(listed);
-    let (mut steps, mut items) = (Steps::default(), Vec::new());
+    let (mut steps, mut items) = (Steps::new(false, &snapshot.keyring), Vec::new());
     let mut was_deleted = None;
     // The version before the first is read only to compare with.
     for (at, source) in sources.iter().enumerate().skip(first.saturating_sub(1)) {
@@ -65,10 +65,10 @@ fn describe(version: &Version, step: &Step, is_new: bool, is_oldest: bool) -> Ve
         parts.push(text("span", "", shortened(&writer.manager, 128)));
         parts.push(text("span", "quiet", time_label(&writer.time)));
     }
-    let is_secret = step.object.iter().flatten().any(Object::is_secret);
+    let is_exposed = step.object.iter().flatten().any(|it| it.is_secret() && !it.was_encrypted());
     parts.push(match &step.object {
         None => text("span", "quiet", say!("version" => "Deleted")),
-        Some(Err(DecodeError::Encrypted(key))) => {
+        Some(Err(DecodeError::Encrypted(key) | DecodeError::NotDecrypted(key, _))) => {
             text("span", "quiet", say!("Encrypted with {key}"))
         }
         Some(Err(_)) => text("span", "broken", say!("Cannot be decoded")),
@@ -83,10 +83,12 @@ fn describe(version: &Version, step: &Step, is_new: bool, is_oldest: bool) -> Ve
             },
         ),
     });
-    parts.extend(is_secret.then(|| text("span", "undecided", say!("Clear text"))));
-    if let Origin::Log(index) = version.origin {
-        parts.push(text("span", "undecided", say!("From WAL entry {index}")));
-    }
+    parts.extend(is_exposed.then(|| text("span", "undecided", say!("Clear text"))));
+    parts.extend(match version.origin {
+        Origin::Database => None,
+        Origin::Log(index) => Some(text("span", "undecided", say!("From WAL entry {index}"))),
+        Origin::FreePage(page) => Some(text("span", "undecided", say!("From free page {page}"))),
+    });
     parts
 }
 

@@ -6,6 +6,7 @@
 //! ["open", name, [[path, file], …], folder]    the files that the reader has opened
 //! ["compare", name, [[path, file], …], ""]     a second file
 //! [tab, action, value]                         a tab's number, an element's ACTION attribute, and an input's value
+//! [tab, action, file]                          the same for an input whose file is an EncryptionConfiguration
 //! ```
 //!
 //! An empty action requests the tab, and masks a revealed Secret. The decoder posts postcard-encoded [`Reply`]s.
@@ -17,6 +18,9 @@ use crate::element::Element;
 
 /// The action that moves the window of a list. Its value is `FIRST ROWS`.
 pub const SCROLL: &str = "scroll";
+
+/// The action that shows an object in the Objects tab. Its value is the key in etcd.
+pub const OPEN: &str = "open";
 
 /// A tab that the decoder lays out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +42,8 @@ pub enum Reply {
     NoObjects,
     /// The objects cannot be read, for this reason.
     Failed(Phrase),
+    /// An action failed, for this reason. The tab stays as it is.
+    Refused(Phrase),
     /// The files are open.
     Overview(Box<Overview>),
     /// The whole content of a tab.

@@ -9,12 +9,15 @@ pub const ACTION: &str = "data-action";
 pub const GROW: &str = "data-grow";
 /// The attribute that holds a button's [`Link`](crate::reader::Link).
 pub const LINK: &str = "data-link";
+/// On the root of the Objects tab: the key of the object that the user has selected, for the address.
+pub const OBJECT: &str = "data-object";
 
 /// The attributes that the page draws. None of them loads a URL or runs a script.
-pub const ATTRIBUTES: [&str; 16] = [
+pub const ATTRIBUTES: [&str; 17] = [
     ACTION,
     GROW,
     LINK,
+    OBJECT,
     "aria-label",
     "aria-pressed",
     "checked",

@@ -6,7 +6,7 @@ use etcd_datadir::{History, StateError};
 use kubernetes::Keyring;
 use kubernetes::recovery::{Notes, Since, Topic, keep_accident};
 use kubernetes::store::{
-    Catalog, Checks, Definitions, Deleted, Id, LabelSelector, Listed, Types, cluster_prefix,
+    Catalog, Checks, Deleted, Id, LabelSelector, Listed, Types, cluster_prefix,
 };
 
 use super::Arguments;
@@ -48,7 +48,8 @@ impl Selection {
         selection.objects = selection.candidates(deleted.as_ref(), arguments);
         selection.keep_cluster(arguments)?;
         if !written.is_empty() {
-            let types = selection.types().map_err(unreadable)?;
+            let file = (&selection.catalog, &selection.history, &selection.keyring);
+            let types = Types::read(file, &selection.objects).map_err(unreadable)?;
             selection.requests = requests::resolve(&written, &types, arguments)?;
         }
         selection.keep_requested(arguments)?;
@@ -92,15 +93,6 @@ impl Selection {
         }
         self.objects.retain(|listed| listed.cluster == prefix);
         Ok(())
-    }
-
-    /// Includes the types that have no candidate, so that such a type gives an empty list and not an error.
-    fn types(&self) -> Result<Types, StateError> {
-        let listed = self.objects.iter().map(|it| (it.cluster.clone(), &*it.id.resource));
-        let all: BTreeSet<_> = self.catalog.types().into_iter().chain(listed).collect();
-        let all = || all.iter().map(|(cluster, resource)| (cluster.as_str(), *resource));
-        let definitions = Definitions::read((&self.catalog, &self.history, &self.keyring), all())?;
-        Ok(Types::new(all(), &definitions))
     }
 
     fn keep_requested(&mut self, arguments: &Arguments) -> Result<(), Failure> {

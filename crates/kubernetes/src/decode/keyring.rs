@@ -139,11 +139,12 @@ impl fmt::Debug for Keyring {
     }
 }
 
+/// Returns the first document, which is all that the API server reads.
 fn document(text: &str) -> Result<Value, ConfigurationError> {
     // YAML does not allow the tabs that JSON may have.
-    serde_json::from_str(text).or_else(|_| {
-        serde_saphyr::from_str(text)
-            .map_err(|error| ConfigurationError::Syntax(error.location().map_or(1, |at| at.line())))
+    serde_json::from_str(text).or_else(|_| match serde_saphyr::from_multiple(text) {
+        Ok(documents) => Ok(documents.into_iter().next().unwrap_or_default()),
+        Err(error) => Err(ConfigurationError::Syntax(error.location().map_or(1, |at| at.line()))),
     })
 }
 

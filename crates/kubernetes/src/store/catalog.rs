@@ -117,7 +117,7 @@ impl Catalog {
     }
 
     /// Returns the types of the objects, each with the prefix of its cluster.
-    pub fn types(&self) -> Vec<(String, &Resource)> {
+    pub(super) fn types(&self) -> Vec<(String, &Resource)> {
         let runs =
             self.entries.chunk_by(|one, next| Arc::ptr_eq(&one.id.resource, &next.id.resource));
         runs.map(|run| (self.layout.cluster_of(&run[0].key), &*run[0].id.resource)).collect()

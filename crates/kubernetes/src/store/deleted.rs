@@ -91,7 +91,7 @@ impl Catalog {
         let (mut layout, compacted) = (self.layout.clone(), history.compact_revision());
         let mut traces = in_log(logged, &mut layout, compacted);
         self.add_stored(&mut traces, history);
-        if let Some(free) = free {
+        if let Some(free) = free.filter(|_| compacted > 0) {
             self.add_free(&mut traces, free, &mut layout, compacted);
         }
         let mut deleted = Deleted::default();

@@ -3,10 +3,14 @@
 //! A name stands for one type. A built-in type comes before a custom resource, and custom resources come in the order of
 //! their groups. A category, such as `all`, stands for several types.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+
+use etcd_datadir::{History, StateError};
 
 use super::definition::{Definition, Definitions};
 use super::layout::{JSON_KINDS, Resource};
+use super::{Catalog, Listed};
+use crate::Keyring;
 use crate::decode::schema;
 
 /// The short names of built-in types.
@@ -84,14 +88,25 @@ impl Resolved {
 }
 
 impl Types {
-    /// Takes the types of a file's objects, each with its cluster.
-    pub fn new<'a>(
+    /// Reads the types of a file, and those of further objects, such as deleted ones.
+    pub fn read(
+        file: (&Catalog, &History, &Keyring),
+        further: &[Listed],
+    ) -> Result<Types, StateError> {
+        let mut all: BTreeSet<(&str, &Resource)> = BTreeSet::new();
+        let stored = file.0.types();
+        all.extend(stored.iter().map(|(cluster, resource)| (cluster.as_str(), *resource)));
+        all.extend(further.iter().map(|it| (it.cluster.as_str(), &*it.id.resource)));
+        let definitions = Definitions::read(file, all.iter().copied())?;
+        Ok(Types::new(all.into_iter(), &definitions))
+    }
+
+    /// Takes the distinct types of a file's objects, each with its cluster.
+    fn new<'a>(
         in_file: impl Iterator<Item = (&'a str, &'a Resource)>,
         definitions: &Definitions,
     ) -> Types {
-        let mut distinct = BTreeMap::new();
-        distinct.extend(in_file.map(|it| (it, ())));
-        let in_file = distinct.into_keys().map(|(cluster, resource)| {
+        let in_file = in_file.map(|(cluster, resource)| {
             let is_built_in = resource.is_built_in();
             let rank = if is_built_in { 0 } else { 1 };
             let definition = definitions.get(cluster, resource).cloned().unwrap_or_default();

@@ -7,6 +7,7 @@
 
 mod decoding;
 mod forms;
+mod keyring;
 mod manifests;
 mod samples;
 mod wire;

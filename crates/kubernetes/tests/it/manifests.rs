@@ -10,6 +10,60 @@ fn applied(object: &Object) -> Object {
     Manifest::of(object).unwrap().object
 }
 
+fn notes(object: &Object) -> String {
+    let notes = Manifest::of(object).unwrap().notes;
+    notes.iter().map(|(_, message)| message.english()).collect()
+}
+
+#[test]
+fn manifest_of_a_service_keeps_the_address_and_ports_that_its_owner_chose() {
+    let ports = json!([{ "port": 53, "protocol": "UDP", "nodePort": 30053 }, { "port": 80, "protocol": "TCP", "nodePort": 31999 }]);
+    let spec = json!({ "clusterIP": "10.0.0.10", "clusterIPs": ["10.0.0.10"], "ports": ports });
+    let managed = json!({ "f:spec": { "f:clusterIP": {}, "f:ports": { r#"k:{"port":53,"protocol":"UDP"}"#: { "f:nodePort": {} } } } });
+    let sent = json!({ "spec": { "clusterIP": "10.0.0.10", "ports": [{ "nodePort": 30053 }] } });
+    let records = [
+        json!({ "managedFields": [{ "fieldsV1": managed }] }),
+        json!({ "annotations": { "kubectl.kubernetes.io/last-applied-configuration": sent.to_string() } }),
+    ];
+    for metadata in records {
+        let service = object("v1", "Service", json!({ "metadata": metadata, "spec": spec }));
+        let mut expected = spec.clone();
+        expected["ports"][1] = json!({ "port": 80, "protocol": "TCP" });
+        assert_eq!(applied(&service).json()["spec"], expected);
+        assert_eq!(notes(&service), "gets new node ports in place of 31999");
+    }
+}
+
+#[test]
+fn manifest_of_a_pod_lacks_what_was_added_after_its_creation() {
+    let mounts = json!([{ "name": "web-token-x7k2p" }]);
+    let spec = json!({
+        "nodeName": "node-1", "priority": 0, "ephemeralContainers": [{ "name": "debugger" }], "serviceAccountName": "web",
+        "volumes": [{ "name": "web-token-x7k2p" }, { "name": "web-token-store" }],
+        "containers": [{ "name": "web", "volumeMounts": mounts }],
+    });
+    let expected = json!({
+        "serviceAccountName": "web", "volumes": [{ "name": "web-token-store" }], "containers": [{ "name": "web" }],
+    });
+    assert_eq!(applied(&object("v1", "Pod", json!({ "spec": spec }))).json()["spec"], expected);
+}
+
+#[test]
+fn manifest_that_is_too_large_for_an_annotation_says_so() {
+    let of = |text: String| notes(&object("v1", "ConfigMap", json!({ "data": { "a": text } })));
+    assert_eq!(of("a".repeat(250_000)), "");
+    for text in ["a".repeat(350_000), "<".repeat(50_000)] {
+        assert!(of(text).contains("--server-side"));
+    }
+}
+
+#[test]
+fn manifest_advice_has_no_name_that_a_shell_would_run() {
+    let claim =
+        object("v1", "PersistentVolumeClaim", json!({ "spec": { "volumeName": "a; reboot" } }));
+    assert!(notes(&claim).contains("kubectl patch pv NAME ") && !notes(&claim).contains("reboot"));
+}
+
 #[test]
 fn manifest_lacks_what_the_server_sets_or_would_reject() {
     let metadata = json!({
@@ -50,7 +104,14 @@ fn manifest_has_a_version_that_the_api_server_serves() {
     assert_eq!(manifest, definition("apiextensions.k8s.io/v1", served));
     let claim = |version| object(version, "ResourceClaim", json!({}));
     assert_eq!(applied(&claim("resource.k8s.io/v1beta2")), claim("resource.k8s.io/v1"));
-    assert_eq!(applied(&claim("resource.k8s.io/v1beta1")), claim("resource.k8s.io/v1beta1"));
+    // `v1` has this field one level deeper.
+    let spec = json!({ "spec": { "devices": { "requests": [{ "deviceClassName": "gpu" }] } } });
+    let older = object("resource.k8s.io/v1beta1", "ResourceClaim", spec);
+    assert_eq!(applied(&older), older);
+    assert!(notes(&older).contains("stored as resource.k8s.io/v1beta1"));
+    let range =
+        |version| object(version, "ServiceCIDR", json!({ "spec": { "cidrs": ["10.0.0.0/24"] } }));
+    assert_eq!(applied(&range("networking.k8s.io/v1beta1")), range("networking.k8s.io/v1"));
 }
 
 #[test]

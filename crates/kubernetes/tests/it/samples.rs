@@ -100,7 +100,12 @@ fn objects_that_only_a_purged_log_has_equal_those_of_an_earlier_snapshot() {
     let Some((history, catalog)) = open("deleted-object-only-in-the-log.tar.gz") else { return };
     let last_value = |listed: &Listed, history: &History| {
         let version = listed.source.as_ref()?.read(history).unwrap();
-        Some((listed.id.to_string(), version.revision, version.value, listed.deletion.as_ref()?.revision()))
+        Some((
+            listed.id.to_string(),
+            version.revision,
+            version.value,
+            listed.deletion.as_ref()?.revision(),
+        ))
     };
     let expected = earlier_catalog.deleted(&earlier, &Keyring::default()).unwrap().objects;
     let found = catalog.deleted(&history, &Keyring::default()).unwrap().objects;

@@ -50,8 +50,8 @@ impl Decoder {
     }
 
     /// Sends an action of a tab.
-    pub(super) fn act(&self, tab: Tab, action: &str, value: &str) {
-        self.post(&Array::of3(&(tab as u8).into(), &action.into(), &value.into()));
+    pub(super) fn act(&self, tab: Tab, action: &str, value: &JsValue) {
+        self.post(&Array::of3(&(tab as u8).into(), &action.into(), value));
     }
 }
 
@@ -59,6 +59,7 @@ impl Decoder {
 fn receive(page: &Dispatcher, reply: Reply) {
     match reply {
         Reply::Download { name, bytes } => download(page, &name, &bytes),
+        Reply::Refused(why) => page.dispatch(PageEvent::Refused(why)),
         Reply::Copy { name, text, mut done } => {
             let page = page.clone();
             spawn_local(async move {

@@ -8,7 +8,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::HashChangeEvent;
 use yew::prelude::*;
 
-use crate::model::address::Address;
+use crate::model::address::{Address, Place};
 use crate::model::directory::{Look, ReadingEvent};
 use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
@@ -67,9 +67,9 @@ fn write(wanted: Option<&Address>, is_redirect: bool) {
     let current = browser::address();
     match (&current, wanted) {
         (Address::Link(_), None) | (Address::Sample(..), Some(Address::Directory(None))) => {}
-        (Address::Sample(folder, _), Some(Address::Directory(Some(tab)))) => {
-            let wanted = Address::Sample(folder.clone(), *tab);
-            browser::set_address(&wanted, current != wanted);
+        (Address::Sample(folder, _), Some(Address::Directory(Some(place)))) => {
+            let wanted = Address::Sample(folder.clone(), place.clone());
+            browser::set_address(&wanted, current.is_left_for(&wanted));
         }
         (_, wanted) => {
             let wanted = wanted.unwrap_or(&Address::Bare);
@@ -109,7 +109,7 @@ pub(crate) fn open(actions: &Actions, address: Address) {
 }
 
 /// Shows a tab of the open directory, if it has that tab.
-pub(super) fn show_tab(actions: &Actions, tab: Look) {
+pub(super) fn show_tab(actions: &Actions, Place { tab, object }: Place) {
     let is_offered = match tab {
         Look::Objects | Look::Compare => actions.reader().is_decoding(),
         Look::Overview | Look::Records | Look::Keys | Look::Export => true,
@@ -118,6 +118,9 @@ pub(super) fn show_tab(actions: &Actions, tab: Look) {
         }
     };
     actions.reader().dispatch(ReadingEvent::Look(if is_offered { tab } else { Look::Overview }));
+    if is_offered && !object.is_empty() {
+        actions.reader().dispatch(ReadingEvent::Object(object));
+    }
 }
 
 /// Shows the open run in the workbench.

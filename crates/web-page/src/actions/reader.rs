@@ -221,7 +221,7 @@ impl Reader {
     }
 
     /// Sends an action of a Kubernetes tab to the decoder. The reply updates the page state.
-    pub(crate) fn decode(&self, tab: Tab, action: &str, value: &str) {
+    pub(crate) fn decode(&self, tab: Tab, action: &str, value: &JsValue) {
         if let Some(Session { decoder: Some(decoder), .. }) = &*self.inner.session.borrow() {
             decoder.act(tab, action, value);
         }

@@ -6,7 +6,8 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
 
-use crate::model::directory::{Look, ReadingEvent};
+use crate::model::address::Place;
+use crate::model::directory::ReadingEvent;
 use crate::model::page::PageEvent;
 use crate::model::sources::{self, Source};
 use crate::words;
@@ -47,7 +48,7 @@ pub(super) fn show_sources(actions: &Actions) {
 }
 
 /// Opens a sample directory at its verdict. All samples are folders in one archive.
-pub(crate) fn open_sample(actions: &Actions, folder: String, tab: Look) {
+pub(crate) fn open_sample(actions: &Actions, folder: String, place: Place) {
     let (actions, reader) = (actions.clone(), actions.reader().clone());
     reader.dispatch(ReadingEvent::Opening(folder.clone()));
     spawn_local(async move {
@@ -60,8 +61,10 @@ pub(crate) fn open_sample(actions: &Actions, folder: String, tab: Look) {
                 // Without a name for the archive, the directory is named after its folder.
                 reader.hold(String::new(), vec![(SAMPLES.to_owned(), file)]);
                 // The UI shows an error.
-                if reader.open_below(&format!("{folder}/")).await.is_ok() && tab != Look::Overview {
-                    super::navigation::show_tab(&actions, tab);
+                if reader.open_below(&format!("{folder}/")).await.is_ok()
+                    && place != Place::default()
+                {
+                    super::navigation::show_tab(&actions, place);
                 }
             }
             Err(why) => reader.dispatch(ReadingEvent::Failed(why)),

@@ -2,7 +2,42 @@
 
 use std::fmt;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
 use super::directory::Look;
+
+/// The characters of a key that an address escapes.
+const ESCAPED: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b':').remove(b'_');
+
+/// A tab of a directory.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Place {
+    pub(crate) tab: Look,
+    /// In the Objects tab, the key of the selected object with its leading slash, or nothing.
+    pub(crate) object: String,
+}
+
+impl Place {
+    /// Reads `TAB` or `objects/KEY`.
+    fn parse(path: &str) -> Option<Place> {
+        let (tab, key) = path.split_at(path.find('/').unwrap_or(path.len()));
+        let tab = Look::named(tab)?;
+        let object = if tab == Look::Objects {
+            percent_decode_str(key).decode_utf8_lossy().into()
+        } else {
+            String::new()
+        };
+        Some(Place { tab, object })
+    }
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let key = Some(self.object.as_str()).filter(|key| key.starts_with('/')).unwrap_or_default();
+        write!(f, "{}{}", self.tab.name(), utf8_percent_encode(key, ESCAPED))
+    }
+}
 
 /// The destination of a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,9 +58,9 @@ pub(crate) enum Address {
         step: Option<u32>,
     },
     /// A tab of the open data directory, or the screen that opens one.
-    Directory(Option<Look>),
+    Directory(Option<Place>),
     /// A tab of a sample directory, by the name of its folder.
-    Sample(String, Look),
+    Sample(String, Place),
     /// The scenario file that `quorarium lab FILE.scn` serves.
     File,
     /// A shared run, with its `#`. The worker reports a link that it cannot decode.
@@ -44,14 +79,16 @@ impl Address {
             ("", "") => Address::Bare,
             ("welcome", "") => Address::Welcome,
             ("workbench", "") => Address::Workbench,
-            ("directory", tab) if is_name(tab) => Address::Directory(Look::named(tab)),
+            ("directory", place) if place.split('/').take(1).all(is_name) => {
+                Address::Directory(Place::parse(place))
+            }
             ("file", "") => Address::File,
             ("course" | "challenges", _) | ("challenge", "") => Address::Course,
             ("challenge", name) if is_name(name) => Address::story(path),
             ("stories", rest) => Address::Gallery { shows_all: rest == "all" },
-            ("sample", rest) if rest.splitn(2, '/').all(is_name) => {
-                let (folder, tab) = rest.split_once('/').unwrap_or((rest, ""));
-                Address::Sample(folder.to_owned(), Look::named(tab).unwrap_or_default())
+            ("sample", rest) if rest.split('/').take(2).all(is_name) => {
+                let (folder, place) = rest.split_once('/').unwrap_or((rest, ""));
+                Address::Sample(folder.to_owned(), Place::parse(place).unwrap_or_default())
             }
             (name, step) if is_name(name) && is_name(step) => {
                 Address::Story { name: name.to_owned(), step: step.parse().ok() }
@@ -65,10 +102,16 @@ impl Address {
         Address::Story { name: name.to_owned(), step: None }
     }
 
-    /// Returns whether going to `next` is a new entry in the browser's history. Steps of a story are not.
+    /// Returns whether going to `next` is a new entry in the browser's history. Steps of a story and objects are not.
     pub(crate) fn is_left_for(&self, next: &Address) -> bool {
         match (self, next) {
             (Address::Story { name, .. }, Address::Story { name: other, .. }) => name != other,
+            (Address::Directory(Some(place)), Address::Directory(Some(other))) => {
+                place.tab != other.tab
+            }
+            (Address::Sample(folder, place), Address::Sample(next, other)) => {
+                (folder, place.tab) != (next, other.tab)
+            }
             (
                 Address::File | Address::Link(_) | Address::Workbench,
                 Address::Bare | Address::Workbench,
@@ -92,9 +135,11 @@ impl fmt::Display for Address {
             Address::Story { name, step: None } => write!(f, "#{name}"),
             Address::Story { name, step: Some(step) } => write!(f, "#{name}/{step}"),
             Address::Directory(None) => f.write_str("#directory"),
-            Address::Directory(Some(tab)) => write!(f, "#directory/{}", tab.name()),
-            Address::Sample(folder, Look::Overview) => write!(f, "#sample/{folder}"),
-            Address::Sample(folder, tab) => write!(f, "#sample/{folder}/{}", tab.name()),
+            Address::Directory(Some(place)) => write!(f, "#directory/{place}"),
+            Address::Sample(folder, Place { tab: Look::Overview, .. }) => {
+                write!(f, "#sample/{folder}")
+            }
+            Address::Sample(folder, place) => write!(f, "#sample/{folder}/{place}"),
             Address::File => f.write_str("#file"),
             Address::Link(hash) => f.write_str(hash),
         }
@@ -121,6 +166,8 @@ mod tests {
             "#directory/keys",
             "#sample/x-y",
             "#sample/x-y/objects",
+            "#sample/x-y/objects/registry/roles/shop/system:web",
+            "#directory/objects/registry/a%20b/%25%23%C3%A9",
             "#file",
             "#s1=A/b_c",
         ] {

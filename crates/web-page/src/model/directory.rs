@@ -8,7 +8,7 @@ use phrase::{Phrase, say};
 use sim_view::{KeyView, WalRow};
 
 use web_protocol::decoder::{Overview, Reply, Tab};
-use web_protocol::element::Element;
+use web_protocol::element::{Element, OBJECT};
 use web_protocol::reader::{
     Description, Diagnosis, Keys, Nodes, Pieces, Question, ReaderReply, Records, Repaired, Rewrite,
     Server, Written,
@@ -109,6 +109,8 @@ pub(crate) struct Directory {
     pub(crate) kubernetes: Option<Rc<Kubernetes>>,
     /// The selected tab.
     pub(crate) look: Look,
+    /// The key of the object that the address names, or nothing.
+    pub(crate) object: String,
     /// The loaded window of log records.
     pub(crate) records: Rc<Records>,
     /// The record whose bytes are shown.
@@ -165,6 +167,8 @@ pub(crate) enum ReadingEvent {
     Copied(Phrase),
     /// The user selected a tab.
     Look(Look),
+    /// The address names the Kubernetes object with this key.
+    Object(String),
     /// The user expanded or collapsed a key.
     ToggleKey(String),
     /// The user switched between revision numbers and the chart.
@@ -294,6 +298,9 @@ impl Directory {
             (kubernetes.screen, kubernetes.copied) = (None, Phrase::new());
         }
         (self.look, self.refused) = (look, None);
+        if look != Look::Objects {
+            self.object.clear();
+        }
     }
 
     fn decoded(&mut self, reply: Reply) {
@@ -311,6 +318,7 @@ impl Directory {
                     (tab, self.look),
                     (Tab::Objects, Look::Objects) | (Tab::Compare, Look::Compare)
                 ) {
+                    self.object = element.attribute(OBJECT).map_or("", Phrase::english).to_owned();
                     kubernetes.screen = Some(Rc::new(*element));
                 }
             }
@@ -320,13 +328,14 @@ impl Directory {
                 self.show(Look::Export);
             }
             // The decoder's handle passes these to the browser.
-            Reply::Download { .. } | Reply::Copy { .. } => {}
+            Reply::Download { .. } | Reply::Copy { .. } | Reply::Refused(_) => {}
         }
     }
 
     fn change(&mut self, event: ReadingEvent) {
         match event {
             ReadingEvent::Look(look) => self.show(look),
+            ReadingEvent::Object(key) => self.object = key,
             ReadingEvent::Decoded(reply) => self.decoded(reply),
             ReadingEvent::Copied(done) => {
                 if let Some(kubernetes) = &mut self.kubernetes {

@@ -7,7 +7,8 @@ use sim_view::Node;
 
 use web_protocol::Opening;
 
-use super::address::Address;
+use super::address::{Address, Place};
+use super::directory::Directory;
 use super::page::Page;
 use super::story::Story;
 use super::welcome::Tour;
@@ -94,7 +95,8 @@ impl Page {
         let Navigation { layout, bare, origin, .. } = &self.navigation;
         Some(match (layout, origin) {
             _ if self.reading.covers() => {
-                Address::Directory(self.reading.directory().map(|it| it.look))
+                let place = |it: &Directory| Place { tab: it.look, object: it.object.clone() };
+                Address::Directory(self.reading.directory().map(place))
             }
             (&Layout::Gallery { shows_all }, _) => Address::Gallery { shows_all },
             (Layout::Course, _) => Address::Course,

@@ -14,16 +14,25 @@ use crate::running::Running;
 
 const STARTUP_MAX: Duration = Duration::from_mins(2);
 
-/// The files are in the cluster's folder. The endpoint reconciler rejects a loopback address. The admission plugins
-/// depend on controllers, which do not run.
+/// The files are in the cluster's folder. The endpoint reconciler rejects a loopback address.
 const OPTIONS: &str = "--cert-dir=certs --token-auth-file=tokens.csv --authorization-mode=RBAC \
     --service-account-key-file=account.key --service-account-signing-key-file=account.key \
     --service-account-issuer=https://localhost --service-cluster-ip-range=10.0.0.0/24 \
-    --endpoint-reconciler-type=none --disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection";
+    --endpoint-reconciler-type=none";
+
+/// These admission plugins depend on controllers.
+pub(super) const WITHOUT_CONTROLLERS: &str =
+    "--disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection";
+
+/// The controllers listen on no port.
+const CONTROLLER_OPTIONS: &str = "--kubeconfig=config --secure-port=0 --leader-elect=false \
+    --service-account-private-key-file=account.key --root-ca-file=certs/apiserver.crt \
+    --flex-volume-plugin-dir=plugins --pvclaimbinder-sync-period=1s";
 
 pub(super) struct Cluster<Etcd = Running> {
     folder: PathBuf,
     api_server: Child,
+    controllers: Option<Child>,
     pub(super) etcd: Etcd,
 }
 
@@ -34,6 +43,7 @@ pub(super) fn has_programs() -> bool {
         reference::program(name, command.env("ETCDCTL_API", "3").args(arguments), version)
     };
     has("kube-apiserver 1.34", "kube-apiserver", &["--version"], "v1.34.")
+        && has("kube-controller-manager 1.34", "kube-controller-manager", &["--version"], "v1.34.")
         && has("kubectl 1.34", "kubectl", &["version", "--client"], "v1.34.")
         && has("etcdctl 3", "etcdctl", &["version"], "etcdctl version: 3.")
         && has("openssl", "openssl", &["version"], "SSL")
@@ -53,7 +63,8 @@ impl<Etcd> Cluster<Etcd> {
             .stderr(File::create(folder.join("apiserver.log")).unwrap())
             .spawn()
             .unwrap();
-        let (mut cluster, started) = (Cluster { folder, api_server, etcd }, Instant::now());
+        let (mut cluster, started) =
+            (Cluster { folder, api_server, controllers: None, etcd }, Instant::now());
         while !cluster.try_kubectl("get --raw /readyz", "").status.success() {
             let is_starting = cluster.api_server.try_wait().unwrap().is_none();
             let log = cluster.path("apiserver.log");
@@ -61,6 +72,14 @@ impl<Etcd> Cluster<Etcd> {
             std::thread::sleep(Duration::from_millis(500));
         }
         cluster
+    }
+
+    pub(super) fn start_controllers(&mut self) {
+        let mut command = Command::new("kube-controller-manager");
+        command.args(CONTROLLER_OPTIONS.split(' ')).current_dir(&self.folder);
+        self.controllers = Some(
+            command.stderr(File::create(self.path("controllers.log")).unwrap()).spawn().unwrap(),
+        );
     }
 
     pub(super) fn path(&self, name: &str) -> String {
@@ -123,8 +142,10 @@ impl Cluster {
 
 impl<Etcd> Drop for Cluster<Etcd> {
     fn drop(&mut self) {
-        let _ = self.api_server.kill();
-        let _ = self.api_server.wait();
+        for process in self.controllers.iter_mut().chain([&mut self.api_server]) {
+            let _ = process.kill();
+            let _ = process.wait();
+        }
     }
 }
 

@@ -1,13 +1,14 @@
 //! Compares what the CLI reads from a snapshot with the responses of a real kube-apiserver that wrote the snapshot.
 
 mod cluster;
+mod namespace;
 mod scenes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use self::cluster::{Cluster, has_programs, printed};
+use self::cluster::{Cluster, WITHOUT_CONTROLLERS, has_programs, printed};
 use crate::real::{ours, quorarium};
 
 const DEFINITIONS: &str = include_str!("definitions.yaml");
@@ -28,16 +29,19 @@ const DIFFERENT_WHEN_READ: [(&str, &str); 8] = [
 ];
 
 /// Fields that the API server assigns again when an object is recreated.
-const DIFFERENT_WHEN_RECREATED: [(&str, &str); 13] = [
+const DIFFERENT_WHEN_RECREATED: [(&str, &str); 16] = [
     ("", "/status"),
     ("", "/metadata/uid"),
     ("", "/metadata/managedFields"),
     ("", "/metadata/resourceVersion"),
     ("", "/metadata/creationTimestamp"),
     ("", "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration"),
-    // Another Service may have the address by now.
+    // Another Service may have the address or the ports by now. Those that the owner chose stay: see `namespace`.
     ("Service", "/spec/clusterIP"),
     ("Service", "/spec/clusterIPs"),
+    ("Service", "/spec/ports/0/nodePort"),
+    ("Service", "/spec/ports/1/nodePort"),
+    ("Service", "/spec/healthCheckNodePort"),
     // The generated selector and its labels contain the uid.
     ("Job", "/spec/selector"),
     ("Job", "/metadata/labels/controller-uid"),
@@ -57,8 +61,11 @@ fn objects_equal_the_api_server_s_and_can_be_recovered() {
         return;
     }
     // Without the watch cache, every read decodes what etcd stores.
-    let cluster =
-        Cluster::start("kubernetes", 1, &["--etcd-compaction-interval=0", "--watch-cache=false"]);
+    let cluster = Cluster::start(
+        "kubernetes",
+        1,
+        &["--etcd-compaction-interval=0", "--watch-cache=false", WITHOUT_CONTROLLERS],
+    );
     define(&cluster, DEFINITIONS);
     cluster.kubectl("create -f -", OBJECTS);
     every_object_equals_the_response(&cluster);
@@ -119,7 +126,9 @@ fn a_compacted_object_is_recovered_from_the_wal(cluster: &Cluster) {
     cluster.kubectl(&format!("delete {config_map}"), "");
     cluster.compact();
     let deleted = quorarium(&["objects", &cluster.snapshot("compacted.db"), "--deleted", "--json"]);
-    assert_eq!(printed(deleted), "", "the database no longer has the object");
+    let is_in_free_page =
+        |row: &str| row.contains("\"free_page\":") || row.contains("\"bytes\":null");
+    assert!(printed(deleted).lines().all(is_in_free_page), "the keys no longer have the object");
     let manifest = recover(&cluster.data_directory(), before.keys().next().unwrap());
     cluster.kubectl("apply -f -", &manifest);
     assert_recreated(&before, &get(cluster, config_map, ""));

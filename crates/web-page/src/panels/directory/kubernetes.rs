@@ -13,13 +13,13 @@ use crate::model::directory::Kubernetes;
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, around, slotted, with_code, within};
 use crate::words;
-use web_protocol::decoder::{Overview, SCROLL, Tab};
-use web_protocol::element::{ACTION, Element, GROW};
+use web_protocol::decoder::{OPEN, Overview, SCROLL, Tab};
+use web_protocol::element::{ACTION, Element, GROW, OBJECT};
 use web_protocol::reader::Diagnosis;
 
 /// Draws the Objects or Compare tab, or the decoder's part of the Overview tab.
-pub(super) fn tab(kubernetes: &Rc<Kubernetes>, tab: Tab) -> Html {
-    html! { <Screen key={tab as u8} {tab} kubernetes={kubernetes.clone()} /> }
+pub(super) fn tab(kubernetes: &Rc<Kubernetes>, tab: Tab, object: &str) -> Html {
+    html! { <Screen key={tab as u8} {tab} object={object.to_owned()} kubernetes={kubernetes.clone()} /> }
 }
 
 /// Draws the verdict on files that are intact for etcd, or still being checked.
@@ -46,6 +46,8 @@ pub(super) fn verdict(
 #[derive(Properties, PartialEq)]
 struct Props {
     tab: Tab,
+    /// The key of the object that the address names, or nothing.
+    object: String,
     kubernetes: Rc<Kubernetes>,
 }
 
@@ -55,7 +57,16 @@ fn Screen(props: &Props) -> Html {
     let (tab, kubernetes) = (props.tab, &props.kubernetes);
     let is_new = use_mut_ref(|| true).replace(false);
     if is_new {
-        actions.reader().decode(tab, "", "");
+        actions.reader().decode(tab, "", &"".into());
+    }
+    {
+        let (reader, screen) = (actions.reader().clone(), kubernetes.screen.clone());
+        use_effect_with(props.object.clone(), move |key| {
+            let shown = screen.as_ref().and_then(|it| it.attribute(OBJECT));
+            if !key.is_empty() && shown.is_none_or(|shown| shown.english() != key) {
+                reader.decode(tab, OPEN, &key.into());
+            }
+        });
     }
     {
         let root = root.clone();
@@ -111,17 +122,22 @@ fn send(actions: &Actions, tab: Tab, event: &Event, controls: &str) {
     };
     // Buttons and drop-down lists have a `value` too.
     let control: HtmlInputElement = control.unchecked_into();
-    if let Some(action) = control.get_attribute(ACTION) {
-        actions.reader().decode(tab, &action, &control.value());
-    } else if let Some((name, files)) = control.files().as_ref().and_then(files::selection) {
-        actions.reader().compare(&name, &files);
+    match (control.get_attribute(ACTION), control.files().as_ref().and_then(files::selection)) {
+        (Some(action), None) => actions.reader().decode(tab, &action, &control.value().into()),
+        (Some(action), Some((_, files))) => {
+            actions.reader().decode(tab, &action, &files[0].1);
+            // The user may correct the file, and choose it again.
+            control.set_value("");
+        }
+        (None, Some((name, files))) => actions.reader().compare(&name, &files),
+        (None, None) => {}
     }
 }
 
 fn draw(actions: &Actions, tab: Tab, element: &Element) -> Html {
     let reader = actions.reader().clone();
     let scroll = Callback::from(move |Window { first, rows }| {
-        reader.decode(tab, SCROLL, &format!("{first} {rows}"));
+        reader.decode(tab, SCROLL, &format!("{first} {rows}").into());
     });
     super::element::draw(element, &scroll)
 }

@@ -19,6 +19,7 @@ use yew::prelude::*;
 
 use crate::actions::reader::Boot;
 use crate::actions::{Actions, files, site, use_actions};
+use crate::model::address::Place;
 use crate::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::words;
 use web_protocol::decoder::Tab;
@@ -196,7 +197,7 @@ fn samples(
             "choice",
             word,
             actions.clicking(move |actions| {
-                site::open_sample(actions, format!("{engine}-{state}"), Look::Overview);
+                site::open_sample(actions, format!("{engine}-{state}"), Place::default());
             }),
         )
     };
@@ -209,8 +210,13 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
     let name = vec![within("h2", "", &description.name), within("span", "quiet", kind.html())];
     let offers_boot = directory.diagnosis.as_ref().is_some_and(|it| !it.needs_repair)
         && directory.leading_objects().is_none();
-    let decoded =
-        |tab| directory.kubernetes.as_ref().map(|it| kubernetes::tab(it, tab)).unwrap_or_default();
+    let decoded = |tab| {
+        directory
+            .kubernetes
+            .as_ref()
+            .map(|it| kubernetes::tab(it, tab, &directory.object))
+            .unwrap_or_default()
+    };
     let choose = actions.clicking(|actions| actions.reader().dispatch(ReadingEvent::Choose));
     let all = actions.reader().has_choice().then(|| {
         let all = actions.clicking(|actions| actions.reader().open_folder(""));

@@ -7,8 +7,7 @@ use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions};
-use crate::model::address::Address;
-use crate::model::directory::Look;
+use crate::model::address::{Address, Place};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::featured;
 use crate::model::view_model::ViewModel;
@@ -159,12 +158,12 @@ fn doors() -> Html {
                 words::TO_STORY,
             ),
             door(
-                Address::Sample(words::FLIPPED_SAMPLE.to_owned(), Look::Overview),
+                Address::Sample(words::FLIPPED_SAMPLE.to_owned(), Place::default()),
                 figure("jello", jello),
                 words::TO_DISK,
             ),
             door(
-                Address::Sample(words::KUBERNETES_FOLDER.to_owned(), Look::Overview),
+                Address::Sample(words::KUBERNETES_FOLDER.to_owned(), Place::default()),
                 figure("object", object),
                 words::TO_KUBERNETES,
             ),

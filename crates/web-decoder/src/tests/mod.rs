@@ -1,5 +1,7 @@
 //! Tests the decoder's tabs by pressing their buttons. Files from a real API server are reference data.
 
+mod recovery;
+
 use files::DataFile;
 
 use super::detail::delete_command;
@@ -10,7 +12,8 @@ use web_protocol::decoder::{Overview, Reply, SCROLL, Tab};
 use web_protocol::element::{ACTION, Element};
 
 fn reference_files(name: &str) -> Option<Vec<DataFile>> {
-    let path = reference::data(&format!("reports3/{name}"))?;
+    let path = reference::data("reports3")?.join(name);
+    let path = if path.exists() { path } else { reference::data("reports4")?.join(name) };
     Some(files::archive::read(name, &std::fs::read(path).unwrap()).unwrap())
 }
 
@@ -22,10 +25,6 @@ fn words(element: &Element) -> String {
         format!("{} {}", element.text, inner.join(" "))
     };
     all.split_whitespace().collect::<Vec<_>>().join(" ")
-}
-
-fn attribute<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
-    element.attributes.iter().find(|(other, _)| other == name).map(|(_, value)| value.english())
 }
 
 fn all(element: &Element) -> Vec<&Element> {
@@ -68,7 +67,7 @@ impl User {
         let is_it = |it: &&Element| it.tag == "button" && words(it).starts_with(label);
         let button = all(&self.screen).into_iter().find(is_it);
         let button = button.unwrap_or_else(|| panic!("no button {label}: {}", words(&self.screen)));
-        let action = attribute(button, ACTION).unwrap().to_owned();
+        let action = button.attribute(ACTION).unwrap().english().to_owned();
         self.send(&action, "")
     }
 
@@ -84,7 +83,7 @@ impl User {
 
     fn texts(&self, class: &str) -> Vec<String> {
         let has_class = |it: &&Element| {
-            attribute(it, "class").is_some_and(|all| all.split(' ').any(|one| one == class))
+            it.attribute("class").is_some_and(|all| all.split(' ').any(|one| one == class))
         };
         all(&self.screen).into_iter().filter(has_class).map(words).collect()
     }
