@@ -1,10 +1,13 @@
 // Tests the tabs for Kubernetes data on the sample snapshot, and on copies of it with some bytes replaced.
 
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { check, same, until } from "./harness.mjs";
 import { accessible, onEveryScreen, picture } from "./looks.mjs";
 import { importBytes, saved, verdict } from "./reading.mjs";
+import { referenceData } from "./reference.mjs";
 import { visit } from "./session.mjs";
 
 const SAMPLES = fileURLToPath(new URL("../../www/samples.tgz", import.meta.url));
@@ -218,12 +221,45 @@ async function screens(visitor, screen) {
   await find(page, "deployment storefront/web", "web");
   await page.locator(".edited").first().waitFor();
   await look("object");
+  await page.evaluate(() => (location.hash = "#sample/kubernetes-snapshot/objects/registry/secrets/storefront/newsletter"));
+  await shows(page, ".object h2", "newsletter");
+  await page.locator(".listing button", { hasText: "Recover this namespace" }).dispatchEvent("click");
+  await page.locator(".recovery").waitFor();
+  await look("recovery");
   await compareWith(page, database({ [SECRET]: OTHER_SECRET, "checkout-h6n3c": "checkout-a1b2c" }));
   await verdict(page, "1 object was added, 1 removed and 1 changed.");
   await look("compare");
   await button(page, "card-gateway").click();
   await page.locator(".plus").first().waitFor();
   await look("difference");
+}
+
+async function namespace({ page }) {
+  await page.evaluate(() => (location.hash = "#sample/kubernetes-snapshot/objects"));
+  await page.locator(".facets").getByRole("button", { name: "storefront" }).click();
+  await button(page, "Recover this namespace").click();
+  await shows(page, ".recovery li", "Secret storefront/newsletter");
+  const { name, bytes } = await saved(page, "Download manifests");
+  const kinds = [...bytes.toString().matchAll(/^kind: (.*)/gm)].map(([, kind]) => kind);
+  same([name, kinds[0], kinds.includes("Deployment")], ["recover-storefront.yaml", "Namespace", true], "the download");
+  await shows(page, ".recovery [role=status]", `has ${kinds.length} objects`);
+}
+
+async function keys({ page }) {
+  const folder = referenceData("reports4");
+  const configuration = readFileSync(join(folder, "encryption-config.yaml"));
+  const load = (buffer) => page.locator(".object [type=file]").setInputFiles({ name: "keys.yaml", mimeType: "text/yaml", buffer });
+  await importBytes(page, "encrypted.db.gz", readFileSync(join(folder, "secrets-encrypted.db.gz")));
+  await tab(page, "Objects");
+  await find(page, "secret gateway", "gateway");
+  await load(Buffer.from("kind: Pod"));
+  await page.getByText("keys.yaml: not an EncryptionConfiguration").waitFor();
+  await load(configuration);
+  await button(page, "Reveal").click();
+  await shows(page, ".ln", "example-gateway-1");
+  const stored = JSON.stringify(await page.context().storageState({ indexedDB: true }));
+  const seen = [stored, page.url(), await page.content()].join();
+  check(!/ZXhhbXBsZS1rZXkt|example-key-/.test(seen), "no key is stored, in the address or in the document");
 }
 
 async function addresses({ page }) {
@@ -235,6 +271,12 @@ async function addresses({ page }) {
   await page.waitForURL(/#sample\/kubernetes-snapshot\/keys$/);
   await page.goBack();
   await selected("Objects");
+  await find(page, "deploy storefront/web", "web");
+  await page.waitForURL(/#sample\/kubernetes-snapshot\/objects\/registry\/deployments\/storefront\/web$/);
+  await page.reload();
+  await shows(page, ".object h2", "storefront/web");
+  await page.evaluate(() => (location.hash = "#sample/kubernetes-snapshot/objects/registry/secrets/payments/refunds"));
+  await shows(page, ".object h2", "payments/refunds");
   await page.evaluate(() => (location.hash = "#sample/etcd-healthy/objects"));
   await page.waitForURL(/#sample\/etcd-healthy$/);
   await selected("Overview");
@@ -243,7 +285,9 @@ async function addresses({ page }) {
 export const kubernetes = [
   ...[
     ["a deleted object is found, copied for kubectl apply and downloaded", recovery],
-    ["each tab has an address, and deleted objects come first", addresses],
+    ["a namespace is recovered as one download", namespace],
+    ["an EncryptionConfiguration decrypts a Secret, and its keys stay in the worker", keys],
+    ["each tab and object has an address, and deleted objects come first", addresses],
     ["a Secret is in the document only while it is revealed", secrets],
     ["Keys and Pages mask a Secret until it is revealed", storedBytes],
     ["two revisions of one file are compared", revisions],

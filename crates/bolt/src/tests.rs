@@ -619,7 +619,7 @@ proptest! {
             settle(commit, &mut db, &mut disk).unwrap();
         }
         let (file, mut found) = (db.file(), Vec::new());
-        file.unused().each_pair(&mut |at, key, value| found.push((at, (key.to_vec(), value.to_vec()))));
+        file.unused().each_pair(|at, key, value| found.push((at, (key.to_vec(), value.to_vec()))));
         prop_assert!(!found.is_empty(), "the last commit freed a leaf");
         for (at, pair) in found {
             prop_assert!(written.contains(&pair), "page {}", at.page);

@@ -62,7 +62,7 @@ impl Unused {
     }
 
     /// Visits every key and value that is still complete in a freed leaf, in file order.
-    pub fn each_pair(&self, take: &mut dyn FnMut(FreedPair, &[u8], &[u8])) {
+    pub fn each_pair(&self, mut take: impl FnMut(FreedPair, &[u8], &[u8])) {
         let leaves = self.runs.iter().cloned().flatten().filter_map(|id| self.file.freed_leaf(id));
         for leaf in leaves {
             // Damaged elements can overlap, and would multiply the work.

@@ -163,7 +163,7 @@ fn document(output: &mut Output, version: &Version, step: Step) -> Result<(), Fa
     match step.object {
         Some(Ok(object)) => return Format::Yaml.print(output, &object.without_managed_fields()),
         Some(Err(error)) => {
-            warn(format_args!("revision {revision}: {}", encryption::explain(&error)))
+            warn(format_args!("revision {revision}: {}", encryption::explain(&error)));
         }
         None => {}
     }

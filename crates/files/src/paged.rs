@@ -6,7 +6,7 @@
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use ordered::Map;
 use phrase::{Phrase, Say};
 
@@ -100,6 +100,8 @@ struct Inner {
     len: u64,
     young: Map<u64, Bytes>,
     old: Map<u64, Bytes>,
+    /// Evicted chunks. Reading into one saves allocating and clearing a new one.
+    spare: Vec<BytesMut>,
     /// Chunks in each generation.
     half_pieces: usize,
     /// The first read that failed.
@@ -112,7 +114,7 @@ impl Paged {
         let len = source.len();
         let (source, young, old) = (Box::new(source), Map::new(), Map::new());
         let (half_pieces, problem) = (HALF_PIECES, None);
-        let inner = Inner { source, len, young, old, half_pieces, problem };
+        let inner = Inner { source, len, young, old, spare: Vec::new(), half_pieces, problem };
         Paged { len, inner: Arc::new(Mutex::new(inner)) }
     }
 
@@ -195,7 +197,9 @@ impl Inner {
             None => self.read(number)?,
         };
         if self.young.len() >= self.half_pieces {
-            self.old = std::mem::take(&mut self.young);
+            let evicted = std::mem::replace(&mut self.old, std::mem::take(&mut self.young));
+            self.spare =
+                evicted.into_iter().filter_map(|(_, piece)| piece.try_into_mut().ok()).collect();
         }
         self.young.insert(number, piece.clone());
         Ok(piece)
@@ -204,7 +208,8 @@ impl Inner {
     fn read(&mut self, number: u64) -> Result<Bytes, ReadError> {
         let offset = number * PIECE_BYTES;
         let len = self.len.checked_sub(offset).ok_or(ReadError::PastEnd)?.min(PIECE_BYTES);
-        let mut bytes = vec![0; to_usize(len)];
+        let mut bytes = self.spare.pop().unwrap_or_default();
+        bytes.resize(to_usize(len), 0);
         let read = self.source.read_at(offset, &mut bytes);
         let read =
             read.map_err(|detail| ReadError::Unreadable(format!("offset {offset}: {detail}")));

@@ -1,7 +1,7 @@
 //! The selected object of the Objects tab: one version as YAML, and the ways to get it back.
 
 use etcd_datadir::{History, Origin, StateError, Version};
-use kubernetes::decode::{DecodeError, KeyProblem};
+use kubernetes::decode::DecodeError;
 use kubernetes::recovery::Manifest;
 use kubernetes::store::{Id, Source};
 use kubernetes::{Keyring, Object, to_yaml};
@@ -89,7 +89,7 @@ impl Decoded {
         let why = if let DecodeError::NotDecrypted(_, problem) = error {
             say!("It was not decrypted: {problem}.")
         } else if key.is_kms() {
-            say!("It was not decrypted: {}.", KeyProblem::Kms)
+            say!("Only the KMS can decrypt it.")
         } else {
             say!(
                 "To decrypt it, load the API server's EncryptionConfiguration. The keys are not saved."

@@ -10,7 +10,7 @@
 //! | module | contents |
 //! |---|---|
 //! | [`session`] | the open files, and the dispatch of the user's actions |
-//! | `snapshot` | the objects of one file, and their versions |
+//! | `snapshot`, `memory` | the objects of one file with their versions, and its copy in memory |
 //! | `overview`, `space`, `findings`, `secrets` | the Overview tab |
 //! | `objects`, `detail`, `versions` | the Objects tab: the list, the selected object, its history |
 //! | `filter`, `facets` | which objects that tab lists |
@@ -29,6 +29,7 @@ mod filter;
 mod findings;
 mod lines;
 mod markup;
+mod memory;
 mod objects;
 mod overview;
 mod recovery;

@@ -12,7 +12,7 @@ use super::findings::undecodable_keys;
 use super::markup::shortened;
 use super::objects::Objects;
 use super::overview::overview;
-use super::snapshot::{Digest, Snapshot};
+use super::snapshot::{Role, Snapshot};
 use web_protocol::decoder::{OPEN, Reply, SCROLL, Tab};
 
 /// What a button or an input does. `None` stands for all clusters, kinds or namespaces.
@@ -113,7 +113,7 @@ impl Session {
         files: Vec<DataFile>,
         progress: &dyn Fn(u32),
     ) -> (Option<Session>, Reply) {
-        let snapshot = match Snapshot::open(name, files, Digest::Ignored, progress) {
+        let snapshot = match Snapshot::open(name, files, Role::Open, progress) {
             Ok(snapshot) => snapshot,
             Err(why) => return (None, Reply::Failed(why)),
         };
@@ -137,7 +137,7 @@ impl Session {
     ) -> Reply {
         // Free the previous file before the next is read.
         self.comparison = None;
-        let other = files.and_then(|files| Snapshot::open(name, files, Digest::Checked, progress));
+        let other = files.and_then(|files| Snapshot::open(name, files, Role::Second, progress));
         let compared = other.and_then(|other| Comparison::of_files(&self.snapshot, other));
         self.comparison = Some(compared.map_err(|why| say!("{name}: {why}")));
         self.act_on_comparison(&Action::Show, "")

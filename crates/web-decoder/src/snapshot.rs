@@ -8,12 +8,10 @@ use kubernetes::Keyring;
 use kubernetes::store::{Catalog, Checks, Content, Deleted, KindLabels, Listed, Source, Types};
 use phrase::{Phrase, Say as _};
 
+use super::memory::in_memory;
+
 /// Receives an estimate of the work done, in percent.
 pub(super) type Progress<'a> = &'a dyn Fn(u32);
-
-/// A database up to this size is copied into memory. It is walked four times, and a browser reads only about 100 MB/s.
-const IN_MEMORY_BYTES_MAX: u64 = 600_000_000;
-const COPY_STEP_BYTES: u64 = 8 << 20;
 
 /// An open file.
 pub(super) struct Snapshot {
@@ -40,12 +38,23 @@ pub(super) struct Snapshot {
     pub(super) keyring: Keyring,
 }
 
-/// Whether a snapshot file is rejected if the SHA-256 at its end does not match.
+/// Why a file is read.
 #[derive(Clone, Copy)]
-pub(super) enum Digest {
-    Checked,
-    /// For the open file, whose damage the reader reports.
-    Ignored,
+pub(super) enum Role {
+    /// The user has opened it. A wrong SHA-256 at its end is ignored, because the reader reports that.
+    Open,
+    /// It is compared with the open file.
+    Second,
+}
+
+impl Role {
+    /// Both files and their catalogs must fit in WebAssembly's 4 GiB. etcd's default quota is 2 GiB.
+    fn in_memory_bytes_max(self) -> u64 {
+        match self {
+            Role::Open => 2_400_000_000,
+            Role::Second => 600_000_000,
+        }
+    }
 }
 
 /// The pages of a database file.
@@ -74,13 +83,18 @@ impl Snapshot {
     pub(super) fn open(
         name: &str,
         files: Vec<DataFile>,
-        digest: Digest,
+        role: Role,
         progress: Progress<'_>,
     ) -> Result<Snapshot, Phrase> {
         let found = DataDir::from_files(files).map_err(|error| error.say())?;
-        let mut files: Vec<DataFile> =
-            found.files().iter().map(|file| in_memory(file, &found, progress)).collect();
-        if let (Digest::Ignored, [file], Ok(backend)) = (digest, &mut files[..], found.backend()) {
+        let copied = |file: &DataFile| {
+            let is_backend = found.kind() != Kind::Etcd || is_database(&file.path);
+            let fits = is_backend && file.len() <= role.in_memory_bytes_max();
+            let copy = fits.then(|| in_memory(file, &|percent| progress(percent / 2)));
+            copy.flatten().unwrap_or_else(|| file.clone())
+        };
+        let mut files: Vec<DataFile> = found.files().iter().map(copied).collect();
+        if let (Role::Open, [file], Ok(backend)) = (role, &mut files[..], found.backend()) {
             *file = file.until(backend.file().len());
         }
         let directory = DataDir::from_files(files.clone()).map_err(|error| error.say())?;
@@ -189,23 +203,6 @@ impl Row {
     pub(super) fn is_secret(&self) -> bool {
         self.listed.id.is_secret()
     }
-}
-
-/// Copies a database into memory. A file that is too large or cannot be read stays where it is.
-fn in_memory(file: &DataFile, directory: &DataDir, progress: Progress<'_>) -> DataFile {
-    let is_backend = directory.kind() != Kind::Etcd || is_database(&file.path);
-    let copy = || {
-        let (mut bytes, len) = (Vec::new(), file.len());
-        bytes.try_reserve_exact(usize::try_from(len).ok()?).ok()?;
-        while (bytes.len() as u64) < len {
-            let at = bytes.len() as u64;
-            progress(u32::try_from(at * 50 / len).ok()?);
-            bytes.extend_from_slice(&file.range(at, COPY_STEP_BYTES.min(len - at)).ok()?);
-        }
-        Some(DataFile::new(file.path.clone(), bytes, len))
-    };
-    let is_wanted = is_backend && file.kept().is_none() && file.len() <= IN_MEMORY_BYTES_MAX;
-    is_wanted.then(copy).flatten().unwrap_or_else(|| file.clone())
 }
 
 fn pages(directory: &DataDir, history: &History) -> Option<Pages> {

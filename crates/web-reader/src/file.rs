@@ -12,8 +12,10 @@ thread_local! {
     static FILES: RefCell<Vec<File>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The read-ahead size for sequential reads. One read costs about as much as copying this many bytes.
+/// The first read-ahead size for sequential reads. One read costs about as much as copying this many bytes.
 const AHEAD_BYTES: u64 = 1 << 20;
+/// The read-ahead doubles up to this size. Chromium reads such blocks more than twice as fast.
+const AHEAD_BYTES_MAX: u64 = 16 << 20;
 
 const SHORTER: &str = "the file has become shorter";
 
@@ -49,6 +51,13 @@ impl BrowserFile {
         held.is_some()
     }
 
+    /// Each open file keeps its buffer, so a large buffer is at most 1% of the file.
+    fn ahead_bytes(&self, offset: u64) -> u64 {
+        let held = self.block.len() as u64;
+        let wanted = if offset == self.block_at + held { 2 * held } else { 0 };
+        wanted.min(self.len / 100 / AHEAD_BYTES * AHEAD_BYTES).clamp(AHEAD_BYTES, AHEAD_BYTES_MAX)
+    }
+
     fn slice(&self, from: u64, to: u64) -> Result<Uint8Array, JsValue> {
         let blob = FILES.with_borrow(|files| {
             files[self.number].slice_with_f64_and_f64(number(from), number(to))
@@ -70,7 +79,7 @@ impl PageSource for BrowserFile {
         let said = |error: JsValue| format!("{error:?}");
         let end = offset + into.len() as u64;
         if offset == self.next && offset + AHEAD_BYTES > end {
-            let ahead = (offset + AHEAD_BYTES).min(self.len);
+            let ahead = (offset + self.ahead_bytes(offset)).min(self.len);
             (self.block, self.block_at) =
                 (self.slice(offset, ahead).map_err(said)?.to_vec(), offset);
             self.next = ahead;

@@ -105,7 +105,7 @@ impl Printer<'_> {
                 ));
             }
             Origin::Log(_) if self.arguments.deleted => {
-                warn(format_args!("{key}: recovered from {origin}"))
+                warn(format_args!("{key}: recovered from {origin}"));
             }
             Origin::Log(_) | Origin::Database => {}
         }

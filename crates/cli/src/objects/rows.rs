@@ -1,7 +1,7 @@
 //! Prints one line per object: a table, names, or JSON. No line has an object's contents.
 
 use etcd_datadir::{Origin, StateError, Version};
-use kubernetes::decode::{DecodeError, check, decode_metadata};
+use kubernetes::decode::{DecodeError, checked_metadata};
 use kubernetes::store::{KindLabels, Listed};
 use kubernetes::{Keyring, Object};
 use serde::Serialize;
@@ -108,8 +108,7 @@ fn rows(selection: &Selection) -> Result<Vec<Row<'_>>, StateError> {
 /// Checks a whole value, and decodes its metadata.
 fn head(version: &Version, keyring: &Keyring) -> Result<Object, DecodeError> {
     let value = keyring.decrypt(&version.key, version.value.as_deref().unwrap_or_default())?;
-    check(&value)?;
-    decode_metadata(&value)
+    checked_metadata(&value)
 }
 
 impl<'a> Row<'a> {

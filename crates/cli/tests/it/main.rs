@@ -17,6 +17,7 @@ mod json_fields;
 mod kubernetes;
 #[cfg(target_os = "linux")]
 mod kubernetes_api_server;
+mod kubernetes_deletions;
 mod kubernetes_recovery;
 mod lab;
 mod long_recordings;

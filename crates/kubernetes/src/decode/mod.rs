@@ -141,6 +141,14 @@ pub fn check(value: &[u8]) -> Result<String, DecodeError> {
     })
 }
 
+/// Like [`check`] followed by [`decode_metadata`], but parses JSON and CBOR only once.
+pub fn checked_metadata(value: &[u8]) -> Result<Object, DecodeError> {
+    if let Encoded::Protobuf(envelope) = Encoded::of(value)? {
+        protobuf::check(&envelope)?;
+    }
+    decode_metadata(value)
+}
+
 /// Returns whether a value may be an object. It looks for a marker and parses nothing.
 pub(crate) fn may_be_object(value: &[u8]) -> bool {
     let is_document = value.starts_with(b"{") || value.starts_with(b"\xd9\xd9\xf7");

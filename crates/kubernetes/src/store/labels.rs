@@ -79,7 +79,7 @@ fn requirement(text: &str) -> Option<(String, Test)> {
         .iter()
         .find_map(|it| Some((*it, rest.strip_prefix(it)?.trim())))?;
     let set = || values(operand.strip_prefix('(')?.strip_suffix(')')?);
-    let test = match (negated, operator) {
+    let check = match (negated, operator) {
         (None, "") if operand.is_empty() => Test::Exists,
         (Some(_), "") if operand.is_empty() => Test::Absent,
         (None, "==" | "=") => Test::In(values(operand)?),
@@ -90,7 +90,7 @@ fn requirement(text: &str) -> Option<(String, Test)> {
         (None, "notin") => Test::NotIn(set()?),
         _ => return None,
     };
-    (!key.is_empty()).then(|| (key.into(), test))
+    (!key.is_empty()).then(|| (key.into(), check))
 }
 
 fn values(list: &str) -> Option<Vec<String>> {

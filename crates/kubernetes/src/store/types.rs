@@ -108,7 +108,7 @@ impl Types {
     ) -> Types {
         let in_file = in_file.map(|(cluster, resource)| {
             let is_built_in = resource.is_built_in();
-            let rank = if is_built_in { 0 } else { 1 };
+            let rank = u8::from(!is_built_in);
             let definition = definitions.get(cluster, resource).cloned().unwrap_or_default();
             Type { is_in_file: true, ..Type::new(resource.clone(), is_built_in, rank, definition) }
         });

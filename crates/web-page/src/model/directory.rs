@@ -318,7 +318,7 @@ impl Directory {
                     (tab, self.look),
                     (Tab::Objects, Look::Objects) | (Tab::Compare, Look::Compare)
                 ) {
-                    self.object = element.attribute(OBJECT).map_or("", Phrase::english).to_owned();
+                    self.object = element.attribute(OBJECT).map_or("", Phrase::english).into();
                     kubernetes.screen = Some(Rc::new(*element));
                 }
             }

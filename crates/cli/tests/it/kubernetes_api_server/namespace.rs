@@ -88,7 +88,7 @@ fn assert_works(cluster: &Cluster, before: &Objects) {
     let pods = kubectl(cluster, "get pods -o name", "");
     assert!(pods.lines().count() == 5 && !pods.contains("migrate"), "{pods}");
     let after = get(cluster, &format!("{TYPES} -n teashop"), "");
-    assert_eq!(Vec::from_iter(after.keys()), Vec::from_iter(before.keys()));
+    assert_eq!(after.keys().collect::<Vec<_>>(), before.keys().collect::<Vec<_>>());
     for (kind, name, field) in [
         ("Secret", "database", "/data"),
         ("ConfigMap", "large", "/data"),

@@ -81,7 +81,7 @@ impl FreePages {
 
     /// Visits the complete rows, in any order and perhaps repeatedly. Most are copies of rows that the database has.
     pub fn each(&self, visit: &mut dyn FnMut(Stored<'_>, FreedPair)) {
-        self.unused.each_pair(&mut |place, name, record| {
+        self.unused.each_pair(|place, name, record| {
             let (Some(at), Some(row)) = (Revision::from_bytes(name), Row::read(record)) else {
                 return;
             };
