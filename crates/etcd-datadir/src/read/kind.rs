@@ -92,7 +92,7 @@ pub(crate) fn recognise(files: &[DataFile]) -> Result<DetectedInput, DataDirErro
     }
     let databases: Vec<&DataFile> = files.iter().filter(|file| has_database(file)).collect();
     let only = match (gardener::newest_full(files), &databases[..]) {
-        // An older snapshot must not stand in for a newer one that cannot be read.
+        // An older snapshot must not replace a newer one that cannot be read.
         (Some(full), _) if !has_database(full) => return Err(unreadable_full(full)),
         (_, []) => return Err(nothing_in(files)),
         (_, [only]) => *only,

@@ -13,7 +13,7 @@ pub(super) struct Subject<'a> {
     pub(super) json: &'a Value,
 }
 
-/// Who creates an object.
+/// The creator of an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Creator {
     User,
@@ -96,7 +96,7 @@ pub(super) fn service_account(subject: &Subject<'_>) -> Creator {
     )
 }
 
-/// Returns whether a name is that of a token Secret which Kubernetes 1.23 or earlier generated for an account.
+/// Returns whether a name belongs to a token Secret that Kubernetes 1.23 or earlier generated for an account.
 pub(super) fn is_token_of(account: &str, name: &str) -> bool {
     let suffix = name.strip_prefix(account).and_then(|rest| rest.strip_prefix("-token-"));
     // Generated suffixes have no vowels.

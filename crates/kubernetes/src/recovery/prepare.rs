@@ -127,7 +127,7 @@ pub(super) fn pod(draft: &mut Draft) {
     remove_token_volumes(draft);
 }
 
-/// Admission adds a volume for the account's token. That of an old Pod names a Secret that no longer exists.
+/// Admission adds a volume for the account's token. In an old Pod, it names a Secret that no longer exists.
 fn remove_token_volumes(draft: &mut Draft) {
     let account = text(&draft.json["spec"]["serviceAccountName"]).to_owned();
     let keeps = |item: &Value| !is_token_of(&account, text(&item["name"]));

@@ -13,7 +13,7 @@ use crate::store::Resource;
 pub(super) struct Rule {
     group: &'static str,
     kind: &'static str,
-    /// Who creates such an object. Only what a user creates is recovered, unless it is selected by type or name.
+    /// Finds the creator of an object. Only what a user creates is recovered, unless it is selected by type or name.
     pub(super) creator: fn(&Subject<'_>) -> Creator,
     /// For work that runs once: whether it has ended.
     pub(super) is_finished: Option<fn(&serde_json::Value) -> bool>,

@@ -51,7 +51,7 @@ const SHORT_NAMES: [(&str, &str); 31] = [
 /// The short names of the built-in types in the category `all`, and the one type that has none.
 const ALL: [&str; 10] = ["po", "rc", "svc", "ds", "deploy", "rs", "sts", "hpa", "cj", "jobs"];
 
-/// The types that a name can select: the built-in types, and those of a file.
+/// The types that a name can select: the built-in types, and the types in a file.
 #[derive(Debug, Clone, Default)]
 pub struct Types {
     /// In the order of precedence.

@@ -67,7 +67,7 @@ fn keyring_never_takes_noise_for_a_decrypted_object() {
         [("aescbc", SECRET), ("aesgcm", SECRET), ("secretbox", &("A".repeat(43) + "="))]
     {
         let keyring = Keyring::parse(yaml(provider, secret).as_bytes()).unwrap();
-        // One CBC value in 256 has valid padding by chance.
+        // One random CBC value in 256 has valid padding.
         for number in 0..20_000u32 {
             let noise = number.to_le_bytes().repeat(if number < 50 { number as usize } else { 12 });
             let value = [format!("k8s:enc:{provider}:v1:one:").as_bytes(), &noise].concat();
