@@ -184,8 +184,12 @@ pub(super) fn remarks(table: &Table) -> Vec<Phrase> {
         let status = table.world.status(machine.node());
         // Revisions matter only to a watch.
         let revision = status.as_ref().filter(|_| !watches.is_empty());
-        let revision = revision.map(|status| say!("server" => "revision {0}", status.revision));
         let own = watches.iter().filter(|watch| watch.node == machine.node());
+        // A phone has no room for the long form beside a watch.
+        let revision = revision.map(|status| match own.clone().next() {
+            Some(_) => say!("server" => "rev {0}", status.revision),
+            None => say!("server" => "revision {0}", status.revision),
+        });
         let needs = own.map(|watch| say!("server" => "watch needs {0}", watch.next_revision));
         let is_leaderless =
             status.is_some_and(|status| status.leader.is_none()) && !table.world.has_connections();
