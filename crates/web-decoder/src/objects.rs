@@ -298,7 +298,7 @@ fn mark(snapshot: &Snapshot, row: &Row) -> Option<Element> {
             badge("quiet", say!("deleted, in the WAL"))
         }
         None if matches!(row.listed.source, Some(Source::Free(_))) => {
-            badge("quiet", say!("deleted, in a free page"))
+            badge("quiet", say!("in a free page"))
         }
         None | Some(Content::Deleted) => badge("quiet", say!("object" => "deleted")),
         Some(Content::Undecodable) => badge("broken", say!("cannot be decoded")),

@@ -75,7 +75,7 @@ impl NamespaceRecovery {
     fn candidates(&self, snapshot: &Snapshot) -> Vec<Listed> {
         let is_taken = |listed: &&Listed| match listed.deletion {
             Some(_) => self.takes_deleted,
-            None => !self.takes_deleted || snapshot.deleted.is_doomed(listed),
+            None => !self.takes_deleted || snapshot.deleted.affects(listed),
         };
         let all = snapshot.rows.iter().map(|row| &row.listed);
         let own = all.filter(|it| it.cluster == self.cluster && it.id.home() == self.namespace);
@@ -94,8 +94,9 @@ impl NamespaceRecovery {
         }
         let file = (&snapshot.catalog, &snapshot.history, &snapshot.keyring);
         let unreadable = |error: StateError| error.say();
-        let recovery =
-            Recovery::plan(file, objects, &|_| false, &mut manifests.notes).map_err(unreadable)?;
+        let deleted = self.takes_deleted.then_some(&snapshot.deleted);
+        let recovery = Recovery::plan(file, deleted, objects, &|_| false, &mut manifests.notes)
+            .map_err(unreadable)?;
         for listed in recovery.objects() {
             manifests.add(&recovery, listed).map_err(unreadable)?;
             if manifests.yaml.len() > DOWNLOAD_BYTES_MAX {

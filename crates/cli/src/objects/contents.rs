@@ -32,8 +32,23 @@ pub(super) fn print(
     }
     let file = (&selection.catalog, &selection.history, &selection.keyring);
     let is_demanded = |id: &_| selection.is_demanded(id);
-    let recovery = Recovery::plan(file, selection.objects.clone(), &is_demanded, notes);
+    let recovery = Recovery::plan(
+        file,
+        selection.deleted.as_ref(),
+        selection.objects.clone(),
+        &is_demanded,
+        notes,
+    );
     let recovery = recovery.map_err(|error| arguments.unreadable(&error))?;
+    if recovery.objects().is_empty() {
+        let compacted = selection.history.compact_revision();
+        warn(match compacted {
+            1.. if arguments.deleted => format!(
+                "nothing to recover; what was deleted up to revision {compacted} may be only in an older backup"
+            ),
+            _ => "nothing to recover".into(),
+        });
+    }
     printer.print(output, recovery.objects(), notes, &mut |listed, notes| {
         if listed.id.is_secret() && listed.source.is_some() && !shows_secrets {
             return Ok(Err("select a Secret by name, or pass --show-secrets".into()));

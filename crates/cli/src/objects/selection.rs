@@ -19,6 +19,8 @@ pub(super) struct Selection {
     pub(super) history: History,
     pub(super) catalog: Catalog,
     pub(super) keyring: Keyring,
+    /// With `--deleted`.
+    pub(super) deleted: Option<Deleted>,
     /// Sorted by kind, namespace and name.
     pub(super) objects: Vec<Listed>,
     /// Whether they belong to several clusters.
@@ -44,8 +46,8 @@ impl Selection {
         let deleted = deleted.transpose().map_err(unreadable)?;
         let (objects, requests) = Default::default();
         let mut selection =
-            Selection { history, catalog, keyring, objects, is_mixed: false, requests };
-        selection.objects = selection.candidates(deleted.as_ref(), arguments);
+            Selection { history, catalog, keyring, deleted, objects, is_mixed: false, requests };
+        selection.objects = selection.candidates(arguments);
         selection.keep_cluster(arguments)?;
         if !written.is_empty() {
             let file = (&selection.catalog, &selection.history, &selection.keyring);
@@ -57,8 +59,8 @@ impl Selection {
         if let Some(labels) = &arguments.selector {
             selection.keep_labelled(labels, &mut notes).map_err(unreadable)?;
         }
-        if let Some((deleted, since)) = deleted.zip(selection.since(arguments)) {
-            keep_accident(&mut selection.objects, &deleted, since, &mut notes);
+        if let Some((deleted, since)) = selection.deleted.as_ref().zip(selection.since(arguments)) {
+            keep_accident(&mut selection.objects, deleted, since, &mut notes);
         }
         selection.check_clusters(arguments)?;
         selection.objects.sort_by(|one, other| one.id.cmp(&other.id));
@@ -76,11 +78,11 @@ impl Selection {
         self.requests.iter().filter(is_specific).any(|request| request.matches(id, None))
     }
 
-    fn candidates(&self, deleted: Option<&Deleted>, arguments: &Arguments) -> Vec<Listed> {
+    fn candidates(&self, arguments: &Arguments) -> Vec<Listed> {
         let live = self.catalog.live(arguments.rev);
-        let Some(deleted) = deleted else { return live.collect() };
-        let doomed = live.filter(|listed| arguments.for_apply && deleted.is_doomed(listed));
-        deleted.objects.iter().cloned().chain(doomed).collect()
+        let Some(deleted) = &self.deleted else { return live.collect() };
+        let affected = live.filter(|listed| arguments.for_apply && deleted.affects(listed));
+        deleted.objects.iter().cloned().chain(affected).collect()
     }
 
     fn keep_cluster(&mut self, arguments: &Arguments) -> Result<(), Failure> {
@@ -112,7 +114,7 @@ impl Selection {
         let place =
             namespace.map_or(String::new(), |namespace| format!(" in namespace {namespace:?}"));
         Err(arguments.fails(&if arguments.deleted {
-            format!("no deleted {kind} {name:?} found{place}; omit --deleted if it still exists, or try an older backup")
+            format!("no deleted {kind} {name:?} found{place}; omit --deleted if it exists, use `history` if it was created again, or try an older backup")
         } else {
             format!("{kind} {name:?} not found{place}; if it was deleted, add --deleted")
         }))

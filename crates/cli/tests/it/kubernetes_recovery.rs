@@ -64,13 +64,13 @@ fn recovery_of_a_namespace_is_ordered_and_lacks_finished_and_generated_objects()
     if !has_samples() {
         return;
     }
-    let expected = "Namespace shop, LimitRange limits, NetworkPolicy deny, Role reader, ServiceAccount deployer, \
+    let expected = "Namespace shop, NetworkPolicy deny, Role reader, ServiceAccount deployer, \
         RoleBinding reader, Secret database, Secret deployer-token, ConfigMap settings, PersistentVolumeClaim data-db-0, \
-        Service db, Service web, CronJob report, Deployment web, HorizontalPodAutoscaler web, Ingress web, \
+        Service db, Service web, LimitRange limits, CronJob report, Deployment web, HorizontalPodAutoscaler web, Ingress web, \
         PodDisruptionBudget web, StatefulSet db, Cache main";
     assert_eq!(names("shop.db.gz -n shop --for-apply --show-secrets").join(", "), expected);
     let whole = "objects shop.db.gz -n shop --for-apply";
-    assert_says(whole, "left out: Job shop/migrate, Pod shop/migrate-ctb2g: finished");
+    assert_says(whole, "left out: Pod shop/migrate-ctb2g, Job shop/migrate: finished");
     assert_says(whole, "missing: Secret shop/database, Secret shop/deployer-token");
     assert_eq!(run(whole).unwrap().status.code(), Some(1));
     assert_eq!(names("shop.db.gz jobs -n shop --for-apply"), ["Job migrate"]);

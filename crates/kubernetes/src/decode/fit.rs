@@ -14,7 +14,7 @@ pub(crate) struct Misfits {
     pub(crate) foreign: Vec<String>,
 }
 
-/// Removes the fields that the API server would reject.
+/// Removes the fields that the API server would reject, and writes an empty list as `[]`.
 pub(crate) fn fit(object: &mut Value, kind: &Message) -> Misfits {
     let mut found = Misfits::default();
     found.visit(object, kind, "");
@@ -34,6 +34,10 @@ impl Misfits {
             if name.starts_with('#') || field.is_some_and(|field| field.is_removed) {
                 self.removed.extend((!is_empty(value)).then_some(path));
                 return false;
+            }
+            // kubectl takes `null` for a missing field, and rejects the whole file if the field is required.
+            if value.is_null() && field.is_some_and(|field| field.shape == Shape::List) {
+                *value = Value::Array(Vec::new());
             }
             match field.map(|field| (field.of, field.shape)) {
                 None => self.foreign.push(path),

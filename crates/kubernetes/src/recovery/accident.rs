@@ -1,9 +1,9 @@
 //! Selects what one accident deleted, so that a recovery does not bring back what was deleted on purpose before it.
 
-use phrase::say;
+use phrase::{Phrase, say};
 
 use super::notes::{Notes, Topic};
-use crate::store::{Deleted, Listed};
+use crate::store::{Deleted, Deletion, Listed, NamespaceDeletion};
 
 /// The revision after which an object must have been deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,40 +21,53 @@ pub fn keep_accident(
     since: Since,
     notes: &mut Notes,
 ) {
-    objects.retain(|Listed { cluster, id, deletion, .. }| {
-        let Some(deletion) = deletion else {
-            if id.is_namespace() {
-                notes.add(Topic::ToDo, id, say!("still terminating; wait until it is gone before you apply the file"));
-            }
-            return true;
-        };
-        let namespace = deleted.of_namespace(cluster, id.home());
-        let revision = match (since, namespace.map(|it| it.start)) {
-            (Since::Revision(revision), _) => revision,
-            (Since::NamespaceDeletion, Some(Some(start))) => start - 1,
-            (Since::NamespaceDeletion, None) => return true,
-            (Since::NamespaceDeletion, Some(None)) => {
-                let doubt = say!(
-                    "the files do not show when the deletion of the namespace began; check that nothing here was \
-                     deleted on purpose"
-                );
-                notes.add(Topic::ToDo, id, doubt);
-                return true;
-            }
-        };
-        if *deletion.within.start() > revision {
-            return true;
+    objects.retain(|listed| {
+        let (id, namespace) = (&listed.id, deleted.of_namespace(&listed.cluster, listed.id.home()));
+        if id.is_namespace() && namespace.is_some_and(|it| !it.is_complete) {
+            let gap = say!("a compaction has removed part of its deletion, so objects may be missing without a note");
+            notes.add(Topic::ToDo, id, gap);
         }
-        let why = match since {
-            _ if *deletion.within.end() > revision => {
-                say!("the files do not show whether the deletion came after revision {revision}")
-            }
-            Since::Revision(_) => say!("deleted at revision {revision} or earlier"),
-            Since::NamespaceDeletion => {
-                say!("deleted before the namespace, whose deletion began at revision {}", revision + 1)
-            }
+        let revision = match since {
+            Since::Revision(revision) => Some(revision),
+            Since::NamespaceDeletion => namespace.and_then(|it| it.start).map(|start| start - 1),
         };
-        notes.add(Topic::LeftOut, id, why);
-        false
+        let Some(deletion) = &listed.deletion else {
+            return deleted.is_doomed(listed) || deleted.replaced_at(listed) > revision;
+        };
+        if let Some(why) = revision.and_then(|revision| why_earlier(deletion, revision, since)) {
+            notes.add(Topic::LeftOut, id, why);
+            return false;
+        }
+        let doubt = namespace.filter(|_| since == Since::NamespaceDeletion).and_then(doubt);
+        doubt.into_iter().for_each(|doubt| notes.add(Topic::ToDo, id, doubt));
+        true
     });
+}
+
+fn why_earlier(deletion: &Deletion, revision: i64, since: Since) -> Option<Phrase> {
+    Some(match since {
+        _ if *deletion.within.start() > revision => return None,
+        _ if *deletion.within.end() > revision => {
+            say!("the files do not show whether the deletion came after revision {revision}")
+        }
+        Since::Revision(_) => say!("deleted at revision {revision} or earlier"),
+        Since::NamespaceDeletion => {
+            say!("deleted before the namespace, whose deletion began at revision {}", revision + 1)
+        }
+    })
+}
+
+/// Returns why the deletion of a Namespace may not be what deleted an object.
+fn doubt(namespace: NamespaceDeletion) -> Option<Phrase> {
+    if namespace.start.is_none() {
+        Some(say!(
+            "the files do not show when the deletion of the namespace began; check that nothing here was deleted on purpose"
+        ))
+    } else if namespace.is_recreated {
+        Some(say!(
+            "the namespace was created again; check that nothing here was deleted on purpose since then"
+        ))
+    } else {
+        None
+    }
 }

@@ -19,6 +19,8 @@ pub(super) enum Creator {
     User,
     /// Kubernetes itself, in every cluster or namespace.
     Cluster,
+    /// Without a value, only the kind and name can tell.
+    UsuallyCluster,
     /// The controller of another object, provided that this object is recovered or still exists.
     Controller {
         kind: String,
@@ -56,7 +58,17 @@ pub(super) fn owner(subject: &Subject<'_>) -> Creator {
 }
 
 pub(super) fn nearly_always_a_controller(subject: &Subject<'_>) -> Creator {
-    subject.cluster_if(subject.json.is_null())
+    if subject.json.is_null() { Creator::UsuallyCluster } else { owner(subject) }
+}
+
+/// The slices of Kubernetes' own controllers would bring back old addresses.
+pub(super) fn endpoint_slice(subject: &Subject<'_>) -> Creator {
+    let manager = subject.metadata("labels", "endpointslice.kubernetes.io/managed-by");
+    if manager.ends_with("-controller.k8s.io") {
+        Creator::Cluster
+    } else {
+        nearly_always_a_controller(subject)
+    }
 }
 
 /// The API server writes these defaults at each start, unless a user has turned that off.
@@ -83,6 +95,9 @@ pub(super) fn priority_class(subject: &Subject<'_>) -> Creator {
 /// The account `default` is recovered only if someone has configured it.
 pub(super) fn service_account(subject: &Subject<'_>) -> Creator {
     let json = subject.json;
+    if json.is_null() && subject.id.name == "default" {
+        return Creator::UsuallyCluster;
+    }
     let settings = [
         &json["imagePullSecrets"],
         &json["automountServiceAccountToken"],
@@ -147,6 +162,14 @@ pub(super) fn job_has_ended(job: &Value) -> bool {
         condition["status"] == "True" && ends.contains(&text(&condition["type"]))
     };
     !job["status"]["completionTime"].is_null() || items(&job["status"]["conditions"]).any(is_final)
+}
+
+/// Returns whether a Pod, a Job or a custom resource reports a failure.
+pub(super) fn has_failed(object: &Value) -> bool {
+    let is_failure = |it: &Value| {
+        it["status"] == "True" && matches!(text(&it["type"]), "Failed" | "FailureTarget")
+    };
+    object["status"]["phase"] == "Failed" || items(&object["status"]["conditions"]).any(is_failure)
 }
 
 /// A deletion ends a running Pod too. Such a Pod has a container that stopped after the deletion was requested.

@@ -13,13 +13,15 @@ use super::manifest::{Manifest, UnknownKind};
 use super::notes::{Notes, Topic};
 use super::rules::Rule;
 use crate::decode::DecodeError;
-use crate::store::{Catalog, Definitions, Id, Listed, Source};
+use crate::store::{Catalog, Definitions, Deleted, Id, Listed, Source};
 use crate::{Keyring, Object};
 
 /// The recovery of some objects from one file.
 pub struct Recovery<'a> {
     history: &'a History,
     keyring: &'a Keyring,
+    /// `None` if the objects are taken as the file has them.
+    deleted: Option<&'a Deleted>,
     definitions: Definitions,
     /// In the order in which they must be applied, which starts with the CRDs.
     chosen: Vec<Listed>,
@@ -56,18 +58,19 @@ struct Judged {
 impl<'a> Recovery<'a> {
     /// Chooses among objects, and adds a note for each that it leaves out.
     ///
-    /// `is_demanded` marks the objects that the user selected by type or name. They are never left out.
+    /// `is_demanded` marks the objects that the user selected by type or name. They are left out only if they exist again.
     pub fn plan(
         (catalog, history, keyring): (&Catalog, &'a History, &'a Keyring),
+        deleted: Option<&'a Deleted>,
         mut objects: Vec<Listed>,
         is_demanded: &dyn Fn(&Id) -> bool,
         notes: &mut Notes,
     ) -> Result<Recovery<'a>, StateError> {
         let types = objects.iter().map(|it| (it.cluster.as_str(), &*it.id.resource));
         let definitions = Definitions::read((catalog, history, keyring), types)?;
-        let mut recovery = Recovery { history, keyring, definitions, chosen: Vec::new() };
+        let mut recovery = Recovery { history, keyring, deleted, definitions, chosen: Vec::new() };
         let (mut judged, mut controllers) = (Vec::new(), BTreeSet::new());
-        if objects.iter().any(|listed| listed.deletion.is_some()) {
+        if deleted.is_some() {
             // The Service of hand-made Endpoints may exist too, so its selector would have to be read.
             let existing = catalog.live(0).filter(|it| it.id.resource.kind != "Service");
             controllers.extend(existing.map(|it| name_of(&it)));
@@ -80,7 +83,8 @@ impl<'a> Recovery<'a> {
             (a.position, &a.listed.id).cmp(&(b.position, &b.listed.id))
         });
         for one in judged {
-            match one.why_not(&controllers).filter(|_| !is_demanded(&one.listed.id)) {
+            let unneeded = one.why_not(&controllers).filter(|_| !is_demanded(&one.listed.id));
+            match unneeded.or_else(|| recovery.exists_again(&one.listed)) {
                 Some(why) => notes.add(Topic::LeftOut, &one.listed.id, why),
                 None => recovery.chosen.push(one.listed),
             }
@@ -93,20 +97,58 @@ impl<'a> Recovery<'a> {
         &self.chosen
     }
 
+    /// Returns the value to recover.
+    fn source<'b>(&'b self, listed: &'b Listed) -> Option<&'b Source> {
+        self.deleted.and_then(|deleted| deleted.undisturbed(listed)).or(listed.source.as_ref())
+    }
+
+    fn object(&self, source: Option<&Source>) -> Result<Option<Object>, StateError> {
+        let version = source.map(|source| source.read(self.history)).transpose()?;
+        Ok(version.and_then(|it| Object::of_version(&it, self.keyring).ok()))
+    }
+
+    fn exists_again(&self, listed: &Listed) -> Option<Phrase> {
+        (listed.deletion.is_none() && !self.deleted?.is_doomed(listed)).then(|| {
+            say!("created again, perhaps with other contents; the history has the earlier versions")
+        })
+    }
+
+    fn lifecycle_advice(&self, listed: &Listed, stored: &Object) -> Option<Phrase> {
+        let is_terminating =
+            listed.deletion.is_none() && !stored.metadata("deletionTimestamp").is_empty();
+        match (listed.id.is_namespace(), self.deleted) {
+            (true, Some(_)) => is_terminating.then(|| {
+                say!("still terminating; wait until it is gone before you apply the file")
+            }),
+            (true, None) => is_terminating.then(|| {
+                say!("was already terminating; recover its deleted objects to get all of them")
+            }),
+            (false, deleted) => deleted?.replaced_at(listed).map(|_| {
+                say!("an earlier object of this name was deleted too; its history has that version")
+            }),
+        }
+    }
+
     fn judge(
         &self,
         listed: Listed,
         controllers: &mut BTreeSet<Name>,
     ) -> Result<Judged, StateError> {
-        let version = listed.version(self.history)?;
-        let object = version.and_then(|it| Object::of_version(&it, self.keyring).ok());
+        let object = self.object(self.source(&listed))?;
         let subject =
             Subject { id: &listed.id, json: object.as_ref().map_or(&Value::Null, Object::json) };
         if creator::controls(&subject) {
             controllers.insert(name_of(&listed));
         }
         let (position, rule) = Rule::placed(&listed.id.resource);
-        let ended = if rule.is_finished.unwrap_or(creator::has_end_time)(subject.json) {
+        let is_finished = rule.is_finished.unwrap_or(creator::has_end_time);
+        // The deletion of a namespace makes running work fail. Work that succeeded meanwhile is still finished.
+        let last = self.object(
+            listed.source.as_ref().filter(|_| self.source(&listed) != listed.source.as_ref()),
+        )?;
+        let has_succeeded =
+            last.is_some_and(|it| is_finished(it.json()) && !creator::has_failed(it.json()));
+        let ended = if is_finished(subject.json) || has_succeeded {
             Some(say!("finished, and would run again"))
         } else if rule.is_finished.is_some() && matches!(listed.source, Some(Source::Free(_))) {
             Some(say!("only a free page has a value, so the work may have finished since"))
@@ -122,10 +164,15 @@ impl<'a> Recovery<'a> {
         listed: &Listed,
         notes: &mut Notes,
     ) -> Result<Result<Object, Unrecoverable>, StateError> {
-        let version = listed.version(self.history)?;
+        let version = self.source(listed).map(|source| source.read(self.history)).transpose()?;
         Ok(version.ok_or(Unrecoverable::NoValue).and_then(|version| {
-            let manifest = Manifest::of(&Object::of_version(&version, self.keyring)?)?;
-            let advice = [doubt(&version), self.definition_advice(listed, &manifest.object)];
+            let stored = Object::of_version(&version, self.keyring)?;
+            let manifest = Manifest::of(&stored)?;
+            let advice = [
+                doubt(&version),
+                self.lifecycle_advice(listed, &stored),
+                self.definition_advice(listed, &manifest.object),
+            ];
             let advice = advice.into_iter().flatten().map(|message| (Topic::ToDo, message));
             for (topic, message) in manifest.notes.into_iter().chain(advice) {
                 notes.add(topic, &listed.id, message);
@@ -148,7 +195,7 @@ impl<'a> Recovery<'a> {
             ))
         } else if crds.any(|crd| crd.id.name == name) {
             Some(say!(
-                "the CRD is created too; if kubectl reports `no matches for kind`, apply the file again"
+                "the CRD is created too; if kubectl does not find the kind, apply the file again"
             ))
         } else if definition.is_some_and(|known| !known.exists) {
             Some(say!("the CRD {name} was deleted too; recover it first"))
@@ -164,6 +211,9 @@ impl Judged {
         let by_creator = match &self.creator {
             Creator::User => None,
             Creator::Cluster => Some(say!("created by the cluster itself")),
+            Creator::UsuallyCluster => {
+                Some(say!("no value is readable, and the cluster usually creates such an object"))
+            }
             Creator::Controller { kind, name } => {
                 // An owner is in the same namespace, or has none.
                 let names =
@@ -171,7 +221,7 @@ impl Judged {
                 names
                     .iter()
                     .any(|it| controllers.contains(it))
-                    .then(|| say!("created by a controller"))
+                    .then(|| say!("created by its {kind}"))
             }
         };
         self.ended.clone().or(by_creator)

@@ -53,6 +53,13 @@ pub(super) fn claim(draft: &mut Draft) {
     draft.note(Topic::ToDo, advice);
 }
 
+/// Admission also checks the update that binds a claim.
+pub(super) fn limit_range(draft: &mut Draft) {
+    if items(&draft.json["spec"]["limits"]).any(|limit| limit["type"] == "PersistentVolumeClaim") {
+        draft.note(Topic::ToDo, say!("a claim outside these limits stays Pending; if one does, remove the limits until it is bound"));
+    }
+}
+
 /// Another Service may have an assigned address or port by now. What the owner chose stays: clients may depend on it.
 pub(super) fn service(draft: &mut Draft) {
     let applied = draft.last_applied()["spec"].take();

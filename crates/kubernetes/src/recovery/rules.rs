@@ -44,7 +44,6 @@ const RULES: &[Rule] = &[
     rule("resource.k8s.io", "DeviceClass"),
     rule(FLOW_CONTROL, "PriorityLevelConfiguration").made_by(creator::bootstrapped),
     rule(FLOW_CONTROL, "FlowSchema").made_by(creator::bootstrapped),
-    rule("", "LimitRange"),
     rule(NETWORKING, "NetworkPolicy"),
     rule(RBAC, "ClusterRole").made_by(creator::bootstrapped),
     rule(RBAC, "Role").made_by(creator::bootstrapped),
@@ -62,7 +61,10 @@ const RULES: &[Rule] = &[
     rule("resource.k8s.io", "ResourceClaim"),
     rule("", "Service").made_by(creator::api_server_default).changed_by(prepare::service),
     rule("", "Endpoints").made_by(creator::endpoints),
-    rule("discovery.k8s.io", "EndpointSlice").made_by(creator::nearly_always_a_controller),
+    rule("discovery.k8s.io", "EndpointSlice").made_by(creator::endpoint_slice),
+    rule("", "Pod").made_by(creator::pod).ending(creator::pod_has_ended).changed_by(prepare::pod),
+    // It would reject the claims and Pods that are older than it, but it must precede the Pods of controllers.
+    rule("", "LimitRange").changed_by(prepare::limit_range),
     rule("", OTHER),
     rule("apps", "ControllerRevision").made_by(creator::nearly_always_a_controller),
     // A CronJob does not repeat a run that it has started.
@@ -70,7 +72,6 @@ const RULES: &[Rule] = &[
         .made_by(creator::user)
         .ending(creator::job_has_ended)
         .changed_by(prepare::job),
-    rule("", "Pod").made_by(creator::pod).ending(creator::pod_has_ended).changed_by(prepare::pod),
     rule("", CUSTOM),
     // A new quota rejects the objects that it counts until a controller has computed its status.
     rule("", "ResourceQuota"),

@@ -21,6 +21,10 @@ pub struct Deleted {
     pub objects: Vec<Listed>,
     /// The last deletion of each Namespace that had one, by cluster and name.
     namespaces: BTreeMap<(String, String), NamespaceDeletion>,
+    /// By key: the last revision that deleted an object which was then created again.
+    replaced: BTreeMap<String, i64>,
+    /// By key: the value at the start of its Namespace's deletion, if the object was written after that.
+    undisturbed: BTreeMap<String, Source>,
 }
 
 /// The deletion of a Namespace, which deletes its objects one after another.
@@ -28,8 +32,12 @@ pub struct Deleted {
 pub struct NamespaceDeletion {
     /// The revision that marked the Namespace as terminating, if the files still have it.
     pub start: Option<i64>,
+    /// Whether the files have every write since then.
+    pub is_complete: bool,
     /// Whether the Namespace is still terminating.
     pub is_under_way: bool,
+    /// Whether the Namespace was created again.
+    pub is_recreated: bool,
 }
 
 /// A put or deletion.
@@ -63,6 +71,21 @@ impl Deleted {
         self.of_namespace(cluster, id.home()).is_some_and(|deletion| deletion.is_under_way)
     }
 
+    /// Returns the revision that deleted an earlier object with the same key.
+    pub fn replaced_at(&self, listed: &Listed) -> Option<i64> {
+        self.replaced.get(&listed.key).copied()
+    }
+
+    /// Returns whether a recovery of deleted objects must consider an object that exists.
+    pub fn affects(&self, listed: &Listed) -> bool {
+        self.is_doomed(listed) || self.replaced_at(listed).is_some()
+    }
+
+    /// Returns the value from before the Namespace's deletion, if the object changed during it.
+    pub fn undisturbed(&self, listed: &Listed) -> Option<&Source> {
+        self.undisturbed.get(&listed.key)
+    }
+
     /// Yields the cluster and name of each Namespace that was deleted.
     pub fn namespaces(&self) -> impl Iterator<Item = (&str, &str)> {
         self.namespaces.keys().map(|(cluster, name)| (cluster.as_str(), name.as_str()))
@@ -72,7 +95,8 @@ impl Deleted {
 impl Catalog {
     /// Searches the database, the log and the free pages for objects that no longer exist.
     pub fn deleted(&self, history: &History, keyring: &Keyring) -> Result<Deleted, StateError> {
-        let logged = history.only_in_log(&|key| self.is_traced(key))?;
+        let logged =
+            history.only_in_log(&|key| self.entry(key).is_some() || self.is_traced(key))?;
         // Without a compaction, the database still has every row that a free page has.
         let free = (history.compact_revision() > 0).then(|| history.free_pages()).flatten();
         self.deleted_among(history, keyring, logged, free.as_ref())
@@ -86,6 +110,7 @@ impl Catalog {
         mut logged: Vec<Version>,
         free: Option<&FreePages>,
     ) -> Result<Deleted, StateError> {
+        let mut deleted = Deleted { replaced: self.replaced(&logged), ..Deleted::default() };
         logged.retain(|version| self.is_traced(&version.key));
         // These values may be the only mention of a custom resource's kind.
         let (mut layout, compacted) = (self.layout.clone(), history.compact_revision());
@@ -94,26 +119,50 @@ impl Catalog {
         if let Some(free) = free.filter(|_| compacted > 0) {
             self.add_free(&mut traces, free, &mut layout, compacted);
         }
-        let mut deleted = Deleted::default();
-        for (key, traces) in traces {
-            let Some(id) = self
-                .entry(key.as_bytes())
-                .map(|entry| entry.id.clone())
-                .or_else(|| layout.locate(&key, false))
-            else {
-                continue;
-            };
-            let (cluster, exists) = (layout.cluster_of(&key), self.exists(key.as_bytes()));
-            if id.is_namespace() {
-                let found = namespace_deletion(&traces, exists, history, keyring)?;
-                deleted.namespaces.extend(found.map(|it| ((cluster.clone(), id.name.clone()), it)));
-            }
-            if !exists {
-                let (source, deletion) = ending(traces, compacted);
-                deleted.objects.push(Listed { key, cluster, id, source, deletion: Some(deletion) });
-            }
+        let locate = |(key, traces): (String, Vec<Trace>)| {
+            let known = self.entry(key.as_bytes()).map(|entry| entry.id.clone());
+            let (id, cluster) =
+                (known.or_else(|| layout.locate(&key, false))?, layout.cluster_of(&key));
+            Some((Listed { key, cluster, id, source: None, deletion: None }, traces))
+        };
+        let traced: Vec<(Listed, Vec<Trace>)> = traces.into_iter().filter_map(locate).collect();
+        for (Listed { key, cluster, id, .. }, traces) in
+            traced.iter().filter(|it| it.0.id.is_namespace())
+        {
+            let found = namespace_deletion(traces, self.exists(key.as_bytes()), history, keyring)?;
+            deleted.namespaces.extend(found.map(|it| ((cluster.clone(), id.name.clone()), it)));
+        }
+        for (listed, traces) in traced.into_iter().filter(|it| !self.exists(it.0.key.as_bytes())) {
+            let start =
+                deleted.of_namespace(&listed.cluster, listed.id.home()).and_then(|it| it.start);
+            let earlier = start.and_then(|start| undisturbed(&traces, start));
+            deleted.undisturbed.extend(earlier.map(|source| (listed.key.clone(), source)));
+            let (source, deletion) = ending(traces, compacted);
+            deleted.objects.push(Listed { source, deletion: Some(deletion), ..listed });
         }
         Ok(deleted)
+    }
+
+    /// Finds the keys that were written after a deletion. Only requests that took effect count.
+    fn replaced(&self, logged: &[Version]) -> BTreeMap<String, i64> {
+        let logged = logged.iter().filter_map(|it| {
+            Some((str::from_utf8(&it.key).ok()?, it.revision?, it.value.is_none()))
+        });
+        let stored = self.entries().iter().flat_map(|entry| {
+            entry
+                .versions
+                .iter()
+                .map(|it| (entry.key.as_str(), it.at.revision.main, it.at.tombstone))
+        });
+        let (mut deletions, mut replaced) = (BTreeMap::new(), BTreeMap::new());
+        for (key, revision, is_deletion) in logged.chain(stored) {
+            if is_deletion {
+                deletions.insert(key, revision);
+            } else if let Some(deleted_at) = deletions.remove(key) {
+                replaced.insert(key.to_owned(), deleted_at);
+            }
+        }
+        replaced
     }
 
     fn exists(&self, key: &[u8]) -> bool {
@@ -203,6 +252,16 @@ fn ending(traces: Vec<Trace>, compacted: i64) -> (Option<Source>, Deletion) {
     (value.map(|value| value.source), deletion)
 }
 
+/// Returns the value that an object had at a revision, if that is certain and the same object was written later.
+fn undisturbed(traces: &[Trace], revision: i64) -> Option<Source> {
+    let at = traces.iter().rposition(|trace| *trace.within.start() < revision)?;
+    let last_put =
+        traces.iter().rposition(|trace| trace.deleted_by.is_none()).filter(|last| *last > at)?;
+    let is_one_object = traces[at..last_put].iter().all(|trace| trace.deleted_by.is_none());
+    let Trace { source, is_certain, .. } = &traces[at];
+    (is_one_object && *is_certain && !matches!(source, Source::Free(_))).then(|| source.clone())
+}
+
 /// Returns `None` if the files show no deletion of a Namespace.
 fn namespace_deletion(
     traces: &[Trace],
@@ -217,12 +276,21 @@ fn namespace_deletion(
             object.as_ref().is_some_and(|it| !it.metadata("deletionTimestamp").is_empty());
         if !was_terminating && (is_terminating || trace.deleted_by.is_some()) {
             let is_start = is_terminating && object.as_ref().is_some_and(is_untouched);
-            found = Some(is_start.then(|| *trace.within.end()));
+            found = Some(is_start.then_some(trace));
         }
         was_terminating = is_terminating || trace.deleted_by.is_some();
     }
     let start = if exists { found } else { Some(found.flatten()) };
-    Ok(start.map(|start| NamespaceDeletion { start, is_under_way: exists && is_terminating }))
+    let is_followed = |start: &Trace| {
+        matches!(start.source, Source::Logged(_))
+            || *start.within.start() >= history.compact_revision()
+    };
+    Ok(start.map(|start| NamespaceDeletion {
+        start: start.map(|trace| *trace.within.end()),
+        is_complete: start.is_some_and(is_followed),
+        is_under_way: exists && is_terminating,
+        is_recreated: exists && !is_terminating,
+    }))
 }
 
 /// The namespace controller adds conditions, and finally removes its finalizer. It has deleted objects by then.

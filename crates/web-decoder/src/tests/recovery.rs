@@ -70,7 +70,7 @@ fn free_page_value_is_marked_and_copied_with_its_notes() {
     let Some(mut user) = User::open("shop-deleted.tar.gz") else { return };
     user.search("svc web");
     user.sees("0 live, 1 deleted");
-    user.sees("deleted, in a free page");
+    user.sees("web in a free page");
     user.sees("Only free page 99 has this value.");
     let Reply::Copy { text, .. } = user.press("Copy for kubectl") else { panic!("no copy") };
     assert!(text.starts_with("# changed: gets a new cluster IP"), "{text}");

@@ -131,6 +131,7 @@ impl Cluster {
     /// Returns the path of a copy of the member's data directory, which a replay of the run so far writes.
     pub(super) fn data_directory(&self) -> String {
         let (recording, directory) = (self.path("so-far.scn"), self.path("n1.etcd"));
+        let _ = fs::remove_dir_all(&directory);
         // The API server renews its lease every 10 s, which could add half a line during the copy.
         self.etcd.signal(Signal::STOP);
         fs::copy(self.path("run.scn"), &recording).unwrap();

@@ -9,7 +9,7 @@ use super::{DEFINITIONS, Objects, define, get};
 use crate::real::quorarium;
 
 const SHOP: &str = include_str!("shop.yaml");
-const TYPES: &str = "deploy,sts,jobs,cj,svc,pvc,sa,roles,rolebindings,secrets,cm,blends";
+const TYPES: &str = "deploy,sts,jobs,cj,svc,pvc,sa,roles,rolebindings,secrets,cm,limits,blends";
 const WAIT_MAX: Duration = Duration::from_mins(2);
 
 #[test]
@@ -27,6 +27,7 @@ fn recovered_namespace_works_and_repeats_no_finished_job() {
     cluster.compact();
     recover(&cluster, &[&cluster.data_directory(), "--deleted"]);
     assert_works(&cluster, &before);
+    a_second_recovery_names_what_exists_again(&cluster);
 
     delete(&cluster);
     recover(&cluster, &[&backup]);
@@ -56,14 +57,33 @@ fn fill(cluster: &Cluster) -> Objects {
     until(cluster, "get job migrate", "Complete");
     until(cluster, "get pvc data-db-0", "Bound");
     kubectl(cluster, "debug toolbox --image=debugger --profile=general", "");
+    // The Pod `toolbox` is older than this limit, and requests less.
+    let limits = "{type: Container, min: {cpu: 50m}}";
+    kubectl(
+        cluster,
+        "create -f -",
+        &format!(
+            "---\n{{apiVersion: v1, kind: LimitRange, metadata: {{name: small}}, spec: {{limits: [{limits}]}}}}"
+        ),
+    );
     kubectl(cluster, "delete rolebinding contractor", "");
     let mut objects = get(cluster, &format!("{TYPES} -n teashop"), "");
     objects.retain(|[.., name], _| name != "migrate");
     objects
 }
 
+/// Pods are deleted first. One of them holds the deletion until the running work has failed, as it would with a kubelet.
 fn delete(cluster: &Cluster) {
-    cluster.kubectl("delete namespace teashop --timeout=2m", "");
+    cluster.kubectl("delete namespace teashop --wait=false", "");
+    until(cluster, "get pod toolbox", "Terminating");
+    kubectl(
+        cluster,
+        r#"patch pod toolbox --subresource=status -p {"status":{"phase":"Failed"}}"#,
+        "",
+    );
+    until(cluster, "get job import", "Failed");
+    kubectl(cluster, r#"patch pod toolbox --type=merge -p {"metadata":{"finalizers":null}}"#, "");
+    cluster.kubectl("wait --for=delete namespace/teashop --timeout=2m", "");
     until(cluster, "get pv shop-disk", "Released");
 }
 
@@ -78,8 +98,29 @@ fn recover(cluster: &Cluster, source: &[&str]) {
     cluster.kubectl(&format!("patch {}", advice.replace('\'', "")), "");
 }
 
+fn a_second_recovery_names_what_exists_again(cluster: &Cluster) {
+    let directory = cluster.data_directory();
+    let output = quorarium(&[
+        "objects",
+        &directory,
+        "--deleted",
+        "-n",
+        "teashop",
+        "--for-apply",
+        "--show-secrets",
+    ]);
+    let notes = String::from_utf8(output.stderr.clone()).unwrap();
+    let recreated = notes.lines().find(|line| line.contains("created again, perhaps"));
+    assert!(recreated.is_some_and(|line| line.contains("Secret teashop/database")), "{notes}");
+    assert!(
+        notes.contains("nothing to recover") && printed(output).contains("items: []"),
+        "{notes}"
+    );
+}
+
 fn assert_works(cluster: &Cluster, before: &Objects) {
     until(cluster, "get pvc data-db-0", "Bound");
+    until(cluster, "get endpointslices -o name", "/empty");
     until(cluster, "get secret web-login -o jsonpath={.data}", "token");
     for pod in ["pod/db-0", "pod/import-", "pod/toolbox"] {
         until(cluster, "get pods -o name", pod);

@@ -85,7 +85,7 @@ spec: {template: {spec: {restartPolicy: Never, containers: [{name: job, image: m
 apiVersion: batch/v1
 kind: Job
 metadata: {name: import}
-spec: {template: {spec: {restartPolicy: Never, containers: [{name: job, image: import}]}}}
+spec: {backoffLimit: 0, template: {spec: {restartPolicy: Never, containers: [{name: job, image: import}]}}}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -96,10 +96,16 @@ spec:
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: toolbox}
-spec: {containers: [{name: shell, image: shell}]}
+metadata: {name: toolbox, finalizers: [teashop.example/hold]}
+spec: {containers: [{name: shell, image: shell, resources: {requests: {cpu: 10m}}}]}
 ---
 apiVersion: teashop.example/v1
 kind: Blend
 metadata: {name: breakfast}
 spec: {origin: Assam}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: empty}
+addressType: IPv4
+endpoints: []
