@@ -70,6 +70,9 @@ function onScreen() {
     isNextEnabled: !all(".go > :last-child")[0].disabled,
     undrawn: all(".say h2 [data-ref]").filter((one) => !isDrawn(one)).map((one) => one.dataset.ref),
     tooSmall: [...new Set(all(":is(.say, .worlds, .way) *:not(kbd, .msg *)").filter((one) => hasText(one) && size(one) < 12.95).map((one) => `${one.textContent} ${size(one)}`))],
+    // Only labels may be smaller than 16 px.
+    smallValues: [...new Set(all(":is(.picked > p, .inside .note, .tile:not(.run) code:not(.other), .logs-table:not(.dense) .pill) :not(small), .inside .note")
+      .filter((one) => hasText(one) && size(one) < 15.95).map((one) => `${one.textContent} ${size(one)}`))],
     answers: texts(".answers button:not(:has(code))"),
     verdict: texts(".answers b"),
     forecasts: texts(".forecast, .zone text"),
@@ -132,7 +135,7 @@ async function played(visitor, name, language, isLesson) {
       ...(pointsAtEntry && { hasPointed: true }),
       pointedOutOfView: [],
       undrawn: [],
-      ...(isLesson && { tooSmall: [] }),
+      ...(isLesson && { tooSmall: [], smallValues: [] }),
     };
     faults.push(...(await differences(page, { ...always, answers, verdict: [], ...(answers.length > 0 && { forecasts: [] }) })));
     if (answers.length === 0) continue;

@@ -41,7 +41,7 @@ pub(crate) fn Both(props: &Props) -> Html {
     });
     html! {
         <section class="server whole both" tabindex="0" aria-label={engine.panel(crate::model::inspected::Panel::Storage).spoken()}>
-            { side(engine, props.own.clone()) }
+            { side(engine, Picture { is_paired: true, ..props.own.clone() }) }
             if let Some((engine, picture)) = (*other).clone() {
                 <ContextProvider<&'static EngineText> context={engine}>{ side(engine, picture) }</ContextProvider<&'static EngineText>>
             }
@@ -76,6 +76,7 @@ async fn picture(
                 server,
                 is_loaded: false,
                 has_links: false,
+                is_paired: true,
             },
         )
     }))

@@ -42,6 +42,8 @@ pub(crate) struct Props {
     is_loaded: bool,
     /// Whether a click opens a detailed panel.
     has_links: bool,
+    /// Whether a lesson shows it beside another server.
+    is_paired: bool,
 }
 
 impl Props {
@@ -54,6 +56,7 @@ impl Props {
             server: (server.node.0, Part::of(server)),
             is_loaded: !scene.clients.loads.is_empty(),
             has_links: page.navigation.layout == Layout::Workbench,
+            is_paired: false,
         })
     }
 }
@@ -74,11 +77,15 @@ const SIZES: [Size; 3] = [
     Size { class: "tight", from: 0.0, font: 11.0, fixed: 6.4 },
 ];
 
+/// Two servers share a projector's width, and keep the text of the large size.
+const PAIRED: Size = Size { class: "paired", from: 500.0, font: 16.0, fixed: 5.4 };
+
 #[component]
 pub(crate) fn Storage(props: &Props) -> Html {
     let (actions, engine, root) = (use_actions(), use_engine(), use_node_ref());
     let (width, _) = use_size(&root);
-    let size = SIZES.iter().find(|size| width >= size.from).unwrap_or(&SIZES[2]);
+    let mut sizes = props.is_paired.then_some(&PAIRED).into_iter().chain(&SIZES);
+    let size = sizes.find(|size| width >= size.from).unwrap_or(&SIZES[2]);
     let ems = (width / size.font - size.fixed).max(1.0);
     let picture = Picture::new(&props.view, &props.writes, ems, props.is_loaded);
     let (placed, template) = (root.clone(), template(&picture));
