@@ -38,8 +38,9 @@ pub fn keep_accident(
             notes.add(Topic::LeftOut, id, why);
             return false;
         }
-        let doubt = namespace.filter(|_| since == Since::NamespaceDeletion).and_then(doubt);
-        doubt.into_iter().for_each(|doubt| notes.add(Topic::ToDo, id, doubt));
+        if let (Since::NamespaceDeletion, Some(doubt)) = (since, namespace.and_then(doubt)) {
+ notes.add(Topic::ToDo, id, doubt);
+}
         true
     });
 }

@@ -125,14 +125,14 @@ impl Catalog {
                 (known.or_else(|| layout.locate(&key, false))?, layout.cluster_of(&key));
             Some((Listed { key, cluster, id, source: None, deletion: None }, traces))
         };
-        let traced: Vec<(Listed, Vec<Trace>)> = traces.into_iter().filter_map(locate).collect();
+        let located: Vec<(Listed, Vec<Trace>)> = traces.into_iter().filter_map(locate).collect();
         for (Listed { key, cluster, id, .. }, traces) in
-            traced.iter().filter(|it| it.0.id.is_namespace())
+            located.iter().filter(|it| it.0.id.is_namespace())
         {
             let found = namespace_deletion(traces, self.exists(key.as_bytes()), history, keyring)?;
             deleted.namespaces.extend(found.map(|it| ((cluster.clone(), id.name.clone()), it)));
         }
-        for (listed, traces) in traced.into_iter().filter(|it| !self.exists(it.0.key.as_bytes())) {
+        for (listed, traces) in located.into_iter().filter(|it| !self.exists(it.0.key.as_bytes())) {
             let start =
                 deleted.of_namespace(&listed.cluster, listed.id.home()).and_then(|it| it.start);
             let earlier = start.and_then(|start| undisturbed(&traces, start));

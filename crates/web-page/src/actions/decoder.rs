@@ -59,7 +59,6 @@ impl Decoder {
 fn receive(page: &Dispatcher, reply: Reply) {
     match reply {
         Reply::Download { name, bytes } => download(page, &name, &bytes),
-        Reply::Refused(why) => page.dispatch(PageEvent::Refused(why)),
         Reply::Copy { name, text, mut done } => {
             let page = page.clone();
             spawn_local(async move {

@@ -319,16 +319,17 @@ impl Directory {
                     (Tab::Objects, Look::Objects) | (Tab::Compare, Look::Compare)
                 ) {
                     self.object = element.attribute(OBJECT).map_or("", Phrase::english).into();
-                    kubernetes.screen = Some(Rc::new(*element));
+                    (kubernetes.screen, self.refused) = (Some(Rc::new(*element)), None);
                 }
             }
+            Reply::Refused(why) => self.refused = Some(why),
             Reply::ShowObjects => self.show(Look::Objects),
             Reply::ExportWithout(keys) => {
                 (self.without, self.exported) = (keys, RewriteProgress::Not);
                 self.show(Look::Export);
             }
             // The decoder's handle passes these to the browser.
-            Reply::Download { .. } | Reply::Copy { .. } | Reply::Refused(_) => {}
+            Reply::Download { .. } | Reply::Copy { .. } => {}
         }
     }
 
