@@ -53,7 +53,10 @@ impl Tour {
             return Phase::NoQuorum(last.node);
         }
         let Some(leader) = scene.leader.and_then(|leader| scene.node(leader)) else {
-            let is_candidate = |node: &&NodeView| Part::of(node).class() == Part::Candidate.class();
+            // After one tick the campaign has failed. The wait for the next one must not play at its slow speed.
+            let is_candidate = |node: &&NodeView| {
+                Part::of(node).class() == Part::Candidate.class() && node.election.elapsed == 0
+            };
             return match (self.crashed, scene.nodes.iter().find(is_candidate), down(scene).next()) {
                 (None, ..) => Phase::FirstElection,
                 (_, Some(candidate), _) => Phase::Campaign(candidate.node),
