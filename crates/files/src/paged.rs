@@ -29,7 +29,7 @@ pub trait PageSource: Send {
         self.len() == 0
     }
 
-    /// Fills `into` with the bytes at `offset`. The range is always within the file.
+    /// Fills all of `into`, which may hold earlier bytes, from `offset`. The range is always within the file.
     fn read_at(&mut self, offset: u64, into: &mut [u8]) -> Result<(), String>;
 }
 

@@ -130,6 +130,11 @@ impl Object {
     }
 }
 
+/// Splits an `apiVersion` into group and version. The core group is empty.
+pub(crate) fn group_and_version(api_version: &str) -> (&str, &str) {
+    api_version.split_once('/').unwrap_or(("", api_version))
+}
+
 /// Returns the map at a JSON pointer.
 pub(crate) fn fields<'a>(json: &'a mut Value, pointer: &str) -> Option<&'a mut Map<String, Value>> {
     json.pointer_mut(pointer)?.as_object_mut()

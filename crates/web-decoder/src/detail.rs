@@ -101,7 +101,7 @@ impl Decoded {
     /// Returns whether [`Decoded::manifest`] has a result.
     pub(super) fn can_be_copied(&self, is_revealed: bool) -> bool {
         let object = self.object().filter(|object| is_revealed || !object.is_secret());
-        object.is_some_and(|object| Manifest::of(object).is_ok())
+        object.is_some_and(Manifest::is_possible)
     }
 }
 
@@ -177,11 +177,10 @@ impl SelectedVersion<'_> {
             notes.extend([note("", Phrase::new(), advice), text("pre", "remark", command)]);
         }
         if let Some(object) = self.decoded.object().filter(|object| object.has_unknown_fields()) {
-            let why = match Manifest::of(object) {
-                Ok(_) => say!("They are not in the table of built-in kinds."),
-                Err(_) => {
-                    say!("The schema of this kind is not known, so the object has no manifest.")
-                }
+            let why = if Manifest::is_possible(object) {
+                say!("They are not in the table of built-in kinds.")
+            } else {
+                say!("The schema of this kind is not known, so the object has no manifest.")
             };
             notes.push(note("", say!("Some fields are shown by number."), why));
         }

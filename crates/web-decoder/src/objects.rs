@@ -63,7 +63,7 @@ impl Objects {
     pub(super) fn act(&mut self, snapshot: &Snapshot, action: &Action, value: &str) -> Reply {
         self.change(snapshot, action, value);
         let export = match &self.recovery {
-            Some(recovery) => recovery.download().filter(|_| *action == Action::Download),
+            Some(recovery) => recovery.export(action),
             None => {
                 self.selection.and_then(|selection| detail::export(snapshot, selection, action))
             }

@@ -129,9 +129,9 @@ impl NamespaceRecovery {
         self.manifests.as_ref().ok().filter(|manifests| !manifests.objects.is_empty())
     }
 
-    /// Returns the file, which starts with the notes as comments.
-    pub(super) fn download(&self) -> Option<Reply> {
-        let manifests = self.available()?;
+    /// Returns the file if an action asks for it. It starts with the notes as comments.
+    pub(super) fn export(&self, action: &Action) -> Option<Reply> {
+        let manifests = self.available().filter(|_| *action == Action::Download)?;
         let mut text: String = manifests.notes.iter().map(|note| comment(&note.line())).collect();
         text.push_str(&manifests.yaml);
         Some(Reply::Download { name: self.file_name(), bytes: text.into_bytes() })

@@ -1,5 +1,4 @@
-//! Checks `objects --deleted` against generated histories, in a database without its WAL. After a compaction, only its
-//! free pages have the deleted objects.
+//! Checks the commands for Kubernetes data against histories that a scenario writes, so that the truth is known.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -40,6 +39,7 @@ fn generate(seed: u64) -> (String, Truth) {
     (scenario, truth)
 }
 
+/// The database is read without its WAL, so only free pages have the compacted objects.
 #[test]
 fn deleted_objects_have_true_values_and_none_is_older_than_the_chosen_revision() {
     let mut from_free_pages = 0;
@@ -84,4 +84,125 @@ fn deleted_objects_have_true_values_and_none_is_older_than_the_chosen_revision()
         }
     }
     assert!(from_free_pages >= 10, "{from_free_pages}");
+}
+
+/// Returns a scenario's line that stores an object of the namespace `shop`, or that Namespace.
+fn put(key: &str, kind: &str, metadata: &str, rest: &str) -> String {
+    let (name, version) =
+        (key.rsplit('/').next().unwrap(), if kind == "Job" { "batch/v1" } else { "v1" });
+    let namespace = if kind == "Namespace" { "" } else { r#","namespace":"shop""# };
+    format!(
+        r#"put "/registry/{key}" '{{"kind":"{kind}","apiVersion":"{version}","metadata":{{"name":"{name}"{namespace}{metadata}}}{rest}}}'"#
+    )
+}
+
+fn del(key: &str) -> String {
+    format!(r#"del "/registry/{key}""#)
+}
+
+/// Runs requests, which get the revisions from 2 on, and returns the data directory.
+fn member(name: &str, requests: &[String]) -> String {
+    let folder = scratch(name);
+    let [file, member] = ["run.scn", "n1"].map(|it| folder.join(it).display().to_string());
+    let lines: Vec<String> =
+        (2..).zip(requests).map(|(at, request)| format!("{at}s {request}")).collect();
+    fs::write(&file, format!("cluster etcd nodes=1\n{}\n60s end\n", lines.join("\n"))).unwrap();
+    assert!(quorarium(&["run", &file, "--export-node", "n1", "--out", &member]).status.success());
+    member
+}
+
+fn namespace(is_terminating: bool) -> String {
+    let time = if is_terminating { r#","deletionTimestamp":"2026-01-02T03:04:05Z""# } else { "" };
+    put("namespaces/shop", "Namespace", time, r#","spec":{"finalizers":["kubernetes"]}"#)
+}
+
+/// Returns the names in the manifests of the namespace, and the notes.
+fn recovered(member: &str, more: &[&str]) -> (Vec<String>, String) {
+    let output = quorarium(
+        &[&["objects", member, "-n", "shop", "--for-apply", "-o", "json"], more].concat(),
+    );
+    let list: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let names = list["items"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it["metadata"]["name"].as_str().unwrap().to_owned());
+    (names.collect(), String::from_utf8(output.stderr).unwrap())
+}
+
+#[test]
+fn recovery_repeats_only_the_job_that_the_deletion_made_fail() {
+    let job = |name: &str, end: &str| {
+        let status = format!(r#","status":{{"conditions":[{{"type":"{end}","status":"True"}}]}}"#);
+        put(&format!("jobs/shop/{name}"), "Job", "", &status)
+    };
+    let mut requests = vec![
+        namespace(false),
+        job("failed-before", "Failed"),
+        job("killed", "Running"),
+        job("succeeded", "Running"),
+    ];
+    requests.extend([namespace(true), job("killed", "Failed"), job("succeeded", "Complete")]);
+    requests
+        .extend(["jobs/shop/failed-before", "jobs/shop/killed", "jobs/shop/succeeded"].map(del));
+    let member = member("jobs-during-a-deletion", &requests);
+    let (names, notes) = recovered(&member, &["--deleted"]);
+    assert_eq!(names, ["shop", "killed"]);
+    assert!(notes.contains("Job shop/failed-before, Job shop/succeeded: finished"), "{notes}");
+    assert!(notes.contains("still terminating"), "{notes}");
+    assert!(recovered(&member, &[]).1.contains("was already terminating"));
+}
+
+#[test]
+fn recovery_names_objects_that_were_created_again() {
+    let [once, twice] = ["configmaps/shop/once", "configmaps/shop/twice"];
+    let created = [once, twice].map(|key| put(key, "ConfigMap", "", ""));
+    let deleted = [namespace(true), del(once), del(twice), del("namespaces/shop")];
+    let requests =
+        [&[namespace(false)][..], &created, &deleted, &[namespace(false)], &created, &[del(twice)]];
+    let (names, notes) = recovered(&member("created-again", &requests.concat()), &["--deleted"]);
+    assert_eq!(names, ["twice"]);
+    for note in [
+        "left out: Namespace shop, ConfigMap shop/once: created again",
+        "ConfigMap shop/twice: an earlier object of this name",
+        "ConfigMap shop/twice: the namespace was created again",
+    ] {
+        assert!(notes.contains(note), "{notes}");
+    }
+}
+
+#[test]
+fn clear_text_of_a_deleted_secret_is_found_in_the_wal() {
+    let secret = |name: &str| put(&format!("secrets/shop/{name}"), "Secret", "", "");
+    let requests = [
+        namespace(false),
+        secret("gone"),
+        del("secrets/shop/gone"),
+        secret("kept"),
+        "compact 5".into(),
+    ];
+    let report = crate::directories::json(&quorarium(&[
+        "inspect",
+        &member("secret-in-the-wal", &requests),
+        "--json",
+    ]));
+    assert_eq!(
+        report["kubernetes"]["secrets_in_wal"],
+        json!({ "count": 1, "names": ["shop/gone"] })
+    );
+}
+
+#[test]
+fn short_name_of_a_crd_selects_its_objects() {
+    let crd = r#"{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"jars.shop.test"},"spec":{"names":{"shortNames":["jr"]}}}"#;
+    let jar = r#"{"apiVersion":"shop.test/v1","kind":"Jar","metadata":{"name":"jam","namespace":"shop"}}"#;
+    let requests = [
+        ("apiextensions.k8s.io/customresourcedefinitions/jars.shop.test", crd),
+        ("shop.test/jars/shop/jam", jar),
+    ];
+    let member = member(
+        "short-name",
+        &requests.map(|(key, value)| format!(r#"put "/registry/{key}" '{value}'"#)),
+    );
+    assert_eq!(quorarium(&["objects", &member, "jr", "-o", "name"]).stdout, b"jar.shop.test/jam\n");
 }

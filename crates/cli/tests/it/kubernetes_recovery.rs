@@ -17,8 +17,7 @@ fn run(line: &str) -> Option<Output> {
 /// Returns standard output, then standard error, with single spaces.
 fn said(line: &str) -> String {
     let Output { stdout, stderr, .. } = run(line).unwrap();
-    String::from_utf8([stdout, stderr].concat())
-        .unwrap()
+    String::from_utf8_lossy(&[stdout, stderr].concat())
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ")
@@ -264,4 +263,34 @@ fn gardener_folder_gives_its_newest_full_snapshot_and_sqlite_is_named() {
     assert_eq!(said(&format!("get {out} --keys-only")).split(' ').count(), 22);
     fs::write(&sqlite, [&b"SQLite format 3\0"[..], &[0; 8176]].concat()).unwrap();
     assert!(refusal(&run(&format!("verify {}", sqlite.display())).unwrap()).contains("kine"));
+}
+
+#[test]
+fn encryption_config_applies_to_get_and_history() {
+    if !has_samples() {
+        return;
+    }
+    let (file, keys) = ("secrets-encrypted.db.gz", "--encryption-config encryption-config.yaml");
+    assert_says(
+        &format!("get {file} /registry/secrets/payments/refunds --raw {keys}"),
+        "example-refunds-3",
+    );
+    assert_says(
+        &format!("history {file} /registry/configmaps/payments/rates -o yaml {keys}"),
+        "eur: \"1.10\"",
+    );
+}
+
+#[test]
+fn gardener_folder_never_falls_back_to_an_older_full_snapshot() {
+    let Some(older) = reference::data("reports4/shop.db.gz") else { return };
+    for (suffix, expected) in
+        [("zlib", "is compressed with zlib"), ("gz", "Full-00000000-00000900-2.gz")]
+    {
+        let folder = scratch("unreadable-full-snapshot");
+        fs::copy(&older, folder.join("Full-00000000-00000171-1.gz")).unwrap();
+        fs::write(folder.join(format!("Full-00000000-00000900-2.{suffix}")), [0x78; 5000]).unwrap();
+        let error = refusal(&run(&format!("objects {}", folder.display())).unwrap());
+        assert!(error.contains(expected), "{error}");
+    }
 }

@@ -14,6 +14,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use crate::object::group_and_version;
+
 use super::wire::{DELIMITED, VARINT};
 
 static SCHEMA: LazyLock<Schema> = LazyLock::new(|| Schema::parse(include_str!("schema.txt")));
@@ -85,12 +87,12 @@ impl Type {
 impl Message {
     /// Returns the API group, which is empty for the core group.
     pub(crate) fn group(&self) -> &'static str {
-        self.api_version.split_once('/').map_or("", |(group, _)| group)
+        group_and_version(self.api_version).0
     }
 
     /// Returns whether the version is neither alpha nor beta.
     pub(crate) fn is_stable(&self) -> bool {
-        let version = self.api_version.rsplit('/').next().unwrap_or_default();
+        let version = group_and_version(self.api_version).1;
         !version.contains("alpha") && !version.contains("beta")
     }
 

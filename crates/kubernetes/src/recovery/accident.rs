@@ -39,8 +39,8 @@ pub fn keep_accident(
             return false;
         }
         if let (Since::NamespaceDeletion, Some(doubt)) = (since, namespace.and_then(doubt)) {
- notes.add(Topic::ToDo, id, doubt);
-}
+            notes.add(Topic::ToDo, id, doubt);
+        }
         true
     });
 }

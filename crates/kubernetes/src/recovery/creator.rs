@@ -146,7 +146,7 @@ pub(super) fn endpoints(subject: &Subject<'_>) -> Creator {
 
 /// Returns whether an object's controller creates other objects. A Service without a selector has no controller.
 pub(super) fn controls(subject: &Subject<'_>) -> bool {
-    let is_service = subject.id.resource.kind == "Service" && subject.id.resource.group.is_empty();
+    let is_service = subject.id.resource.is_core("Service");
     let needed = if is_service { &subject.json["spec"]["selector"] } else { subject.json };
     !needed.is_null()
 }

@@ -8,7 +8,7 @@ use super::rules::Rule;
 use super::{convert, creator};
 use crate::Object;
 use crate::decode::{fit::fit, schema};
-use crate::object::{items, remove, text};
+use crate::object::{group_and_version, items, remove, text};
 
 /// Fields of the metadata that the API server sets. With an owner reference, the garbage collector would delete the
 /// object at once, because its owner has a new UID.
@@ -57,16 +57,20 @@ pub(super) struct Draft {
 }
 
 impl Manifest {
+    /// Returns whether [`Manifest::of`] succeeds, without converting the object.
+    pub fn is_possible(object: &Object) -> bool {
+        !object.has_unknown_fields() || schema::kind(object.api_version(), object.kind()).is_some()
+    }
+
     /// Converts an object.
     pub fn of(object: &Object) -> Result<Manifest, UnknownKind> {
         let (api_version, kind) = (object.api_version(), object.kind());
-        let schema = schema::kind(api_version, kind);
-        if schema.is_none() && object.has_unknown_fields() {
+        if !Manifest::is_possible(object) {
             return Err(UnknownKind { api_version: api_version.into(), kind: kind.into() });
         }
+        let schema = schema::kind(api_version, kind);
         let mut draft = Draft { json: object.json().clone(), notes: Vec::new() };
-        let group = api_version.split_once('/').map_or("", |(group, _)| group);
-        let rule = Rule::of(group, kind);
+        let rule = Rule::of(group_and_version(api_version).0, kind);
         if rule.and_then(|rule| rule.is_finished).unwrap_or(creator::has_end_time)(&draft.json) {
             draft.note(Topic::ToDo, say!("this work has finished, and applying it runs it again"));
         }

@@ -13,6 +13,7 @@ use super::manifest::{Manifest, UnknownKind};
 use super::notes::{Notes, Topic};
 use super::rules::Rule;
 use crate::decode::DecodeError;
+use crate::object::group_and_version;
 use crate::store::{Catalog, Definitions, Deleted, Id, Listed, Source};
 use crate::{Keyring, Object};
 
@@ -185,7 +186,7 @@ impl<'a> Recovery<'a> {
         let resource = &listed.id.resource;
         let name = format!("{}.{}", resource.plural, resource.group);
         let definition = self.definitions.get(&listed.cluster, resource);
-        let version = object.api_version().rsplit('/').next()?.to_owned();
+        let version = group_and_version(object.api_version()).1.to_owned();
         let mut crds =
             self.chosen.iter().take_while(|it| it.id.resource.kind == "CustomResourceDefinition");
         if let Some(known) = definition.filter(|known| !known.served.contains(&version)) {

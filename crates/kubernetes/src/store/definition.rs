@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::catalog::{Catalog, Content};
 use super::layout::{Id, Resource};
-use crate::object::{items, text};
+use crate::object::{group_and_version, items, text};
 use crate::{Keyring, Object};
 
 /// What a CRD says about its type.
@@ -103,7 +103,7 @@ impl Catalog {
         let types = custom.iter().map(|(cluster, entry)| (cluster.as_str(), &*entry.id.resource));
         let definitions = Definitions::read((self, history, &Keyring::default()), types)?;
         let stranded = custom.iter().filter_map(|(cluster, entry)| {
-            let version = entry.current()?.api_version.as_ref()?.rsplit('/').next()?.to_owned();
+            let version = group_and_version(entry.current()?.api_version.as_ref()?).1.to_owned();
             let known = definitions.get(cluster, &entry.id.resource)?;
             let is_dropped =
                 known.exists && !known.versions.is_empty() && !known.versions.contains(&version);

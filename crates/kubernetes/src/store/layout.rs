@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Object;
 use crate::decode::{self, schema};
+use crate::object::group_and_version;
 
 /// Kinds that are not stored under their resource name.
 const RENAMED: [(&str, &str); 5] = [
@@ -45,6 +46,11 @@ pub struct Resource {
 }
 
 impl Resource {
+    /// Returns whether it is this kind of the core group. A custom resource may have the same kind.
+    pub(crate) fn is_core(&self, kind: &str) -> bool {
+        self.kind == kind && self.group.is_empty()
+    }
+
     /// Returns whether the API server defines the type, and not a CRD.
     pub fn is_built_in(&self) -> bool {
         let is_it = |group, plural| self.plural == plural && self.group == group;
@@ -83,7 +89,7 @@ impl Id {
 
     /// Returns whether the object is a Namespace.
     pub fn is_namespace(&self) -> bool {
-        self.resource.kind == "Namespace" && self.resource.group.is_empty()
+        self.resource.is_core("Namespace")
     }
 
     /// Returns the object's namespace, or the name of a Namespace.
@@ -93,7 +99,7 @@ impl Id {
 
     /// Returns whether the object holds passwords or keys.
     pub fn is_secret(&self) -> bool {
-        self.resource.kind == "Secret" && self.resource.group.is_empty()
+        self.resource.is_core("Secret")
     }
 }
 
@@ -139,7 +145,7 @@ impl Layout {
             parent.and_then(|it| without_last(it, namespace))
         };
         let Some(folder) = folder else { return };
-        let (kind, group) = (object.kind(), group_of(object.api_version()));
+        let (kind, group) = (object.kind(), group_and_version(object.api_version()).0);
         let stored_as =
             RENAMED.iter().map(|(stored, _)| *stored).find(|it| without_last(folder, it).is_some());
         let stored_as = stored_as.or_else(|| folder.rsplit('/').next()).unwrap_or_default();
@@ -217,10 +223,6 @@ pub fn cluster_prefix(prefix: &str) -> String {
 /// Removes `/last` from the end of a path.
 fn without_last<'a>(path: &'a str, last: &str) -> Option<&'a str> {
     path.strip_suffix(last)?.strip_suffix('/').filter(|_| !last.is_empty())
-}
-
-fn group_of(api_version: &str) -> &str {
-    api_version.split_once('/').map_or("", |(group, _)| group)
 }
 
 /// Returns the built-in type with a resource name.
