@@ -10,7 +10,7 @@ use clap::{Parser, Subcommand};
 
 use crate::{
     bugs, completions, diff, do_command, export, get, hashkv, history, hunt, inspect, lab, link,
-    log, objects, open, repair, run, serve, shrink, stand_in, tree, verify,
+    log, objects, open, repair, run, serve, shell, shrink, stand_in, tree, verify,
 };
 
 /// The exit codes, as shown in the help and the manual page.
@@ -65,6 +65,14 @@ pub(crate) enum Command {
     /// Does not mask the values in a result, including Kubernetes Secrets.
     #[command(after_long_help = example("quorarium do crash leader"))]
     Do(do_command::Arguments),
+    /// Practice etcd operations on a simulated cluster, with etcdctl and etcdutl.
+    ///
+    /// Runs the command lines of standard input; `help` lists the commands. Ten simulated seconds pass after each line.
+    /// No command reads or changes a real file or server. With an exercise, checks the repair at the end of the input.
+    ///
+    /// Does not mask the values that a command prints, including Kubernetes Secrets.
+    #[command(after_long_help = example("quorarium shell --exercise no-leader"))]
+    Shell(shell::Arguments),
     /// Run a scenario and check its expectations and invariants.
     ///
     /// Does not mask the passwords and values in the scenario: the output, its links, the trace and exported files can

@@ -40,6 +40,7 @@ mod report;
 mod run;
 mod scenario_file;
 mod serve;
+mod shell;
 mod shrink;
 mod source;
 mod stand_in;
@@ -94,6 +95,7 @@ fn run(command: Command) -> Result<ExitCode, Failure> {
         Command::Repair(arguments) => repair::run(&arguments),
         Command::Verify(arguments) => verify::run(&arguments),
         Command::Run(arguments) => run::run(&arguments),
+        Command::Shell(arguments) => shell::run(&arguments),
         Command::Hunt(arguments) => hunt::run(&arguments),
         Command::Shrink(arguments) => shrink::run(&arguments),
         Command::Bugs(arguments) => bugs::run(&arguments),

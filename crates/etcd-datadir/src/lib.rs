@@ -10,6 +10,7 @@ mod fields;
 mod inspect;
 mod matching;
 mod read;
+mod rehearsal;
 mod repair;
 mod state;
 mod to_disk;

@@ -19,6 +19,7 @@
 //! | [`apply`] | applying committed entries to the store and the membership |
 //! | [`auth`] | users, roles, permissions and tokens |
 //! | [`request`] | the v3 API as plain data, with etcd's validation and errors |
+//! | [`flags`], [`restore`] | etcd's command line, and new data directories such as a restored snapshot |
 //! | [`server`] | the server process: startup, the raft loop, requests, snapshots, corruption checks |
 //! | [`release`] | the releases, and the table of rules in which they differ |
 //! | [`bugs`] | injected bugs that the simulator can switch on |
@@ -56,6 +57,7 @@
 pub mod apply;
 pub mod auth;
 pub mod bugs;
+pub mod flags;
 pub mod hex;
 pub mod lease;
 pub mod membership;
@@ -63,6 +65,7 @@ pub mod mvcc;
 pub mod proto;
 pub mod release;
 pub mod request;
+pub mod restore;
 pub mod server;
 pub mod snap;
 pub mod v2store;

@@ -15,6 +15,7 @@ mod cluster;
 mod diagram;
 mod directory;
 mod ensemble;
+pub mod exercise;
 mod external;
 mod history;
 mod logs;
@@ -75,6 +76,8 @@ pub struct View {
     pub cluster: ClusterView,
     /// The attempt, if the run is a challenge.
     pub challenge: Option<ChallengeView>,
+    /// The attempt, if the run is an exercise.
+    pub exercise: Option<exercise::ExerciseView>,
     /// The values, clients and votes in the cluster picture.
     pub annotations: Annotations,
     /// The recent messages, if the query asked for them.

@@ -141,7 +141,8 @@ fn output_of(action: &Action, world: &World) -> Answer {
         | Action::Fault(_)
         | Action::Expect(_)
         | Action::Bug(_)
-        | Action::External(_) => Answer::of(action.to_string()),
+        | Action::External(_)
+        | Action::Host(_) => Answer::of(action.to_string()),
     }
 }
 
@@ -201,6 +202,11 @@ fn overview(spec: &ClusterSpec) -> Phrase {
         for verb in verbs(spec.engine.engine()).filter(|verb| verb.group == group) {
             all.push(&say!("\n  {:<15} {}", verb.name, verb.help));
         }
+    }
+    if spec.engine.engine().has_host {
+        all.push(&say!(
+            "\n\nShell lines work too, such as `etcdctl --help`, `ps` and `tail n1.log`."
+        ));
     }
     all
 }

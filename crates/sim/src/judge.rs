@@ -35,6 +35,7 @@ impl Judgement {
             Expected::Violation(_)
                 | Expected::NoViolation
                 | Expected::Linearizable
+                | Expected::LostWrites(_)
                 | Expected::Watch(_)
                 | Expected::Log { .. }
                 | Expected::Acknowledged(_)

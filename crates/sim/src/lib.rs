@@ -27,6 +27,7 @@
 //! │ workload   generated client traffic, one file per kind
 //! │ check      checks invariants after every event
 //! │ bugs       the injected bugs
+//! │ host       the files and flags that an operator works with
 //! │ machine    power, a disk and a server process
 //! └ engine     one adapter per kind of server
 //!
@@ -39,7 +40,7 @@
 //! base         server numbers, client IDs, times and other plain types
 //! ```
 //!
-//! The last three are from the crate [`sim_view`]. The seven bracketed modules are one layer and import each other: an action or a server is an enum of the types that
+//! The last three are from the crate [`sim_view`]. The eight bracketed modules are one layer and import each other: an action or a server is an enum of the types that
 //! engines, faults and workloads define, and these parse actions and observe servers.
 //!
 //! A [`World`] is a pure function of its scenario. The crate uses no wall clock, threads, floats or hash map iteration.
@@ -69,6 +70,7 @@ pub mod engine;
 mod event_key;
 pub mod fault;
 pub mod head;
+pub mod host;
 pub mod judge;
 pub mod link;
 pub mod machine;

@@ -128,6 +128,11 @@ impl Queue {
     /// Removes the events that a power cut on one machine cancels.
     pub(crate) fn forget_machine(&mut self, machine: Node) {
         self.forget_process(machine);
+        self.forget_syncs(machine);
+    }
+
+    /// Removes a machine's pending fsyncs.
+    pub(crate) fn forget_syncs(&mut self, machine: Node) {
         self.due.retain(|_, due| !matches!(due, Due::Synced { node, .. } if *node == machine));
     }
 
@@ -152,6 +157,11 @@ impl Queue {
             | Due::SessionTimer { .. }
             | Due::Deadline { .. } => true,
         });
+    }
+
+    /// Removes the scheduled actions.
+    pub(crate) fn forget_actions(&mut self) {
+        self.due.retain(|_, due| !matches!(due, Due::Action(_)));
     }
 
     /// Removes all events except actions.

@@ -10,17 +10,17 @@ use std::process::Command;
 use super::cargo_home;
 use crate::{Failure, process};
 
-/// The name under which the tests look for the server on PATH.
-const PROGRAM: &str = "etcd-3.5";
+/// The programs, in the order of their installation. The tests look for each on PATH, with the suffix `-3.5`.
+const PROGRAMS: [&str; 3] = ["etcd", "etcdctl", "etcdutl"];
 
-/// Returns the folder of the server.
+/// Returns the folder of the programs.
 pub(super) fn bin() -> PathBuf {
-    cargo_home().join(PROGRAM).join("bin")
+    cargo_home().join("etcd-3.5").join("bin")
 }
 
-/// Returns the path of the server.
+/// Returns the path of the program that is installed last.
 pub(super) fn path() -> PathBuf {
-    bin().join(PROGRAM)
+    bin().join("etcdutl-3.5")
 }
 
 /// Returns the Debian mirror that the system uses, or `None` on other systems.
@@ -47,18 +47,21 @@ fn install_through(folder: &Path) -> Result<(), Failure> {
         ("Dir::Cache", ""),
     ];
     let options = places.map(|(name, path)| format!("-o{name}={}", folder.join(path).display()));
-    for words in [&["update"][..], &["download", "etcd-server"]] {
+    for words in [&["update"][..], &["download", "etcd-server", "etcd-client"]] {
         let mut apt = Command::new("apt-get");
         if !apt.current_dir(folder).arg("-q").args(&options).args(words).status()?.success() {
             return Err(format!("`apt-get {}` failed for Debian unstable", words.join(" ")).into());
         }
     }
-    let mut files = fs::read_dir(folder)?.filter_map(Result::ok).map(|entry| entry.path());
-    let package = files.find(|file| file.extension().is_some_and(|extension| extension == "deb"));
-    let (package, unpacked) =
-        (package.ok_or("apt downloaded no package")?, folder.join("unpacked"));
-    process::run("dpkg-deb", &["-x", &package.to_string_lossy(), &unpacked.to_string_lossy()])?;
+    let unpacked = folder.join("unpacked");
+    let files = fs::read_dir(folder)?.filter_map(Result::ok).map(|entry| entry.path());
+    for package in files.filter(|file| file.extension().is_some_and(|extension| extension == "deb"))
+    {
+        process::run("dpkg-deb", &["-x", &package.to_string_lossy(), &unpacked.to_string_lossy()])?;
+    }
     fs::create_dir_all(bin())?;
-    fs::copy(unpacked.join("usr/bin/etcd"), path())?;
+    for name in PROGRAMS {
+        fs::copy(unpacked.join("usr/bin").join(name), bin().join(format!("{name}-3.5")))?;
+    }
     Ok(())
 }

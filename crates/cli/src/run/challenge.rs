@@ -5,7 +5,8 @@
 use serde::Serialize;
 use sim::challenge::{Attempt, is_same};
 use sim::link::Link;
-use sim::scenario::{Move, Scenario};
+use sim::scenario::{Challenge, Scenario};
+use sim::view::exercise::{ExerciseView, TerminalEntry};
 
 use crate::failure::Failure;
 
@@ -15,6 +16,9 @@ pub(crate) struct Verdict {
     pub(crate) solved: bool,
     moves: Vec<MoveRow>,
     goals: Vec<GoalRow>,
+    /// For an exercise, the verdict in words.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    debrief: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -30,23 +34,31 @@ struct GoalRow {
     met_in_move: Option<usize>,
 }
 
-/// Returns the moves of a student's link, or else the file's own moves, or else its solution.
-pub(super) fn moves(file: &Scenario, link: Option<&str>) -> Result<Vec<Move>, Failure> {
+/// Returns the file's challenge with the moves of a student's link, or else with its own moves, or else with its solution.
+pub(super) fn played(file: &Scenario, link: Option<&str>) -> Result<Option<Challenge>, Failure> {
     let refused = |why: &dyn std::fmt::Display| Failure::Usage(format!("--attempt: {why}"));
-    let (challenge, link) = match (&file.challenge, link) {
-        (None, None) => return Ok(Vec::new()),
+    let mut played = match (&file.challenge, link) {
+        (None, None) => return Ok(None),
         (None, Some(_)) => return Err(refused(&"the scenario file is not a challenge")),
-        (Some(challenge), link) => (challenge, link),
+        (Some(challenge), _) => Challenge::clone(challenge),
     };
-    let Some(link) = link else {
-        let own = if challenge.moves.is_empty() { &challenge.solution } else { &challenge.moves };
-        return Ok(own.clone());
-    };
-    let attempt = Link::decode(link.trim()).map_err(|error| refused(&error))?.scenario;
-    let moves = attempt.challenge.as_ref().filter(|_| is_same(file, &attempt));
-    let other =
-        "the link is not for this challenge: its cluster, setup, goals or allowed moves differ";
-    moves.map(|challenge| challenge.moves.clone()).ok_or_else(|| refused(&other))
+    if let Some(link) = link {
+        let attempt = Link::decode(link.trim()).map_err(|error| refused(&error))?.scenario;
+        let other =
+            "the link is not for this challenge: its cluster, setup, goals or allowed moves differ";
+        let is_for_file = is_same(file, &attempt);
+        let Challenge { moves, shell, .. } =
+            *attempt.challenge.filter(|_| is_for_file).ok_or_else(|| refused(&other))?;
+        (played.moves, played.shell) = (moves, shell);
+        return Ok(Some(played));
+    }
+    if played.moves.is_empty() {
+        played.moves.clone_from(&played.solution);
+    }
+    if let Some(lines) = played.shell.as_mut().filter(|lines| lines.typed.is_empty()) {
+        lines.typed.clone_from(&lines.solution);
+    }
+    Ok(Some(played))
 }
 
 impl Verdict {
@@ -62,13 +74,37 @@ impl Verdict {
                 .map(|(one, news)| MoveRow { command: one.line.clone(), result: news.to_string() })
                 .collect(),
             goals: attempt.view.goals.iter().enumerate().map(goal).collect(),
+            debrief: Vec::new(),
+        }
+    }
+
+    /// Describes a checked exercise, whose goals are all judged after its last line.
+    pub(super) fn of_exercise(attempt: &ExerciseView) -> Verdict {
+        let misses = attempt.verdict.iter().flat_map(|verdict| &verdict.misses);
+        let goal = |(text, miss): (&String, &Option<_>)| GoalRow {
+            text: text.clone(),
+            met_in_move: miss.is_none().then_some(attempt.entries.len()),
+        };
+        let row = |entry: &TerminalEntry| {
+            let output: String = entry.output.iter().map(|(_, text)| text.as_str()).collect();
+            MoveRow { command: entry.line.clone(), result: output.trim_end().to_owned() }
+        };
+        Verdict {
+            solved: misses.clone().all(Option::is_none),
+            moves: attempt.entries.iter().map(row).collect(),
+            goals: attempt.goals.iter().zip(misses).map(goal).collect(),
+            debrief: super::debrief::lines(attempt),
         }
     }
 
     pub(super) fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for (number, MoveRow { command, result }) in (1_usize..).zip(&self.moves) {
-            lines.extend([format!("  {number:>2}. {command}"), format!("        {result}")]);
+            lines.push(format!("  {number:>2}. {command}"));
+            lines.extend(result.lines().map(|line| format!("        {line}")));
+        }
+        if !self.debrief.is_empty() {
+            return [lines, self.debrief.clone()].concat();
         }
         lines.extend(self.goals.iter().map(|GoalRow { text, met_in_move }| match met_in_move {
             Some(number) => format!("  ✓ {text} (move {number})"),

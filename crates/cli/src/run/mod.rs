@@ -1,15 +1,17 @@
 //! `quorarium run FILE.scn`: runs one scenario and checks its expectations and invariants, or judges a challenge.
 
 mod challenge;
+pub(crate) mod debrief;
 mod summary;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use sim::challenge::Attempt;
-use sim::scenario::{Move, Scenario, Statement, parse_time};
+use sim::scenario::{Challenge, Scenario, Statement, parse_time};
 use sim::transcript::Transcript;
 use sim::{Action, World, seed_search};
+use terminal::exercise;
 
 pub(crate) use self::challenge::Verdict;
 pub(crate) use self::summary::Summary;
@@ -64,12 +66,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         None => read_scenario_or_challenge(&arguments.file)?,
     };
     check_not_input(arguments.trace.as_deref(), &arguments.file)?;
-    let moves = challenge::moves(&scenario, arguments.attempt.as_deref())?;
+    let played = challenge::played(&scenario, arguments.attempt.as_deref())?;
     if let Some(seed) = arguments.seed {
         scenario.cluster.seed = seed;
     }
     scenario = seed_search::with_bugs(&scenario, &bugs::parse(&arguments.bug)?);
-    let verdict = arguments.play(&mut scenario, &moves)?;
+    let verdict = arguments.play(&mut scenario, played)?;
     let until_ns = arguments.until_ns(&scenario)?;
     let exported = arguments.node.exported(&scenario)?;
     let is_summarized =
@@ -106,15 +108,25 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 }
 
 impl Arguments {
-    /// Replaces a challenge with the run of these moves, and judges them.
-    fn play(&self, scenario: &mut Scenario, moves: &[Move]) -> Result<Option<Verdict>, Failure> {
-        if scenario.challenge.is_none() {
-            return Ok(None);
-        }
+    /// Replaces a challenge with the run of the moves that were played, and judges them.
+    fn play(
+        &self,
+        scenario: &mut Scenario,
+        played: Option<Challenge>,
+    ) -> Result<Option<Verdict>, Failure> {
+        let Some(played) = played else { return Ok(None) };
         if self.until.is_some() {
             return Err(Failure::Usage("--until: a challenge ends with its last move".into()));
         }
-        let attempt = Attempt::new(scenario, moves, false);
+        if played.shell.is_some() {
+            scenario.challenge = Some(Box::new(played));
+            let mut attempt = exercise::Attempt::new(scenario)
+                .map_err(|why| Failure::Usage(why.into_english()))?;
+            attempt.check();
+            *scenario = attempt.world().recorded();
+            return Ok(Some(Verdict::of_exercise(&attempt.view())));
+        }
+        let attempt = Attempt::new(scenario, &played.moves, false);
         let attempt = attempt.map_err(|error| Failure::Usage(error.to_string()))?;
         let verdict = Verdict::of(&attempt);
         *scenario = attempt.run;

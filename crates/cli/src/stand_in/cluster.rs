@@ -7,36 +7,16 @@ use etcd::release::Version;
 use sim::engine::Settings;
 use sim::scenario::Scenario;
 
-use super::flags::{Flags, duration_ns};
+use super::flags::Flags;
 use super::variables::Variables;
 use crate::scenario_file::read_scenario;
 
 /// Servers that share one machine.
 const DEFAULT_CLUSTER: &str = "cluster etcd nodes=1 latency=100us..300us";
 
-/// Flags whose number or duration is the value of a setting.
-const NUMBERS: [(&str, &str, &str); 7] = [
-    ("snapshot-count", "snapshot-count", ""),
-    ("snapshot-catchup-entries", "catch-up", ""),
-    ("compaction-batch-limit", "compaction-batch", ""),
-    ("quota-backend-bytes", "quota", "B"),
-    ("backend-batch-interval", "batch-interval", "ns"),
-    ("corrupt-check-time", "corrupt-check-time", "ns"),
-    ("watch-progress-notify-interval", "watch-progress", "ns"),
-];
-
-/// Flags that switch on a setting.
-const SWITCHES: [(&str, &str); 3] = [
-    ("initial-corrupt-check", "initial-corrupt-check=true"),
-    ("enable-lease-checkpoint", "lease-checkpoint=5m"),
-    ("unsafe-no-fsync", "sync=1us..1us"),
-];
-
 /// Adds the flags' settings. Call it after [`set_release`], because the release decides their defaults and limits.
 pub(super) fn apply_flags(scenario: &mut Scenario, flags: &Flags) -> Result<(), String> {
-    for (flag, setting) in settings(flags)? {
-        set(scenario, &setting).map_err(|error| format!("--{flag}: {error}"))?;
-    }
+    scenario.cluster = sim::engine::etcd::with_flags(&scenario.cluster, flags)?;
     Ok(())
 }
 
@@ -87,63 +67,8 @@ fn release(scenario: &Scenario) -> Option<Version> {
     Some(settings.version)
 }
 
-/// Returns the settings that the flags ask for, each with the name of its flag.
-fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
-    let number = |(flag, key, unit)| Some((flag, format!("{key}={}{unit}", flags.nonzero(flag)?)));
-    let switches = SWITCHES.into_iter().filter(|(flag, _)| flags.is_true(flag));
-    let mut settings: Vec<_> = NUMBERS.into_iter().filter_map(number).collect();
-    settings.extend(switches.map(|(flag, setting)| (flag, setting.to_owned())));
-    settings.extend(flags.given("pre-vote").map(|value| ("pre-vote", format!("pre-vote={value}"))));
-    settings.extend(
-        retention(flags)?
-            .map(|kept| ("auto-compaction-retention", format!("auto-compaction={kept}"))),
-    );
-    if flags.is_true("compact-hash-check-enabled") {
-        let interval_ns = flags.text("compact-hash-check-time");
-        settings
-            .push(("compact-hash-check-time", format!("compact-hash-check-time={interval_ns}ns")));
-    }
-    if flags.given("heartbeat-interval").or(flags.given("election-timeout")).is_some() {
-        let heartbeat_ms =
-            flags.nonzero("heartbeat-interval").ok_or("--heartbeat-interval must be >0")?;
-        let election_ms = flags.nonzero("election-timeout").unwrap_or(0);
-        if election_ms / 5 < heartbeat_ms {
-            return Err(format!(
-                "--election-timeout[{election_ms}ms] should be at least as 5 times as --heartbeat-interval[{heartbeat_ms}ms]"
-            ));
-        }
-        settings.push(("heartbeat-interval", format!("tick={heartbeat_ms}ms")));
-        settings
-            .push(("election-timeout", format!("election={}", election_ms / heartbeat_ms.max(1))));
-    }
-    Ok(settings)
-}
-
-/// Returns the history that automatic compaction keeps, in the scenario language.
-fn retention(flags: &Flags) -> Result<Option<String>, String> {
-    let text = flags.text("auto-compaction-retention");
-    match (flags.text("auto-compaction-mode").as_str(), text.parse::<u64>(), duration_ns(&text)) {
-        (_, Ok(0), _) | (_, _, Some(0)) => Ok(None),
-        ("revision", Ok(revisions), _) => Ok(Some(revisions.to_string())),
-        ("periodic" | "", Ok(hours), _) => Ok(Some(format!("{hours}h"))),
-        ("periodic" | "", _, Some(ns)) => Ok(Some(format!("{ns}ns"))),
-        ("periodic" | "revision" | "", ..) => Err(format!(
-            "--auto-compaction-retention {text}: expected a number, or a duration in periodic mode"
-        )),
-        (mode, ..) => Err(format!("--auto-compaction-mode {mode}: expected periodic or revision")),
-    }
-}
-
-/// Replaces one `KEY=VALUE` on the `cluster` line.
 fn set(scenario: &mut Scenario, setting: &str) -> Result<(), String> {
-    let key = |word: &str| word.split('=').next().map(str::to_owned);
-    let line = scenario.cluster.to_string();
-    let others: Vec<&str> = line.split(' ').filter(|word| key(word) != key(setting)).collect();
-    let parsed = Scenario::parse(&format!("{} {setting}", others.join(" ")));
-    let mut cluster =
-        parsed.map_err(|error| format!("{}; expected {}", error.problem, error.expected))?.cluster;
-    cluster.logs = std::mem::take(&mut scenario.cluster.logs);
-    scenario.cluster = cluster;
+    scenario.cluster = scenario.cluster.with(setting)?;
     Ok(())
 }
 

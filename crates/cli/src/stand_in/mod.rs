@@ -5,7 +5,6 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `table` | etcd's flags, and what each does here |
 //! | `flags` | parses the command line and the `ETCD_…` variables |
 //! | `variables` | the `QUORARIUM_…` variables |
 //! | `urls`, `tls`, `cluster` | turn the flags into listeners and into a simulated cluster |
@@ -18,7 +17,6 @@ mod data_dir;
 mod flags;
 mod log;
 mod release;
-mod table;
 mod tls;
 mod urls;
 mod variables;
@@ -58,10 +56,10 @@ pub(crate) fn flags_if_named_etcd() -> Option<Vec<OsString>> {
 
 /// Like etcd, exits with 2 for a malformed command line and with 1 for any other error.
 pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
-    let result = match Flags::parse(arguments, std::env::vars_os()) {
+    let result = match flags::parse(arguments, std::env::vars_os()) {
         Ok(flags) if flags.is_true("version") => variables::version().and_then(print_version),
         Ok(flags) => serve(&flags),
-        Err(FlagError::Help) => print(&(table::help() + variables::HELP)),
+        Err(FlagError::Help) => print(&(flags::help() + variables::HELP)),
         Err(FlagError::Usage(message)) => {
             output::log(message);
             output::log("Run `etcd --help` for the list of flags.");
@@ -111,12 +109,12 @@ fn serve(flags: &Flags) -> Result<(), String> {
     let log = Arc::new(Log::open(flags)?);
     let warnings = Arc::clone(&log);
     ::serve::terminal::redirect_warnings(move |text| warnings.write(Level::Warn, text, &[]));
-    for warning in flags.check()? {
+    for warning in flags::check(flags)? {
         log.write(Level::Warn, &warning, &[]);
     }
     let variables = Variables::read()?;
     let mut scenario = cluster::base(&variables)?;
-    let mut directory = HostDirectory::open(&flags.data_dir())?;
+    let mut directory = HostDirectory::open(flags.data_dir().as_ref())?;
     let stored = directory.read(scenario.cluster.nodes)?;
     let is_new = stored.is_none();
     let versions = stored.as_ref().map(|stored| &stored.versions[..]);

@@ -80,7 +80,7 @@ fn versions(flags: &Flags) -> Result<(bool, bool), String> {
 fn self_signed(flags: &Flags) -> Result<KeyFiles, String> {
     let years = flags.nonzero("self-signed-cert-validity").and_then(|years| years.try_into().ok());
     let years = years.ok_or("--self-signed-cert-validity: expected 1 to 255 years")?;
-    let root = flags.data_dir();
+    let root = std::path::PathBuf::from(flags.data_dir());
     let owner =
         Owner::of(&root).map_err(|error| format!("--auto-tls: {}: {error}", root.display()))?;
     let paths = ["fixtures", FIXTURES, "fixtures/client/cert.pem", "fixtures/client/key.pem"];

@@ -4,60 +4,24 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use ::serve::{Address, Advertised, Binding, Tls, Transport};
 
-use super::flags::Flags;
+use etcd::flags::{Flags, Url};
 
 /// The flags with the URLs to listen on.
 const LISTEN: [&str; 2] = ["listen-client-urls", "listen-client-http-urls"];
 
-/// A URL in one of etcd's flags.
-pub(super) struct Url<'a> {
-    scheme: &'a str,
-    /// The host and port, or the path of a Unix socket.
-    rest: &'a str,
-}
-
-impl<'a> Url<'a> {
-    /// Validates a URL, with etcd's messages.
-    pub(super) fn parse(text: &'a str) -> Result<Url<'a>, String> {
-        let (scheme, rest) =
-            text.split_once("://").or_else(|| text.split_once(':')).unwrap_or_default();
-        let url = Url { scheme, rest };
-        match scheme {
-            "unix" | "unixs" => Ok(url),
-            "http" | "https" if rest.contains('/') => {
-                Err(format!("URL must not contain a path: {text}"))
-            }
-            "http" | "https" if url.host_and_port().is_some() => Ok(url),
-            "http" | "https" => {
-                Err(format!("URL address does not have the form \"host:port\": {text}"))
-            }
-            _ => Err(format!("URL scheme must be http, https, unix, or unixs: {text}")),
-        }
+fn address(url: &Url<'_>) -> Result<Address, String> {
+    let Url { scheme, rest } = url;
+    let ip = |host: &str| match host {
+        "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
+        host => host.parse::<IpAddr>().ok(),
+    };
+    if scheme.starts_with("unix") {
+        return Ok(Address::Unix(rest.into()));
     }
-
-    fn host_and_port(&self) -> Option<(&'a str, u16)> {
-        let (host, port) = self.rest.rsplit_once(':')?;
-        Some((host.trim_start_matches('[').trim_end_matches(']'), port.parse().ok()?))
-    }
-
-    fn has_tls(&self) -> bool {
-        matches!(self.scheme, "https" | "unixs")
-    }
-
-    fn address(&self) -> Result<Address, String> {
-        let Url { scheme, rest } = self;
-        let ip = |host: &str| match host {
-            "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
-            host => host.parse::<IpAddr>().ok(),
-        };
-        if scheme.starts_with("unix") {
-            return Ok(Address::Unix(rest.into()));
-        }
-        let address = self.host_and_port().and_then(|(host, port)| Some((ip(host)?, port).into()));
-        address
-            .map(Address::Tcp)
-            .ok_or_else(|| format!("expected IP in URL for binding ({scheme}://{rest})"))
-    }
+    let address = url.host_and_port().and_then(|(host, port)| Some((ip(host)?, port).into()));
+    address
+        .map(Address::Tcp)
+        .ok_or_else(|| format!("expected IP in URL for binding ({scheme}://{rest})"))
 }
 
 /// Returns the sockets for clients. The peer URLs need none, because the servers share one process.
@@ -73,7 +37,7 @@ pub(super) fn listeners(flags: &Flags, tls: Option<&Tls>) -> Result<Vec<Binding>
     for name in LISTEN {
         for url in flags.list(name) {
             let url = Url::parse(&url)?;
-            let address = url.address().map_err(|error| format!("--{name}: {error}"))?;
+            let address = address(&url).map_err(|error| format!("--{name}: {error}"))?;
             let transport =
                 tls.filter(|_| url.has_tls()).cloned().map_or(Transport::Plain, Transport::Tls);
             match listeners.iter_mut().find(|other| other.address == address) {

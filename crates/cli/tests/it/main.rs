@@ -41,6 +41,7 @@ mod serve;
 #[cfg(unix)]
 mod serve_failures;
 #[cfg(unix)]
+mod shell;
 mod stand_in;
 #[cfg(unix)]
 mod stand_in_directory;

@@ -10,8 +10,6 @@ use super::{ExportError, Identity};
 use crate::State;
 use crate::read::backend::contents::REVISIONS_OF_META;
 use bolt::{Build, BuildError, PageStore};
-use etcd::membership::{conf_state_json, join_context};
-use etcd::mvcc::store::SCHEDULED_COMPACT_REVISION;
 use etcd::mvcc::{Backend as _, Bucket, Revision};
 use etcd::proto::authpb::User;
 
@@ -43,7 +41,9 @@ pub(super) fn write(
         match bucket {
             Bucket::Key => revisions(&mut build, history, range)?,
             Bucket::Meta => put(&mut build, meta(state, history, identity, range))?,
-            Bucket::Members => put(&mut build, members(identity))?,
+            Bucket::Members => {
+                put(&mut build, identity.raft_state().member_rows().into_iter().collect())?;
+            }
             Bucket::MembersRemoved => put(&mut build, removed(state, identity))?,
             Bucket::Cluster => put(&mut build, cluster(state, identity))?,
             // With these buckets empty, a server has no users and authentication is off.
@@ -72,7 +72,7 @@ fn revisions(build: &mut Build<'_>, state: &State, range: Written) -> Result<(),
         if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
     written?;
-    range.bumped.map_or(Ok(()), |bumped| build.put(&Revision::new(bumped, 0).to_bytes(), &[]))
+    range.bumped.map_or(Ok(()), |bumped| build.put(&etcd::restore::bump_row(bumped).0, &[]))
 }
 
 fn pairs(state: &State, bucket: Bucket) -> Pairs {
@@ -108,25 +108,8 @@ fn meta(state: &State, history: &State, identity: &Identity, range: Written) -> 
         let value = history.store().backend().get(Bucket::Meta, name);
         pairs.extend(value.map(|value| (Bytes::from_static(name), value)));
     }
-    pairs.extend(range.bumped.map(|bumped| {
-        let revision = Bytes::copy_from_slice(&Revision::new(bumped, 0).to_bytes());
-        (Bytes::from_static(SCHEDULED_COMPACT_REVISION), revision)
-    }));
-    let number = |number: u64| Bytes::copy_from_slice(&number.to_be_bytes());
-    pairs.insert(Bytes::from_static(b"consistent_index"), number(identity.index));
-    if identity.is_since_3_5() {
-        pairs.insert(Bytes::from_static(b"term"), number(identity.term));
-        pairs.insert(
-            Bytes::from_static(b"confState"),
-            conf_state_json(&identity.conf_state()).into(),
-        );
-    }
+    pairs.extend(identity.raft_state().meta_rows(range.bumped));
     pairs
-}
-
-fn members(identity: &Identity) -> Pairs {
-    let members = identity.cluster.members();
-    members.map(|member| (format!("{:x}", member.id).into(), join_context(member).into())).collect()
 }
 
 /// The IDs of previously removed members and of the members that the export drops.

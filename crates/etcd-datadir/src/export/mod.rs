@@ -4,14 +4,7 @@
 //! file, from the source's keys, history, leases, alarms, members, users and roles. The backend is written page by page
 //! to the caller's [`PageStore`], so it need not fit in memory.
 //!
-//! ```text
-//! member/snap/db                       all buckets; consistent_index = M
-//! member/snap/<T>-<M>.snap             members and version as a v2 store, voters
-//! member/wal/0…0-0…0.wal               crc · metadata · snapshot 0/0 · state{T, vote, M} ·
-//!                                      snapshot M/T · zeros to 64,000,000 bytes
-//! ```
-//!
-//! M is the last applied entry and T is its term, so the server continues from the source's index. The directory is a
+//! The layout is that of [`etcd::restore`]. The server continues from the source's last applied entry. The directory is a
 //! single-member cluster with the source's member ID.
 
 mod database;
@@ -22,18 +15,15 @@ mod read_back;
 pub(super) use database::{Written, users};
 pub use edits::{Edited, Edits};
 
-use bytes::Bytes;
 use files::NewFiles;
 use files::report::Served;
 use ordered::{Map, SharedMap};
 use phrase::{Phrase, Say, Text, say, text};
-use prost::Message as _;
 use sha2::{Digest as _, Sha256};
 
 use self::read_back::Expected;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::contents::REVISION_END;
-use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
 use crate::read::masking::masked_text;
 use crate::read::rows::{interrupted, newest_revision};
@@ -49,11 +39,7 @@ use etcd::membership::{self, Cluster, Member, join_context, promote_context};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, MvccError};
 use etcd::proto::etcdserverpb::Metadata;
 use etcd::request::Range;
-use etcd::snap::{SnapName, encode};
-use etcd::wal::{Encoder, SegmentName, SnapshotMark};
-
-/// The preallocated size of a WAL segment in real etcd.
-const SEGMENT_BYTES: u64 = 64_000_000;
+use etcd::restore::{DATABASE, RaftState};
 
 /// Maximum number of keys in memory at a time.
 const PAGE_KEYS: i64 = 256;
@@ -473,13 +459,8 @@ fn files(
         add_digest(&mut store).map_err(BuildError::Write)?;
         return Ok(vec![DataFile::paged("snapshot.db", Paged::new(store))]);
     }
-    let Identity { term, index, .. } = *identity;
-    let name = SegmentName { sequence: 0, first_index: 0 };
-    Ok(vec![
-        file(format!("{SNAP_DIRECTORY}{}", SnapName { term, index }), snapshot(identity), 0),
-        DataFile::paged(format!("{SNAP_DIRECTORY}db"), Paged::new(store)),
-        file(format!("{WAL_DIRECTORY}{name}"), log(identity), SEGMENT_BYTES),
-    ])
+    let state = identity.raft_state();
+    Ok(vec![state.snap_file(), DataFile::paged(DATABASE, Paged::new(store)), state.wal_file()])
 }
 
 /// Appends the SHA-256 of the file, as `etcdctl snapshot save` does.
@@ -493,36 +474,6 @@ fn add_digest(store: &mut impl PageStore) -> Result<(), Phrase> {
         at += bytes as u64;
     }
     store.write_at(len, &hasher.finalize())
-}
-
-fn file(path: String, bytes: Vec<u8>, len: u64) -> DataFile {
-    DataFile::new(path, bytes, len)
-}
-
-fn snapshot(identity: &Identity) -> Vec<u8> {
-    let conf_state = identity.conf_state();
-    let (index, term) = (identity.index, identity.term);
-    let metadata = raft::SnapshotMetadata { conf_state, index, term };
-    encode(&raft::Snapshot { data: identity.cluster.v2().to_json().into(), metadata })
-}
-
-fn log(identity: &Identity) -> Vec<u8> {
-    let Identity { id, cluster_id, term, index, .. } = *identity;
-    let (known_term, vote) = identity.vote;
-    let (mut encoder, mut bytes) = (Encoder::new(0), Vec::new());
-    let metadata = Metadata { node_id: id, cluster_id };
-    encoder.crc_record(&mut bytes);
-    encoder.metadata(&Bytes::from(metadata.encode_to_vec()), &mut bytes);
-    encoder.snapshot(&SnapshotMark::default(), &mut bytes);
-    // etcd 3.5 and later require the configuration here. Older releases ignore it.
-    let conf_state = identity.is_since_3_5().then(|| identity.conf_state().into());
-    encoder.snapshot(&SnapshotMark { index, term, conf_state }, &mut bytes);
-    for entry in &identity.tail {
-        encoder.entry(entry, &mut bytes);
-    }
-    let state = raft::HardState { term: known_term, vote, commit: index };
-    encoder.hard_state(&state, &mut bytes);
-    bytes
 }
 
 impl Identity {
@@ -629,16 +580,15 @@ impl Identity {
         (count > 0).then(message)
     }
 
-    fn conf_state(&self) -> raft::ConfState {
-        let ids = self.cluster.members().map(|member| member.id);
-        let (voters, learners): (Vec<u64>, Vec<u64>) =
-            ids.partition(|id| self.cluster.has_vote(*id));
-        raft::ConfState { learners, ..raft::ConfState::of_voters(voters) }
-    }
-
-    /// Whether the cluster's version is 3.5 or later.
-    fn is_since_3_5(&self) -> bool {
+    fn raft_state(&self) -> RaftState<'_> {
         let version = self.cluster.version().unwrap_or("3.4.0");
-        crate::Release::DEFAULT.is_below_cluster(version)
+        RaftState {
+            ids: Metadata { node_id: self.id, cluster_id: self.cluster_id },
+            cluster: &self.cluster,
+            applied: raft::EntryId { index: self.index, term: self.term },
+            vote: self.vote,
+            tail: &self.tail,
+            is_since_3_5: crate::Release::DEFAULT.is_below_cluster(version),
+        }
     }
 }

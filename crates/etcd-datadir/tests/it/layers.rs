@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 /// The layers, highest first.
 const LAYERS: &[&[&str]] = &[
-    &["repair", "export", "agreement", "to_disk"],
+    &["repair", "export", "agreement", "to_disk", "rehearsal"],
     &["verify", "inspect", "fields"],
     &["state"],
     &["matching"],

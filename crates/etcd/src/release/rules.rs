@@ -123,6 +123,8 @@ rules! {
     // Running a server, but simulated only from 3.5 on: see `ServerConfig::follows`.
     PROMOTES_KNOWN_MEMBERS = [24, 7, ALL, ALL]:
         "promoting an unknown member is rejected without a log entry";
+    REMOVES_FAILED_MEMBERS = [ALL, ALL, ALL, ALL]:
+        "a follower knows that another follower is down, and accepts its removal";
     LEARNERS_SERVE_SNAPSHOTS = [28, ALL, ALL, ALL]:
         "a learner serves `snapshot save`";
     GUARDS_LEASE_KEYS = [26, 9, ALL, ALL]:

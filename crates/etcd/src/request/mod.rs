@@ -25,6 +25,7 @@
 mod call;
 mod check;
 mod cluster;
+mod code;
 mod error;
 mod kv;
 mod lease;
@@ -37,6 +38,7 @@ mod wire;
 pub use call::{Call, CallBody, CallError};
 pub use check::check_urls;
 pub use cluster::{MemberAdd, MemberChangeReply, MemberListReply, MemberUpdate};
+pub use code::Code;
 pub use error::RequestError;
 pub use kv::{
     Compact, CompactReply, DeleteRange, DeleteRangeReply, KeyValue, Put, PutReply, Range,

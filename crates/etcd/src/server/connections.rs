@@ -56,6 +56,11 @@ impl Connections {
         self.failed_ns.insert(id, now_ns);
     }
 
+    /// Whether a send to the member failed at this very time. Between followers, an earlier failure proves nothing.
+    pub(super) fn has_just_failed(&self, id: u64, now_ns: u64) -> bool {
+        self.failed_ns.get(&id) == Some(&now_ns)
+    }
+
     /// Whether the link has been established since before `since_ns`.
     pub(super) fn stands_since(&self, id: u64, since_ns: u64) -> bool {
         let last_message_ns = self.heard.get(&id).map(|heard| heard.first_ns);

@@ -132,7 +132,10 @@ impl Running {
             return Err(RequestError::MemberNotEnoughStarted);
         }
         // A member that is down is not part of the active quorum.
-        if id != self.member_id && !self.is_connected(id, now_ns + 1, now_ns) {
+        let is_down = self.config.follows(Rule::REMOVES_FAILED_MEMBERS)
+            && self.connections.has_just_failed(id, now_ns)
+            || !self.is_connected(id, now_ns + 1, now_ns);
+        if id != self.member_id && is_down {
             return Ok(());
         }
         let (_, voters) = self.started_voters(None);

@@ -93,6 +93,16 @@ impl<'a> View<'a> {
         self.running().map_or_else(BasicStatus::default, |running| running.node.basic_status())
     }
 
+    /// The cluster's ID. Once the server has started, it is the one in the WAL.
+    pub fn cluster_id(self) -> u64 {
+        self.running().map_or(self.server.config.cluster_id, |running| running.cluster_id)
+    }
+
+    /// The hash of the history up to a revision.
+    pub fn hash_at(self, revision: i64) -> Option<u32> {
+        Some(self.running()?.hash_at(revision).ok()?.hash)
+    }
+
     /// The role in raft.
     pub fn role(self) -> Role {
         self.status().soft_state.role

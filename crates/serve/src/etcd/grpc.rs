@@ -24,25 +24,7 @@ const PREFIX_BYTES: usize = 5;
 /// Number of frames buffered per response while the client is not reading.
 const FRAMES_MAX: usize = 16;
 
-/// The gRPC status codes that the servers return.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Code {
-    Ok = 0,
-    Cancelled = 1,
-    Unknown = 2,
-    InvalidArgument = 3,
-    DeadlineExceeded = 4,
-    NotFound = 5,
-    PermissionDenied = 7,
-    ResourceExhausted = 8,
-    FailedPrecondition = 9,
-    OutOfRange = 11,
-    Unimplemented = 12,
-    Internal = 13,
-    Unavailable = 14,
-    DataLoss = 15,
-    Unauthenticated = 16,
-}
+pub(crate) use etcd::request::Code;
 
 /// How a call ended.
 #[derive(Clone, Debug, PartialEq, Eq)]

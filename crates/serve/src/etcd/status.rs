@@ -1,8 +1,5 @@
 //! Maps errors to gRPC statuses. Go clients compare both the code and the message.
-//!
-//! Source: etcd release-3.4, `etcdserver/api/v3rpc/rpctypes/error.go` and `v3rpc/util.go`.
 
-use etcd::auth::AuthError;
 use etcd::release::{Rule, Version};
 use etcd::request::RequestError;
 use sim::engine::ClientError;
@@ -12,14 +9,14 @@ use crate::driver::RunEnded;
 
 impl From<RequestError> for Status {
     fn from(error: RequestError) -> Status {
-        Status::new(code(&error), error.to_string())
+        Status::new(error.code(), error.to_string())
     }
 }
 
 impl From<ClientError> for Status {
     fn from(error: ClientError) -> Status {
         let code = match &error {
-            ClientError::Etcd(error) => code(error),
+            ClientError::Etcd(error) => error.code(),
             ClientError::Canceled => Code::Cancelled,
             ClientError::Disconnected | ClientError::ConnectionLoss => Code::Unavailable,
         };
@@ -41,76 +38,6 @@ pub(super) fn in_release(error: ClientError, version: Version) -> Status {
         return Status { code: Code::FailedPrecondition, ..status };
     }
     status
-}
-
-fn code(error: &RequestError) -> Code {
-    use RequestError as E;
-    match error {
-        E::EmptyKey
-        | E::KeyNotFound
-        | E::ValueProvided
-        | E::LeaseProvided
-        | E::TooManyOperations
-        | E::DuplicateKey
-        | E::InvalidSortOption
-        | E::MemberBadUrls
-        | E::TooLarge => Code::InvalidArgument,
-        E::Compacted | E::FutureRevision | E::LeaseTtlTooLarge => Code::OutOfRange,
-        E::NoSpace => Code::ResourceExhausted,
-        E::LeaseNotFound | E::MemberNotFound => Code::NotFound,
-        E::LeaseExists
-        | E::MemberExists
-        | E::PeerUrlExists
-        | E::MemberNotLearner
-        | E::LearnerNotReady
-        | E::TooManyLearners
-        | E::NotLeader
-        | E::BadLeaderTransferee => Code::FailedPrecondition,
-        E::NoLeader
-        | E::LeaderChanged
-        | E::Stopped
-        | E::Timeout
-        | E::TimeoutLeaderFailure
-        | E::TimeoutConnectionLost
-        | E::Unhealthy
-        | E::NotSupportedForLearner
-        | E::ConnectionRefused => Code::Unavailable,
-        E::Corrupt => Code::DataLoss,
-        E::DeadlineExceeded => Code::DeadlineExceeded,
-        E::NoAuthStatus => Code::Unimplemented,
-        E::Auth(error) => auth_code(*error),
-        // etcd's table omits these errors.
-        E::TooManyRequests
-        | E::ProposalDropped
-        | E::MemberNotEnoughStarted
-        | E::NotDefragmented(_)
-        | E::Log(_)
-        | E::NoAuthService => Code::Unknown,
-    }
-}
-
-fn auth_code(error: AuthError) -> Code {
-    use AuthError as E;
-    match error {
-        E::UserEmpty
-        | E::RoleEmpty
-        | E::Failed
-        | E::PermissionNotGiven
-        | E::InvalidManagement
-        | E::OldRevision => Code::InvalidArgument,
-        E::NotEnabled
-        | E::NoRootUser
-        | E::NoRootRole
-        | E::UserNotFound
-        | E::RoleNotFound
-        | E::UserExists
-        | E::RoleExists
-        | E::RoleNotGranted
-        | E::PermissionNotGranted => Code::FailedPrecondition,
-        E::Denied => Code::PermissionDenied,
-        E::InvalidToken => Code::Unauthenticated,
-        E::NoPassword => Code::Unknown,
-    }
 }
 
 #[cfg(test)]

@@ -26,8 +26,8 @@ const EVENTS_MAX: u64 = 3_000_000;
 /// Why a challenge cannot be played.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error, Say)]
 pub enum PlayError {
-    /// The scenario has no `play` line.
-    #[say("the scenario is not a challenge: it has no `play` line")]
+    /// The scenario has no `play turns` line.
+    #[say("the scenario is not a challenge: it has no `play turns` line")]
     NoChallenge,
     /// A workload keeps the servers too busy.
     #[say(
@@ -58,7 +58,11 @@ pub struct Attempt {
 impl Attempt {
     /// Plays moves from the starting position. With `is_fixed`, no bug is injected.
     pub fn new(scenario: &Scenario, moves: &[Move], is_fixed: bool) -> Result<Attempt, PlayError> {
-        let challenge = scenario.challenge.as_deref().ok_or(PlayError::NoChallenge)?;
+        let challenge = scenario
+            .challenge
+            .as_deref()
+            .filter(|one| one.shell.is_none())
+            .ok_or(PlayError::NoChallenge)?;
         let mut table = Table::new(timed_lines(scenario, is_fixed))?;
         challenge.setup.iter().try_for_each(|one| table.play(one))?;
         table.begin(challenge.goals.clone());
@@ -134,10 +138,17 @@ fn key_of(scenario: &Scenario, challenge: &Challenge) -> Option<String> {
 /// attempts may differ.
 pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
     let rules = |scenario: &Scenario| {
-        let Challenge { setup, goals, allowed, .. } = scenario.challenge.as_deref()?.clone();
+        let Challenge { setup, goals, allowed, shell, .. } = scenario.challenge.as_deref()?.clone();
         let timed = timed_lines(scenario, false).lines.into_iter().map(|line| line.statement);
         let goals: Vec<_> = goals.into_iter().map(|goal| goal.when).collect();
-        Some((scenario.cluster.clone(), timed.collect::<Vec<_>>(), setup, goals, allowed))
+        Some((
+            scenario.cluster.clone(),
+            timed.collect::<Vec<_>>(),
+            setup,
+            goals,
+            allowed,
+            shell.is_some(),
+        ))
     };
     rules(one).is_some_and(|own| Some(own) == rules(other))
 }

@@ -23,6 +23,8 @@ pub struct RequestSent<'a> {
     pub request: u64,
     /// The client.
     pub client: ClientId,
+    /// The server that the request goes to.
+    pub node: Node,
     /// The operation's first request, if this request is a retry.
     pub retry_of: Option<u64>,
     /// The command in the request.

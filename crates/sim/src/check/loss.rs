@@ -9,6 +9,7 @@ use ordered::SharedList;
 use phrase::{Phrase, say};
 
 use super::CheckResults;
+use super::{Fork, LostWrite};
 use crate::base::Node;
 use crate::invariant::Invariant;
 
@@ -48,6 +49,12 @@ pub(crate) struct Acknowledged {
     pub(crate) verb: &'static str,
     /// The first key or path, or empty if there is none.
     pub(crate) key: Bytes,
+    /// The value of a put, if it is short.
+    pub(crate) value: Option<Bytes>,
+    /// The store's revision after the write; 0 if the engine has none.
+    pub(crate) revision: i64,
+    /// The [history](super::origin) in which it was acknowledged.
+    pub(crate) history: u32,
 }
 
 /// The writes that could be lost, the faults that could explain it, and the losses so far.
@@ -55,6 +62,8 @@ pub(crate) struct Acknowledged {
 pub(super) struct Losses {
     acknowledged: SharedList<Acknowledged>,
     has_forgotten: bool,
+    /// The latest writes that faults have destroyed.
+    destroyed: Vec<Acknowledged>,
     causes: Vec<Phrase>,
     reported: Vec<Loss>,
 }
@@ -98,17 +107,41 @@ impl CheckResults {
         (!causes.is_empty()).then(|| Phrase::list(causes.iter().cloned()))
     }
 
-    /// Called when `node` is leader without the entries that match `is_lost`. Reports the acknowledged writes among
-    /// them if a fault explains the loss.
+    /// Returns the latest acknowledged writes, except those that faults have destroyed.
+    pub(crate) fn writes(&self) -> impl Iterator<Item = &Acknowledged> {
+        self.losses.acknowledged.iter()
+    }
+
+    pub(crate) fn destroyed(&self) -> impl Iterator<Item = &Acknowledged> {
+        self.losses.destroyed.iter()
+    }
+
+    /// Called when `node` is leader without the writes that match `is_lost`. Reports them if a fault explains the loss.
     #[cold]
-    pub(crate) fn entries_lost(&mut self, node: Node, is_lost: &dyn Fn(u64) -> bool) {
-        let Some(cause) = self.loss_cause() else { return };
-        let all = &self.losses.acknowledged;
-        let missing = || all.iter().filter(|write| is_lost(write.index));
-        let count = missing().count();
-        if count == 0 {
+    pub(crate) fn entries_lost(&mut self, node: Node, is_lost: &dyn Fn(&Acknowledged) -> bool) {
+        let Some(detail) =
+            self.loss_cause().and_then(|cause| self.report_loss(node, cause, is_lost))
+        else {
             return;
-        }
+        };
+        let Losses { acknowledged, destroyed, .. } = &mut self.losses;
+        destroyed.extend(acknowledged.iter().filter(|write| is_lost(write)).cloned());
+        destroyed.drain(..destroyed.len().saturating_sub(REMEMBERED));
+        *acknowledged = acknowledged.iter().filter(|write| !is_lost(write)).cloned().collect();
+        self.set_inconclusive(Invariant::W1, detail);
+    }
+
+    /// Reports the writes that a leader lacks, and returns the summary if there are any.
+    #[cold]
+    pub(crate) fn report_loss(
+        &mut self,
+        node: Node,
+        cause: Phrase,
+        is_lost: &dyn Fn(&Acknowledged) -> bool,
+    ) -> Option<Phrase> {
+        let all = &self.losses.acknowledged;
+        let missing = || all.iter().filter(|write| is_lost(write));
+        let count = Some(missing().count()).filter(|count| *count > 0)?;
         let writes: Vec<String> = missing().take(NAMED).map(Acknowledged::name).collect();
         let (named, more) = (format!("`{}`", writes.join("`, `")), count - writes.len());
         let list = match more {
@@ -121,10 +154,8 @@ impl CheckResults {
         let detail = say!(
             "{cause}, and then {node} became leader without these acknowledged writes: {list}"
         );
-        self.losses.acknowledged = all.iter().filter(|one| !is_lost(one.index)).cloned().collect();
-        self.set_inconclusive(Invariant::W1, detail.clone());
         if self.losses.reported.len() < LOSSES_MAX {
-            let (event, virtual_ns) = (self.event, self.now_ns);
+            let (event, virtual_ns, detail) = (self.event, self.now_ns, detail.clone());
             self.losses.reported.push(Loss {
                 event,
                 virtual_ns,
@@ -135,15 +166,27 @@ impl CheckResults {
                 detail,
             });
         }
+        Some(detail)
     }
 }
 
 impl Acknowledged {
+    /// Creates a write without a value and a revision, in the first history.
+    pub(crate) fn new(index: u64, verb: &'static str, key: Bytes) -> Acknowledged {
+        Acknowledged { index, verb, key, value: None, revision: 0, history: 0 }
+    }
+
     fn name(&self) -> String {
         if self.key.is_empty() {
             return self.verb.to_owned();
         }
         format!("{} {}", self.verb, excerpt(&self.key))
+    }
+
+    pub(crate) fn lost(&self, fork: Option<Fork>) -> LostWrite {
+        let value = self.value.as_ref().map(|value| format!(" {}", excerpt(value)));
+        let command = self.name() + value.as_deref().unwrap_or_default();
+        LostWrite { command, revision: self.revision, fork, history: self.history }
     }
 }
 
@@ -154,11 +197,7 @@ mod tests {
     fn after_writes(count: u64) -> CheckResults {
         let mut results = CheckResults::new();
         for index in 1..=count {
-            results.acknowledged(Acknowledged {
-                index,
-                verb: "put",
-                key: format!("k{index}").into(),
-            });
+            results.acknowledged(Acknowledged::new(index, "put", format!("k{index}").into()));
         }
         results.disk_wiped(Node(2));
         results
@@ -167,8 +206,8 @@ mod tests {
     #[test]
     fn a_loss_names_its_first_writes_and_is_reported_once() {
         let mut results = after_writes(9);
-        results.entries_lost(Node(1), &|index| index > 4);
-        results.entries_lost(Node(3), &|index| index > 4);
+        results.entries_lost(Node(1), &|write| write.index > 4);
+        results.entries_lost(Node(3), &|write| write.index > 4);
         let [loss] = results.losses() else { panic!("{:?}", results.losses()) };
         assert_eq!(
             loss.detail,

@@ -20,6 +20,7 @@ mod history;
 mod inputs;
 pub mod linearizability;
 mod loss;
+mod origin;
 mod past;
 mod results;
 
@@ -30,6 +31,7 @@ pub(crate) use history::{History, RecordedOperation};
 pub use inputs::{FaultFreeServers, RequestSent, SessionOpened, WatchOpened};
 pub(crate) use loss::Acknowledged;
 pub use loss::Loss;
+pub use origin::{Data, Fork, LostWrite, Origin};
 pub(crate) use past::Past;
 pub use results::CheckResults;
 
@@ -72,6 +74,9 @@ pub trait Checker {
 
     // ---- machines ----
 
+    /// A server is about to start from this data. `_is_forced` means without the other members.
+    fn starts_from(&mut self, _: &[Machine], _: Node, _: Data, _is_forced: bool) {}
+
     /// A server process started.
     fn booted(&mut self, _: &Machine) {}
 
@@ -104,6 +109,9 @@ pub trait Checker {
 
     /// A server processed an input.
     fn after_step(&mut self, _: &Machine, _: &Effects) {}
+
+    /// A server is about to receive a message.
+    fn delivering(&mut self, _from: Node, _to: &Machine, _: &Message) {}
 
     /// A message was delivered and its receiver has processed it.
     fn received(&mut self, _from: Node, _to: Node, _: &Message) {}
@@ -138,6 +146,26 @@ pub trait Checker {
     fn finish(&mut self, _: &[Machine]) {}
 
     // ---- queries from the world ----
+
+    /// Describes the state in a server's data directory.
+    fn origin(&self, _: &Machine) -> Origin {
+        Origin::UNKNOWN
+    }
+
+    /// Returns the recent acknowledged writes that a server's cluster does not have, oldest first.
+    fn lost_writes(&self, _: Node) -> Vec<LostWrite> {
+        self.results().destroyed().map(|write| write.lost(None)).collect()
+    }
+
+    /// Whether the files with this origin have a write.
+    fn has_write(&self, _: Origin, _: &LostWrite) -> bool {
+        false
+    }
+
+    /// Returns the revisions of a new history that a watcher has skipped, because it had seen them in an old one.
+    fn skipped_revisions(&self, _watcher: u64) -> Option<std::ops::RangeInclusive<i64>> {
+        None
+    }
 
     /// Checks that the client history so far is linearizable.
     fn linearizable(&self) -> Result<(), Phrase> {

@@ -14,6 +14,8 @@ struct Tally {
     exercised: u64,
     broken: u64,
     inconclusive: Option<Phrase>,
+    /// Why the run as a whole cannot count as proof, although checking goes on.
+    caveat: Option<Phrase>,
 }
 
 /// All results of a checker so far.
@@ -159,6 +161,11 @@ impl CheckResults {
         self.tallies[invariant.place()].inconclusive = Some(why);
     }
 
+    /// Reports an invariant as inconclusive unless a later check finds a violation.
+    pub(crate) fn set_caveat(&mut self, invariant: Invariant, why: Phrase) {
+        self.tallies[invariant.place()].caveat = Some(why);
+    }
+
     /// Returns the first few violations of each invariant, in the order in which they were found.
     pub fn violations(&self) -> &[Violation] {
         &self.violations
@@ -171,8 +178,8 @@ impl CheckResults {
 
     /// The status of an invariant.
     pub fn state(&self, invariant: Invariant) -> State {
-        let Tally { exercised, broken, inconclusive } = &self.tallies[invariant.place()];
-        match (broken, inconclusive, exercised) {
+        let Tally { exercised, broken, inconclusive, caveat } = &self.tallies[invariant.place()];
+        match (broken, inconclusive.as_ref().or(caveat.as_ref()), exercised) {
             (0, Some(why), _) => State::Unknown { why: why.clone() },
             (0, None, 0) => State::Unknown { why: say!("not exercised yet") },
             (0, None, &exercised) => State::Holds { looked: exercised },
@@ -193,7 +200,8 @@ impl CheckResults {
     pub fn inconclusive_invariants(&self) -> impl Iterator<Item = (Invariant, &Phrase)> {
         let reason = |invariant: &Invariant| {
             let tally = &self.tallies[invariant.place()];
-            let why = tally.inconclusive.as_ref().filter(|_| tally.broken == 0);
+            let why =
+                tally.inconclusive.as_ref().or(tally.caveat.as_ref()).filter(|_| tally.broken == 0);
             why.map(|why| (*invariant, why))
         };
         INVARIANTS.iter().filter_map(reason)

@@ -34,6 +34,8 @@ impl Clients {
                 let why = Some(compacted(*revision));
                 own().any(|one| one.ended == why)
             }
+            // The world decides that.
+            Received::Complete => true,
             Received::AnyCompacted => own().filter_map(|one| one.ended.as_ref()).any(is_compacted),
         };
         if is_there {

@@ -106,6 +106,11 @@ pub trait Request: fmt::Display {
         false
     }
 
+    /// The path and the contents of the file that the client saves after this response.
+    fn saved_file(&self, _answer: &AnswerBody) -> Option<(&str, bytes::Bytes)> {
+        None
+    }
+
     /// The revision up to which the request compacts the history.
     fn compacts(&self) -> Option<i64> {
         None

@@ -28,8 +28,11 @@ pub use self::contract::{
 };
 /// The state that a machine keeps about its servers outside the disk. Only etcd uses it.
 pub(crate) use self::etcd::Memory;
+/// What an operator uses on the host. Only etcd has one.
+pub(crate) use self::etcd::{Happening, Launch, ServerLogs, defragmented};
 /// The engine-specific workloads, exported for the workload table.
 pub use self::etcd::{Mix, Operator};
+pub use self::etcd::{RestoreOptions, ServerFlags, ServerLog};
 pub use self::layout::{DiskPoint, Layout};
 pub use self::operation::{Ended, Operation, PATIENCE_NS, Progress};
 pub(crate) use self::recovery::Steps;

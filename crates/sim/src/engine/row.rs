@@ -33,6 +33,8 @@ pub struct Engine {
     /// Whether the servers form an ensemble. Ensemble members use ordered connections that fail as a whole, have exact
     /// timers, and let sessions move between them. Otherwise each message is delivered independently.
     pub(crate) has_connections: bool,
+    /// Whether an operator can work on the servers' [host](crate::host), and read their logs.
+    pub has_host: bool,
     /// The default tick interval.
     pub(crate) tick_ns: u64,
     /// The real server's name for the setting `tick`, which also takes a number of milliseconds.
@@ -121,6 +123,8 @@ pub(crate) struct StartContext<'a> {
     pub(crate) taken: &'a [u64],
     /// The startup flags.
     pub(crate) start: Start,
+    /// The identity and settings that follow from an operator's flags and files.
+    pub(crate) launch: Option<&'a super::Launch>,
 }
 
 impl fmt::Debug for Engine {

@@ -114,6 +114,11 @@ pub struct Machine {
     /// The faults that took effect on this machine.
     fired: FaultNames,
     next_tick_ns: u64,
+    /// The tick interval and the election timeout that the process started with.
+    pub(crate) tick_ns: u64,
+    pub(crate) election_ns: u64,
+    /// When the process started.
+    pub(crate) started_ns: u64,
     /// The queued event for the process's next timer.
     pub(crate) alarm: Option<Key>,
     syncs: u32,
@@ -242,7 +247,15 @@ impl Machine {
         taken: &'a [u64],
         start: Start,
     ) -> StartContext<'a> {
-        StartContext { spec, node: self.node, has_log: self.has_log(), other, taken, start }
+        StartContext {
+            spec,
+            node: self.node,
+            has_log: self.has_log(),
+            other,
+            taken,
+            start,
+            launch: None,
+        }
     }
 
     /// Checks whether a process could start in this environment. The error is its exit message.
@@ -255,6 +268,8 @@ impl Machine {
         assert!(!self.is_up(), "{} is started once", self.node);
         self.boots += 1;
         self.shown_ns = 0;
+        (self.tick_ns, self.started_ns) = (site.spec.tick_ns, now_ns);
+        self.election_ns = self.tick_ns * u64::from(site.spec.election_ticks);
         self.alarm = None;
         self.traps.set_on(self.engine, &mut self.disk);
         let server = (self.engine.start)(site, &mut self.memory, bugs, &mut self.node_stream);

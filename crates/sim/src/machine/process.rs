@@ -44,6 +44,21 @@ pub trait Process {
     /// Returns the member ID.
     fn member_id(&self) -> u64;
 
+    /// Returns the ID of each known member, and whether it is a voter.
+    fn member_ids(&self) -> Vec<(u64, bool)> {
+        Vec::new()
+    }
+
+    /// Returns the cluster ID. Servers with different IDs reject each other's messages.
+    fn cluster_id(&self) -> u64 {
+        0
+    }
+
+    /// Returns a hash of the revision, the keys and their values, once the server serves clients.
+    fn data_digest(&self) -> Option<u64> {
+        None
+    }
+
     /// Whether the process uses pre-vote.
     fn uses_pre_vote(&self) -> bool;
 

@@ -64,6 +64,12 @@ impl Machine {
         self.memory.wiped();
     }
 
+    /// Makes everything durable, after an operator has changed the files of a stopped server.
+    pub(crate) fn sync_all(&mut self) {
+        self.syncs = 0;
+        self.disk.crash(&mut |_| true);
+    }
+
     /// Adds a delay to every fsync.
     pub(crate) fn slow_down(&mut self, delay: Delay) {
         self.slow = delay;

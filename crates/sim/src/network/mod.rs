@@ -94,6 +94,8 @@ pub enum LossReason {
     QueueFull,
     /// The `lose` command dropped it.
     ByHand,
+    /// The receiver has another cluster ID.
+    OtherCluster,
 }
 
 /// The result of sending a message.

@@ -12,6 +12,8 @@
 //! ```
 //!
 //! These lines have no time, and come last. `moves` is a player's attempt, so that a link can carry it.
+//!
+//! After `play shell`, the challenge is an exercise. Each move is then a line for the terminal, and there is no `allow`.
 
 use std::fmt;
 
@@ -33,9 +35,17 @@ const SERVERS_MAX: u32 = 7;
 /// The most goals, hints and allowed commands.
 const ITEMS_MAX: usize = 16;
 
+/// The most command lines in an attempt at an exercise.
+pub const SHELL_LINES_MAX: usize = 200;
+/// Stands for a line break in a command line.
+const LINE_BREAK: &str = "\u{2424}";
+
 /// A task, its rules, and a player's attempt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Challenge {
+    /// Set for an exercise, whose solution and attempt are command lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shell: Option<ShellLines>,
     /// The moves that lead to the starting position.
     pub setup: Vec<Move>,
     /// That position in words.
@@ -54,6 +64,15 @@ pub struct Challenge {
     pub moves: Vec<Move>,
     /// The commands after `allow`.
     commands: Vec<String>,
+}
+
+/// The command lines of an exercise. Each `solution` or `moves` line adds to them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct ShellLines {
+    /// A repair that passes.
+    pub solution: Vec<String>,
+    /// The player's attempt.
+    pub typed: Vec<String>,
 }
 
 /// Something that the player must bring about.
@@ -104,7 +123,7 @@ impl Move {
                 action @ (Action::Client(_) | Action::Fault(_) | Action::Load(_)) => {
                     Ok(Move::Act(action))
                 }
-                Action::Expect(_) | Action::Bug(_) | Action::External(_) => {
+                Action::Expect(_) | Action::Bug(_) | Action::External(_) | Action::Host(_) => {
                     Err(word.problem(text!("not a move:"), text!("a client command or a fault")))
                 }
             },
@@ -216,8 +235,8 @@ impl Reader {
         let missing = match () {
             () if !has_play && challenge.setup.is_empty() => return Ok(None),
             () if !has_play => "play",
-            () if challenge.goals.is_empty() => "goal",
-            () if challenge.allowed.is_empty() => "allow",
+            () if challenge.goals.is_empty() && challenge.shell.is_none() => "goal",
+            () if challenge.allowed.is_empty() && challenge.shell.is_none() => "allow",
             () => return Ok(Some(Box::new(challenge))),
         };
         Err(Problem::new(1, say!("the challenge has no `{missing}` line"), ""))
@@ -232,19 +251,37 @@ fn add(
 ) -> Result<(), Problem> {
     let column = words.column();
     match keyword {
+        "solution" | "moves" if let Some(ShellLines { solution, typed }) = &mut challenge.shell => {
+            let lines = if keyword == "moves" { typed } else { solution };
+            while let Some(word) = words.take() {
+                push(lines, word.text.replace(LINE_BREAK, "\n"), SHELL_LINES_MAX, word.column)?;
+            }
+        }
         "setup" => {
             while let Some(word) = words.take() {
                 push(&mut challenge.setup, Move::parse(&word, context)?, MOVES_MAX, word.column)?;
             }
         }
         "play" => {
-            words.one_of(&["turns"], text!("unknown kind of play"))?;
+            let kinds = if context.engine.has_host && challenge.setup.is_empty() {
+                &["turns", "shell"][..]
+            } else {
+                &["turns"]
+            };
+            challenge.shell = (words.one_of(kinds, text!("unknown kind of play"))? == "shell")
+                .then(ShellLines::default);
             challenge.position = sentence(words)?;
         }
         "goal" => {
             let text = words.expect(text!("the goal in quotes, and its condition"))?.text;
-            let goal = Goal { text, when: Condition::parse_all(words, context)? };
+            let goal = Goal {
+                text,
+                when: Condition::parse_all(words, context, challenge.shell.is_some())?,
+            };
             push(&mut challenge.goals, goal, ITEMS_MAX, column)?;
+        }
+        "allow" if challenge.shell.is_some() => {
+            return Err(Problem::new(column, text!("an exercise allows every command"), ""));
         }
         "allow" => {
             while let Some(word) = words.take() {
@@ -283,7 +320,8 @@ fn write_list<T: ToString>(f: &mut fmt::Formatter<'_>, keyword: &str, items: &[T
 impl fmt::Display for Challenge {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_list(f, "setup", &self.setup)?;
-        writeln!(f, "play turns {}", quoted(&self.position))?;
+        let kind = if self.shell.is_some() { "shell" } else { "turns" };
+        writeln!(f, "play {kind} {}", quoted(&self.position))?;
         for Goal { text, when } in &self.goals {
             let when: Vec<String> = when.iter().map(ToString::to_string).collect();
             writeln!(f, "goal {} {}", quoted(text), when.join(" and "))?;
@@ -293,6 +331,13 @@ impl fmt::Display for Challenge {
         write_list(f, "solution", &self.solution)?;
         if !self.debrief.is_empty() {
             writeln!(f, "debrief {}", quoted(&self.debrief))?;
+        }
+        for (keyword, lines) in
+            self.shell.iter().flat_map(|all| [("solution", &all.solution), ("moves", &all.typed)])
+        {
+            lines
+                .iter()
+                .try_for_each(|line| write_list(f, keyword, &[line.replace('\n', LINE_BREAK)]))?;
         }
         write_list(f, "moves", &self.moves)
     }

@@ -47,7 +47,8 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
         | Action::Fault(_)
         | Action::Expect(_)
         | Action::Bug(_)
-        | Action::External(_)) => Ok(other),
+        | Action::External(_)
+        | Action::Host(_)) => Ok(other),
     }
 }
 

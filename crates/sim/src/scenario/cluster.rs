@@ -127,6 +127,17 @@ impl ClusterSpec {
         Ok(spec)
     }
 
+    /// Returns the specification with one `KEY=VALUE` replaced.
+    pub fn with(&self, setting: &str) -> Result<ClusterSpec, String> {
+        let key = |word: &str| word.split('=').next().map(str::to_owned);
+        let line = ClusterSpec { logs: Vec::new(), ..self.clone() }.to_string();
+        let others: Vec<&str> = line.split(' ').filter(|word| key(word) != key(setting)).collect();
+        let parsed = super::Scenario::parse(&format!("{} {setting}", others.join(" ")));
+        let parsed =
+            parsed.map_err(|error| format!("{}; expected {}", error.problem, error.expected))?;
+        Ok(ClusterSpec { logs: self.logs.clone(), ..parsed.cluster })
+    }
+
     /// Returns the context for parsing this cluster's commands.
     pub fn context(&self) -> Context {
         Context { engine: self.engine.engine(), nodes: self.nodes }

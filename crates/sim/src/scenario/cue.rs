@@ -92,7 +92,7 @@ impl Cue {
         let runs = if words.take_if("if") { Runs::parse(words)? } else { Runs::All };
         let is_then = words.take_if("then");
         let when = if !is_then && words.take_if("when") {
-            Condition::parse_all(words, context)?
+            Condition::parse_all(words, context, false)?
         } else {
             Vec::new()
         };
@@ -170,16 +170,29 @@ impl Condition {
     pub(super) fn parse_all(
         words: &mut Words,
         context: Context,
+        is_judged_once: bool,
     ) -> Result<Vec<Condition>, Problem> {
-        let mut all = vec![Condition::parse(words, context)?];
+        let mut all = vec![Condition::parse(words, context, is_judged_once)?];
         while words.take_if("and") {
-            all.push(Condition::parse(words, context)?);
+            all.push(Condition::parse(words, context, is_judged_once)?);
         }
         Ok(all)
     }
 
-    fn parse(words: &mut Words, context: Context) -> Result<Condition, Problem> {
+    fn parse(
+        words: &mut Words,
+        context: Context,
+        is_judged_once: bool,
+    ) -> Result<Condition, Problem> {
         let is_true = !words.take_if("not");
+        // The other conditions are cheap enough to evaluate after every event.
+        if words.peek() == Some("writable") && !is_judged_once {
+            return Err(Problem::new(
+                words.column(),
+                text!("only `expect` and exercises support `writable`"),
+                "",
+            ));
+        }
         Ok(Condition { what: expect::parse_what(words, context)?, is_true })
     }
 }

@@ -14,6 +14,7 @@ use super::node::Context;
 use super::verb::{Group, Verb, parse_action};
 use super::word::{Word, Words, quoted};
 use crate::base::{Node, print_time};
+use crate::engine::PATIENCE_NS;
 use crate::invariant::{INVARIANTS, Invariant};
 use crate::rule::MessageKind;
 
@@ -146,6 +147,21 @@ pub enum Expected {
     },
     /// This much time has passed.
     Elapsed(u64),
+    /// A write would be acknowledged in time. It is tried on a copy of the world.
+    Writable {
+        /// The server to write to; `None` for each running server.
+        node: Option<Node>,
+        /// The size of the value.
+        bytes: u64,
+        /// The longest acceptable latency.
+        within_ns: u64,
+    },
+    /// This many servers are running, and they are the voters of one cluster.
+    Members(u64),
+    /// All running servers have the same cluster ID, revision, keys and values.
+    SameData,
+    /// At most this many acknowledged writes are missing from all running servers.
+    LostWrites(u64),
 }
 
 /// What a watch can receive.
@@ -169,11 +185,13 @@ pub enum Received {
     Compacted(i64),
     /// The watch was canceled because history is compacted.
     AnyCompacted,
+    /// No watch has skipped revisions without an error.
+    Complete,
 }
 
-const RECEIVED: [&str; 4] = ["put", "del", "revision", "compacted"];
+const RECEIVED: [&str; 5] = ["put", "del", "revision", "compacted", "complete"];
 
-const WHAT: [&str; 28] = [
+const WHAT: [&str; 32] = [
     "leader",
     "value",
     "absent",
@@ -202,6 +220,10 @@ const WHAT: [&str; 28] = [
     "waiting",
     "answer",
     "elapsed",
+    "writable",
+    "members",
+    "same-data",
+    "lost-writes",
 ];
 
 /// The keywords that can follow a condition.
@@ -214,7 +236,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect revision N · expect up SERVER · expect down SERVER · \
             expect failed SERVER [WORDS] · \
             expect watch put KEY VALUE · expect watch del KEY · \
-            expect watch revision N · expect watch compacted [N] · \
+            expect watch revision N · expect watch compacted [N] · expect watch complete · \
             expect violation CHECK · expect no-violation · expect linearizable · \
             expect log SERVER INDEX TERM · expect committed SERVER INDEX · \
             expect campaigning SERVER · expect apart SERVER · expect together · \
@@ -223,7 +245,8 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect message SERVER->SERVER KIND · expect holds SERVER KEY VALUE · \
             expect stored SERVER INDEX · expect term SERVER N · expect waiting · \
             expect answer COMMAND TEXT · expect elapsed TIME · \
-            expect … [within TIME]",
+            expect writable [SERVER] [SIZE] [within TIME] · expect members N · expect same-data · \
+            expect lost-writes N · expect … [within TIME]",
     help: text!("checks that a condition is true now, or within a time"),
     example: "expect leader within 3s",
     parse,
@@ -251,6 +274,13 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
                 text!("`cluster zookeeper nodes=3` as the first line"),
             ));
         }
+        what @ ("writable" | "members" | "same-data") if !context.engine.has_host => {
+            return Err(Problem::new(column, say!("`{what}` needs an etcd cluster"), ""));
+        }
+        "writable" => writable(words, context)?,
+        "members" => Expected::Members(number(words, text!("expected" => "a number"))?),
+        "same-data" => Expected::SameData,
+        "lost-writes" => Expected::LostWrites(number(words, text!("expected" => "a number"))?),
         "synced" => {
             let node = words.node(context)?;
             let by = words.one_of(&["diff", "trunc", "snap"], text!("unknown sync mode"))?;
@@ -316,6 +346,26 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
     })
 }
 
+fn writable(words: &mut Words, context: Context) -> Result<Expected, Problem> {
+    let is_named = words.peek().is_some_and(|word| word.starts_with('n') && !NEXT.contains(&word));
+    let node = is_named.then(|| words.node(context)).transpose()?;
+    let size = (!is_last(words)).then(|| words.take()).flatten();
+    let bytes = size.map_or(Ok(1), |size| size.size_in(1, 1 << 20))?;
+    let time =
+        words.take_if("within").then(|| words.expect(text!("a time such as `3s`"))).transpose()?;
+    let within_ns = time.as_ref().map_or(Ok(PATIENCE_NS), Word::time)?;
+    if let Some(time) = time.filter(|_| within_ns > PATIENCE_NS) {
+        return Err(time.problem(
+            text!("out of range:"),
+            say!("expected" => "at most {most}", most = print_time(PATIENCE_NS)),
+        ));
+    }
+    if words.peek() == Some("within") {
+        words.finish()?;
+    }
+    Ok(Expected::Writable { node, bytes, within_ns })
+}
+
 fn message(words: &mut Words, context: Context) -> Result<Expected, Problem> {
     let expected = text!("a link such as `n1->n2`");
     let link = words.expect(expected)?;
@@ -378,6 +428,7 @@ fn received(words: &mut Words) -> Result<Received, Problem> {
             Received::Put { key, value }
         }
         "del" => Received::Delete { key: words.expect(text!("expected" => "a key"))?.text },
+        "complete" => Received::Complete,
         "revision" => Received::Revision(revision(words)?),
         _ if is_last(words) => Received::AnyCompacted,
         _ => Received::Compacted(revision(words)?),
@@ -437,6 +488,21 @@ impl fmt::Display for Expected {
             }
             Expected::Stored { node, index } => write!(f, "stored {node} {}", place(*index)),
             Expected::Term { node, term } => write!(f, "term {node} {term}"),
+            Expected::Writable { node, bytes, within_ns } => {
+                f.write_str("writable")?;
+                node.iter().try_for_each(|node| write!(f, " {node}"))?;
+                if *bytes > 1 {
+                    write!(f, " {}", super::print_size(*bytes))?;
+                }
+                if *within_ns < PATIENCE_NS {
+                    write!(f, " within {}", print_time(*within_ns))
+                } else {
+                    Ok(())
+                }
+            }
+            Expected::Members(count) => write!(f, "members {count}"),
+            Expected::SameData => f.write_str("same-data"),
+            Expected::LostWrites(most) => write!(f, "lost-writes {most}"),
             Expected::Waiting => f.write_str("waiting"),
             Expected::Answer { command, text } => {
                 write!(f, "answer {} {}", quoted(command), quoted(text))
@@ -458,6 +524,7 @@ impl fmt::Display for Received {
             Received::Delete { key } => write!(f, "del {}", quoted(key)),
             Received::Revision(revision) => write!(f, "revision {revision}"),
             Received::Compacted(revision) => write!(f, "compacted {revision}"),
+            Received::Complete => f.write_str("complete"),
             Received::AnyCompacted => f.write_str("compacted"),
         }
     }

@@ -30,6 +30,7 @@ mod expect;
 mod external;
 mod fault_names;
 mod given;
+pub(crate) mod host;
 mod long;
 pub(crate) mod node;
 mod pattern;
@@ -51,7 +52,7 @@ pub use crate::base::{
 };
 pub use crate::fault::Fault;
 pub use crate::workload::{Load, LoadCommand, LoadEnd, RATE_MAX};
-pub use challenge::{Challenge, Goal, Move};
+pub use challenge::{Challenge, Goal, Move, SHELL_LINES_MAX, ShellLines};
 pub use client::ClientAction;
 pub use cluster::{ClusterSpec, Count, NODES_MAX};
 pub(crate) use cluster::{small, time_or_milliseconds, yes_or_no};
@@ -62,6 +63,7 @@ pub use external::{ClientCall, ExternalAction};
 pub use fault_names::FaultNames;
 pub use files::decode_text;
 pub use given::{GIVEN_ENTRIES_MAX, GivenLog};
+pub use host::HostAction;
 pub use long::{LongReader, RECORDING_LINES_MAX};
 pub use node::{Context, Target};
 pub use pattern::{KeyPattern, VALUE_BYTES_MAX};
@@ -99,6 +101,8 @@ pub enum Action {
     /// Replays an external client's action.
     #[serde(rename = "Program")]
     External(ExternalAction),
+    /// Acts on the host of the servers.
+    Host(HostAction),
 }
 
 /// A cluster specification and a list of timed commands.
@@ -332,7 +336,8 @@ impl Reader {
             | Action::Fault(_)
             | Action::Expect(_)
             | Action::Bug(_)
-            | Action::External(_)) => Ok(Statement::At(at_or_last_ns, action)),
+            | Action::External(_)
+            | Action::Host(_)) => Ok(Statement::At(at_or_last_ns, action)),
         }
     }
 
@@ -423,6 +428,7 @@ impl fmt::Display for Action {
             Action::Expect(expectation) => expectation.fmt(f),
             Action::Bug(bug) => write!(f, "bug {bug}"),
             Action::External(external) => external.fmt(f),
+            Action::Host(action) => action.fmt(f),
         }
     }
 }

@@ -184,6 +184,8 @@ pub enum TraceEvent {
         /// Whether the sector or page existed.
         ok: bool,
     },
+    /// An action on the host failed with this message.
+    HostRefused(String),
 }
 
 /// Collects a record's postcard encoding. This is the fastest postcard flavor that reuses a buffer.

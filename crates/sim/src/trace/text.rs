@@ -81,6 +81,11 @@ fn describe(what: &TraceEvent, stream: Text) -> Option<Description> {
             tone: Tone::Undecided,
             text: say!("request {request}: no reply, outcome unknown"),
         }),
+        TraceEvent::HostRefused(why) => Some(Description {
+            node: None,
+            tone: Tone::Undecided,
+            text: say!("the command failed: {why}"),
+        }),
         TraceEvent::WatchBroken { watcher } => Some(Description {
             node: None,
             tone: Tone::Plain,
@@ -118,7 +123,9 @@ fn power_cut(survived: u64, lost: u64) -> Phrase {
 fn acted(action: &Action) -> Option<Description> {
     let tone = match action {
         Action::Client(_) | Action::Expect(_) | Action::External(_) => return None,
-        Action::Fault(Fault::Reload(_) | Fault::Chaos(_)) | Action::Load(_) => Tone::Plain,
+        Action::Fault(Fault::Reload(_) | Fault::Chaos(_)) | Action::Load(_) | Action::Host(_) => {
+            Tone::Plain
+        }
         Action::Fault(fault) if fault.breaks() => Tone::Broken,
         Action::Bug(_) => Tone::Broken,
         Action::Fault(_) => Tone::Agreed,

@@ -124,7 +124,9 @@ fn peer_hop(
 fn fate(reason: LossReason) -> Fate {
     match reason {
         LossReason::Chance | LossReason::Partition | LossReason::ByHand => Fate::LostOnTheWay,
-        LossReason::ReceiverDown | LossReason::QueueFull => Fate::LostAtReceiver,
+        LossReason::ReceiverDown | LossReason::QueueFull | LossReason::OtherCluster => {
+            Fate::LostAtReceiver
+        }
     }
 }
 

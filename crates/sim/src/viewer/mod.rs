@@ -80,6 +80,7 @@ impl Viewer {
         View {
             cluster,
             challenge: None,
+            exercise: None,
             annotations,
             diagram,
             card,

@@ -32,6 +32,7 @@ impl World {
                 self.bugs.insert(bug);
             }
             Action::External(external) => self.act_for_external(id, external),
+            Action::Host(action) => self.act_on_host(id, &action),
         }
     }
 

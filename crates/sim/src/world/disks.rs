@@ -102,6 +102,7 @@ impl World {
         self.fired.insert("wipe");
         self.cut_power(node, Survivors::Nothing);
         self.machine_mut(node).wipe();
+        self.host.forget(node);
         self.checks.wiped(node);
     }
 
@@ -110,6 +111,7 @@ impl World {
         self.machine_mut(node).forget_identity();
         self.cut_power(node, Survivors::Nothing);
         self.machine_mut(node).wipe();
+        self.host.forget(node);
         self.checks.wiped(node);
     }
 

@@ -78,7 +78,7 @@ impl World {
     }
 
     /// Checks a condition now. The error describes what was found instead.
-    pub(crate) fn find(&self, expected: &Expected) -> Result<(), Phrase> {
+    pub fn find(&self, expected: &Expected) -> Result<(), Phrase> {
         match expected {
             Expected::Leader(wanted) => self.find_leader(*wanted),
             Expected::Value { key, value } => find_value(self.value(key)?, value),
@@ -93,6 +93,13 @@ impl World {
             Expected::Down(node) => self.find_power(*node, &|power| matches!(power, Power::Off)),
             Expected::Failed(node) => self.find_failed(*node, ""),
             Expected::FailedWith { node, words } => self.find_failed(*node, words),
+            Expected::Writable { node, bytes, within_ns } => {
+                self.find_writable(*node, *bytes, *within_ns)
+            }
+            Expected::Members(count) => self.find_members(*count),
+            Expected::SameData => self.find_same_data(),
+            Expected::LostWrites(most) => self.find_few_lost(*most),
+            Expected::Watch(crate::scenario::Received::Complete) => self.find_complete_watches(),
             Expected::Watch(received) => self.clients.find_received(received),
             Expected::Violation(check) => find_violation(self.checks.results(), check),
             Expected::NoViolation => find_no_violation(self.checks.results()),

@@ -11,13 +11,15 @@ const CLIQUE_STEPS_MAX: u32 = 1_000;
 impl World {
     /// Reports the fault-free servers to the liveness check.
     pub(super) fn check_liveness(&mut self) {
-        let ClusterSpec { tick_ns, election_ticks, latency, sync, .. } = &*self.spec;
-        let election_ns = tick_ns * u64::from(*election_ticks);
+        let ClusterSpec { latency, sync, .. } = &*self.spec;
+        let timeouts = || self.machines.iter().map(|machine| machine.election_ns);
+        let election_ns = timeouts().min().unwrap_or(0);
         // A vote request and its response each need an fsync. If a round trip exceeds the election timeout, no election
         // has to succeed.
         let may_elect = 2 * (latency.high_ns + sync.high_ns) < election_ns;
         let quorum = if may_elect { self.fault_free_quorum() } else { Vec::new() };
-        let (keeps_leader, patience_ns) = (self.keeps_leader(), election_ns * PATIENCE_ELECTIONS);
+        let longest_ns = timeouts().max().unwrap_or(0);
+        let (keeps_leader, patience_ns) = (self.keeps_leader(), longest_ns * PATIENCE_ELECTIONS);
         let is_clique = self.is_clique(&quorum);
         self.checks.check_liveness(FaultFreeServers {
             quorum,

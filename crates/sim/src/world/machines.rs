@@ -6,6 +6,8 @@ use disk::Ticket;
 
 use super::World;
 use crate::base::Node;
+use crate::check::Data;
+use crate::engine::{Launch, StartContext};
 use crate::engine::{LogStep, Server, ServerEvent};
 use crate::machine::{
     Certainty, ClientOutput, Effects, Excuse, Fatal, Input, Machine, Start, Stepped, Survivors,
@@ -19,10 +21,26 @@ impl World {
         if self.machine(node).is_up() {
             return;
         }
+        let launched = if self.host.is_used() {
+            self.launch(node, start)
+        } else {
+            Ok((Data::Untouched, None))
+        };
+        let (data, launch) = match launched {
+            Ok(launched) => launched,
+            // The operator's flags or files are wrong, which violates no invariant.
+            Err(reason) => {
+                self.machine_mut(node).refuse(&reason);
+                self.host.described.insert(node, self.machines[node.index()].boots());
+                return self.record(TraceEvent::Died(node, reason));
+            }
+        };
         let other = self.answering(node).cloned();
         let mut taken: Vec<u64> = self.machines.iter().map(Machine::member_id).collect();
         taken.remove(node.index());
-        let site = self.machine(node).site(&spec, other.as_ref(), &taken, start);
+        let spec = launch.as_ref().map_or(&*spec, |launch| &launch.spec);
+        let site = self.machine(node).site(spec, other.as_ref(), &taken, start);
+        let site = StartContext { launch: launch.as_ref(), ..site };
         if let Err(reason) = self.machine(node).may_start(&site) {
             self.machine_mut(node).refuse(&reason);
             let is_known =
@@ -37,6 +55,8 @@ impl World {
         let machine = self.machine_mut(node);
         let first_tick_ns = machine.start(&site, now_ns, &bugs);
         let boots = machine.boots();
+        let is_forced = launch.as_ref().map_or(start == Start::ForceNewCluster, Launch::is_forced);
+        self.checks.starts_from(&self.machines, node, data, is_forced);
         self.checks.booted(&self.machines[node.index()]);
         if self.machine(node).disk.faults().is_full {
             // This also covers a new member, which was unknown when the disk filled up.
@@ -55,11 +75,14 @@ impl World {
 
     pub(super) fn tick(&mut self, node: Node) {
         self.record(TraceEvent::Ticked(node));
-        let (now_ns, tick_ns) = (self.now_ns, self.spec.tick_ns);
+        let (now_ns, tick_ns) = (self.now_ns, self.machine(node).tick_ns);
         let next_ns = self.machine_mut(node).tick_after(now_ns, tick_ns);
         self.queue.push(next_ns, Due::Tick(node));
         self.expect_timers(node);
         self.feed(node, Input::Tick);
+        if self.host.is_used() {
+            self.exit_without_directory(node);
+        }
         self.check_liveness();
     }
 

@@ -47,17 +47,25 @@ impl World {
         } else if !self.network.connected(from, to) {
             self.network.cut_took(from, to);
             self.lost(flight, from, to, &arrived.message, LossReason::Partition);
+        } else if self.host.is_used() && self.are_of_different_clusters(from, to) {
+            self.lost(flight, from, to, &arrived.message, LossReason::OtherCluster);
         } else if !self.machine(to).has_capacity() {
             self.lost(flight, from, to, &arrived.message, LossReason::QueueFull);
         } else if self.machine(to).is_up_as(arrived.message.member()) {
             self.record(TraceEvent::Delivered { flight, from, to });
             let message = arrived.message.clone();
             self.machine_mut(to).note_sender(from, &message);
+            self.checks.delivering(from, &self.machines[to.index()], &message);
             self.feed(to, Input::Message(arrived.message));
             self.checks.received(from, to, &message);
         } else {
             self.lost(flight, from, to, &arrived.message, LossReason::ReceiverDown);
         }
+    }
+
+    fn are_of_different_clusters(&self, one: Node, other: Node) -> bool {
+        let cluster = |node| self.machine(node).server().map(|server| server.cluster_id());
+        cluster(one).zip(cluster(other)).is_some_and(|(one, other)| one != other)
     }
 
     /// Handles a lost message. The transport notifies its server if the peer is unreachable. It also does so if a
@@ -79,6 +87,9 @@ impl World {
         reason: LossReason,
         message: &Message,
     ) {
+        if self.logs.is_some() {
+            self.log_loss((from, to), reason, message);
+        }
         let unsent = (flight == 0).then(|| message.clone());
         self.record(TraceEvent::Lost { flight, from, to, reason, unsent });
         self.network.note_lost(Loss { at_ns: self.now_ns, flight, from, to });

@@ -16,12 +16,15 @@ mod expectations;
 mod external;
 mod faults;
 mod find;
+mod host;
 mod isolation;
 mod liveness;
+mod logs;
 mod long;
 mod machines;
 mod messages;
 mod narration;
+mod outcome;
 mod power;
 mod quorum;
 mod requests;
@@ -46,6 +49,8 @@ use crate::base::{ClientId, Node};
 use crate::bugs::BugId;
 use crate::client::Clients;
 use crate::engine::Checks;
+use crate::engine::ServerLogs;
+use crate::host::Host;
 use crate::judge::Judgement;
 use crate::machine::{Input, Machine, Start};
 use crate::network::Network;
@@ -64,6 +69,9 @@ pub struct World {
     event: u64,
     queue: Queue,
     machines: Vec<Machine>,
+    host: Host,
+    /// The servers' logs, if someone may read them.
+    logs: Option<Box<ServerLogs>>,
     network: Network,
     clients: Clients,
     /// The faults that were injected, and the faults that took effect.
@@ -145,6 +153,8 @@ impl World {
             checks,
             bugs: Set::new(),
             machines,
+            host: Host::new(None).expect("a new host has no damage"),
+            logs: None,
             network: Network::new(&spec),
             clients: Clients::new(&spec),
             drawn: FaultNames::default(),
@@ -291,6 +301,9 @@ impl World {
         self.trace_requests(&record);
         if let Some(activity) = &mut self.activity {
             activity.observe(&record);
+        }
+        if self.logs.is_some() {
+            self.log_record(&record.what);
         }
         self.trace.push(record);
     }

@@ -7,6 +7,7 @@ use crate::base::{ClientId, Node};
 use crate::bugs;
 use crate::check::RequestSent;
 use crate::engine::ClientError;
+use crate::engine::Happening;
 use crate::engine::{self, Command, Ended, Operation, PATIENCE_NS, Subscription};
 use crate::machine::{Answer, Certainty, Input, Machine};
 use crate::queue::Due;
@@ -47,7 +48,7 @@ impl World {
         let (now_ns, command) = (self.now_ns, Arc::clone(command));
         let operation = self.clients.begin(now_ns, client, action, node, Arc::clone(&command));
         let request = operation.request;
-        self.checks.asked(&RequestSent { request, client, retry_of, command: &command });
+        self.checks.asked(&RequestSent { request, client, node, retry_of, command: &command });
         let arrives_ns = operation.arrives_ns();
         operation.timeout =
             Some(self.queue.push(now_ns + patience_ns, Due::RequestTimeout { request }));
@@ -104,6 +105,13 @@ impl World {
     pub(super) fn take_reply(&mut self, node: Node, request: u64, answer: Answer) {
         if let Some(operation) = self.clients.pending(request) {
             self.checks.answered(node, request, &operation.command, &answer);
+            if let Some(logs) = &mut self.logs {
+                logs.observe(
+                    self.now_ns,
+                    &self.machines[node.index()],
+                    &Happening::Replied(&operation.command, &answer),
+                );
+            }
         }
         self.record(TraceEvent::Replied(node, request));
         if self.leaves_to_leader(request, &answer) {
@@ -159,6 +167,10 @@ impl World {
         }
         if let Some(watcher) = ended.operation.session {
             self.send_waiting(watcher);
+        }
+        let Operation { action, node, command, .. } = &ended.operation;
+        if let Some((path, bytes)) = command.saved_file(&ended.answer.body) {
+            self.save_file(*action, *node, path, &bytes);
         }
         self.deliver_answer(ended);
         // External clients handle their own retries.

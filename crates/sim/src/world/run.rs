@@ -155,6 +155,7 @@ impl World {
     /// Prepares the world for a timeline, which needs marks, server startups and only the latest notable records.
     pub(crate) fn begin_timeline(&mut self) {
         self.trace.keep_marks();
+        self.keep_logs();
         let loads = self.clients.workloads().map(|one| (one.client, one.load.clients()));
         self.activity.get_or_insert_default().loads.extend(loads);
         self.machines.iter_mut().for_each(Machine::keep_starts);
@@ -288,7 +289,7 @@ impl World {
     }
 
     /// Returns the number of actions in [`World::recorded`], without copying them.
-    pub(crate) fn action_count(&self) -> usize {
+    pub fn action_count(&self) -> usize {
         self.recorded.len() + self.queue.actions().count()
     }
 

@@ -9,6 +9,7 @@ use super::{World, checks_of};
 use crate::base::Node;
 use crate::client::Clients;
 use crate::head::{FORMAT, Head, HeadError, Outline};
+use crate::host::Host;
 use crate::machine::Machine;
 use crate::network::Network;
 use crate::queue::{Due, Queue};
@@ -44,9 +45,21 @@ impl World {
         }
     }
 
-    /// Restores a world from its metadata and its disks, ordered by server. All machines are off, and the first action
+    /// Returns the disks to save: that of each server, and then the host's if an action has used it.
+    pub fn disks(&self) -> impl Iterator<Item = &Disk> {
+        self.machines.iter().map(|machine| &machine.disk).chain(&self.host.disk)
+    }
+
+    /// Returns the disks, so that the store can collect their changes.
+    pub fn disks_mut(&mut self) -> impl Iterator<Item = &mut Disk> {
+        self.machines.iter_mut().map(|machine| &mut machine.disk).chain(&mut self.host.disk)
+    }
+
+    /// Restores a world from its metadata and its disks, in the order of [`World::disks`]. All machines are off, and the first action
     /// must be `reload`.
-    pub fn resume(head: Head, disks: Vec<Disk>) -> Result<World, HeadError> {
+    pub fn resume(head: Head, mut disks: Vec<Disk>) -> Result<World, HeadError> {
+        let has_host = disks.len() == head.machines.len() + 1;
+        let host = Host::new(disks.pop_if(|_| has_host)).ok_or(HeadError::Malformed)?;
         head.fits_disks(disks.len())?;
         let mut queue = Queue::default();
         for (at_ns, scheduled) in head.waiting {
@@ -75,6 +88,8 @@ impl World {
             checks,
             bugs: head.bugs,
             machines,
+            host,
+            logs: None,
             network: Network::resume(&spec, head.network),
             clients: Clients::resume(&spec, head.clients),
             judgements: head.judgements,

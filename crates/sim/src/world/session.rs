@@ -37,10 +37,10 @@ impl World {
             (options, self.now_ns);
         let operation =
             self.clients.begin_in_session(now_ns, (watcher, action), named, Arc::clone(command));
-        let request = operation.request;
+        let (request, node) = (operation.request, operation.node);
         operation.timeout =
             Some(self.queue.push(now_ns + patience_ns, Due::RequestTimeout { request }));
-        self.checks.asked(&RequestSent { request, client, retry_of, command });
+        self.checks.asked(&RequestSent { request, client, node, retry_of, command });
         if client == ClientId::CONSOLE {
             let has_no_vote = |machine: &&Machine| machine.last_status().is_learner;
             let observers = self.machines.iter().filter(has_no_vote).map(Machine::node).collect();

@@ -23,7 +23,7 @@ const LAYERS: &[&[&str]] = &[
     &["rule"],
     // The only cycle. `Action` and `Server` are enums of the types that these modules define, and the modules parse
     // actions and observe servers.
-    &["bugs", "check", "engine", "fault", "machine", "scenario", "workload"],
+    &["bugs", "check", "engine", "fault", "host", "machine", "scenario", "workload"],
     &["link"],
     &["judge"],
     &["queue"],

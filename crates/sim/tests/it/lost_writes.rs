@@ -65,7 +65,7 @@ fn etcd_reports_each_cause() {
     );
     assert_eq!(
         behind("5s kill n2\n6s restart n1 force-new-cluster"),
-        ["`restart n1 force-new-cluster` started a new cluster: put a"]
+        ["n1 started a new cluster with `force-new-cluster`: put a"]
     );
     let lying = "cluster etcd nodes=1\n2s disk lie n1\n2.5s txn then 'put a 1'\n3s crash n1\n4s restart n1\n8s end\n";
     assert_eq!(losses(lying), ["the disk of n1 lost data: txn a"]);

@@ -55,7 +55,13 @@ const ON_ETCD: &[Case] = &[
     (Shows, "history DIR KEY", &["-o yaml", "--json --show-secrets"]),
     (Shows, "diff DIR --rev 5 --show-secrets", JSON),
     (Shows, "log DIR", JSON),
+    (Shows, "shell DIR", &[]),
 ];
+
+/// The standard input of each command.
+const SHELL_LINES: &str =
+    "kill $P1; wait $P1; rm -r n1.etcd; cp -a backup.etcd n1.etcd; etcd $N1 --force-new-cluster
+    etcdctl get /registry/secrets --prefix";
 
 const ON_ZOOKEEPER: &[Case] = &[
     (Masks, "verify DIR", JSON),
@@ -116,7 +122,14 @@ fn run(line: &str, input: &Path, intact: &Path) -> (i32, Vec<u8>) {
         "LINK" => String::from_utf8(run("link DIR", input, intact).1).unwrap().into(),
         other => PathBuf::from(other),
     };
-    let output = Command::new(QUORARIUM).args(line.split_whitespace().map(word)).output().unwrap();
+    let lines = input.with_extension("lines");
+    fs::write(&lines, SHELL_LINES).unwrap();
+    let mut command = Command::new(QUORARIUM);
+    let output = command
+        .args(line.split_whitespace().map(word))
+        .stdin(fs::File::open(lines).unwrap())
+        .output()
+        .unwrap();
     if out.exists() {
         fs::remove_dir_all(out).unwrap();
     }

@@ -14,8 +14,7 @@ use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 use etcd::mvcc::{Bucket, Revision};
 use etcd::proto::mvccpb::KeyValue;
 
-/// Exclusive upper bound for revisions.
-pub(crate) const REVISION_END: i64 = 1 << 62;
+pub(crate) use etcd::restore::REVISION_END;
 /// The keys in the `meta` bucket that hold a revision: the scheduled and the finished compaction.
 pub(crate) const REVISIONS_OF_META: [&[u8]; 2] =
     [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION];

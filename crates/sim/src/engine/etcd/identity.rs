@@ -48,6 +48,21 @@ impl Memory {
         own.peers = machines.iter().map(peer).collect();
     }
 
+    /// Takes the identity that an operator's start gives the machine. Returns the machines of the members that it knew
+    /// under that identity, whose URLs may name other hosts.
+    pub(super) fn launch(&mut self, config: &ServerConfig) -> Vec<(u64, Node)> {
+        let (id, cluster_id) = (config.id, config.cluster_id);
+        let known =
+            self.identity.take().filter(|known| (known.id, known.cluster_id) == (id, cluster_id));
+        let peers = known.map_or_else(|| config.peers.clone(), |known| known.peers);
+        let machines = peers
+            .iter()
+            .filter_map(|peer| Some((peer.id, request::node_named(&peer.name)?)))
+            .collect();
+        self.identity = Some(Identity { id, cluster_id, peers });
+        machines
+    }
+
     /// Finds the identity of a starting server. A machine that was added to a running cluster joins it. So does a
     /// member without a log that starts with `--initial-cluster-state=existing`.
     pub(super) fn join(&mut self, site: &StartContext<'_>) -> Option<Identity> {
@@ -91,31 +106,35 @@ impl Identity {
             let name = node.map_or_else(|| member.name.clone(), |node| node.to_string());
             Peer { id: member.id, name, peer_url }
         });
-        Some(Identity { id, cluster_id: view.config().cluster_id, peers: peers.collect() })
+        Some(Identity { id, cluster_id: view.cluster_id(), peers: peers.collect() })
     }
 
     /// Reads a joined server's identity from the start of its WAL, which also lists the members.
     fn on_disk(spec: &ClusterSpec, node: Node, disk: &Disk) -> Option<Identity> {
-        let entries = disk.list(LOG_DIR).ok()?;
-        let name = entries.iter().find_map(|entry| SegmentName::parse(&entry.name))?;
-        let file = disk.open(&format!("{LOG_DIR}/{name}")).ok()?;
-        let mut bytes = vec![0; PAGE_BYTES];
-        disk.read(file, 0, &mut bytes).ok()?;
-        let segments = [Segment::new(name, &Bytes::from(bytes), PAGE_BYTES as u64)];
-        let mut records = Decoder::new(&segments);
-        let metadata = loop {
-            let record = records.next_record().ok()??;
-            if record.kind == RecordKind::Metadata {
-                break Metadata::decode(record.data?).ok()?;
-            }
-        };
-        let Metadata { node_id: id, cluster_id } = metadata;
+        let Metadata { node_id: id, cluster_id } = ids_on_disk(disk)?;
         (id != founder(spec, node).id).then_some(Identity { id, cluster_id, peers: Vec::new() })
     }
 
     pub(super) fn config(self, spec: &ClusterSpec, node: Node) -> ServerConfig {
         let Identity { id, cluster_id, peers } = self;
         ServerConfig { id, cluster_id, peers, joins: true, ..spare(spec, node) }
+    }
+}
+
+/// Reads the member ID and the cluster ID from the start of a WAL.
+pub(super) fn ids_on_disk(disk: &Disk) -> Option<Metadata> {
+    let entries = disk.list(LOG_DIR).ok()?;
+    let name = entries.iter().find_map(|entry| SegmentName::parse(&entry.name))?;
+    let file = disk.open(&format!("{LOG_DIR}/{name}")).ok()?;
+    let mut bytes = vec![0; PAGE_BYTES];
+    disk.read(file, 0, &mut bytes).ok()?;
+    let segments = [Segment::new(name, &Bytes::from(bytes), PAGE_BYTES as u64)];
+    let mut records = Decoder::new(&segments);
+    loop {
+        let record = records.next_record().ok()??;
+        if record.kind == RecordKind::Metadata {
+            return Metadata::decode(record.data?).ok();
+        }
     }
 }
 
@@ -140,7 +159,7 @@ pub(super) fn may_start(site: &StartContext<'_>, memory: &Memory) -> Result<(), 
     let StartContext { spec, node, has_log, other, start, .. } = *site;
     let existing = start == Start::Existing;
     let former = &memory.former;
-    if has_log {
+    if has_log || site.launch.is_some() {
         return Ok(());
     }
     let joins = existing || node.0 > spec.founders() || !former.is_empty();

@@ -7,7 +7,9 @@ mod config;
 mod describe;
 mod disarm;
 mod event;
+mod flags;
 mod identity;
+mod launch;
 mod layout;
 mod load;
 mod message;
@@ -16,7 +18,9 @@ mod print;
 mod process;
 mod request;
 mod responses;
+mod restore;
 mod rot;
+mod server_log;
 mod settings;
 mod source;
 mod view;
@@ -31,16 +35,26 @@ pub use command::{
     MemberCommand, MemberName, Order, Print, Put, SortBy, Txn, TxnRequest, Until, Watch,
 };
 pub(crate) use describe::logged;
+pub use flags::{is_applied, unsimulated, with_flags};
 pub(crate) use identity::Memory;
+pub(crate) use launch::Launch;
+pub use launch::{ServerFlags, node_of_address};
 pub(crate) use layout::SNAP_DIR;
 pub use layout::{DATA_DIR, LOG_DIR};
 pub use load::{CLIENTS_MAX, Distribution, Mix, Operator, Pace, Weights, ZIPF_KEYS_MAX};
 pub use message::{Dial, Message};
 pub(crate) use print::print;
+pub use print::readable_size;
 pub use process::Server;
 pub use request::call;
 pub(crate) use request::watched;
 pub(crate) use responses::{renewed_s, reply, seen};
+pub use restore::RestoreOptions;
+pub(crate) use restore::defragmented;
+pub(crate) use server_log::{Happening, ServerLogs};
+pub use server_log::{
+    Histogram, Level, Metrics, ServerLog, exit_status, json, json_list, log_line, timestamp,
+};
 pub use settings::{PreVote, Settings};
 
 pub(crate) use view::Cache;
@@ -65,6 +79,7 @@ pub(super) static ENGINE: Engine = Engine {
     nodes_max: NODES_MAX,
     nodes_usual: 3,
     has_connections: false,
+    has_host: true,
     tick_ns: 100 * MILLISECOND_NS,
     tick_key: None,
     keys: settings::KEYS,

@@ -54,7 +54,7 @@ pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Phra
         Reply::Hash(reply) => format!("{node}:2379, {}", reply.hash),
         Reply::Alarm(reply) => lines(reply.alarms.iter().map(ToString::to_string)),
         Reply::Defragment => format!("Finished defragmenting etcd member[{node}:2379]"),
-        Reply::Snapshot(reply) => snapshot(reply)?,
+        Reply::Snapshot(reply) => snapshot(command, reply)?,
         Reply::Auth { items, .. } if items.is_empty() => "OK".to_owned(),
         Reply::Auth { items, .. } => {
             let lines: Vec<String> =
@@ -215,22 +215,27 @@ fn status(node: Node, reply: &StatusReply) -> String {
     )
 }
 
-/// The file name to print. No file is written, since the web app has no file system.
+/// The file name to print if the command has none. No file is written then.
 const SNAPSHOT_NAME: &str = "snapshot.db";
 
 /// What `snapshot save` prints, then `snapshot status`: hash, revision, keys, size.
-fn snapshot(reply: &SnapshotReply) -> Result<String, String> {
+fn snapshot(command: &Command, reply: &SnapshotReply) -> Result<String, String> {
     let bytes = reply.blob.slice(..reply.blob.len().saturating_sub(DIGEST_BYTES));
     let len = bytes.len() as u64;
     let file = bolt::File::open(bytes, len).map_err(|error| format!("Error: {error}"))?;
     let DatabaseStatus { hash, revision, total_keys } =
         DatabaseStatus::of(&file).map_err(|error| format!("Error: {error}"))?;
     let size = readable_size(file.size_bytes());
-    Ok(format!("Snapshot saved at {SNAPSHOT_NAME}\n{hash:x}, {revision}, {total_keys}, {size}"))
+    let name = if let Command::Maintenance(Maintenance::SnapshotSaveAs(path)) = command {
+        path
+    } else {
+        SNAPSHOT_NAME
+    };
+    Ok(format!("Snapshot saved at {name}\n{hash:x}, {revision}, {total_keys}, {size}"))
 }
 
 /// As go-humanize writes sizes: `20 kB`, two digits of precision below ten.
-fn readable_size(bytes: u64) -> String {
+pub fn readable_size(bytes: u64) -> String {
     let units = ["B", "kB", "MB", "GB", "TB"];
     let mut scale: u64 = 1;
     let mut unit = 0;

@@ -3,7 +3,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use ::etcd::bugs::Bugs;
 use ::etcd::membership::Cluster;
 use ::etcd::mvcc::{CompactionState, KeyRange, RangeOptions, Store};
 use ::etcd::proto::LoggedRequest;
@@ -19,17 +18,17 @@ use raft::MessageType;
 
 use super::config::founder;
 use super::disarm::Disarm;
-use super::identity::{Identity, Memory};
+use super::identity::Memory;
 use super::{Command, Dial, Maintenance, Message, bugs, request};
 use crate::base::{ClientId, Node, Role, Timer};
 use crate::bugs::BugId;
+use crate::engine::Launch;
 use crate::engine::{self, AnswerBody, ServerEvent, StartContext};
 use crate::machine::{
     Answer, Blame, Certainty, ClientOutput, Compactions, Effects, Fatal, Input, Leased, Process,
     Proposed, ServerStatus, Start, StreamInput,
 };
 use crate::rng::Stream;
-use crate::scenario::ClusterSpec;
 
 /// An etcd server and the names of its peers.
 #[derive(Clone, Debug)]
@@ -54,39 +53,31 @@ pub(super) fn start(
     let (spec, seed) = (site.spec, stream.draw());
     let pre_vote = spec.engine.etcd().pre_votes(spec.seed);
     let pre_vote = pre_vote.unwrap_or_else(|| stream.below(2) == 1);
-    let is_alone = site.start == Start::ForceNewCluster;
-    let own = StartParameters { seed, pre_vote, is_alone, bugs: bugs::of_servers(bugs) };
-    engine::Server::Etcd(Box::new(Server::new(spec, site.node, memory.join(site), own)))
-}
-
-/// The per-process parameters of a startup.
-#[derive(Clone, Copy)]
-struct StartParameters {
-    seed: u64,
-    pre_vote: bool,
-    /// Whether the server drops the other members and starts a new cluster.
-    is_alone: bool,
-    bugs: Bugs,
+    let (config, mut machines) = if let Some(Launch { config, machines, .. }) = site.launch {
+        (config.clone(), [machines.clone(), memory.launch(config)].concat())
+    } else {
+        let config = memory
+            .join(site)
+            .map_or_else(|| founder(spec, site.node), |own| own.config(spec, site.node));
+        let machine_of = |peer: &Peer| Some((peer.id, request::node_named(&peer.name)?));
+        let machines = config.peers.iter().filter_map(machine_of).collect();
+        (
+            ServerConfig { forces_new_cluster: site.start == Start::ForceNewCluster, ..config },
+            machines,
+        )
+    };
+    machines.retain(|(_, node)| (1..=spec.nodes).contains(&node.0));
+    let etcd =
+        EtcdServer::new(ServerConfig { pre_vote, bugs: bugs::of_servers(bugs), ..config }, seed);
+    engine::Server::Etcd(Box::new(Server {
+        etcd,
+        machines,
+        nodes: spec.nodes,
+        disarms: Vec::new(),
+    }))
 }
 
 impl Server {
-    fn new(
-        spec: &ClusterSpec,
-        node: Node,
-        identity: Option<Identity>,
-        own: StartParameters,
-    ) -> Server {
-        let StartParameters { seed, pre_vote, is_alone, bugs } = own;
-        let config = identity.map_or_else(|| founder(spec, node), |own| own.config(spec, node));
-        let config = ServerConfig { pre_vote, forces_new_cluster: is_alone, bugs, ..config };
-        let nodes = spec.nodes;
-        let is_there = |node: &Node| (1..=nodes).contains(&node.0);
-        let machine_of =
-            |peer: &Peer| Some((peer.id, request::node_named(&peer.name).filter(is_there)?));
-        let machines = config.peers.iter().filter_map(machine_of).collect();
-        Server { etcd: EtcdServer::new(config, seed), machines, nodes, disarms: Vec::new() }
-    }
-
     /// The wrapped server, for views.
     pub fn server(&self) -> &EtcdServer {
         &self.etcd
@@ -272,6 +263,24 @@ impl Process for Server {
         self.etcd.view().config().id
     }
 
+    fn member_ids(&self) -> Vec<(u64, bool)> {
+        let members = self.etcd.view().cluster().into_iter().flat_map(Cluster::members);
+        members.map(|member| (member.id, !member.is_learner)).collect()
+    }
+
+    fn cluster_id(&self) -> u64 {
+        self.etcd.view().cluster_id()
+    }
+
+    fn data_digest(&self) -> Option<u64> {
+        let view = self.etcd.view();
+        let store = view.store().filter(|_| view.phase() == Phase::Serving)?;
+        let pairs = store.range(&KeyRange::all(), RangeOptions::default()).ok()?.kvs;
+        let add = |sum, bytes: &[u8]| xxhash_rust::xxh3::xxh3_64_with_seed(bytes, sum);
+        let start = store.revision().cast_unsigned();
+        Some(pairs.iter().fold(start, |sum, pair| add(add(sum, pair.key), pair.value)))
+    }
+
     fn uses_pre_vote(&self) -> bool {
         self.etcd.view().config().pre_vote
     }
@@ -448,9 +457,8 @@ mod tests {
 
     #[test]
     fn a_member_that_only_a_message_told_of_can_be_answered() {
-        let own =
-            StartParameters { seed: 1, pre_vote: true, is_alone: false, bugs: Bugs::default() };
-        let mut server = Server::new(&ClusterSpec::default(), Node(1), None, own);
+        let etcd = EtcdServer::new(founder(&crate::scenario::ClusterSpec::default(), Node(1)), 1);
+        let mut server = Server { etcd, machines: Vec::new(), nodes: 3, disarms: Vec::new() };
         let mut hears = |msg_type, node| {
             let message = raft::Message { msg_type, from: 77, ..raft::Message::default() };
             server.note_sender(node, &Message::Raft(Arc::new(message)).into());

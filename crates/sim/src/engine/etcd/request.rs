@@ -62,7 +62,13 @@ pub(super) fn peer_url(node: Node) -> String {
 
 /// The machine that a peer URL names. That machine may not exist.
 pub(super) fn node_at(url: &str) -> Option<Node> {
-    node_named(url.strip_prefix("http://")?.strip_suffix(":2380")?)
+    let address = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://"))?;
+    node_of_host(address.strip_suffix(":2380")?)
+}
+
+/// The machine with this name or address. Machine `nN` has the address `127.46.0.N`.
+pub(super) fn node_of_host(host: &str) -> Option<Node> {
+    node_named(host).or_else(|| host.strip_prefix("127.46.0.")?.parse().ok().map(Node))
 }
 
 /// The machine that a server is named after.
@@ -189,7 +195,7 @@ fn maintenance(command: &Maintenance) -> Request {
         // `alarm disarm` starts by listing the alarms: see `disarm.rs`.
         Maintenance::AlarmList | Maintenance::AlarmDisarm => alarm(AlarmAction::Get),
         Maintenance::Defrag => Request::Defragment,
-        Maintenance::SnapshotSave => Request::Snapshot,
+        Maintenance::SnapshotSave | Maintenance::SnapshotSaveAs(_) => Request::Snapshot,
         Maintenance::SnapshotTake => Request::Log(LogWork::TakeSnapshot),
         Maintenance::LogCompact { index } => Request::Log(LogWork::Compact { index: *index }),
     }

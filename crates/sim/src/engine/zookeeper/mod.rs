@@ -50,6 +50,7 @@ pub(super) static ENGINE: Engine = Engine {
     nodes_max: settings::NODES_MAX,
     nodes_usual: 1,
     has_connections: true,
+    has_host: false,
     tick_ns: 2 * SECOND_NS,
     tick_key: Some("tickTime"),
     verbs: command::FAMILIES,

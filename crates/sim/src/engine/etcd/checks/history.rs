@@ -72,14 +72,17 @@ fn reply(did: &RecordedOperation) -> Option<&Reply> {
 
 /// The operation's position according to its response. A write sorts before the reads that saw it.
 fn hint(reply: &Reply) -> Option<u64> {
-    let changes = match reply {
+    let revision = u64::try_from(reply.revision()?).ok()?;
+    Some(2 * revision + u64::from(!has_changed_keys(reply)))
+}
+
+pub(super) fn has_changed_keys(reply: &Reply) -> bool {
+    match reply {
         Reply::Put(_) => true,
         Reply::DeleteRange(reply) => reply.deleted > 0,
         Reply::Txn(reply) => reply.responses.iter().any(has_changed),
         _ => false,
-    };
-    let revision = u64::try_from(reply.revision()?).ok()?;
-    Some(2 * revision + u64::from(!changes))
+    }
 }
 
 fn has_changed(response: &OperationReply) -> bool {

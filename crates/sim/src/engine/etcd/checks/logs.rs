@@ -11,6 +11,7 @@ use super::{Check, Step};
 use crate::base::Node;
 use crate::check::CheckResults;
 use crate::invariant::Invariant;
+use crate::machine::Excuse;
 
 /// The term of the bootstrap entries, which every server of a new cluster writes on its own.
 const FOUNDING_TERM: u64 = 1;
@@ -183,7 +184,11 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, results: &mut C
     }
     let holds_it =
         |shadow: &Shadow| shadow.is_unknown || shadow.holds().agrees(&shadows.committed, index);
-    let holds = every_quorum_has_one(shadows, conf, holds_it);
+    // A member that lost its data directory is in no quorum until it starts again, and an operator replaces it first.
+    let is_gone = |shadow: &Shadow| {
+        !shadow.is_up && shadow.excuses.contains(&Excuse::Lost) && shadow.holds().last_index() == 0
+    };
+    let holds = every_quorum_has_one(shadows, conf, |shadow| holds_it(shadow) || is_gone(shadow));
     results.check(Invariant::R6, holds, &[node], index, || {
         say!("entries up to {index} are committed but stored only on {}", list(shadows, holds_it))
     });

@@ -8,10 +8,14 @@ use etcd::request::{Operation, Request, Txn};
 use ordered::Map;
 
 use super::facts::{Facts, StepChanges};
+use super::history::has_changed_keys;
 use super::{Answered, Check, Step};
 use crate::base::Node;
 use crate::check::{Acknowledged, CheckResults};
-use crate::machine::Certainty;
+use crate::engine::AnswerBody;
+
+/// The longest value that a report shows.
+const VALUE_BYTES_MAX: usize = 32;
 
 /// The writes that each server would need as a leader.
 #[derive(Clone, Debug, Default)]
@@ -42,28 +46,34 @@ impl Check for Losses {
         {
             let is_lost = |index| index <= required && !shadow.log.agrees(committed, index);
             if is_lost(required) {
-                results.entries_lost(step.node, &is_lost);
+                results.entries_lost(step.node, &|write| {
+                    write.history == facts.history && write.index > 0 && is_lost(write.index)
+                });
             }
         }
     }
 
     fn answered(&mut self, facts: &Facts, answered: &Answered<'_>, results: &mut CheckResults) {
-        let is_done = answered.answer.certainty == Certainty::Done;
-        let Some(placed) = facts.replay.placed(answered.request).filter(|_| is_done) else {
-            return;
-        };
-        let (verb, key) = match &answered.asked {
-            Some(Request::LeaseGrant(_)) => ("lease grant", None),
-            Some(Request::LeaseRevoke { .. }) => ("lease revoke", None),
-            _ if !placed.effect.modified => return,
-            Some(Request::Put(put)) => ("put", Some(&put.key)),
-            Some(Request::DeleteRange(delete)) => ("del", Some(&delete.key)),
-            Some(Request::Txn(txn)) => ("txn", first_key(txn)),
+        let placed = facts.replay.placed(answered.request);
+        let AnswerBody::Etcd(reply) = &answered.answer.body else { return };
+        let (verb, key, value) = match &answered.asked {
+            Some(Request::LeaseGrant(_)) => ("lease grant", None, None),
+            Some(Request::LeaseRevoke { .. }) => ("lease revoke", None, None),
+            _ if !has_changed_keys(reply) => return,
+            Some(Request::Put(put)) => ("put", Some(&put.key), Some(&put.value)),
+            Some(Request::DeleteRange(delete)) => ("del", Some(&delete.key), None),
+            Some(Request::Txn(txn)) => ("txn", first_key(txn), None),
             _ => return,
         };
-        self.acknowledged = self.acknowledged.max(placed.index);
-        let key = key.cloned().unwrap_or_default();
-        results.acknowledged(Acknowledged { index: placed.index, verb, key });
+        // Without the replay, only a new history shows that the write is lost.
+        let index = placed.map_or(0, |placed| placed.index);
+        self.acknowledged = self.acknowledged.max(index);
+        results.acknowledged(Acknowledged {
+            value: value.filter(|value| value.len() <= VALUE_BYTES_MAX).cloned(),
+            revision: reply.revision().unwrap_or(0),
+            history: facts.history,
+            ..Acknowledged::new(index, verb, key.cloned().unwrap_or_default())
+        });
     }
 }
 

@@ -17,11 +17,13 @@
 )]
 
 mod answers;
+mod cluster;
 mod describe;
 mod explain;
 mod facts;
 mod group;
 mod judge;
+mod lineage;
 mod names;
 
 use ::etcd::request::WatchResponse;

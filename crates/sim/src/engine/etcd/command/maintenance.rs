@@ -9,10 +9,14 @@ use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Command, client};
+use crate::engine::RestoreOptions;
+use crate::scenario::HostAction;
 use crate::scenario::arguments::{Arguments, number};
 use crate::scenario::error::Problem;
+use crate::scenario::host::path;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
+use crate::scenario::word::quoted;
 use crate::scenario::{Action, ClientAction, Context, Target};
 
 /// A maintenance command for one server.
@@ -42,6 +46,8 @@ pub enum Maintenance {
         /// The last entry to drop.
         index: u64,
     },
+    /// `snapshot save FILE`
+    SnapshotSaveAs(String),
 }
 
 pub(super) const VERBS: &[Verb] = &[
@@ -72,9 +78,9 @@ pub(super) const VERBS: &[Verb] = &[
     Verb {
         name: "snapshot",
         group: Group::Client,
-        usage: "snapshot save · snapshot take SERVER|leader",
+        usage: "snapshot save [FILE] · snapshot restore FILE [--FLAG=VALUE]… · snapshot take SERVER|leader",
         help: text!(
-            "save downloads a server's database; take makes a server write a raft snapshot now"
+            "save downloads a server's database; restore turns that file into a data directory; take makes a server write a raft snapshot now"
         ),
         example: "snapshot take n2",
         parse: snapshot,
@@ -110,8 +116,14 @@ fn alarm(words: &mut Words) -> Result<Maintenance, Problem> {
 }
 
 fn snapshot(words: &mut Words, context: Context) -> Result<Action, Problem> {
+    if words.take_if("restore") {
+        return Ok(Action::Host(HostAction::Restore(path(words)?, RestoreOptions::parse(words)?)));
+    }
     let known = [("save", Maintenance::SnapshotSave), ("take", Maintenance::SnapshotTake)];
     let command = sub_command(words, &known)?;
+    if command == Maintenance::SnapshotSave && !words.is_empty() {
+        return Ok(on_server(None, Maintenance::SnapshotSaveAs(path(words)?)));
+    }
     let on = if command == Maintenance::SnapshotTake { server(words, context)? } else { None };
     Ok(on_server(on, command))
 }
@@ -162,6 +174,7 @@ impl fmt::Display for Maintenance {
             Maintenance::AlarmDisarm => f.write_str("alarm disarm"),
             Maintenance::Defrag => f.write_str("defrag"),
             Maintenance::SnapshotSave => f.write_str("snapshot save"),
+            Maintenance::SnapshotSaveAs(path) => write!(f, "snapshot save {}", quoted(path)),
             Maintenance::SnapshotTake => f.write_str("snapshot take"),
             Maintenance::LogCompact { index } => write!(f, "raft compact {index}"),
         }

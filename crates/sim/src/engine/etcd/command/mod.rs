@@ -73,6 +73,7 @@ pub(super) const FAMILIES: &[&[Verb]] = &[
     member::VERBS,
     maintenance::VERBS,
     call::VERBS,
+    crate::scenario::host::VERBS,
 ];
 
 fn client(
@@ -122,7 +123,9 @@ impl Request for Command {
                 }
                 Maintenance::AlarmList | Maintenance::AlarmDisarm => "alarm",
                 Maintenance::Defrag => "defrag",
-                Maintenance::SnapshotSave | Maintenance::SnapshotTake => "snapshot",
+                Maintenance::SnapshotSave
+                | Maintenance::SnapshotSaveAs(_)
+                | Maintenance::SnapshotTake => "snapshot",
                 Maintenance::LogCompact { .. } => "raft",
             },
             Command::Call(_) => "call",
@@ -191,6 +194,12 @@ impl Request for Command {
         }
     }
 
+    fn saved_file(&self, answer: &AnswerBody) -> Option<(&str, bytes::Bytes)> {
+        let Command::Maintenance(Maintenance::SnapshotSaveAs(path)) = self else { return None };
+        let AnswerBody::Etcd(super::Reply::Snapshot(reply)) = answer else { return None };
+        Some((path, reply.blob.clone()))
+    }
+
     fn is_on_stream(&self) -> bool {
         matches!(self, Command::Call(call) if call::request(call).is_none())
     }
@@ -256,6 +265,7 @@ impl Request for Command {
                 | Maintenance::AlarmList
                 | Maintenance::Defrag
                 | Maintenance::SnapshotSave
+                | Maintenance::SnapshotSaveAs(_)
                 | Maintenance::SnapshotTake
                 | Maintenance::LogCompact { .. },
             ) => true,

@@ -45,16 +45,16 @@ pub(crate) fn outline(
             .filter(|(index, own)| *index == end + 1 && *own == Content::Empty)
             .for_each(|(_, own)| *own = Content::Internal);
     }
-    log.decided = decided(&log, checks);
+    log.decided = decided(&log, checks, machine.node());
     log
 }
 
 /// Finds the last entry of a log that a leader has committed. Logs that have one entry in common agree up to it.
-fn decided(log: &LogView, checks: &Checks) -> u64 {
+fn decided(log: &LogView, checks: &Checks, node: crate::base::Node) -> u64 {
     let (mut low, mut high) = (log.committed.min(log.last().0), log.last().0);
     while low < high {
         let middle = low.midpoint(high + 1);
-        if checks.etcd().committed_term(middle) == log.term(middle) {
+        if checks.etcd().committed_term(node, middle) == log.term(middle) {
             low = middle;
         } else {
             high = middle - 1;

@@ -204,7 +204,7 @@ impl Checks {
             (answered, &mut self.shared.results);
         if let Some(path) = answered.written_path() {
             let key = Bytes::copy_from_slice(path.as_bytes());
-            results.acknowledged(Acknowledged { index: number(zxid), verb: ask.verb(), key });
+            results.acknowledged(Acknowledged::new(number(zxid), ask.verb(), key));
         }
         match (&mut self.servers, ask, reply, committed_before) {
             (Servers::Standalone(standalone), Ask::Multi(all), Reply::Answer(reply), _) => {

@@ -160,7 +160,7 @@ impl Standalone {
         }
         faults.recovered();
         let last = database.last_processed;
-        shared.results.entries_lost(node, &|zxid| zxid > number(last));
+        shared.results.entries_lost(node, &|write| write.index > number(last));
         let is_behind = self.databases.back().is_some_and(|live| live.last_processed > last);
         self.go_on_from(database);
         shared.clients.note_lists_of(&database.tree);

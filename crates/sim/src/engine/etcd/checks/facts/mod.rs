@@ -37,6 +37,8 @@ pub(super) struct Facts {
     pub(super) configurations: Configurations,
     pub(super) replay: Replay,
     pub(super) past: Past,
+    /// The number of the [history](super::lineage) that these facts describe.
+    pub(super) history: u32,
 }
 
 /// The minimum number of committed entries to remember. Older entries are dropped periodically once all servers have
@@ -66,7 +68,16 @@ impl Facts {
             configurations: Configurations::default(),
             replay: Replay::new(),
             past: Past::default(),
+            history: 0,
         }
+    }
+
+    /// Creates the facts of a new history, which begins with the data of one machine.
+    pub(super) fn of_fork(machines: &[Machine], first: &Machine, history: u32) -> Facts {
+        let shadows = Shadows::after(machines, durable::newest_snapshot(&first.disk).unwrap_or(0));
+        let mut facts = Facts { shadows, history, ..Facts::new(&[]) };
+        facts.replay.takes_store = facts.shadows.unseen > 0;
+        facts
     }
 
     /// Starts the replay from an empty store after this entry. The replay is impossible if only newer snapshots remain.

@@ -4,23 +4,25 @@
 //! the result. The model shares no code with the servers' stores. It keeps history after a compaction is committed,
 //! since a lagging server may still read older revisions: see [`Model::forget_before`].
 //!
-//! After an unsupported request (authentication, a NOSPACE alarm), the model reports that it has lost track of the
+//! After an unsupported request (authentication, both kinds of alarm at once), the model reports that it has lost track of the
 //! state. Source: etcd release-3.4, `etcdserver/apply.go`, `mvcc/kvstore_txn.go`.
 
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use etcd::proto::LoggedRequest;
+use etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Store};
 use etcd::proto::rpc::compare::TargetUnion;
 use etcd::proto::rpc::request_op::Request as Operation;
 use etcd::proto::rpc::{
-    AlarmAction, AlarmRequest, AlarmType, Compare, CompareResult, CompareTarget,
+    AlarmAction, AlarmMember, AlarmRequest, AlarmType, Compare, CompareResult, CompareTarget,
     DeleteRangeRequest, PutRequest, TxnRequest,
 };
+use etcd::proto::{LoggedRequest, mvccpb};
 use etcd::request::KeyValue;
 use ordered::{Set, SharedList, SharedMap, SharedSet};
 use phrase::{Text, text};
+use prost::Message as _;
 
 use super::digest::{self, ResponseDigest};
 
@@ -95,6 +97,8 @@ pub(crate) struct Model {
     checkpoints: SharedMap<i64, Checkpoints>,
     /// Members with an active CORRUPT alarm. Writes are rejected while there is one.
     pub(crate) corrupt: Set<u64>,
+    /// Members with an active NOSPACE alarm. Requests that use space are rejected while there is one.
+    full: Set<u64>,
     lost: Option<Text>,
 }
 
@@ -111,8 +115,39 @@ impl Model {
             attached: SharedSet::new(),
             checkpoints: SharedMap::new(),
             corrupt: Set::new(),
+            full: Set::new(),
             lost: None,
         }
+    }
+
+    /// Creates a model that continues from the rows of a store.
+    pub(super) fn of_store(store: &Store<DiskBackend>) -> Model {
+        let rows = |bucket| {
+            let mut rows = Vec::new();
+            store.backend().scan(bucket, &[], None, &mut |key, value| {
+                rows.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
+                std::ops::ControlFlow::Continue(())
+            });
+            rows
+        };
+        let mut model = Model::new();
+        for (name, row) in rows(Bucket::Key) {
+            // The empty row of a revision bump counts as a key with an empty name, as it does in etcd.
+            let pair = mvccpb::KeyValue::decode(row).ok();
+            if let Some((at, pair)) = Revision::from_bytes(&name).zip(pair) {
+                model.set(pair.key.clone(), at.revision.main, (!at.tombstone).then(|| pair.into()));
+            }
+        }
+        let ids = rows(Bucket::Lease).into_iter().filter_map(|(id, _)| id.first_chunk().copied());
+        model.leases = ids.map(i64::from_be_bytes).collect();
+        for AlarmMember { member_id, alarm } in
+            rows(Bucket::Alarm).into_iter().filter_map(|(key, _)| AlarmMember::decode(key).ok())
+        {
+            model.alarm(&AlarmRequest { action: AlarmAction::Activate.into(), member_id, alarm });
+        }
+        (model.revision, model.compact_revision) = (store.revision(), store.compact_revision());
+        model.forgotten = model.compact_revision;
+        model
     }
 
     pub(crate) fn revision(&self) -> i64 {
@@ -146,6 +181,8 @@ impl Model {
             self.alarm(&alarm);
         } else if !self.corrupt.is_empty() && request.lease_checkpoint.is_none() {
             // Every server rejects the request.
+        } else if !self.full.is_empty() && uses_space(&request) {
+            // So it does during a NOSPACE alarm.
         } else if let Some(put) = request.put {
             if self.may_put(&put) {
                 self.write(|model, at| model.put(&put, at, &mut digest));
@@ -182,12 +219,19 @@ impl Model {
     }
 
     fn alarm(&mut self, alarm: &AlarmRequest) {
-        let is_corrupt = alarm.alarm() == AlarmType::Corrupt;
+        let members = match alarm.alarm() {
+            AlarmType::Corrupt => &mut self.corrupt,
+            AlarmType::Nospace => &mut self.full,
+            AlarmType::None => return,
+        };
         match alarm.action() {
-            AlarmAction::Activate if is_corrupt => _ = self.corrupt.insert(alarm.member_id),
-            AlarmAction::Activate => self.lost = Some(text!("a NOSPACE alarm was raised")),
-            AlarmAction::Deactivate if is_corrupt => _ = self.corrupt.remove(&alarm.member_id),
-            AlarmAction::Deactivate | AlarmAction::Get => {}
+            AlarmAction::Activate => _ = members.insert(alarm.member_id),
+            AlarmAction::Deactivate => _ = members.remove(&alarm.member_id),
+            AlarmAction::Get => {}
+        }
+        // Which of the two a server enforces then depends on when it started.
+        if !self.corrupt.is_empty() && !self.full.is_empty() {
+            self.lost = Some(text!("a NOSPACE and a CORRUPT alarm were active at once"));
         }
     }
 
@@ -408,6 +452,14 @@ impl Model {
         };
         self.keys.iter().filter(move |(_, history)| is(history)).map(|(key, _)| key)
     }
+}
+
+/// As in etcd, a put in a nested transaction does not count.
+fn uses_space(request: &etcd::proto::etcdserverpb::InternalRaftRequest) -> bool {
+    let mut operations = request.txn.iter().flat_map(|txn| txn.success.iter().chain(&txn.failure));
+    request.put.is_some()
+        || request.lease_grant.is_some()
+        || operations.any(|one| matches!(one.request, Some(Operation::RequestPut(_))))
 }
 
 fn value_at(history: &SharedList<Version>, at: i64) -> Option<&KeyValue> {

@@ -50,6 +50,8 @@ pub(in crate::engine::etcd::checks) struct Replay {
     first_request: u64,
     /// Whether the replay has stopped, which makes the other fields invalid.
     is_lost: bool,
+    /// Whether the model starts as a copy of the first running server's store, because the earlier entries are gone.
+    pub(super) takes_store: bool,
 }
 
 impl Replay {
@@ -65,6 +67,7 @@ impl Replay {
             compacted: -1,
             first_request: 0,
             is_lost: false,
+            takes_store: false,
         }
     }
 
@@ -149,7 +152,13 @@ impl Replay {
 
     /// Replays newly committed entries from the log of the first server to learn of the commit.
     pub(super) fn follow(&mut self, committed: u64, machine: &Machine, changes: &mut StepChanges) {
-        if self.is_lost || self.last_index() == committed {
+        if std::mem::take(&mut self.takes_store)
+            && let Some((view, store)) = view(machine).and_then(|view| Some((view, view.store()?)))
+        {
+            self.model = Model::of_store(store);
+            self.begin_after(view.log().applied.max(store.consistent_index()));
+        }
+        if self.is_lost || self.last_index() >= committed {
             return;
         }
         let entries = view(machine).map(|view| view.entries(self.last_index() + 1..committed + 1));

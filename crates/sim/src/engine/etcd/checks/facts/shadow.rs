@@ -303,12 +303,16 @@ pub(crate) struct Shadows {
 
 impl Shadows {
     pub(crate) fn new(machines: &[Machine]) -> Shadows {
+        let unseen = machines.iter().filter_map(|machine| durable::newest_snapshot(&machine.disk));
+        Shadows::after(machines, unseen.max().unwrap_or(0))
+    }
+
+    /// Creates the copies for logs that begin after this entry.
+    pub(super) fn after(machines: &[Machine], unseen: u64) -> Shadows {
         let shadow = |machine: &Machine| {
             let is_unknown = machine.boots() > 0;
             Shadow { is_unknown, ..Shadow::new(machine.node(), machine.member_id()) }
         };
-        let unseen = machines.iter().filter_map(|machine| durable::newest_snapshot(&machine.disk));
-        let unseen = unseen.max().unwrap_or(0);
         let committed = Log::after(unseen);
         let all = machines.iter().map(shadow).collect();
         Shadows { all, unseen, first_kept: None, committed, marks: SharedList::new() }
@@ -511,7 +515,7 @@ mod tests {
         let mut world = World::new(ClusterSpec::default());
         world.run_until(3 * SECOND_NS);
         let machine = world.machine(Node(1));
-        let mut shadow = world.checks().etcd().facts.shadows.of(Node(1)).clone();
+        let mut shadow = world.checks().etcd().of(Node(1)).facts.shadows.of(Node(1)).clone();
         let last = shadow.log.last_index();
         shadow.settle(&machine.disk);
         assert_eq!(shadow.durable.last_index(), last, "nothing is under way");

@@ -99,7 +99,7 @@ impl Ensemble {
         if last < acknowledged {
             let detail = say!("{begins}, but a client had seen {acknowledged}");
             self.violated(Invariant::W1, &[node], acknowledged, detail, results);
-            results.entries_lost(node, &|zxid| zxid > number(last));
+            results.entries_lost(node, &|write| write.index > number(last));
         } else if acknowledged != Zxid::ZERO {
             results.exercised(Invariant::W1);
         }

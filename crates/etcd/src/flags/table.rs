@@ -3,21 +3,24 @@
 //! etcd 3.6 dropped the prefix `experimental-` from many flags. The table lists every flag without it, and both
 //! spellings are accepted for the flags that are marked with `*`.
 
-use std::fmt::Write as _;
-
 /// The type of a flag's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Type {
+pub enum Type {
+    /// A switch, which needs no value.
     Bool,
+    /// An integer.
     Number,
+    /// A duration such as `1m30s`.
     Duration,
+    /// A comma-separated list of URLs.
     Urls,
+    /// Any text.
     Text,
 }
 
-/// What a flag does.
+/// What a flag does in the stand-in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Effect {
+pub enum Effect {
     /// The flag works as in etcd.
     Applied,
     /// The flag changes nothing that a client can observe.
@@ -28,12 +31,17 @@ pub(super) enum Effect {
 
 /// One flag.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Flag {
-    pub(super) name: &'static str,
-    pub(super) kind: Type,
-    pub(super) default: &'static str,
-    pub(super) effect: Effect,
-    is_experimental: bool,
+pub struct Flag {
+    /// The name, without dashes and without `experimental-`.
+    pub name: &'static str,
+    /// The type of its value.
+    pub kind: Type,
+    /// The default value.
+    pub default: &'static str,
+    /// What the stand-in does with it.
+    pub effect: Effect,
+    /// Whether the name also takes the prefix `experimental-`.
+    pub is_experimental: bool,
 }
 
 /// Each entry is `NAME[*][:TYPE][=DEFAULT]`. The types are `b`, `n`, `d` and `u`; without a type, the value is text.
@@ -88,14 +96,14 @@ const GROUPS: &[(Effect, &str)] = &[
 ];
 
 /// Returns all flags.
-pub(super) fn flags() -> impl Iterator<Item = Flag> {
+pub fn flags() -> impl Iterator<Item = Flag> {
     GROUPS
         .iter()
         .flat_map(|(effect, entries)| entries.split_whitespace().map(|entry| parse(entry, *effect)))
 }
 
 /// Finds a flag by either of its spellings.
-pub(super) fn find(name: &str) -> Option<Flag> {
+pub fn find(name: &str) -> Option<Flag> {
     let stable = name.strip_prefix("experimental-");
     flags().find(|flag| flag.name == name || flag.is_experimental && stable == Some(flag.name))
 }
@@ -112,28 +120,4 @@ fn parse(entry: &'static str, effect: Effect) -> Flag {
     };
     let is_experimental = name.ends_with('*');
     Flag { name: name.trim_end_matches('*'), kind, default, effect, is_experimental }
-}
-
-/// Returns the help text. Harnesses search it for lines that start with a flag, so a refused flag is listed without
-/// its dashes.
-pub(super) fn help() -> String {
-    let mut text = "Usage: etcd [FLAG]...\n\nA simulated etcd by Quorarium. A flag takes one dash or two. It can also be a \
-                    variable: --data-dir is ETCD_DATA_DIR.\n\nIt does not mask passwords, tokens or values: a recording \
-                    contains every request, including Kubernetes Secrets.\n".to_owned();
-    let mut effect = None;
-    for flag in flags() {
-        if effect.replace(flag.effect) != Some(flag.effect) {
-            let _ = match flag.effect {
-                Effect::Applied => writeln!(text, "\nSupported:"),
-                Effect::None => writeln!(text, "\nAccepted, without an effect:"),
-                Effect::Refused(reason) => writeln!(text, "\nRefused, because {reason}:"),
-            };
-        }
-        let dashes = if matches!(flag.effect, Effect::Refused(_)) { "" } else { "--" };
-        let default =
-            if flag.default.is_empty() { String::new() } else { format!(" '{}'", flag.default) };
-        let other = if flag.is_experimental { " (also with the prefix experimental-)" } else { "" };
-        let _ = writeln!(text, "  {dashes}{}{default}{other}", flag.name);
-    }
-    text
 }

@@ -1,0 +1,128 @@
+//! `quorarium shell [PATH]`: runs the lines of standard input in the terminal of a simulated etcd cluster.
+
+use std::io::{self, BufRead, IsTerminal, Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use terminal::exercise::Attempt;
+use terminal::{LINE_BYTES_MAX, Stream};
+
+use crate::failure::Failure;
+use crate::output::{self, Output};
+use crate::run::debrief;
+use crate::scenario_file::read_scenario_or_challenge;
+use crate::source;
+
+/// The exercises of the course.
+macro_rules! exercises {
+    ($($name:literal),*) => {
+        &[$(($name, include_str!(concat!("../../../www/scenarios/exercise/", $name, ".scn")))),*]
+    };
+}
+
+const EXERCISES: &[(&str, &str)] = exercises!(
+    "member-down",
+    "will-not-start",
+    "writes-refused",
+    "slow-writes",
+    "no-leader",
+    "nothing-answers",
+    "missing-keys",
+    "two-answers"
+);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// etcd data directory, archive or snapshot file to copy to the simulated host, or an exercise's FILE.scn.
+    path: Option<PathBuf>,
+    /// Start with the outage of an exercise of the course.
+    #[arg(long, value_name = "NAME", conflicts_with = "path")]
+    #[arg(value_parser = clap::builder::PossibleValuesParser::new(EXERCISES.iter().map(|(name, _)| name)))]
+    exercise: Option<String>,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
+    let (mut attempt, is_interactive) = (open(arguments)?, io::stdin().is_terminal());
+    let view = attempt.view();
+    if is_interactive {
+        let end =
+            if view.goals.is_empty() { "Ctrl+D exits." } else { "Ctrl+D checks your repair." };
+        for line in [&view.alert, &view.position, &format!("Type `help` for the commands. {end}")] {
+            output::log(line);
+        }
+    }
+    let mut status = 0;
+    while let Some(line) = read_command(is_interactive)?.filter(|line| line != "exit") {
+        let result = attempt.enter(&line).map_err(|why| Failure::Usage(why.into_english()))?;
+        print(&result)?;
+        status = result.status;
+    }
+    if view.goals.is_empty() {
+        return Ok(ExitCode::from(u8::from(status != 0)));
+    }
+    let is_passed = attempt.check().is_passed();
+    let mut output = Output::new();
+    debrief::lines(&attempt.view()).iter().try_for_each(|line| output.line(line))?;
+    output.finish()?;
+    Ok(ExitCode::from(u8::from(!is_passed)))
+}
+
+fn open(arguments: &Arguments) -> Result<Attempt, Failure> {
+    let named = EXERCISES.iter().find(|(name, _)| Some(*name) == arguments.exercise.as_deref());
+    let opened = match (&arguments.path, named) {
+        (_, Some((_, text))) => {
+            Attempt::new(&sim::Scenario::parse(text).expect("a test has parsed it"))
+        }
+        (None, None) => Attempt::rehearsal(Vec::new()),
+        (Some(path), None) if path == Path::new("-") => {
+            return Err(Failure::Usage(
+                "PATH cannot be `-`, because standard input has the commands".into(),
+            ));
+        }
+        (Some(path), None)
+            if path.extension().is_some_and(|end| end.eq_ignore_ascii_case("scn")) =>
+        {
+            Attempt::new(&read_scenario_or_challenge(path)?)
+        }
+        (Some(path), None) => source::open_etcd(path, "the shell simulates only etcd")?
+            .backup_files()
+            .and_then(Attempt::rehearsal),
+    };
+    let name = || arguments.path.clone().unwrap_or_default().display().to_string();
+    opened.map_err(|why| Failure::state(name(), &why))
+}
+
+/// Reads one command line, which may continue over several lines. Returns `None` at the end of the input.
+fn read_command(is_interactive: bool) -> Result<Option<String>, Failure> {
+    let failed = |error| Failure::Read { path: "standard input".into(), error };
+    let mut text = String::new();
+    loop {
+        if is_interactive {
+            // A failure to show the prompt does not affect the result.
+            let _ = write!(io::stderr(), "{} ", if text.is_empty() { '$' } else { '>' });
+        }
+        let has_ended = io::stdin()
+            .lock()
+            .take(LINE_BYTES_MAX as u64 + 2)
+            .read_line(&mut text)
+            .map_err(failed)?
+            == 0;
+        let (mut lines, is_open) = terminal::lines(&text);
+        if has_ended || text.len() > LINE_BYTES_MAX + 1 || !is_open && !lines.is_empty() {
+            return Ok(lines.pop());
+        }
+        if lines.is_empty() {
+            text.clear();
+        }
+    }
+}
+
+fn print(result: &terminal::Output) -> Result<(), Failure> {
+    for (stream, text) in &result.chunks {
+        match stream {
+            Stream::Out => output::print_raw(text.as_bytes())?,
+            Stream::Error => text.lines().for_each(|line| output::log(line.replace('\t', "  "))),
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,165 @@
+use ordered::Map;
+use proptest::prelude::*;
+
+use super::*;
+
+/// Has text files, and the programs `args`, `env`, `warn`, `serve` and `block`.
+#[derive(Default)]
+struct Files(Map<String, String>);
+
+impl System for Files {
+    fn run(&mut self, call: &Call<'_>) -> Option<Output> {
+        Some(match call.name {
+            "args" => Output::of(&format!("{:?}\n", call.arguments)),
+            "env" => Output::of(&format!("{:?}\n", call.environment)),
+            "warn" => Output::failed(3, "warning"),
+            "serve" => Output { process: call.is_background.then_some(7), ..Output::default() },
+            "block" => Output { is_blocked: true, ..Output::of("waiting\n") },
+            _ => return None,
+        })
+    }
+
+    fn read(&mut self, path: &str) -> Result<String, String> {
+        self.0.get(path).cloned().ok_or_else(|| "No such file or directory".to_owned())
+    }
+
+    fn write(&mut self, path: &str, text: &str, appends: bool) -> Result<(), String> {
+        let file = self.0.get_or_default(path.to_owned());
+        file.truncate(if appends { file.len() } else { 0 });
+        file.push_str(text);
+        if file.len() > TEXT_BYTES_MAX { Err("No space left on device".to_owned()) } else { Ok(()) }
+    }
+}
+
+fn run(line: &str) -> Output {
+    Shell::default().run(line, &mut Files::default())
+}
+
+/// Lines that use only what bash has too, and print the same there.
+const AS_IN_BASH: &[&str] = &[
+    r#"A='x  y'; echo $A "$A" '$A' ${A}z a\ b "\$A \\ \q" $ $NONE"#,
+    "A=1 B=$A; echo $B; A=2 true; echo $A # comment",
+    "echo a \\\n  b; echo c#d",
+    "false && echo no || echo yes; true || echo no && echo also; false; echo $?",
+    "for i in 1 \"2 3\" $(echo 4 5); do echo [$i]; done | tail -n 3",
+    "for i in a b\ndo\n for j in 1 2; do echo $i$j; done\ndone",
+    "A=$(echo \"$(echo a  b)\" | cut -d' ' -f2); echo $A `echo c`; A=$(false); echo $?",
+    "A=1; B=$(A=2; echo $A); echo $A$B; export C=$(echo x y); echo $C; unset C; echo [$C]",
+    "echo one > f; echo two >> f; cat f; wc -l < f; echo 3 | tee -a f; tail -1 f; head -n1 f",
+    "cat missing 2>/dev/null; echo $?; cat missing &>f; wc -l f; cat missing 2>&1 >/dev/null | wc -l",
+    "echo a,b,c,d | cut -d, -f1,3-; echo abc | cut -d, -f2; echo a,b,c | cut -d , -f -2",
+    "seq 12 | sort -r | head -3; seq 3 5 | tail -n +2; echo b a | tr ' ' '\\n' | sort -u",
+    "head -c 5 /dev/zero | tr '\\0' x; echo 'a, b' | tr -d ', '; echo -n z | wc -c",
+    r#"echo '{"revision":24,"term":2}' | egrep -o '"revision":[0-9]*' | egrep -o '[0-9].*'"#,
+    r"seq 20 | grep -c 1; seq 20 | grep -m2 -n '^1'; seq 9 | grep -A1 -m1 5; seq 3 | grep -v 2; seq 3 | grep -q 4; echo $?",
+    r"echo 'a(b)+ c|d {x}' | grep -o 'a(b)+\|c|d'; echo aab | grep -Eo 'a{2}'; echo 'm{le' | grep -E 'm{le'; echo A | grep -i a",
+    r"echo 'a.c \ ]' | grep -Fo .; echo 'x\y' | grep -o '[\]'; echo 'a]1' | grep -o '[][:digit:]]'; seq 3 | grep -e 1 -e 3",
+    "echo a > f; echo b > g; grep . f g; grep -h . f g; tail f g",
+];
+
+#[test]
+fn syntax_and_tools_print_what_bash_prints() {
+    let folder = std::env::temp_dir().join(format!("quorarium-shell-{}", std::process::id()));
+    std::fs::create_dir_all(&folder).unwrap();
+    for line in AS_IN_BASH {
+        let bash = std::process::Command::new("bash")
+            .args(["-c", line])
+            .env("LC_ALL", "C")
+            .current_dir(&folder)
+            .output()
+            .unwrap();
+        let output = run(line);
+        assert_eq!(output.text(Stream::Out), String::from_utf8_lossy(&bash.stdout), "{line}");
+        assert_eq!(
+            (output.text(Stream::Error), Some(output.status.into())),
+            (String::new(), bash.status.code()),
+            "{line}"
+        );
+    }
+    std::fs::remove_dir_all(&folder).unwrap();
+}
+
+#[test]
+fn programs_get_their_arguments_and_the_exported_variables() {
+    let printed = |line| run(line).text(Stream::Out);
+    assert_eq!(
+        printed("A=' a  b '; args $A x$A\"\" '' $NONE"),
+        "[\"a\", \"b\", \"x\", \"a\", \"b\", \"\", \"\"]\n"
+    );
+    assert_eq!(
+        printed("A=1; B=2; export B; C=3 env; env"),
+        "[(\"B\", \"2\"), (\"C\", \"3\")]\n[(\"B\", \"2\")]\n"
+    );
+    assert_eq!(printed("serve & P=$!; echo $P"), "7\n");
+    assert_eq!(run("warn 2>&1").chunks, [(Stream::Out, "warning\n".to_owned())]);
+    assert_eq!(run("echo a >&2").chunks, [(Stream::Error, "a\n".to_owned())]);
+}
+
+#[test]
+fn a_blocked_program_ends_its_line() {
+    let output = run("block; echo later");
+    assert_eq!((output.is_blocked, output.text(Stream::Out)), (true, "waiting\n".to_owned()));
+}
+
+#[test]
+fn absent_syntax_is_named_and_nothing_runs() {
+    for (line, name) in [
+        ("echo a; while true; do echo; done", "while"),
+        ("echo a; rm -r *.etcd", "*.etcd"),
+        ("echo a; big() { echo; }", "( )"),
+        ("echo a; cat <(echo)", "<("),
+        ("echo a; cat <<EOF", "<<"),
+        ("echo a $((1 + 1))", "$(( ))"),
+        ("echo a ${A:-b}", "${A:-b}"),
+        ("sudo systemctl stop etcd", "sudo"),
+        ("tail -f log", "tail -f"),
+        ("grep --color a", "grep --color"),
+    ] {
+        assert_eq!(run(line).chunks, [(Stream::Error, unavailable(name) + "\n")], "{line}");
+    }
+}
+
+#[test]
+fn limits_stop_a_line() {
+    let nested = format!("echo {}a{}", "$(echo ".repeat(5_000), ")".repeat(5_000));
+    for (line, message) in [
+        (&*"a".repeat(LINE_BYTES_MAX + 1), "the limit is"),
+        (&nested, "nested more than"),
+        (
+            "for a in $(seq 100); do for b in $(seq 100); do true; done; done",
+            "at most 1000 commands",
+        ),
+        ("A=x; for i in $(seq 40); do A=$A$A; done", "would have more than"),
+        ("echo x > f; for i in $(seq 40); do cat f f >> f; done", "the input has more than"),
+        ("cat /dev/zero; cat /dev/zero", "the output would have"),
+        ("echo $(seq 60000)", "more than 10000 arguments"),
+        ("echo a | grep -E '(a{100}){100}'", "size limit"),
+    ] {
+        let output = run(line);
+        assert!(
+            output.status != 0 && output.text(Stream::Error).contains(message),
+            "{message}: {}",
+            output.text(Stream::Error)
+        );
+    }
+}
+
+#[test]
+fn pasted_text_is_split_into_commands() {
+    let pasted = "\u{feff}$ etcdctl\u{a0}get \\\r\n  --prefix a\r\n\r\n  $ for i in 1\rdo echo\ndone\n# note\necho 'a";
+    let expected =
+        ["etcdctl get \\\n  --prefix a", "for i in 1\ndo echo\ndone", "# note", "echo 'a"];
+    assert_eq!(lines(pasted), (expected.map(str::to_owned).into(), true));
+    assert!(!lines("echo a;;").1);
+}
+
+proptest! {
+    #[test]
+    fn any_line_ends_without_a_panic(words in prop::collection::vec(prop::sample::select(vec![
+        "echo", "cat", "grep", "cut", "tail", "head", "-n", "-c", "-é", "1", "é", "f", " ", " ", " ", "\n", ";", "&", "|", "&&", "'", "\"",
+        "\\", "$", "$(", ")", "`", "${", "}", "A=", "$A", ">", "<", "2>&1", "#", "[", "for A in ", "; do ", "; done", "export",
+    ]), 0..24)) {
+        let output = run(&words.concat());
+        prop_assert!(output.status <= 127);
+    }
+}

@@ -1,0 +1,66 @@
+//! An attempt at an exercise: the terminal, the goals and the debrief.
+
+use phrase::Phrase;
+use serde::{Deserialize, Serialize};
+
+/// An exercise after some command lines. A terminal session is an exercise without goals.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExerciseView {
+    /// The title.
+    pub title: String,
+    /// The alert.
+    pub alert: String,
+    /// What else the operator knows.
+    pub position: String,
+    /// The goals.
+    pub goals: Vec<String>,
+    /// The hints.
+    pub hints: Vec<String>,
+    /// A repair that passes.
+    pub solution: Vec<String>,
+    /// The lines so far.
+    pub entries: Vec<TerminalEntry>,
+    /// Whether the last line is waiting for Ctrl-C.
+    pub is_blocked: bool,
+    /// The variables and files that Tab completes.
+    pub names: Vec<String>,
+    /// The result of the check, until the next line.
+    pub verdict: Option<Verdict>,
+}
+
+/// One command line and its output.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TerminalEntry {
+    /// The line as it was typed.
+    pub line: String,
+    /// One or two words for the timeline.
+    pub label: String,
+    /// The output. A piece with `true` is from the standard error.
+    pub output: Vec<(bool, String)>,
+}
+
+/// The result of checking a repair.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Verdict {
+    /// For each goal, why it is not met.
+    pub misses: Vec<Option<Phrase>>,
+    /// The result in one sentence.
+    pub headline: Phrase,
+    /// What that means for clients.
+    pub consequence: Phrase,
+    /// The first lost writes, each with its revision and with where it was stored.
+    pub lost: Vec<(String, i64, Phrase)>,
+    /// The number of further lost writes.
+    pub more_lost: usize,
+    /// The lines that lost more writes than the goals allow, each with its index and with what it did.
+    pub blames: Vec<(usize, Phrase)>,
+    /// What the exercise teaches. It is given after a pass, and after a loss of writes.
+    pub advice: Option<String>,
+}
+
+impl Verdict {
+    /// Whether all goals are met.
+    pub fn is_passed(&self) -> bool {
+        self.misses.iter().all(Option::is_none)
+    }
+}

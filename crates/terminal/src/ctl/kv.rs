@@ -1,0 +1,195 @@
+//! `put`, `get`, `del` and `compaction`.
+
+use etcd::proto::rpc::PutRequest;
+use etcd::request::{RangeReply, Reply};
+use shell::Stream;
+use sim::engine::etcd::{Command, Delete, Get, Keys, Order, Print, Put, SortBy, Until};
+
+use super::client::{Answer, call};
+use super::format::{Format, Object, array};
+use super::{Ran, Run, bad_arguments, error, lease};
+
+pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
+    let (format, set) = (run.format(&[Format::Json])?, |name| run.arguments.is_set(name));
+    let (prev_kv, ignore_value, ignore_lease) =
+        (set("prev-kv"), set("ignore-value"), set("ignore-lease"));
+    let (key, value) = match &run.arguments.operands[..] {
+        [key] if ignore_value || !run.call.input.is_empty() => {
+            (key.clone(), run.call.input.to_owned())
+        }
+        [_, _, ..] if ignore_value => {
+            return Err(bad_arguments(
+                "put command needs only 1 argument when 'ignore-value' is set",
+            ));
+        }
+        [key, value, ..] => (key.clone(), value.clone()),
+        _ => {
+            return Err(bad_arguments(
+                "put command needs 1 argument and input from stdin or 2 arguments",
+            ));
+        }
+    };
+    let lease = lease::id(run.arguments.text("lease"))?;
+    let command = if key.chars().chain(value.chars()).any(char::is_control) {
+        call(
+            "KV/Put",
+            &PutRequest {
+                key: key.into(),
+                value: value.into(),
+                lease,
+                prev_kv,
+                ignore_value,
+                ignore_lease,
+            },
+            false,
+        )
+    } else {
+        Command::Put(Put { key, value, lease, prev_kv, ignore_value, ignore_lease })
+    };
+    let answer = run.ask(command)?;
+    print(run, format, &answer);
+    Ok(())
+}
+
+/// Reads the operands and options that select keys.
+pub(super) fn keys(run: &Run<'_, '_>, problem: &str) -> Ran<Keys> {
+    let (is_prefix, is_from_key) =
+        (run.arguments.is_set("prefix"), run.arguments.is_set("from-key"));
+    let (key, rest) = run.arguments.operands.split_first().ok_or_else(|| bad_arguments(problem))?;
+    let until = match (is_prefix, is_from_key, rest.first()) {
+        (true, true, _) => {
+            return Err(bad_arguments(
+                "`--prefix` and `--from-key` cannot be set at the same time, choose one",
+            ));
+        }
+        (false, false, end) => end.map_or(Until::One, |end| Until::End(end.clone())),
+        (_, _, Some(_)) => {
+            return Err(bad_arguments(
+                "too many arguments, only accept one argument when `--prefix` or `--from-key` is set",
+            ));
+        }
+        (true, false, None) => Until::Prefix,
+        (false, true, None) => Until::FromKey,
+    };
+    Ok(Keys { key: key.clone(), until })
+}
+
+pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
+    let (format, arguments) = (run.format(&[Format::Json, Format::Fields])?, &run.arguments);
+    let keys =
+        keys(run, "get command needs one argument as key and an optional argument as range_end")?;
+    let serializable = match arguments.text("consistency") {
+        "s" => true,
+        "l" => false,
+        other => return Err(error(4, &format!("unknown consistency flag {other:?}"))),
+    };
+    let order = match arguments.text("order").to_uppercase().as_str() {
+        "" => Order::Stored,
+        "ASCEND" => Order::Ascend,
+        "DESCEND" => Order::Descend,
+        _ => return Err(error(4, &format!("bad sort order {}", arguments.text("order")))),
+    };
+    let sort_by = match arguments.text("sort-by").to_uppercase().as_str() {
+        "" | "KEY" => SortBy::Key,
+        "CREATE" => SortBy::Create,
+        "MODIFY" => SortBy::Modify,
+        "VALUE" => SortBy::Value,
+        "VERSION" => SortBy::Version,
+        _ => return Err(error(4, &format!("bad sort target {}", arguments.text("sort-by")))),
+    };
+    let (limit, revision) = (arguments.number("limit").max(0), arguments.number("rev").max(0));
+    let get = Get {
+        keys,
+        limit,
+        revision,
+        order,
+        sort_by,
+        serializable,
+        print: printed_part(run, format)?,
+    };
+    let answer = run.ask(Command::Get(get))?;
+    print(run, format, &answer);
+    Ok(())
+}
+
+fn printed_part(run: &Run<'_, '_>, format: Format) -> Ran<Print> {
+    match ["count-only", "keys-only", "print-value-only"].map(|name| run.arguments.is_set(name)) {
+        [true, true, _] => Err(bad_arguments(
+            "`--keys-only` and `--count-only` cannot be set at the same time, choose one",
+        )),
+        [true, ..] if format != Format::Fields => {
+            Err(bad_arguments("--count-only is only for `--write-out=fields`"))
+        }
+        [_, _, true] if format != Format::Simple => {
+            Err(bad_arguments("print-value-only is only for `--write-out=simple`"))
+        }
+        [true, ..] => Ok(Print::Count),
+        [_, true, _] => Ok(Print::Keys),
+        [_, _, true] => Ok(Print::Values),
+        _ => Ok(Print::Both),
+    }
+}
+
+pub(super) fn delete(run: &mut Run<'_, '_>) -> Ran {
+    let format = run.format(&[Format::Json])?;
+    let keys =
+        keys(run, "del command needs one argument as key and an optional argument as range_end")?;
+    let answer =
+        run.ask(Command::Delete(Delete { keys, prev_kv: run.arguments.is_set("prev-kv") }))?;
+    print(run, format, &answer);
+    Ok(())
+}
+
+pub(super) fn compact(run: &mut Run<'_, '_>) -> Ran {
+    let [text] = run.operands("compaction command needs 1 argument")?;
+    let revision = text
+        .parse()
+        .map_err(|_| error(1, &format!("strconv.ParseInt: parsing {text:?}: invalid syntax")))?;
+    let answer =
+        run.ask(Command::Compact { revision, physical: run.arguments.is_set("physical") })?;
+    print(run, Format::Simple, &answer);
+    Ok(())
+}
+
+fn print(run: &mut Run<'_, '_>, format: Format, answer: &Answer) {
+    let pairs = |all: &[_]| array(all.iter().map(Object::of_pair));
+    let object = match (&answer.reply, format) {
+        (Reply::Range(reply), Format::Fields) => return run.output.line(&fields(reply)),
+        (Reply::Range(reply), Format::Json) => Object::with(&reply.header)
+            .value("kvs", &pairs(&reply.kvs))
+            .value("more", &reply.more)
+            .value("count", &reply.count),
+        (Reply::Put(reply), Format::Json) => Object::with(&reply.header)
+            .value("prev_kv", &reply.prev_kv.as_ref().map(Object::of_pair).unwrap_or_default()),
+        (Reply::DeleteRange(reply), Format::Json) => Object::with(&reply.header)
+            .value("deleted", &reply.deleted)
+            .value("prev_kvs", &pairs(&reply.prev_kvs)),
+        _ => return run.output.print(Stream::Out, &answer.simple()),
+    };
+    run.output.line(&object.end());
+}
+
+fn fields(RangeReply { header, kvs, more, count }: &RangeReply) -> String {
+    let field = |name, value: &dyn std::fmt::Display| format!("\"{name}\" : {value}");
+    let quoted = |bytes: &[u8]| format!("\"{}\"", bytes.escape_ascii()).replace("\\'", "'");
+    let mut lines = vec![
+        field("ClusterID", &header.cluster_id),
+        field("MemberID", &header.member_id),
+        field("Revision", &header.revision),
+        field("RaftTerm", &header.raft_term),
+    ];
+    for pair in kvs {
+        lines.extend([
+            field("Key", &quoted(&pair.key)),
+            field("CreateRevision", &pair.create_revision),
+            field("ModRevision", &pair.mod_revision),
+        ]);
+        lines.extend([
+            field("Version", &pair.version),
+            field("Value", &quoted(&pair.value)),
+            field("Lease", &pair.lease),
+        ]);
+    }
+    lines.extend([field("More", more), field("Count", count)]);
+    lines.join("\n")
+}

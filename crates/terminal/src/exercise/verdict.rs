@@ -1,0 +1,190 @@
+//! Judges a repair, and finds the command lines that lost writes.
+
+use phrase::{Phrase, say};
+use sim::check::{Fork, LostWrite};
+use sim::engine::etcd::{Command, Put};
+use sim::scenario::{ClientAction, Condition, Expected, Goal, SECOND_NS, Target};
+use sim::view::exercise::Verdict;
+use sim::{Action, Node, World};
+
+use super::{Attempt, EVENTS_MAX, State};
+
+/// The seconds of client traffic before the goals are judged.
+const TRAFFIC_S: u64 = 60;
+/// The most lost writes that a debrief lists.
+const LISTED: usize = 12;
+
+pub(super) fn judge(attempt: &Attempt) -> Verdict {
+    // The check's own writes must not count as lost if the servers form two clusters.
+    let (busy, quiet) =
+        (after_a_minute(attempt.world(), true), after_a_minute(attempt.world(), false));
+    let is_about_loss =
+        |goal: &Goal| goal.when.iter().any(|one| matches!(one.what, Expected::LostWrites(_)));
+    let goals = &attempt.challenge().goals;
+    let misses: Vec<Option<Phrase>> = goals
+        .iter()
+        .map(|goal| miss(goal, if is_about_loss(goal) { &quiet } else { &busy }))
+        .collect();
+    let fails = |about_loss| {
+        goals
+            .iter()
+            .zip(&misses)
+            .any(|(goal, miss)| miss.is_some() && is_about_loss(goal) == about_loss)
+    };
+    let lost = quiet.lost_writes();
+    let (is_harmed, is_healthy) = (fails(true) && !lost.is_empty(), !fails(false));
+    let is_passed = is_healthy && !fails(true);
+    let row = |write: &LostWrite| (write.command.clone(), write.revision, holders(attempt, write));
+    Verdict {
+        headline: headline(is_passed, is_harmed.then_some(lost.len()), is_healthy),
+        consequence: if is_harmed { consequence(attempt, &quiet, &lost) } else { Phrase::new() },
+        lost: lost.iter().take(LISTED).map(row).collect(),
+        more_lost: lost.len().saturating_sub(LISTED),
+        blames: if is_harmed { blames(attempt, &lost) } else { Vec::new() },
+        advice: (is_passed || is_harmed).then(|| attempt.challenge().debrief.clone()),
+        misses,
+    }
+}
+
+/// Returns a copy of the world a minute later. With `has_traffic`, a client writes to one server each second.
+fn after_a_minute(world: &World, has_traffic: bool) -> World {
+    let (mut world, start_ns, last_event) =
+        (world.clone(), world.now_ns(), world.event() + EVENTS_MAX);
+    for (second, turn) in (1..=TRAFFIC_S + 5).zip(0..) {
+        let servers: Vec<Node> = world.up().collect();
+        if has_traffic && second <= TRAFFIC_S && !servers.is_empty() {
+            let put = Put { key: "check".to_owned(), value: second.to_string(), ..Put::default() };
+            let on = Some(Target::Node(servers[turn % servers.len()]));
+            world.perform(Action::Client(ClientAction { on, command: Command::Put(put).into() }));
+        }
+        world.run_while(start_ns + second * SECOND_NS, |world| world.event() < last_event);
+    }
+    world
+}
+
+/// Says why a goal is not met.
+fn miss(goal: &Goal, world: &World) -> Option<Phrase> {
+    goal.when.iter().find_map(|Condition { what, is_true }| match (world.find(what), is_true) {
+        (Err(why), true) => Some(why),
+        (Ok(()), false) => Some(say!("`{what}` is still true", what = what.to_string())),
+        _ => None,
+    })
+}
+
+fn headline(is_passed: bool, lost: Option<usize>, is_healthy: bool) -> Phrase {
+    match (lost, is_healthy) {
+        _ if is_passed => say!("Repaired. No write was lost that could be saved."),
+        (None, _) => say!("Not repaired yet."),
+        (Some(1), true) => say!("The cluster is healthy, but an acknowledged write is lost."),
+        (Some(1), false) => say!("An acknowledged write is lost."),
+        (Some(count), true) => {
+            say!("The cluster is healthy, but {count} acknowledged writes are lost.")
+        }
+        (Some(count), false) => say!("{count} acknowledged writes are lost."),
+    }
+}
+
+fn consequence(attempt: &Attempt, world: &World, lost: &[LostWrite]) -> Phrase {
+    let allowed =
+        attempt.challenge().goals.iter().flat_map(|goal| &goal.when).find_map(|one| {
+            if let Expected::LostWrites(most) = one.what { Some(most) } else { None }
+        });
+    let text = match allowed {
+        Some(0) | None => say!("None had to be lost."),
+        Some(most) => say!("At most {most} had to be lost."),
+    };
+    let revisions = || lost.iter().map(|write| write.revision);
+    let compacted =
+        |node| crate::ctl::view_of(world, node)?.store().map(etcd::mvcc::Store::compact_revision);
+    // After a revision bump, watches are canceled and no revision returns.
+    if let Some((first, last)) = revisions().min().zip(revisions().max())
+        && world.up().filter_map(compacted).all(|revision| revision < first)
+    {
+        return Phrase::sentences([
+            text,
+            if first == last {
+                say!("The clients have seen no error, and revision {first} will be used again.")
+            } else {
+                say!(
+                    "The clients have seen no error, and revisions {first} to {last} will be used again."
+                )
+            },
+        ]);
+    }
+    text
+}
+
+/// Says which servers stored a write of the setup.
+fn holders(attempt: &Attempt, write: &LostWrite) -> Phrase {
+    let start = &attempt.states[0].world;
+    let Some(running) = attempt
+        .writers
+        .get(&write.revision)
+        .filter(|_| start.has_copies(std::slice::from_ref(write))[0])
+    else {
+        return Phrase::new();
+    };
+    let stopped: Vec<Node> =
+        (1..=start.spec().founders()).map(Node).filter(|node| !running.contains(node)).collect();
+    let names = |nodes: &[Node]| match nodes {
+        [others @ .., last] if !others.is_empty() => {
+            say!("{} and {last}", Phrase::list(others.iter().map(Node::to_string)))
+        }
+        _ => Phrase::list(nodes.iter().map(Node::to_string)),
+    };
+    match stopped[..] {
+        [] => say!("on {}", names(running)),
+        [node] => say!("on {}, while {node} was stopped", names(running)),
+        _ => say!("on {}, while the others were stopped", names(running)),
+    }
+}
+
+/// Finds the lines that started a cluster without the writes, and the line that removed their last copy.
+fn blames(attempt: &Attempt, lost: &[LostWrite]) -> Vec<(usize, Phrase)> {
+    let (mut blames, mut had) = (Vec::new(), attempt.states[0].world.has_copies(lost));
+    for (index, pair) in attempt.states.windows(2).enumerate() {
+        let [State { world: before, .. }, State { world: after, .. }] = pair else { continue };
+        let is_of_line =
+            |fork: &&Fork| before.now_ns() < fork.at_ns && fork.at_ns <= after.now_ns();
+        blames.extend(
+            lost.iter()
+                .filter_map(|write| write.fork.as_ref())
+                .find(is_of_line)
+                .map(|fork| (index, forked(fork, before))),
+        );
+        let has = after.has_copies(lost);
+        match had.iter().zip(&has).filter(|(had, has)| **had && !**has).count() {
+            0 => {}
+            1 if lost.len() == 1 => {
+                blames.push((index, say!("This removed the last copy of the write.")));
+            }
+            count if count == lost.len() => {
+                blames.push((index, say!("This removed the last copy of the writes.")));
+            }
+            count => {
+                blames.push((index, say!("This removed the last copy of {count} of the writes.")));
+            }
+        }
+        had = has;
+    }
+    blames
+}
+
+fn forked(Fork { node, cause, is_forced, revision, .. }: &Fork, before: &World) -> Phrase {
+    let text = match revision {
+        Some(revision) if *is_forced => say!("You forced {node}, at revision {revision}."),
+        Some(revision) => say!("{cause}, at revision {revision}."),
+        None => say!("{cause}."),
+    };
+    let stored = before
+        .machines()
+        .iter()
+        .filter_map(|machine| Some((before.stored_revision(machine.node())?, machine.node())));
+    if let Some((highest, other)) = stored
+        .max_by_key(|(revision, _)| *revision)
+        .filter(|(highest, _)| Some(*highest) > *revision)
+    {
+        return Phrase::sentences([text, say!("{other} had revision {highest}.")]);
+    }
+    text
+}

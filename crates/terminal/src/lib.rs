@@ -1,0 +1,161 @@
+//! An operator's terminal on the [host](sim::host) of a simulated etcd cluster.
+//!
+//! | module | programs |
+//! |---|---|
+//! | `ctl` | `etcdctl`, `etcdutl` |
+//! | `server` | `etcd` |
+//! | `curl` | `curl` |
+//! | `processes` | `ps`, `kill`, `wait`, `sleep`, `timeout` |
+//! | `files` | `ls`, `find`, `cp`, `mv`, `rm`, `mkdir` |
+//! | [`exercise`] | an outage, the lines typed to repair it, and the verdict |
+//!
+//! The programs print what those of etcd 3.5 do. They change the world only through scenario actions, and run it until
+//! they have their result, so a session replays without the terminal. Text files and processes belong to the terminal.
+
+mod ctl;
+mod curl;
+pub mod exercise;
+mod files;
+mod help;
+mod host;
+mod processes;
+mod server;
+mod texts;
+
+use phrase::{Phrase, text};
+use shell::Shell;
+pub use shell::{LINE_BYTES_MAX, Output, Stream, lines};
+use sim::{Action, Node, Performed, World};
+
+pub use self::help::{is_program, words};
+use self::host::Host;
+use self::processes::Processes;
+use self::texts::Texts;
+
+/// The cluster of a session without a scenario: three members and a spare machine.
+pub const USUAL_CLUSTER: &str = "cluster etcd nodes=4 members=3 seed=1 version=3.5.30";
+
+/// Advances a world for the terminal.
+pub trait Driver {
+    /// Returns the world.
+    fn world(&self) -> &World;
+    /// Schedules an action.
+    fn perform(&mut self, action: Action) -> Performed;
+    /// Runs the next event.
+    fn step(&mut self);
+    /// Advances the clock to a time before the next event.
+    fn wait_until(&mut self, now_ns: u64);
+}
+
+impl Driver for World {
+    fn world(&self) -> &World {
+        self
+    }
+
+    fn perform(&mut self, action: Action) -> Performed {
+        World::perform(self, action)
+    }
+
+    fn step(&mut self) {
+        World::step(self);
+    }
+
+    fn wait_until(&mut self, now_ns: u64) {
+        World::wait_until(self, now_ns);
+    }
+}
+
+/// A shell, its text files and its processes.
+#[derive(Clone, Debug, Default)]
+pub struct Terminal {
+    shell: Shell,
+    session: Session,
+}
+
+/// What the programs keep from one line to the next.
+#[derive(Clone, Debug, Default)]
+struct Session {
+    texts: Texts,
+    processes: Processes,
+    /// What jobs have printed, and notices about jobs, since the last line.
+    news: Output,
+    /// Whether the shell reports the start and the end of jobs.
+    is_interactive: bool,
+    is_blocked: bool,
+}
+
+impl Terminal {
+    /// Opens a terminal with the usual variables. The world must [keep its logs](World::keep_logs).
+    pub fn new(world: &World, is_interactive: bool) -> Result<Terminal, Phrase> {
+        if !world.spec().engine.engine().has_host {
+            return Err(text!("the terminal needs an etcd cluster").into());
+        }
+        let mut terminal = Terminal::default();
+        terminal.session.is_interactive = is_interactive;
+        terminal.session.notice_servers(world);
+        let founders = || (1..=world.spec().founders()).map(Node);
+        for node in (1..=world.spec().nodes).map(Node) {
+            terminal.shell.set(&format!("N{}", node.0), &server::usual_flags(node));
+        }
+        for node in founders() {
+            terminal.shell.set(&format!("P{}", node.0), &processes::first_id(node).to_string());
+        }
+        let list =
+            |item: &dyn Fn(Node) -> String| founders().map(item).collect::<Vec<_>>().join(",");
+        terminal.shell.set("CLUSTER", &list(&|node| format!("{node}=http://{node}:2380")));
+        terminal.shell.set("ALL", &list(&|node| format!("{node}:2379")));
+        Ok(terminal)
+    }
+
+    /// Runs a command line. A program that is still [blocked](Terminal::is_blocked) is interrupted first.
+    pub fn run(&mut self, driver: &mut dyn Driver, line: &str) -> Output {
+        let before = self.interrupt(driver);
+        let mut host = Host::new(&mut self.session, driver);
+        let own = self.shell.run(line, &mut host);
+        let mut output = Output { chunks: before.chunks, ..own.clone() };
+        output.append(&own);
+        output.append(&std::mem::take(&mut self.session.news));
+        self.session.is_blocked = output.is_blocked;
+        output
+    }
+
+    /// Lets time pass at the prompt, and returns what jobs have printed.
+    pub fn idle(&mut self, driver: &mut dyn Driver, time_ns: u64) -> Output {
+        let mut host = Host::new(&mut self.session, driver);
+        host.pass(time_ns);
+        host.report_jobs();
+        std::mem::take(&mut self.session.news)
+    }
+
+    /// Whether the last line is waiting for Ctrl-C.
+    pub fn is_blocked(&self) -> bool {
+        self.session.is_blocked
+    }
+
+    /// Handles Ctrl-C.
+    pub fn interrupt(&mut self, driver: &mut dyn Driver) -> Output {
+        if !std::mem::take(&mut self.session.is_blocked) {
+            return Output::default();
+        }
+        Host::new(&mut self.session, driver).end_watches(false);
+        Output::of("^C\n")
+    }
+
+    /// Ends all watches, for a caller that advances the world by itself. Returns whether there were any.
+    pub fn end_watches(&mut self, driver: &mut dyn Driver) -> bool {
+        Host::new(&mut self.session, driver).end_watches(true)
+    }
+
+    /// Returns the words that Tab completes besides commands and options: variables and files.
+    pub fn names(&self, world: &World) -> Vec<String> {
+        let variables = self.shell.variables().map(|name| format!("${name}"));
+        let paths = world
+            .files()
+            .walk(sim::host::HOME)
+            .into_iter()
+            .chain(self.session.texts.paths().map(str::to_owned));
+        let relative =
+            |path: String| Some(path.strip_prefix(sim::host::HOME)?.strip_prefix('/')?.to_owned());
+        variables.chain(paths.filter_map(relative)).collect()
+    }
+}
