@@ -210,6 +210,20 @@ pub enum Command {
         /// Whether to animate the last move.
         is_animated: bool,
     },
+    /// Changes the attempt at the open exercise.
+    Exercise {
+        /// Identifies the reply.
+        id: RequestId,
+        /// The change.
+        act: ExerciseAct,
+    },
+    /// Opens a terminal session in memory, with copies of the user's files.
+    Rehearse {
+        /// Identifies the reply.
+        id: RequestId,
+        /// Each path with its length and its data.
+        files: Vec<(String, u64, Vec<u8>)>,
+    },
     /// Asks for [`Answer::View`](crate::Answer::View): Storage at a step of another story, which is not opened.
     StoryStep {
         /// Identifies the reply.
@@ -292,6 +306,17 @@ pub enum Command {
     ContinueInMemory,
     /// Takes the session from the tab that holds it. That tab continues in memory and shows a notice.
     TakeOver,
+}
+
+/// A change to the attempt at an exercise.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ExerciseAct {
+    /// Runs the command lines in a text, or handles Ctrl-C for `^C`.
+    Enter(String),
+    /// Keeps only this many lines.
+    GoBack(usize),
+    /// Judges the repair.
+    Check,
 }
 
 /// A run to show beside the current run.

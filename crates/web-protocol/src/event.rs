@@ -25,6 +25,8 @@ pub enum Event {
         version: Option<String>,
         /// The syntax of the available commands.
         verbs: Vec<Usage>,
+        /// The same for the programs of the terminal.
+        programs: Vec<Usage>,
     },
     /// A session has opened. Its frames follow.
     Opened(Opening),

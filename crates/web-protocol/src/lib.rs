@@ -29,7 +29,8 @@ mod wire;
 
 pub use caption::Caption;
 pub use command::{
-    BranchAct, Command, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection, SessionAct,
+    BranchAct, Command, ExerciseAct, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
+    SessionAct,
 };
 pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};

@@ -90,6 +90,8 @@ pub enum Question {
     },
     /// Builds a simulated cluster from all opened directories.
     Boot,
+    /// Copies the files for a terminal session.
+    Backup,
     /// Verifies the directory.
     Verify {
         /// The server release, such as `3.4.23`. Empty means the release that wrote the files.
@@ -191,6 +193,8 @@ pub enum ReaderReply {
     Written(Box<Written>, Option<Box<Repaired>>),
     /// A session for the simulation worker.
     Bootable(Box<Bootable>),
+    /// The files for [`Command::Rehearse`](crate::Command::Rehearse).
+    Backup(Vec<(String, u64, Vec<u8>)>),
     /// A window of a file's pieces.
     Pieces(Pieces),
     /// A piece with its first bytes.

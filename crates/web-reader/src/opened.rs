@@ -225,6 +225,9 @@ impl Opened {
                 ReaderReply::Found(self.records.in_segment(&self.directory, segment, offset))
             }
             Question::Boot => boot(self.directory.files()),
+            Question::Backup => {
+                self.directory.backup_files().map_or_else(ReaderReply::Refused, ReaderReply::Backup)
+            }
             Question::Make(_)
             | Question::Verify { .. }
             | Question::Diagram { .. }

@@ -92,6 +92,7 @@ impl Zookeeper {
             Question::Reveal(_) => ReaderReply::Done,
             Question::Boot => super::boot::boot_zookeeper(&self.directory),
             Question::At { .. }
+            | Question::Backup
             | Question::Keys { .. }
             | Question::Key { .. }
             | Question::Pieces { .. }

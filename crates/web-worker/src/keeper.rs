@@ -7,8 +7,6 @@
 use std::collections::VecDeque;
 
 use disk::{FileId, PageKey};
-use sim::machine::Machine;
-use sim::scenario::Node;
 use sim::world::World;
 
 use super::run::{Reply, Run};
@@ -29,6 +27,8 @@ pub struct Keeper {
     held: VecDeque<HeldOutput>,
     waiting: Waiting,
     lines_noted: usize,
+    /// The number of disks in the backlog.
+    disks: u32,
     event_begun: u64,
     /// Acknowledged operations in the last completed slice.
     acknowledged_kept: u64,
@@ -75,6 +75,7 @@ impl Keeper {
             held: VecDeque::new(),
             waiting: Waiting::default(),
             lines_noted: world.recorded_lines().len(),
+            disks: disk_count(world),
             event_begun: world.event(),
             acknowledged_kept: world.operations().acknowledged,
             acknowledged_begun: world.operations().acknowledged,
@@ -121,12 +122,16 @@ impl Keeper {
         !self.waiting.replies.is_empty() || !self.waiting.flushes.is_empty()
     }
 
+    /// Whether the store has a place for each disk. If not, the world is [another run](Keeper::change_run).
+    pub fn has_disks_of(&self, world: &World) -> bool {
+        self.disks == disk_count(world)
+    }
+
     /// Collects the world's changes.
     pub fn observe(&mut self, world: &mut World) {
         let mut changes = Changes::default();
-        for node in (1..=world.spec().nodes).map(Node) {
-            let dirty = world.disk_mut(node).take_dirty();
-            let number = node.0 - 1;
+        for (number, disk) in (0..self.disks).zip(world.disks_mut()) {
+            let dirty = disk.take_dirty();
             changes.pages.extend(dirty.pages.into_iter().map(|key| address(number, key)));
             changes.metadata.extend(dirty.metadata.then_some(number));
         }
@@ -150,6 +155,9 @@ impl Keeper {
         }
         run.world_mut().settle();
         self.observe(run.world_mut());
+        if !self.has_disks_of(run.world()) {
+            return None;
+        }
         let slice = self.backlog.begin(&Snapshot(run.world()));
         let acknowledged = run.world().operations().acknowledged;
         let shows_more = acknowledged != self.acknowledged_kept;
@@ -199,7 +207,7 @@ impl Keeper {
     /// Handles a store that is further ahead than it reported. The next slice contains everything.
     pub fn begin_again(&mut self, number: u64, world: &World) {
         let notes = Note::ALL.map(|note| (note, self.backlog.noted(note).to_vec()));
-        (self.backlog, self.lines_noted) = (whole(number, world), 0);
+        (self.backlog, self.lines_noted, self.disks) = (whole(number, world), 0, disk_count(world));
         for (note, bytes) in notes {
             self.backlog.note(note, bytes);
         }
@@ -252,14 +260,17 @@ pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
 
 /// Creates a backlog whose next slice has every page of every disk. `number` is the last stored slice.
 fn whole(number: u64, world: &World) -> Backlog {
-    let pages = |machine: &Machine| {
-        let node = machine.node().0 - 1;
-        machine.disk.pages().into_iter().map(move |key| address(node, key))
+    let pages = |(node, disk): (u32, &disk::Disk)| {
+        disk.pages().into_iter().map(move |key| address(node, key))
     };
-    let pages = world.machines().iter().flat_map(pages).collect();
-    let mut backlog = Backlog::fresh(number, world.spec().nodes);
+    let pages = (0..).zip(world.disks()).flat_map(pages).collect();
+    let mut backlog = Backlog::fresh(number, disk_count(world));
     backlog.changed(Changes { pages, ..Changes::default() });
     backlog
+}
+
+fn disk_count(world: &World) -> u32 {
+    world.disks().map(|_| 1).sum()
 }
 
 fn address(node: u32, key: PageKey) -> Address {
@@ -271,7 +282,7 @@ struct Snapshot<'a>(&'a World);
 
 impl Snapshot<'_> {
     fn disk(&self, node: u32) -> &disk::Disk {
-        &self.0.machine(Node(node + 1)).disk
+        self.0.disks().nth(node as usize).expect("the backlog has the disks of this world")
     }
 }
 
@@ -282,7 +293,7 @@ impl Source for Snapshot<'_> {
             event: head.outline.event,
             now_ns: head.outline.now_ns,
             fingerprint: head.outline.fingerprint,
-            nodes: self.0.spec().nodes,
+            nodes: disk_count(self.0),
             actions_bytes: 0,
             world: head.encode(),
         }

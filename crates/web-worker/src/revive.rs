@@ -65,7 +65,10 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
         now_ns: head.outline.now_ns,
         pages: u32::try_from(stored.disks.iter().map(|disk| disk.pages.len()).sum::<usize>())
             .unwrap_or(u32::MAX),
-        damaged: stored.damaged_pages().map(|(at, damage)| named(at.node, damage)).collect(),
+        damaged: stored
+            .damaged_pages()
+            .map(|(at, damage)| named(at.node, head.outline.spec.nodes, damage))
+            .collect(),
         actions_complete: false,
         is_taken_over: head.is_taken_over(),
     };
@@ -111,8 +114,10 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
 /// Starts a new run from copies of a world's disks, with `disk` in place of the disk of `node`.
 pub fn with_disk(world: &World, node: Node, disk: &Disk) -> Result<Run, Phrase> {
     let head = Head::decode(&head_of_disks(&world.spec().to_string())).map_err(|it| it.say())?;
-    let servers = (0..world.machines().len()).map(Node::at);
-    let disks = servers.map(|one| if one == node { disk } else { world.disk(one) });
+    let disks = world
+        .disks()
+        .enumerate()
+        .map(|(index, own)| if Node::at(index) == node { disk } else { own });
     let mut world = World::resume(head, disks.cloned().collect()).map_err(|it| it.say())?;
     reload(&mut world);
     Ok(Run::new(world, true))
@@ -133,7 +138,10 @@ fn reload(world: &mut World) {
     }
 }
 
-fn named(node: u32, damage: &web_store::Damage) -> Phrase {
+fn named(node: u32, servers: u32, damage: &web_store::Damage) -> Phrase {
+    if node == servers {
+        return say!("the terminal's files: {damage}");
+    }
     say!("{}: {damage}", Node(node + 1))
 }
 

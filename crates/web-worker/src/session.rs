@@ -157,6 +157,15 @@ impl Session {
         self.say(Event::Reply { id, result });
     }
 
+    fn reply_with(
+        &mut self,
+        id: RequestId,
+        change: impl FnOnce(&mut Run) -> Result<Answer, Refusal>,
+    ) {
+        let result = change(&mut self.run);
+        self.reply((id, result));
+    }
+
     fn reply_all(&mut self, replies: Vec<Reply>) {
         for reply in replies {
             self.reply(reply);
@@ -212,9 +221,9 @@ impl Session {
             Command::Find { id, text } => self.find(id, &text),
             Command::StepAtLine { id, line } => self.reply((id, Ok(self.run.step_at_line(line)))),
             Command::Moves { id, lines, is_fixed, is_animated } => {
-                let played = self.run.play_moves(&lines, is_fixed, is_animated);
-                self.reply((id, played));
+                self.reply_with(id, |run| run.play_moves(&lines, is_fixed, is_animated));
             }
+            Command::Exercise { id, act } => self.reply_with(id, |run| run.practice(&act)),
             Command::StoryStep { id, text, number } => self.reply((id, story_step(&text, number))),
             Command::NextMark => self.run.next_mark(),
             Command::NextTurn(node) => self.run.next_turn(node),
@@ -224,10 +233,7 @@ impl Session {
             }
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
             Command::Record { id } => self.reply((id, Ok(Answer::Record(self.run.record())))),
-            Command::Beside { id, other } => {
-                let shown = self.run.show_beside(other);
-                self.reply((id, shown));
-            }
+            Command::Beside { id, other } => self.reply_with(id, |run| run.show_beside(other)),
             Command::Caption { id, link, caption } => self.reply((id, captioned(&link, caption))),
             Command::Select(selection) => self.run.select(&selection),
             Command::Link { id } => self.reply((id, self.run.link().map(Answer::Link))),
@@ -262,6 +268,7 @@ impl Session {
             | Command::Return { .. }
             | Command::OpenFile { .. }
             | Command::SwapDisk { .. }
+            | Command::Rehearse { .. }
             | Command::Keep { .. }
             | Command::TakeOver) => return Some(other),
         }
@@ -269,8 +276,7 @@ impl Session {
     }
 
     fn console(&mut self, typed: ConsoleLine, drive: bool) {
-        let (reply, at_ns) =
-            self.act(|run| run.console(typed.id, typed.at, typed.line.clone(), drive));
+        let (reply, at_ns) = self.act(|run| run.console(typed.id, typed.at, &typed.line, drive));
         if !drive {
             self.run.journal.typed(self.run.branch(), ConsoleLine { at_ns, ..typed });
         }
@@ -454,6 +460,11 @@ impl Session {
         let changes = self.run.journal.changes();
         if std::mem::replace(&mut self.lines_kept, changes) != changes {
             keeper.note(Note::Console, self.run.kept_lines());
+        }
+        // The first action on the host adds a disk.
+        if !keeper.has_disks_of(self.run.world()) {
+            keeper.change_run(self.run.world());
+            self.attempt += 1;
         }
         keeper.observe(self.run.world_mut());
         if let Some(slice) = keeper.next_slice(&mut self.run, self.real_ns) {

@@ -184,6 +184,7 @@ impl Shell {
             Command::SwapDisk { id, node, file } => {
                 (Some(id), Box::pin(self.swap_disk(node, file)))
             }
+            Command::Rehearse { id, files } => (Some(id), Box::pin(self.rehearse(files))),
             Command::Keep { id } => (Some(id), Box::pin(self.keep())),
             Command::Return { id } => (Some(id), Box::pin(self.come_home(Ask::IfAvailable))),
             Command::TakeOver => (None, Box::pin(self.come_home(Ask::Steal))),
@@ -222,6 +223,7 @@ impl Shell {
             | Command::State { id }
             | Command::Disk { id, .. }
             | Command::Trail { id }
+            | Command::Exercise { id, .. }
             | Command::Fingerprint { id } => {
                 let message =
                     say!("no cluster is open: choose what to do in the notice on the page");
@@ -237,6 +239,7 @@ impl Shell {
             | Command::Return { .. }
             | Command::OpenFile { .. }
             | Command::SwapDisk { .. }
+            | Command::Rehearse { .. }
             | Command::Keep { .. }
             | Command::TakeOver
             | Command::Play { .. }

@@ -297,6 +297,13 @@ pub(crate) fn focus_element(id: &str) {
     document().get_element_by_id(id).iter().for_each(focus);
 }
 
+/// Focuses an element by its id, unless the user has selected text to copy.
+pub(crate) fn focus_unless_selecting(id: &str) {
+    if window().get_selection().ok().flatten().is_none_or(|selection| selection.is_collapsed()) {
+        focus_element(id);
+    }
+}
+
 /// Focuses a server if the focus is on another server or nowhere.
 pub(crate) fn take_focus_along(id: &str) {
     let is_free = document().active_element().is_none_or(|active| {

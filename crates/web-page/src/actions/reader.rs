@@ -409,10 +409,27 @@ impl Inner {
         });
     }
 
+    /// Passes the files copied by the reader to the simulation worker.
+    fn rehearse(self: &Rc<Self>, files: Vec<(String, u64, Vec<u8>)>) {
+        let (inner, Some(worker)) = (Rc::clone(self), &self.worker) else { return };
+        let opened = worker.request(|id| Command::Rehearse { id, files });
+        spawn_local(async move {
+            let opened = opened.await;
+            inner.session.take();
+            inner.dispatch(ReadingEvent::Close);
+            if let Err(why) = opened {
+                inner.page.dispatch(PageEvent::Refused(why.say()));
+            }
+        });
+    }
+
     fn hear(self: &Rc<Self>, data: &JsValue) {
         let Some((question, told, beside)) = self.take(data) else { return };
         if let ReaderReply::Bootable(session) = told {
             return self.boot(*session);
+        }
+        if let ReaderReply::Backup(files) = told {
+            return self.rehearse(files);
         }
         if let ReaderReply::Written(written, repaired) = &told
             && let Some(session) = self.session.borrow_mut().as_mut()

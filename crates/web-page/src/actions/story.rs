@@ -10,7 +10,7 @@ use crate::model::card::{Card, Share, SharedRun};
 use crate::model::course;
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::Listing;
-use web_protocol::Command;
+use web_protocol::{Command, ExerciseAct};
 
 use super::{Actions, browser, navigation};
 
@@ -65,6 +65,11 @@ pub(crate) fn play(actions: &Actions, kept: usize, new: Option<&str>, is_fixed: 
     actions.try_to(move |id| Command::Moves { id, lines, is_fixed, is_animated });
 }
 
+/// Changes the attempt at the open exercise.
+pub(crate) fn practice(actions: &Actions, act: ExerciseAct) {
+    actions.try_to(move |id| Command::Exercise { id, act });
+}
+
 /// Keeps the ticks of the course in step with this browser's storage.
 #[hook]
 pub(crate) fn use_progress(page: &Page, actions: &Actions) {
@@ -82,10 +87,12 @@ pub(super) fn settle(actions: &Actions) {
     }
 }
 
-/// Copies the address of the step and offers its frame. A story that is not on the site has only a link to its run.
+/// Copies the address of the step and offers its frame. A story that is not on the site, and an attempt at an exercise, have only a link to its run.
 pub(crate) fn copy_link(actions: &Actions) {
     let page = actions.page();
-    let Some(address @ Address::Story { .. }) = page.address().filter(|_| page.listed().is_some())
+    let has_typed = page.exercise().is_some_and(|attempt| !attempt.entries.is_empty());
+    let Some(address @ Address::Story { .. }) =
+        page.address().filter(|_| page.listed().is_some() && !has_typed)
     else {
         return actions.share();
     };
@@ -107,6 +114,7 @@ pub(crate) fn sequel(page: &Page) -> Address {
 /// Returns the list that the open story or challenge belongs to.
 pub(crate) fn list(page: &Page) -> Address {
     match page.listed().map(|one| one.listing) {
+        _ if page.exercise().is_some() => Address::Course,
         Some(Listing::Course) => Address::Course,
         _ => Address::Gallery { shows_all: false },
     }

@@ -10,6 +10,9 @@ use super::directory::Look;
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b':').remove(b'_');
 
+/// The scenario of the terminal on a healthy cluster.
+pub(crate) const TERMINAL: &str = "exercise/terminal";
+
 /// A tab of a directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Place {
@@ -83,8 +86,9 @@ impl Address {
                 Address::Directory(Place::parse(place))
             }
             ("file", "") => Address::File,
-            ("course" | "challenges", _) | ("challenge", "") => Address::Course,
-            ("challenge", name) if is_name(name) => Address::story(path),
+            ("course" | "challenges", _) | ("challenge" | "exercise", "") => Address::Course,
+            ("challenge" | "exercise", name) if is_name(name) => Address::story(path),
+            ("terminal", "") => Address::story(TERMINAL),
             ("stories", rest) => Address::Gallery { shows_all: rest == "all" },
             ("sample", rest) if rest.split('/').take(2).all(is_name) => {
                 let (folder, place) = rest.split_once('/').unwrap_or((rest, ""));

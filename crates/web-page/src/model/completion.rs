@@ -14,14 +14,26 @@ pub(crate) fn offers(
     servers: &[Node],
     keys: &[String],
 ) -> Vec<String> {
-    let (before, word) = split(draft);
-    let mut found: Vec<String> = candidates(before, verbs, servers, keys)
-        .into_iter()
-        .filter(|candidate| candidate.starts_with(word) && candidate != word)
-        .collect();
-    found.dedup();
+    let mut found = all_offers(draft, verbs, servers, keys);
     found.truncate(OFFERS_MAX);
     found
+}
+
+fn all_offers(draft: &str, verbs: &[Usage], servers: &[Node], keys: &[String]) -> Vec<String> {
+    let (before, word) = split(draft);
+    let mut found = candidates(before, verbs, servers, keys);
+    found.retain(|candidate| candidate.starts_with(word) && candidate != word);
+    found.dedup();
+    found
+}
+
+/// Returns the programs of a terminal, whose operands are completed like keys: with its files and variables.
+pub(crate) fn with_names(programs: &[Usage]) -> Vec<Usage> {
+    let with_names = |Usage { name, usage }: &Usage| Usage {
+        name: name.clone(),
+        usage: usage.replace(" · ", " KEY · ") + " KEY",
+    };
+    programs.iter().map(with_names).collect()
 }
 
 /// Replaces the draft's last word with a completion and a trailing space.
@@ -37,7 +49,7 @@ pub(crate) fn tab(
     servers: &[Node],
     keys: &[String],
 ) -> Option<String> {
-    let offers = offers(draft, verbs, servers, keys);
+    let offers = all_offers(draft, verbs, servers, keys);
     if let [only] = offers.as_slice() {
         return Some(complete(draft, only));
     }
@@ -55,7 +67,11 @@ fn split(draft: &str) -> (&str, &str) {
 
 fn candidates(before: &str, verbs: &[Usage], servers: &[Node], keys: &[String]) -> Vec<String> {
     let names = || verbs.iter().map(|verb| verb.name.clone()).collect();
-    let mut words = before.split_whitespace();
+    // In a shell line, a command also starts after these, and options may precede its name.
+    let is_partition = before.trim_start().starts_with("partition");
+    let command =
+        before.rsplit(|sign| "|;(&".contains(sign) && !is_partition).next().unwrap_or_default();
+    let mut words = command.split_whitespace().filter(|word| !word.starts_with('-'));
     let Some(mut verb) = words.next() else { return names() };
     // Skip the prefixes `on SERVER` and `as CLIENT`.
     while ["on", "as"].contains(&verb) && words.next().is_some() {
@@ -64,9 +80,10 @@ fn candidates(before: &str, verbs: &[Usage], servers: &[Node], keys: &[String]) 
             Some(next) => verb = next,
         }
     }
-    let Some(found) = verbs.iter().find(|known| known.name == verb) else { return Vec::new() };
     let mut offered = Vec::new();
-    for usage in found.usage.split(" · ") {
+    for usage in
+        verbs.iter().filter(|known| known.name == verb).flat_map(|known| known.usage.split(" · "))
+    {
         let mut form = usage.split_whitespace();
         let mut fixed = || form.next().filter(|word| is_plain(word));
         fixed();
@@ -108,7 +125,8 @@ fn flags(usage: &str) -> impl Iterator<Item = String> {
 }
 
 fn is_plain(word: &str) -> bool {
-    word.chars().all(|letter| letter.is_ascii_lowercase())
+    !word.starts_with('-')
+        && word.chars().all(|letter| letter.is_ascii_lowercase() || letter == '-')
 }
 
 #[cfg(test)]
@@ -168,7 +186,7 @@ mod tests {
         );
         assert_eq!(offers("expect wa", &usages(), &servers(), &[]), ["watch", "waiting"]);
         let received = offers("expect watch ", &usages(), &servers(), &[]);
-        assert_eq!(received, ["put", "del", "revision", "compacted"]);
+        assert_eq!(received, ["put", "del", "revision", "compacted", "complete"]);
         assert_eq!(offers("restart n2 e", &usages(), &servers(), &[]), ["existing"]);
     }
 

@@ -8,6 +8,9 @@ use sim_view::Node;
 pub(crate) use web_protocol::ConsoleLine as Exchange;
 use web_protocol::RequestId;
 
+/// The line that stands for Ctrl-C in an exercise.
+pub(crate) const INTERRUPT: &str = "^C";
+
 /// Maximum number of history entries.
 pub(crate) const HISTORY_MAX: usize = 200;
 
@@ -99,9 +102,12 @@ impl Transcript {
     }
 }
 
-/// Splits pasted text into commands, dropping blank lines, comments and trailing spaces.
-pub(crate) fn lines(text: &str) -> Vec<&str> {
-    text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).collect()
+/// Splits pasted text into commands. Joins continued lines, and drops blank lines, comments and trailing spaces.
+pub(crate) fn lines(text: &str) -> Vec<String> {
+    let joined = text.replace("\r\n", "\n").replace("\\\n", "");
+    let lines =
+        joined.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    lines.map(str::to_owned).collect()
 }
 
 #[cfg(test)]

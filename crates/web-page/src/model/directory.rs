@@ -425,6 +425,7 @@ impl Directory {
                 ReaderReply::Done
                 | ReaderReply::Found(_)
                 | ReaderReply::Several { .. }
+                | ReaderReply::Backup(_)
                 | ReaderReply::Bootable(_),
             ) => {}
         }

@@ -22,7 +22,7 @@ pub(crate) enum Layout {
         shows_all: bool,
     },
     Course,
-    /// A story, a lesson or a challenge.
+    /// A story, a lesson, a challenge or an exercise.
     Story,
 }
 
@@ -104,8 +104,12 @@ impl Page {
             (_, Origin::File) => Address::File,
             (Layout::Story, Origin::Story(name)) => Address::Story {
                 name: name.clone(),
-                step: Some(self.story.step)
-                    .filter(|step| *step > 0 && !name.contains('/') && self.challenge().is_none()),
+                step: Some(self.story.step).filter(|step| {
+                    *step > 0
+                        && !name.contains('/')
+                        && self.challenge().is_none()
+                        && self.exercise().is_none()
+                }),
             },
             _ if bare.is_none_or(|bare| bare == *layout) => Address::Bare,
             (Layout::Welcome, _) => Address::Welcome,

@@ -96,6 +96,8 @@ pub(crate) struct Page {
     pub(crate) servers: Rc<Vec<Node>>,
     /// The syntax of the available commands.
     pub(crate) verbs: Rc<Vec<Usage>>,
+    /// The same for the programs of the terminal.
+    pub(crate) programs: Rc<Vec<Usage>>,
     /// Keys that were on the screen, for completion.
     pub(crate) keys: Rc<Vec<String>>,
     pub(crate) console: Rc<Transcript>,
@@ -145,6 +147,7 @@ impl Default for Page {
             inspected: Inspected::new(Panel::Storage),
             servers: Rc::default(),
             verbs: Rc::default(),
+            programs: Rc::default(),
             keys: Rc::default(),
             console: Rc::default(),
             card: None,
@@ -251,6 +254,7 @@ impl Page {
             PageEvent::Drawer(drawer) => self.drawer = drawer,
             PageEvent::Step(step) => self.story.go(step),
             PageEvent::Missed(node) => self.story.missed = Some(node),
+            PageEvent::ShowCluster => self.story.shows_cluster = true,
             PageEvent::Hint(count) => self.story.show_hint(count),
             PageEvent::Finished(names) => {
                 Rc::make_mut(&mut self.finished).extend(names.iter().cloned());

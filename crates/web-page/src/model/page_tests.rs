@@ -190,6 +190,7 @@ fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
             name: name.to_owned(),
             is_ensemble: false,
             version: None,
+            programs: Vec::new(),
             verbs: Vec::new(),
         }))
     };

@@ -86,8 +86,13 @@ impl Scenario {
         }
     }
 
+    /// Whether the user plays it, with moves or in the terminal.
     pub(crate) fn is_challenge(&self) -> bool {
-        self.name.starts_with("challenge/")
+        self.name.starts_with("challenge/") || self.is_exercise()
+    }
+
+    pub(crate) fn is_exercise(&self) -> bool {
+        self.name.starts_with("exercise/")
     }
 
     /// Whether it is a listed scenario with steps.

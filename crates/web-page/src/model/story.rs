@@ -1,5 +1,8 @@
 //! Tracks the user's position in a story, and selects the panels for each step.
 
+use std::rc::Rc;
+
+use sim_view::exercise::{ExerciseView, Verdict};
 use sim_view::{ChallengeView, HighlightView, NarrationView, Node};
 
 use super::inspected::Panel;
@@ -20,6 +23,8 @@ pub(crate) struct Story {
     pub(crate) missed: Option<Node>,
     /// The hint of a challenge that is shown, counted from 0.
     pub(crate) hint: Option<usize>,
+    /// Whether the user has asked for the picture of an exercise.
+    pub(crate) shows_cluster: bool,
     /// How many hints the user has asked for.
     pub(super) hints: usize,
 }
@@ -52,6 +57,11 @@ impl Page {
         self.scene.as_ref().filter(|_| !self.navigation.is_loading)?.challenge.as_deref()
     }
 
+    /// Returns the attempt, if the open run is an exercise.
+    pub(crate) fn exercise(&self) -> Option<&Rc<ExerciseView>> {
+        self.scene.as_ref().filter(|_| !self.navigation.is_loading)?.exercise.as_ref()
+    }
+
     /// Returns the site's scenario that the address names.
     pub(crate) fn listed(&self) -> Option<&Scenario> {
         let Origin::Story(name) = &self.navigation.origin else { return None };
@@ -63,7 +73,10 @@ impl Page {
         let is_read =
             self.narration().is_some_and(|it| it.number == it.of && self.story.has_arrived());
         let is_solved = self.challenge().is_some_and(|it| it.is_solved() && !it.is_fixed);
-        let is_finished = self.navigation.layout == Layout::Story && (is_read || is_solved);
+        let is_repaired =
+            self.exercise().and_then(|it| it.verdict.as_ref()).is_some_and(Verdict::is_passed);
+        let is_finished =
+            self.navigation.layout == Layout::Story && (is_read || is_solved || is_repaired);
         self.listed().filter(|_| is_finished).map(|one| one.name.as_str())
     }
 
@@ -79,7 +92,7 @@ impl Page {
             return;
         }
         let may_be_story = std::mem::take(&mut self.navigation.may_be_story);
-        if scene.challenge.is_some() {
+        if scene.challenge.is_some() || scene.exercise.is_some() {
             self.inspected.show(if self.engine.inside.contains(&Panel::Logs) {
                 Panel::Logs
             } else {

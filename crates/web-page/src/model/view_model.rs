@@ -4,6 +4,7 @@
 
 use std::rc::Rc;
 
+use sim_view::exercise::ExerciseView;
 use sim_view::invariant::Violation;
 use sim_view::{
     Annotations, ChallengeView, ClientsView, ClusterView, Condition, DiagramView, ExpectationView,
@@ -55,6 +56,8 @@ pub(crate) struct ViewModel {
     pub(crate) narration: Option<Rc<NarrationView>>,
     /// The attempt, if the run is a challenge.
     pub(crate) challenge: Option<Rc<ChallengeView>>,
+    /// The attempt, if the run is an exercise.
+    pub(crate) exercise: Option<Rc<ExerciseView>>,
     /// Recent events.
     pub(crate) log: Rc<Vec<LogLine>>,
     /// Every `expect`.
@@ -90,6 +93,7 @@ impl ViewModel {
         let View {
             cluster,
             challenge,
+            exercise,
             annotations,
             diagram,
             card,
@@ -111,6 +115,8 @@ impl ViewModel {
             card: card.map(|now| keep(before.and_then(|scene| scene.card.as_ref()), now)),
             challenge: challenge
                 .map(|now| keep(before.and_then(|scene| scene.challenge.as_ref()), now)),
+            exercise: exercise
+                .map(|now| keep(before.and_then(|scene| scene.exercise.as_ref()), now)),
             sides: Rc::new(sides),
             server: server.map(|server| Depth::after(depth_before, server, storage)),
             writes: keep(before.map(|scene| &scene.writes), writes),
@@ -147,6 +153,7 @@ impl ViewModel {
             logs: Rc::default(),
             annotations: Rc::default(),
             challenge: None,
+            exercise: None,
             diagram: None,
             card: None,
             sides: Rc::default(),
@@ -157,10 +164,15 @@ impl ViewModel {
         }
     }
 
-    /// Returns the title of the story or challenge.
+    /// Returns the title of the story, challenge or exercise.
     pub(crate) fn title(&self) -> Option<&str> {
+        let of_exercise = self.exercise.as_ref().map(|exercise| exercise.title.as_str());
         let of_story = self.narration.as_ref().map(|story| story.title.as_str());
-        self.challenge.as_ref().map(|challenge| challenge.title.as_str()).or(of_story)
+        self.challenge
+            .as_ref()
+            .map(|challenge| challenge.title.as_str())
+            .or(of_story)
+            .or(of_exercise)
     }
 
     /// Returns a server by its number.

@@ -11,14 +11,14 @@ use yew::prelude::*;
 
 use crate::actions::browser::PROMPT;
 use crate::actions::language::use_language;
-use crate::actions::{Actions, use_actions, use_engine};
+use crate::actions::{Actions, story, use_actions, use_engine};
 use crate::model::completion;
-use crate::model::console::{Exchange, Transcript, lines};
-use crate::model::engine::shell::command_in;
+use crate::model::console::{Exchange, INTERRUPT, Transcript, lines};
+use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
 use crate::words;
 use web_protocol::quantity::count;
-use web_protocol::{Command, Usage};
+use web_protocol::{Command, ExerciseAct, Usage};
 
 use super::text::{ToHtml as _, option, with_code};
 use super::watches::watches;
@@ -143,6 +143,8 @@ pub(crate) struct PromptProps {
     pub(crate) transcript: Rc<Transcript>,
     /// The syntax of the available commands.
     pub(crate) verbs: Rc<Vec<Usage>>,
+    /// The servers that a command can go to.
+    #[prop_or_default]
     pub(crate) servers: Rc<Vec<Node>>,
     /// Keys that completion can offer.
     pub(crate) keys: Rc<Vec<String>>,
@@ -152,6 +154,7 @@ pub(crate) struct PromptProps {
 pub(crate) fn Prompt(props: &PromptProps) -> Html {
     let actions = use_actions();
     let Transcript { draft, at, .. } = &*props.transcript;
+    let is_terminal = is_in_terminal(&actions);
     let typed = {
         let actions = actions.clone();
         Callback::from(move |event: InputEvent| {
@@ -164,8 +167,8 @@ pub(crate) fn Prompt(props: &PromptProps) -> Html {
     };
     html! {
         <div class="ask">
-            { spoken_to(&actions, *at, &props.servers) }
-            <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={words::PROMPT_HINT.spoken()}
+            if !is_terminal { { spoken_to(&actions, *at, &props.servers) } }
+            <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={if is_terminal { words::TERMINAL_HINT } else { words::PROMPT_HINT }.spoken()}
                 value={draft.clone()} oninput={typed}
                 onkeydown={pressed(&actions, props)} onpaste={pasted(&actions, *at)}
                 autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" enterkeyhint="send" />
@@ -184,6 +187,16 @@ fn pressed(actions: &Actions, props: &PromptProps) -> Callback<KeyboardEvent> {
         let Some(field) = field else { return };
         let typed = field.value();
         let act = match event.key().as_str() {
+            // The command continues on the same line.
+            "Enter" if typed.ends_with(" \\") => {
+                fill(&actions, &field, typed.trim_end_matches('\\').to_owned())
+            }
+            "c" if event.ctrl_key() && is_in_terminal(&actions) && !is_selecting(&field) => {
+                if actions.page().exercise().is_some_and(|attempt| attempt.is_blocked) {
+                    story::practice(&actions, ExerciseAct::Enter(INTERRUPT.to_owned()));
+                }
+                fill(&actions, &field, String::new())
+            }
             "Enter" => {
                 field.set_value("");
                 run(&actions, transcript.at, &typed)
@@ -199,8 +212,7 @@ fn pressed(actions: &Actions, props: &PromptProps) -> Callback<KeyboardEvent> {
             // Without completions, Tab moves the focus as usual.
             "Tab" if !event.shift_key() && !typed.is_empty() => {
                 if let Some(completed) = completion::tab(&typed, &verbs, &servers, &keys) {
-                    field.set_value(&completed);
-                    dispatch(&actions, PageEvent::Type(completed))
+                    fill(&actions, &field, completed)
                 } else {
                     !completion::offers(&typed, &verbs, &servers, &keys).is_empty()
                 }
@@ -222,6 +234,22 @@ fn recalled(transcript: &Transcript, recall: fn(&mut Transcript)) -> String {
     next.draft
 }
 
+fn is_in_terminal(actions: &Actions) -> bool {
+    let page = actions.page();
+    page.navigation.layout == Layout::Story && page.exercise().is_some()
+}
+
+/// Whether Ctrl-C would copy text from the field.
+fn is_selecting(field: &HtmlInputElement) -> bool {
+    field.selection_start() != field.selection_end()
+}
+
+/// Puts a text at the prompt.
+fn fill(actions: &Actions, field: &HtmlInputElement, text: String) -> bool {
+    field.set_value(&text);
+    dispatch(actions, PageEvent::Type(text))
+}
+
 fn dispatch(actions: &Actions, event: PageEvent) -> bool {
     actions.dispatch(event);
     true
@@ -232,18 +260,22 @@ fn run(actions: &Actions, at: Option<Node>, text: &str) -> bool {
     let Some(first) = lines.first() else {
         return dispatch(actions, PageEvent::Type(String::new()));
     };
+    if is_in_terminal(actions) {
+        story::practice(actions, ExerciseAct::Enter(text.to_owned()));
+        return lines.into_iter().all(|line| dispatch(actions, PageEvent::Asked(line)));
+    }
     if first.split_whitespace().next() == Some("cluster") {
         let text = text.to_owned();
         actions.ask(|id| Command::Load { id, text });
-        return dispatch(actions, PageEvent::Asked((*first).to_owned()));
+        return dispatch(actions, PageEvent::Asked(first.clone()));
     }
     for line in lines {
-        actions.console(at, command_in(line));
+        actions.console(at, &line);
     }
     true
 }
 
-/// Runs a multi-line paste line by line. A single line is pasted normally.
+/// Runs a multi-line paste line by line. A single command stays at the prompt, where it can be edited.
 fn pasted(actions: &Actions, at: Option<Node>) -> Callback<Event> {
     let actions = actions.clone();
     Callback::from(move |event: Event| {
@@ -251,10 +283,13 @@ fn pasted(actions: &Actions, at: Option<Node>) -> Callback<Event> {
             .dyn_ref::<web_sys::ClipboardEvent>()
             .and_then(web_sys::ClipboardEvent::clipboard_data);
         let text = clipboard.and_then(|data| data.get_data("text/plain").ok()).unwrap_or_default();
-        if lines(&text).len() > 1 {
-            event.prevent_default();
-            run(&actions, at, &text);
-        }
+        let field: HtmlInputElement = event.target_unchecked_into();
+        match &lines(&text)[..] {
+            [line] if text.trim().contains('\n') => fill(&actions, &field, field.value() + line),
+            [] | [_] => return,
+            _ => run(&actions, at, &text),
+        };
+        event.prevent_default();
     })
 }
 

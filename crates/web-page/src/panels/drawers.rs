@@ -56,7 +56,7 @@ pub(crate) fn foot(actions: &Actions, page: &Page) -> Html {
     };
     html! {
         <footer class="foot">
-            <Prompt transcript={page.console.clone()} verbs={page.verbs.clone()} servers={page.servers.clone()} keys={page.keys.clone()} />
+            <Prompt transcript={page.console.clone()} verbs={Rc::new([&page.verbs[..], &page.programs].concat())} servers={page.servers.clone()} keys={page.keys.clone()} />
             if page.drawer != Some(Drawer::Console) && page.console.draft.is_empty() { { last_answer(&page.console, is_playing) } }
             <nav>{ for Drawer::ALL.map(tab) }</nav>
         </footer>

@@ -25,6 +25,7 @@ mod size;
 pub(crate) mod source;
 mod storage;
 mod tabs;
+mod terminal;
 mod text;
 mod tile;
 mod timebar;

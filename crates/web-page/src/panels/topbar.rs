@@ -68,7 +68,7 @@ impl Props {
             place: (story::list(page), lesson_number(page)),
             kind: StoryKind {
                 is_draft: page.navigation.origin == Origin::Story(DRAFT.to_owned()),
-                is_challenge: page.challenge().is_some(),
+                is_challenge: page.challenge().is_some() || page.exercise().is_some(),
                 is_fixed: page.challenge().is_some_and(|it| it.is_fixed),
             },
             bugs: scene.map(|scene| scene.bugs.clone()).unwrap_or_default(),

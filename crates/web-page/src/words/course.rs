@@ -27,8 +27,9 @@ pub(crate) fn chapter(number: usize) -> String {
 }
 
 /// Describes what *Continue* opens. A challenge has no number.
-pub(crate) fn up_next(number: Option<&str>, minutes: u32) -> String {
+pub(crate) fn up_next(number: Option<&str>, is_exercise: bool, minutes: u32) -> String {
     match number {
+        None if is_exercise => said!("Exercise · {minutes} min"),
         Some(number) => said!("Lesson {number} · {minutes} min"),
         None => said!("Challenge · {minutes} min"),
     }

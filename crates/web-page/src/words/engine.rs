@@ -398,6 +398,17 @@ fn named<T: PartialEq>(names: &[(T, Text)], wanted: &T) -> Option<Text> {
     names.iter().find(|(one, _)| one == wanted).map(|(_, name)| *name)
 }
 
+/// The first lines of the terminal.
+pub(crate) fn banner(version: &str) -> String {
+    said!(
+        "All servers run on this host (etcd {version}). Ten seconds pass after each command.\n\n\
+         Start a server    etcd $N2 [more flags]\n\
+         Stop a server     ps, then kill PID\n\
+         Its data and log  n2.etcd, n2.log\n\
+         All endpoints     $ALL"
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

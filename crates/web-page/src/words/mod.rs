@@ -14,6 +14,7 @@ mod course;
 mod directory;
 mod engine;
 mod ensemble;
+mod exercise;
 mod external_clients;
 pub(crate) mod inside;
 mod labels;
@@ -48,9 +49,10 @@ pub(crate) use course::*;
 pub(crate) use directory::*;
 pub(crate) use engine::{
     COURSE_TITLE, EngineText, FLIPPED_SAMPLE, FORMS, GREETINGS, HEADLINE, INTRODUCTION,
-    KUBERNETES_FOLDER, TO_DISK, TO_KUBERNETES,
+    KUBERNETES_FOLDER, TO_DISK, TO_KUBERNETES, banner,
 };
 pub(crate) use ensemble::*;
+pub(crate) use exercise::*;
 pub(crate) use external_clients::*;
 pub(crate) use labels::*;
 pub(crate) use layout::*;

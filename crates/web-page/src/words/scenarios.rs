@@ -235,7 +235,8 @@ mod tests {
     #[test]
     fn a_scenario_with_a_bug_is_told_without_it_too() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/scenarios");
-        let folders = [folder.to_owned(), format!("{folder}/challenge")];
+        let folders =
+            [folder.to_owned(), format!("{folder}/challenge"), format!("{folder}/exercise")];
         let entries = folders.iter().flat_map(|it| std::fs::read_dir(it).expect("it is there"));
         let paths = entries.map(|entry| entry.expect("it can be listed").path());
         for path in paths.filter(|path| path.is_file()) {

@@ -19,6 +19,9 @@ impl Run {
     /// Opens a scenario: a challenge after its moves, and any other paused at its beginning.
     pub fn open(scenario: &Scenario) -> Result<Run, Phrase> {
         match &scenario.challenge {
+            Some(challenge) if challenge.shell.is_some() => {
+                terminal::exercise::Attempt::new(scenario).map(Run::of_exercise)
+            }
             Some(challenge) => Run::of_attempt(scenario, challenge.moves.clone(), false, false),
             None => Ok(Run::of_scenario(scenario)),
         }
@@ -80,6 +83,9 @@ impl Run {
 
     /// Returns the scenario that reproduces the run.
     pub fn scenario(&self) -> Scenario {
-        self.game().map_or_else(|| self.world().recorded(), |game| game.scenario.clone())
+        let attempt = self.exercise().map(terminal::exercise::Attempt::scenario);
+        attempt
+            .or_else(|| Some(self.game()?.scenario.clone()))
+            .unwrap_or_else(|| self.world().recorded())
     }
 }

@@ -6,6 +6,7 @@ use sim::engine::Engine;
 use sim::scenario::{Group, Node, find_verb, read_command, verbs};
 use sim::world::{Performed, World};
 
+use super::prompt::{command_in, is_for_shell, without_prompt};
 use super::{Reply, Run};
 use web_protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
 
@@ -23,10 +24,13 @@ impl Run {
         &mut self,
         id: RequestId,
         at: Option<Node>,
-        line: String,
+        line: &str,
         drive: bool,
     ) -> Option<Reply> {
-        let line = addressed(self.engine(), at, line);
+        if self.live.is_none() && is_for_shell(self.world().spec(), line) {
+            return Some((id, self.shell(without_prompt(line))));
+        }
+        let line = addressed(self.engine(), at, command_in(line).to_owned());
         if self.forwards(id, &line) {
             return None;
         }
@@ -59,7 +63,7 @@ impl Run {
     }
 
     /// Runs `act` on the world at the displayed time.
-    fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
+    pub(super) fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
         let (now_ns, branch) = (self.playhead.now_ns(), self.branch());
         let said = self.timeline.act(|world| {
             // In a new world, power on the servers before any client request.
@@ -136,7 +140,11 @@ pub(super) fn printed(answer: console::Answer) -> ConsoleAnswer {
 fn addressed(engine: &'static Engine, at: Option<Node>, line: String) -> String {
     let verb = line.split_whitespace().next().and_then(|name| find_verb(engine, name));
     match (at, verb) {
-        (Some(node), Some(verb)) if verb.group == Group::Client && verb.name != "on" => {
+        (Some(node), Some(verb))
+            if verb.group == Group::Client
+                && verb.name != "on"
+                && !line.starts_with("snapshot restore") =>
+        {
             format!("on {node} {line}")
         }
         _ => line,

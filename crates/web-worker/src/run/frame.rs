@@ -55,6 +55,14 @@ impl Run {
         if let Some(game) = self.game() {
             game.attempt.show(&mut view);
         }
+        if let Some(attempt) = self.exercise() {
+            (view.exercise, view.annotations.remarks) = (Some(attempt.view()), attempt.remarks());
+            // The picture shows only the servers, as they are after the last line.
+            view.annotations.clients.clear();
+            view.annotations.tallies.clear();
+            view.cluster.messages.clear();
+            view.cluster.losses.clear();
+        }
         view.whole_trail = self.whole_trail(view.trail.as_ref());
         // A story must not give away what comes next.
         if view.diagram.is_some() && self.timeline.is_earlier() && view.cluster.narration.is_none()
@@ -191,8 +199,11 @@ impl Run {
             return Err(Refusal::NotPossible { message });
         }
         // The moves of a challenge say where its link opens.
-        let (event, fingerprint) =
-            if self.game().is_some() { (0, None) } else { (event, Some(fingerprint)) };
+        let (event, fingerprint) = if self.game().is_some() || self.exercise().is_some() {
+            (0, None)
+        } else {
+            (event, Some(fingerprint))
+        };
         Link::new(self.scenario(), event, fingerprint, view)
             .encode()
             .map_err(|error| Refusal::Link { message: error.say() })

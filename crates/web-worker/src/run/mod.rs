@@ -8,6 +8,9 @@
 //! | `story` | going to a story step, immediately or animated |
 //! | `pace` | the speeds of an animation |
 //! | `challenge` | the moves of a challenge |
+//! | `exercise` | the command lines of an exercise |
+//! | `prompt` | whether a line is for the console or for the shell |
+//! | `shell` | shell lines in the workbench |
 //! | `script` | console lines for the commands of a scenario or link |
 //! | `console` | console lines, actions and their pending responses |
 //! | `follow` | mirroring a live cluster |
@@ -17,13 +20,16 @@
 mod branches;
 mod challenge;
 mod console;
+mod exercise;
 mod follow;
 mod frame;
 mod mode;
 mod pace;
 mod playback;
+mod prompt;
 mod script;
 mod seek;
+mod shell;
 mod story;
 #[cfg(test)]
 mod story_tests;
@@ -37,6 +43,7 @@ use sim::world::{Guess, World};
 
 pub use self::console::{syntax, usages};
 pub use self::frame::{MOMENT_MAX, captioned};
+pub use self::shell::programs;
 pub use self::story::story_step;
 
 use self::branches::TimelineVersion;
@@ -78,6 +85,10 @@ pub struct Run {
     animation: Option<Animation>,
     /// Set if the run is an attempt at a challenge.
     game: Option<Box<Game>>,
+    /// Set if the run is an attempt at an exercise.
+    exercise: Option<Box<terminal::exercise::Attempt>>,
+    /// The terminal of the workbench, and the branch in which it was last used.
+    terminal: Option<(u32, Box<terminal::Terminal>)>,
     /// Set if the console shows the commands of the run's scenario.
     script: Option<Script>,
     asks: Vec<Ask>,
@@ -105,6 +116,8 @@ impl Run {
             after_question: Until::Stop,
             animation: None,
             game: None,
+            exercise: None,
+            terminal: None,
             script: None,
             asks: Vec::new(),
             guesses: Vec::new(),

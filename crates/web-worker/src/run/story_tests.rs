@@ -94,7 +94,7 @@ fn the_console_has_the_commands_of_the_scenario_once_and_not_those_of_the_user()
     run.go_to_step(1, false);
     settle(&mut run);
     run.return_to_newest();
-    run.console(1, None, "get a".into(), true);
+    run.console(1, None, "get a", true);
     assert!(run.perform(2, "restart all").1.is_ok());
     settle(&mut run);
     let Some(Event::Console(lines)) = run.journal.news(0, None) else { panic!("there are lines") };

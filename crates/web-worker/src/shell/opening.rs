@@ -10,7 +10,7 @@ use sim::world::World;
 use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
 use crate::keeper::Keeper;
 use crate::revive::{Revived, revive, with_disk};
-use crate::run::{MOMENT_MAX, Run, syntax, usages};
+use crate::run::{MOMENT_MAX, Run, programs, syntax, usages};
 use crate::session::Session;
 use crate::welcome::welcome;
 use web_protocol::FIRST_VISIT;
@@ -89,6 +89,21 @@ impl Shell {
             self.park().await;
             self.stage(Session::in_memory(run, MemoryReason::Visiting), Opening::Scenario);
         }
+        Ok(Answer::Done)
+    }
+
+    /// Opens a terminal session with copies of the user's files, leaving the stored session untouched.
+    pub(super) async fn rehearse(
+        self: &Rc<Self>,
+        files: Vec<(String, u64, Vec<u8>)>,
+    ) -> Result<Answer, Refusal> {
+        let attempt = terminal::exercise::Attempt::rehearsal(files)
+            .map_err(|message| Refusal::NotPossible { message })?;
+        self.park().await;
+        self.stage(
+            Session::in_memory(Run::of_exercise(attempt), MemoryReason::Visiting),
+            Opening::Scenario,
+        );
         Ok(Answer::Done)
     }
 
@@ -183,6 +198,7 @@ impl Shell {
                 Command::Load { .. }
                     | Command::OpenFile { .. }
                     | Command::SwapDisk { .. }
+                    | Command::Rehearse { .. }
                     | Command::Return { .. }
                     | Command::Stored { .. }
                     | Command::Begin { .. }
@@ -483,7 +499,13 @@ impl Shell {
         let version = session.run().world().spec().engine.version();
         let name = engine.name.to_owned();
         let is_ensemble = session.run().world().has_connections();
-        self.say(&Event::Engine { name, is_ensemble, version, verbs: usages(engine) });
+        self.say(&Event::Engine {
+            name,
+            is_ensemble,
+            version,
+            verbs: usages(engine),
+            programs: programs(engine),
+        });
         *self.session.borrow_mut() = Some(session);
     }
 

@@ -3,6 +3,7 @@
 mod console;
 mod playback;
 mod storage;
+mod terminal;
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,11 +1,10 @@
 //! Static UI properties of each engine. An engine has two rows if it can run both standalone and replicated.
 //!
-//! `words` has a parallel table with the UI text. [`inside`] holds engine-specific frame data, [`shell`] strips shell
-//! prefixes from commands, and [`files`] parses log file names.
+//! `words` has a parallel table with the UI text. [`inside`] holds engine-specific frame data,
+//! and [`files`] parses log file names.
 
 pub(crate) mod files;
 pub(crate) mod inside;
-pub(crate) mod shell;
 
 use super::inspected::Panel;
 

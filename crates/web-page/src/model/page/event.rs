@@ -124,6 +124,8 @@ pub(crate) enum PageEvent {
     Missed(Node),
     /// The next of this many hints was asked for, or the hint is outdated.
     Hint(Option<usize>),
+    /// The picture of an exercise was asked for.
+    ShowCluster,
     /// These lessons and challenges are finished too.
     Finished(Finished),
     /// The step's question was answered.

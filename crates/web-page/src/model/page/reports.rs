@@ -18,7 +18,8 @@ impl Page {
     pub(super) fn hear(&mut self, event: Event) {
         match event {
             Event::Ready { .. } => self.worker = Worker::Running,
-            Event::Engine { name, is_ensemble, version, verbs } => {
+            Event::Engine { name, is_ensemble, version, verbs, programs } => {
+                self.programs = Rc::new(programs);
                 self.note_own_screen();
                 self.version = version.map(Rc::from);
                 self.run_engine(Engine::of(&name, is_ensemble), verbs);
@@ -89,7 +90,11 @@ impl Page {
         self.follow_story(&scene);
         self.tour.follow(&scene);
         let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
-        if was_sound && !scene.violations.is_empty() && scene.challenge.is_none() {
+        if was_sound
+            && !scene.violations.is_empty()
+            && scene.challenge.is_none()
+            && scene.exercise.is_none()
+        {
             self.drawer = Some(Drawer::Invariants);
         }
         self.scene = Some(scene);

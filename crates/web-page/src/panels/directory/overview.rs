@@ -2,6 +2,7 @@
 
 use files::report::{NoteKind, Overview, Topic};
 use phrase::{Phrase, Text};
+use web_protocol::reader::Server;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -116,7 +117,10 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
             actions.clicking(move |actions| actions.reader().boot(place.clone())),
         )]
     } else {
-        vec![boot(actions, PRIMARY), note(words::BOOT_TEXT)]
+        let rehearse = actions.clicking(|actions| actions.reader().ask(Question::Backup));
+        let rehearse = (directory.description.server == Server::Etcd)
+            .then(|| button("big", words::REHEARSE, rehearse));
+        vec![boot(actions, PRIMARY), rehearse.unwrap_or_default(), note(words::BOOT_TEXT)]
     };
     if let Some(copy) = &directory.copy {
         let original = actions.clicking(|actions| actions.reader().open_original());

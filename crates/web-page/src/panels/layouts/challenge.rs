@@ -56,19 +56,10 @@ pub(super) fn challenge(
 fn track(actions: &Actions, attempt: &ChallengeView) -> Html {
     let count = attempt.moves.len();
     let point = |kept: usize| {
-        let name = match kept.checked_sub(1) {
-            Some(at) => attempt.moves.get(at).map(|one| one.name.html()),
-            None => Some(words::FIRST_POSITION.html()),
-        };
+        let name =
+            kept.checked_sub(1).and_then(|at| attempt.moves.get(at)).map(|one| one.name.html());
         let onclick = actions.clicking(move |actions| story::play(actions, kept, None, false));
-        html! {
-            <li class={(kept <= count).then_some("been")}>
-                <button disabled={kept > count} aria-current={(kept == count).then_some("step")} title={words::BACK_TO_MOVE.spoken()} {onclick}>
-                    <i>{ if kept == 0 { "▸".to_owned() } else { kept.to_string() } }</i>
-                </button>
-                <span>{ name }</span>
-            </li>
-        }
+        point(if kept <= count { "been" } else { "" }, (kept, count), name, onclick)
     };
     html! {
         <div class="track">
@@ -76,6 +67,35 @@ fn track(actions: &Actions, attempt: &ChallengeView) -> Html {
             <p><b>{ words::move_count(count) }</b>if let Some(best) = attempt.best { { " · " }{ words::best(best) } }</p>
         </div>
     }
+}
+
+/// Draws the point after `kept` of `count` moves.
+pub(super) fn point(
+    class: &'static str,
+    (kept, count): (usize, usize),
+    name: Option<Html>,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <li {class}>
+            <button disabled={kept > count} aria-current={(kept == count).then_some("step")} title={words::BACK_TO_MOVE.spoken()} {onclick}>
+                <i>{ if kept == 0 { "▸".to_owned() } else { kept.to_string() } }</i>
+            </button>
+            <span>{ if kept == 0 { Some(words::FIRST_POSITION.html()) } else { name } }</span>
+        </li>
+    }
+}
+
+pub(super) fn big(word: Text, is_possible: bool, onclick: Callback<MouseEvent>) -> Html {
+    // A disabled button would lose the focus.
+    html! { <button class="big" aria-disabled={(!is_possible).to_string()} onclick={is_possible.then_some(onclick)}>{ word.html() }</button> }
+}
+
+/// Draws the button that opens the next challenge or exercise of the course.
+pub(super) fn next_button(actions: &Actions, page: &Page, class: &'static str) -> Html {
+    let next =
+        actions.clicking(|actions| navigation::open(actions, story::sequel(&actions.page())));
+    html! { if page.listed().is_some() && !page.is_embedded { { button(class, words::NEXT, next) } } }
 }
 
 fn task(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
@@ -96,10 +116,6 @@ fn task(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
 
 fn buttons(actions: &Actions, attempt: &ChallengeView, is_over: bool) -> Html {
     let (count, hints) = (attempt.moves.len(), attempt.hints.len());
-    let big = |word: Text, is_possible: bool, onclick: Callback<MouseEvent>| {
-        // A disabled button would lose the focus.
-        html! { <button class="big" aria-disabled={(!is_possible).to_string()} onclick={is_possible.then_some(onclick)}>{ word.html() }</button> }
-    };
     let back_to = |kept| actions.clicking(move |actions| story::play(actions, kept, None, false));
     let buttons = vec![
         big(words::UNDO, count > 0, back_to(count.saturating_sub(1))),
@@ -122,13 +138,11 @@ fn rule(attempt: &ChallengeView) -> Text {
 fn ending(actions: &Actions, page: &Page, attempt: &ChallengeView) -> Html {
     let (count, is_fixed) = (attempt.moves.len(), attempt.is_fixed);
     let switch = actions.clicking(move |actions| story::play(actions, count, None, !is_fixed));
-    let next =
-        actions.clicking(|actions| navigation::open(actions, story::sequel(&actions.page())));
     html! {
         <>
             if attempt.has_bug { { button("", if is_fixed { words::BACK_TO_BUG } else { words::TRY_FIXED }, switch) } }
             { button("", words::COPY_SOLUTION, actions.clicking(Actions::share)) }
-            if page.listed().is_some() && !page.is_embedded { { button("strong", words::NEXT, next) } }
+            { next_button(actions, page, "strong") }
         </>
     }
 }

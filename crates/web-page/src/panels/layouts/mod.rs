@@ -2,6 +2,7 @@
 
 mod challenge;
 mod course;
+mod exercise;
 mod gallery;
 mod story;
 mod welcome;
@@ -32,9 +33,14 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
         _ if page.navigation.bare.is_none() => ("starting", starting(page)),
         Layout::Welcome => ("welcome", welcome::welcome(actions, page, motion)),
         Layout::Workbench => ("workbench", workbench::workbench(actions, page, motion)),
-        Layout::Story => match page.scene.as_ref().zip(page.challenge()) {
-            Some(attempt) => ("story", challenge::challenge(actions, page, attempt, motion)),
-            None => ("story", story::story(actions, page, motion)),
+        Layout::Story => match (&page.scene, page.challenge(), page.exercise()) {
+            (Some(scene), Some(attempt), _) => {
+                ("story", challenge::challenge(actions, page, (scene, attempt), motion))
+            }
+            (Some(scene), _, Some(attempt)) => {
+                ("story", exercise::exercise(actions, page, scene, attempt))
+            }
+            _ => ("story", story::story(actions, page, motion)),
         },
         Layout::Course => {
             let map = html! { <course::Course scenarios={page.scenarios.clone()} finished={page.finished.clone()} /> };
