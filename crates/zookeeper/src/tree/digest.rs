@@ -21,9 +21,5 @@ pub(super) fn of(path: &str, node: &Node) -> u32 {
         place.copy_from_slice(&int.to_be_bytes());
     }
     bytes[52..].copy_from_slice(&stat.ephemeral_owner.to_be_bytes());
-    let mut crc = crc32fast::Hasher::new();
-    crc.update(path.as_bytes());
-    crc.update(node.data.as_deref().unwrap_or_default());
-    crc.update(&bytes);
-    crc.finalize()
+    files::checksum::crc32(&[path.as_bytes(), node.data.as_deref().unwrap_or_default(), &bytes])
 }
