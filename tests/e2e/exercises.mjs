@@ -31,7 +31,7 @@ async function pasteSolution(page) {
   const solution = page.locator(".hint pre");
   await until("the solution", async () => (await solution.count()) > 0 || void (await button(page, "Hint").click()));
   const text = await solution.textContent();
-  await paste(page, text);
+  await (text.includes("\n") ? paste : enter)(page, text);
   await hasLines(page, text.split("\n").length);
 }
 

@@ -70,7 +70,11 @@ const SAMPLES = [
 ];
 
 /** Files from `window.quorarium.save()`, with the session that each must still have. */
-const SAVED_FILES = [{ file: "e50df9f5/saved-cluster.bin", ...TYPED_ETCD }];
+const SAVED_FILES = [
+  { file: "e50df9f5/saved-cluster.bin", ...TYPED_ETCD },
+  // 721b10d6 added the disk of the terminal's host.
+  { file: "721b10d6/host-disk.bin", engine: ETCD, kept: { greeting: "again", after: "move" }, files: ["backup.db", "moved.etcd"] },
+];
 
 /** The releases whose `expected.json` has links to recordings. */
 const LINKS = [{ release: "20486b24", journey: true }, { release: "e50df9f5" }];
@@ -101,7 +105,7 @@ async function store(page, databases) {
 }
 
 /** Checks that the open session has its console lines and its values. */
-async function hasContents(visitor, { engine, kept, typed = [] }) {
+async function hasContents(visitor, { engine, kept, typed = [], files = [] }) {
   await visitor.drawer("console");
   const lines = visitor.page.locator(".transcript .asked span:nth-child(2)");
   await until("the lines of the console", async () => (await lines.count()) >= typed.length);
@@ -113,6 +117,7 @@ async function hasContents(visitor, { engine, kept, typed = [] }) {
   for (const [key, value] of Object.entries(kept)) {
     same(await visitor.output(`get ${key}`), engine.shows(key, value), key);
   }
+  for (const file of files) check((await visitor.output("ls")).includes(file), `the file ${file}`);
 }
 
 /** Checks the open session's contents, and that it takes a write that survives a reload. */

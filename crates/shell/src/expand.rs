@@ -1,8 +1,8 @@
 //! Turns words into arguments: replaces variables and substitutions, and splits unquoted results at spaces.
 
-use crate::TEXT_BYTES_MAX;
 use crate::run::{Ran, Runner, Stop};
 use crate::syntax::{Part, Word};
+use crate::{TEXT_BYTES_MAX, arithmetic};
 
 /// The most arguments of a command or a loop.
 const ARGUMENTS_MAX: usize = 10_000;
@@ -46,6 +46,16 @@ impl Runner<'_> {
             Part::Variable { name, is_quoted } => (self.variable(name), *is_quoted),
             Part::Substitution { list, is_quoted } => {
                 (self.substitute(list)?.trim_end_matches('\n').to_owned(), *is_quoted)
+            }
+            Part::Arithmetic(word) => {
+                let text = self.text(word)?;
+                let value = arithmetic::evaluate(&text, &|name| self.variable(name));
+                let refused = || {
+                    Stop::Limit(
+                        "$(( )): only whole numbers with + - * / % are available here".to_owned(),
+                    )
+                };
+                (value.ok_or_else(refused)?.to_string(), true)
             }
         };
         *bytes += text.len();

@@ -3,16 +3,17 @@
 //! | module | job |
 //! |---|---|
 //! | `parse`, `syntax` | text → commands |
-//! | `expand` | words → arguments |
+//! | `expand`, `arithmetic` | words → arguments |
 //! | `run` | lists, pipes, loops and redirections |
 //! | `tools` | `cat`, `grep` and the other programs that only handle text |
 //!
-//! The syntax is a subset of bash: quotes, comments, continued lines, variables, `$(…)`, `|`, `;`, `&&`, `||`, `&`,
+//! The syntax is a subset of bash: quotes, comments, continued lines, variables, `$(…)`, `$((…))`, `|`, `;`, `&&`, `||`, `&`,
 //! redirections and `for`. Other syntax is an error, and nothing of such a line runs. A pipeline runs one command after
 //! the other, and only a program that the system keeps running can be in the background.
 //!
 //! Every line is bounded: see [`LINE_BYTES_MAX`], [`NESTING_MAX`], [`COMMANDS_MAX`] and [`TEXT_BYTES_MAX`].
 
+mod arithmetic;
 mod expand;
 mod options;
 mod output;

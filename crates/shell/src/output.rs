@@ -31,7 +31,7 @@ pub struct Output {
     pub status: u8,
     /// The process that the program left running in the background.
     pub process: Option<u32>,
-    /// Whether the program does not end by itself. The rest of its line is dropped, as it would be by Ctrl-C.
+    /// Whether the program runs until it is stopped. The rest of its line is dropped, as it would be by Ctrl-C.
     pub is_blocked: bool,
 }
 

@@ -275,7 +275,7 @@ impl<'a> Parser<'a> {
     fn expansion_or(&mut self, letter: char, word: &mut Word, is_quoted: bool) -> Parsed<()> {
         let variable = |name: &str| Part::Variable { name: name.to_owned(), is_quoted };
         match letter {
-            '$' if self.rest.starts_with("((") => return Err(unavailable("$(( ))")),
+            '$' if self.eat("((") => word.push(Part::Arithmetic(self.arithmetic()?)),
             '$' if self.eat("(") => {
                 word.push(Part::Substitution { list: self.substitution(")")?, is_quoted });
             }
@@ -297,6 +297,20 @@ impl<'a> Parser<'a> {
             _ => push(word, letter.encode_utf8(&mut [0; 4])),
         }
         Ok(())
+    }
+
+    /// Parses the rest of `$((…))`.
+    fn arithmetic(&mut self) -> Parsed<Word> {
+        let (mut word, mut open) = (Word::new(), 0_usize);
+        while open > 0 || !self.eat("))") {
+            if self.rest.starts_with("$((") {
+                return Err(unavailable("$(( )) inside $(( ))"));
+            }
+            let letter = self.next()?;
+            open = (open + usize::from(letter == '(')).saturating_sub(usize::from(letter == ')'));
+            self.expansion_or(letter, &mut word, true)?;
+        }
+        Ok(word)
     }
 
     fn substitution(&mut self, end: &str) -> Parsed<List> {

@@ -7,9 +7,9 @@ use crate::{
 
 /// Why a line ends early.
 pub(crate) enum Stop {
-    /// A program does not end by itself.
+    /// A program runs until it is stopped.
     Blocked,
-    /// The line exceeds a limit.
+    /// The line exceeds a limit, or has an expression that cannot be evaluated.
     Limit(String),
 }
 
@@ -164,7 +164,7 @@ impl Runner<'_> {
             (Body::Simple { assignments, .. }, None) => {
                 let commands = self.commands;
                 self.assign_all(assignments)?;
-                // Otherwise the status is that of the last substitution.
+                // Otherwise the last substitution sets the status.
                 if commands == self.commands {
                     self.shell.status = 0;
                 }

@@ -42,6 +42,7 @@ pub(crate) enum Part {
     Text(String),
     Variable { name: String, is_quoted: bool },
     Substitution { list: List, is_quoted: bool },
+    Arithmetic(Word),
 }
 
 /// Whether a text is the name of a variable.

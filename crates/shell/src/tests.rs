@@ -40,6 +40,7 @@ const AS_IN_BASH: &[&str] = &[
     r#"A='x  y'; echo $A "$A" '$A' ${A}z a\ b "\$A \\ \q" $ $NONE"#,
     "A=1 B=$A; echo $B; A=2 true; echo $A # comment",
     "echo a \\\n  b; echo c#d",
+    "A=7; echo $((16*1024*1024)) x$(( (A + $A) * -2 - 9 / 2 % 3 + NONE + $(echo 1) ))",
     "false && echo no || echo yes; true || echo no && echo also; false; echo $?",
     "for i in 1 \"2 3\" $(echo 4 5); do echo [$i]; done | tail -n 3",
     "for i in a b\ndo\n for j in 1 2; do echo $i$j; done\ndone",
@@ -109,7 +110,6 @@ fn absent_syntax_is_named_and_nothing_runs() {
         ("echo a; big() { echo; }", "( )"),
         ("echo a; cat <(echo)", "<("),
         ("echo a; cat <<EOF", "<<"),
-        ("echo a $((1 + 1))", "$(( ))"),
         ("echo a ${A:-b}", "${A:-b}"),
         ("sudo systemctl stop etcd", "sudo"),
         ("tail -f log", "tail -f"),
@@ -132,6 +132,8 @@ fn limits_stop_a_line() {
         ("A=x; for i in $(seq 40); do A=$A$A; done", "would have more than"),
         ("echo x > f; for i in $(seq 40); do cat f f >> f; done", "the input has more than"),
         ("cat /dev/zero; cat /dev/zero", "the output would have"),
+        ("echo $((1 / 0))", "only whole numbers"),
+        ("echo $((1 << 2))", "only whole numbers"),
         ("echo $(seq 60000)", "more than 10000 arguments"),
         ("echo a | grep -E '(a{100}){100}'", "size limit"),
     ] {
@@ -161,5 +163,21 @@ proptest! {
     ]), 0..24)) {
         let output = run(&words.concat());
         prop_assert!(output.status <= 127);
+    }
+}
+
+#[test]
+fn damaged_lines_never_panic() {
+    for line in AS_IN_BASH {
+        for (at, letter) in line.char_indices() {
+            let (before, after) = (&line[..at], &line[at + letter.len_utf8()..]);
+            for damaged in
+                ["", "é", "$((", "\"", "\\", "`"].map(|other| format!("{before}{other}{after}"))
+            {
+                let output = run(&damaged);
+                assert!(!output.is_blocked && !crate::lines(&damaged).0.is_empty(), "{damaged}");
+            }
+            run(before);
+        }
     }
 }

@@ -12,14 +12,15 @@ Clients    etcdctl, etcdutl    both have --help
            curl n2:2379/health, /metrics, /livez, /readyz, /version
 Files      ls, find, cp -a, mv, rm -r, mkdir
 Text       cat, head, tail, grep, egrep, cut, sort, tr, wc, tee, echo, seq
-Time       sleep SECONDS, timeout SECONDS etcdctl watch KEY
+Time       sleep SECONDS, time COMMAND, timeout SECONDS etcdctl watch KEY
 Variables  $N1, $N2, …         each server's usual flags
            $P1, $P2, …         the process IDs that the servers had at first
            $ALL, $CLUSTER      the values for --endpoints and --initial-cluster
-Syntax     quotes, #, \\, A=b, export, $A, $(…), |, ;, &&, ||, >, 2>&1, &, $!, $?
+Syntax     quotes, #, \\, A=b, export, $A, $(…), $((…)), |, ;, &&, ||, >, 2>&1, &, $!, $?
            for A in …; do …; done
 
 The hosts are n1, n2 and so on, or 127.46.0.1, 127.46.0.2 and so on. localhost is n1.
+As in real etcd, a --listen-… URL needs the address, not the name.
 There are no globs, functions, other loops, editors, jq, ssh, sudo or systemctl.
 ";
 

@@ -34,6 +34,7 @@ pub(crate) const PROGRAMS: &[(&str, Program)] = &[
     ("ps", processes::list),
     ("rm", files::remove),
     ("sleep", processes::sleep),
+    ("time", processes::time),
     ("timeout", processes::timeout),
     ("wait", processes::wait),
 ];

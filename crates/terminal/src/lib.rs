@@ -141,7 +141,7 @@ impl Terminal {
         Output::of("^C\n")
     }
 
-    /// Ends all watches, for a caller that advances the world by itself. Returns whether there were any.
+    /// Ends all watches, for a caller that advances the world without the terminal. Returns whether there were any.
     pub fn end_watches(&mut self, driver: &mut dyn Driver) -> bool {
         Host::new(&mut self.session, driver).end_watches(true)
     }

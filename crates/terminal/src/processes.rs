@@ -318,3 +318,23 @@ pub(crate) fn timeout(
     }
     Ok(())
 }
+
+/// Runs one program, and prints the simulated time that it took.
+pub(crate) fn time(
+    host: &mut Host<'_>,
+    call: &Call<'_>,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let (name, arguments) = call
+        .arguments
+        .split_first()
+        .filter(|(name, _)| *name != "time")
+        .ok_or_else(|| "time: missing command".to_owned())?;
+    let start_ns = host.now_ns();
+    *output = host
+        .run(&Call { name, arguments, ..*call })
+        .unwrap_or_else(|| Output::failed(127, &unavailable(&format!("time {name}"))));
+    let ms = (host.now_ns() - start_ns) / 1_000_000;
+    output.warn(&format!("\nreal\t{}m{}.{:03}s", ms / 60_000, ms / 1_000 % 60, ms % 1_000));
+    Ok(())
+}

@@ -44,7 +44,7 @@ pub struct Head {
     pub now_ns: u64,
     /// The hash chain over the events so far.
     pub fingerprint: u64,
-    /// Number of disks: one for each server, and then that of the host if the run has used it.
+    /// Number of disks: one for each server, and one for the host if the run has used it.
     pub nodes: u32,
     /// Bytes of the recorded actions.
     pub actions_bytes: u64,

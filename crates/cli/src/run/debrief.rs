@@ -19,7 +19,11 @@ pub(crate) fn lines(attempt: &ExerciseView) -> Vec<String> {
     lines.extend((verdict.more_lost > 0).then(|| format!("  lost: {} more", verdict.more_lost)));
     for (index, why) in &verdict.blames {
         lines.extend([
-            format!("  command {}: {}", index + 1, attempt.entries[*index].line),
+            format!(
+                "  command {}: {}",
+                index + 1,
+                attempt.entries[*index].line.replace("\\\n", "")
+            ),
             format!("    {why}"),
         ]);
     }

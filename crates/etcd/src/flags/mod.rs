@@ -83,7 +83,7 @@ impl Flags {
             return Ok(());
         };
         // Scripts and images use ETCD_VERSION for the release that they install.
-        let flag = table::find(&name.to_lowercase().replace('_', "-"))
+        let flag = table::find(&name.to_ascii_lowercase().replace('_', "-"))
             .filter(|flag| flag.name != "version");
         let Some(flag) = flag else {
             self.unknown_variables.push(variable.to_owned());

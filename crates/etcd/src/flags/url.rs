@@ -27,7 +27,7 @@ impl<'a> Url<'a> {
         }
     }
 
-    /// Returns the host and the port, unless the URL is that of a Unix socket.
+    /// Returns the host and the port, unless the URL names a Unix socket.
     pub fn host_and_port(&self) -> Option<(&'a str, u16)> {
         let (host, port) = self.rest.rsplit_once(':')?;
         Some((host.trim_start_matches('[').trim_end_matches(']'), port.parse().ok()?))

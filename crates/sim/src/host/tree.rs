@@ -1,6 +1,6 @@
 //! Reads and changes the host's files, across its own disk and the mounted disks. All paths are absolute.
 //!
-//! Errors are those of the C library, such as `No such file or directory`.
+//! Errors are the C library's messages, such as `No such file or directory`.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError};

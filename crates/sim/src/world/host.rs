@@ -142,7 +142,7 @@ impl World {
                 self.host.origins.insert(format!("{mount}{part}"), self.checks.origin(machine));
             }
         }
-        // Whatever is put into an empty directory later is not that server's work.
+        // Files that are put into an empty directory later are not that server's work.
         let empty = self.machines.iter().filter(|machine| !machine.is_up() && !machine.has_log());
         self.host.described.extend(empty.map(|machine| (machine.node(), machine.boots())));
     }
@@ -309,8 +309,10 @@ fn restore(
     {
         return Err(format!("data-dir {data_dir:?} not empty or could not be read"));
     }
-    let snapshot =
-        files.files().read(&path).map_err(|why| format!("open {file}: {}", why.to_lowercase()))?;
+    let snapshot = files
+        .files()
+        .read(&path)
+        .map_err(|why| format!("open {file}: {}", why.to_ascii_lowercase()))?;
     let restored = options.restore(spec, &snapshot)?;
     let folders =
         ["/member", "/member/snap", "/member/wal"].map(|folder| (folder.to_owned(), None));

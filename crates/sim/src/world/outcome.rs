@@ -26,6 +26,11 @@ impl World {
             .collect()
     }
 
+    /// Whether a running server has the write.
+    pub fn serves(&self, write: &LostWrite) -> bool {
+        self.up().any(|node| self.checks.has_write(self.checks.origin(self.machine(node)), write))
+    }
+
     /// Returns the revision in a server's data directory, as it was when the server last ran.
     pub fn stored_revision(&self, node: Node) -> Option<i64> {
         let machine = self.machine(node);
@@ -82,7 +87,9 @@ impl World {
             }
             let runs = |id: u64| running.iter().any(|one| self.machine(*one).member_id() == id);
             if let Some((id, _)) = members.iter().find(|(id, _)| !runs(*id)) {
-                return Err(say!("{node} has the member {id:x}, which is not running"));
+                return Err(say!(
+                    "the member list of {node} has {id:x}, but no running server has that ID"
+                ));
             }
             if let Some((id, _)) = members.iter().find(|(_, is_voter)| !is_voter) {
                 return Err(say!("member {id:x} is still a learner"));

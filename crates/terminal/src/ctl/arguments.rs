@@ -106,7 +106,7 @@ impl Arguments {
             let name = variable
                 .strip_prefix("ETCDCTL_")
                 .unwrap_or_default()
-                .to_lowercase()
+                .to_ascii_lowercase()
                 .replace('_', "-");
             match table::flags(program.options).find(|flag| flag.name == name) {
                 Some(flag) if self.given(flag.name).is_some() => {

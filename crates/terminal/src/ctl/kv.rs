@@ -83,13 +83,13 @@ pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
         "l" => false,
         other => return Err(error(4, &format!("unknown consistency flag {other:?}"))),
     };
-    let order = match arguments.text("order").to_uppercase().as_str() {
+    let order = match arguments.text("order").to_ascii_uppercase().as_str() {
         "" => Order::Stored,
         "ASCEND" => Order::Ascend,
         "DESCEND" => Order::Descend,
         _ => return Err(error(4, &format!("bad sort order {}", arguments.text("order")))),
     };
-    let sort_by = match arguments.text("sort-by").to_uppercase().as_str() {
+    let sort_by = match arguments.text("sort-by").to_ascii_uppercase().as_str() {
         "" | "KEY" => SortBy::Key,
         "CREATE" => SortBy::Create,
         "MODIFY" => SortBy::Modify,

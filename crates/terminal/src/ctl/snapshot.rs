@@ -52,7 +52,7 @@ pub(super) fn save(run: &mut Run<'_, '_>) -> Ran {
     {
         return Err(error(
             5,
-            &format!("could not rename {path}.part to {path} ({})", why.to_lowercase()),
+            &format!("could not rename {path}.part to {path} ({})", why.to_ascii_lowercase()),
         ));
     }
     run.host.session.texts.remove(&absolute(&path));

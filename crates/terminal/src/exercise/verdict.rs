@@ -11,13 +11,17 @@ use super::{Attempt, EVENTS_MAX, State};
 
 /// The seconds of client traffic before the goals are judged.
 const TRAFFIC_S: u64 = 60;
+/// How many of those writes are as large as the goals ask for. Room for a single one is no repair.
+const LARGE_WRITES: u64 = 8;
 /// The most lost writes that a debrief lists.
 const LISTED: usize = 12;
 
 pub(super) fn judge(attempt: &Attempt) -> Verdict {
     // The check's own writes must not count as lost if the servers form two clusters.
-    let (busy, quiet) =
-        (after_a_minute(attempt.world(), true), after_a_minute(attempt.world(), false));
+    let (busy, quiet) = (
+        after_a_minute(attempt.world(), Some(largest_write(attempt))),
+        after_a_minute(attempt.world(), None),
+    );
     let is_about_loss =
         |goal: &Goal| goal.when.iter().any(|one| matches!(one.what, Expected::LostWrites(_)));
     let goals = &attempt.challenge().goals;
@@ -37,7 +41,11 @@ pub(super) fn judge(attempt: &Attempt) -> Verdict {
     let row = |write: &LostWrite| (write.command.clone(), write.revision, holders(attempt, write));
     Verdict {
         headline: headline(is_passed, is_harmed.then_some(lost.len()), is_healthy),
-        consequence: if is_harmed { consequence(attempt, &quiet, &lost) } else { Phrase::new() },
+        consequence: match lost.len() {
+            1.. if is_harmed => consequence(attempt, &quiet, &lost),
+            1.. if is_passed => say!("The writes below had to be lost."),
+            _ => Phrase::new(),
+        },
         lost: lost.iter().take(LISTED).map(row).collect(),
         more_lost: lost.len().saturating_sub(LISTED),
         blames: if is_harmed { blames(attempt, &lost) } else { Vec::new() },
@@ -46,14 +54,27 @@ pub(super) fn judge(attempt: &Attempt) -> Verdict {
     }
 }
 
-/// Returns a copy of the world a minute later. With `has_traffic`, a client writes to one server each second.
-fn after_a_minute(world: &World, has_traffic: bool) -> World {
+fn largest_write(attempt: &Attempt) -> usize {
+    let size = |one: &Condition| {
+        if let Expected::Writable { bytes, .. } = one.what {
+            usize::try_from(bytes).ok()
+        } else {
+            None
+        }
+    };
+    attempt.challenge().goals.iter().flat_map(|goal| &goal.when).filter_map(size).max().unwrap_or(1)
+}
+
+/// Returns a copy of the world a minute later. With `traffic`, a client writes to one server each second, and its
+/// first values have that size.
+fn after_a_minute(world: &World, traffic: Option<usize>) -> World {
     let (mut world, start_ns, last_event) =
         (world.clone(), world.now_ns(), world.event() + EVENTS_MAX);
     for (second, turn) in (1..=TRAFFIC_S + 5).zip(0..) {
         let servers: Vec<Node> = world.up().collect();
-        if has_traffic && second <= TRAFFIC_S && !servers.is_empty() {
-            let put = Put { key: "check".to_owned(), value: second.to_string(), ..Put::default() };
+        if let Some(bytes) = traffic.filter(|_| second <= TRAFFIC_S && !servers.is_empty()) {
+            let value = "x".repeat(if second <= LARGE_WRITES { bytes } else { 1 });
+            let put = Put { key: "check".to_owned(), value, ..Put::default() };
             let on = Some(Target::Node(servers[turn % servers.len()]));
             world.perform(Action::Client(ClientAction { on, command: Command::Put(put).into() }));
         }
@@ -64,10 +85,17 @@ fn after_a_minute(world: &World, has_traffic: bool) -> World {
 
 /// Says why a goal is not met.
 fn miss(goal: &Goal, world: &World) -> Option<Phrase> {
-    goal.when.iter().find_map(|Condition { what, is_true }| match (world.find(what), is_true) {
-        (Err(why), true) => Some(why),
-        (Ok(()), false) => Some(say!("`{what}` is still true", what = what.to_string())),
-        _ => None,
+    goal.when.iter().find_map(|Condition { what, is_true }| {
+        match (world.find(what), is_true, what) {
+            (Err(why), true, Expected::Value { key, .. }) => {
+                Some(say!("a key" => "`{key}`: {why}"))
+            }
+            (Err(why), true, _) => Some(why),
+            (Ok(()), false, Expected::Absent { key }) => Some(say!("the key `{key}` is gone")),
+            (Ok(()), false, Expected::Up(node)) => Some(say!("{node} is running")),
+            (Ok(()), false, _) => Some(say!("`{what}` is still true", what = what.to_string())),
+            _ => None,
+        }
     })
 }
 
@@ -114,7 +142,7 @@ fn consequence(attempt: &Attempt, world: &World, lost: &[LostWrite]) -> Phrase {
     text
 }
 
-/// Says which servers stored a write of the setup.
+/// Says which servers stored a write of the setup, or which line made a later write.
 fn holders(attempt: &Attempt, write: &LostWrite) -> Phrase {
     let start = &attempt.states[0].world;
     let Some(running) = attempt
@@ -122,7 +150,9 @@ fn holders(attempt: &Attempt, write: &LostWrite) -> Phrase {
         .get(&write.revision)
         .filter(|_| start.has_copies(std::slice::from_ref(write))[0])
     else {
-        return Phrase::new();
+        let has_it = |state: &State| state.world.has_copies(std::slice::from_ref(write))[0];
+        let line = attempt.states.iter().position(has_it).filter(|line| *line > 0);
+        return line.map_or_else(Phrase::new, |line| say!("written by your command {line}"));
     };
     let stopped: Vec<Node> =
         (1..=start.spec().founders()).map(Node).filter(|node| !running.contains(node)).collect();
@@ -166,6 +196,17 @@ fn blames(attempt: &Attempt, lost: &[LostWrite]) -> Vec<(usize, Phrase)> {
             }
         }
         had = has;
+    }
+    if blames.is_empty() {
+        let has_them = |state: &State| lost.iter().any(|write| state.world.serves(write));
+        let last = attempt
+            .states
+            .iter()
+            .rposition(has_them)
+            .filter(|last| last + 1 < attempt.states.len());
+        blames.extend(
+            last.map(|index| (index, say!("After this, no running server had the lost writes."))),
+        );
     }
     blames
 }

@@ -151,11 +151,21 @@ fn exercises_explain_the_classic_wrong_move() {
             "n3 is running, but does not serve clients",
         ),
         ("writes-refused", "etcdctl alarm disarm", "database space exceeded"),
+        (
+            "writes-refused",
+            "etcdctl defrag --cluster / etcdctl alarm disarm",
+            "database space exceeded",
+        ),
+        (
+            "writes-refused",
+            "etcdctl del '' --prefix / etcdctl compact $(etcdctl get a -w fields | grep Revision | cut -d' ' -f3) / etcdctl defrag --cluster / etcdctl alarm disarm",
+            "the key `big` is gone",
+        ),
         ("slow-writes", "lead n2 / lead n1", "a write to n2 takes more than 100ms"),
         (
             "no-leader",
             "etcdctl member remove 9b116f88cab4dc9 / etcdctl member remove 5aa594b5d9b66c42",
-            "9b116f88cab4dc9, which is not running",
+            "9b116f88cab4dc9, but no running server",
         ),
         (
             "missing-keys",
@@ -235,6 +245,22 @@ fn debrief_names_the_lost_writes_and_the_lines_that_lost_them() {
 }
 
 #[test]
+fn debrief_explains_losses_that_began_in_the_setup() {
+    let stray = verdict(
+        "two-answers",
+        &format!("etcdctl --endpoints=n3:2379 put a b / {}", solution("two-answers").join(" / ")),
+    );
+    assert_eq!(stray.lost[0].2.to_string(), "written by your command 1");
+    assert_eq!(stray.blames.iter().map(|(line, _)| *line).collect::<Vec<_>>(), [1]);
+    let spread = "etcdctl --endpoints=n3:2379 snapshot save snapshot.db / kill $P1 $P2 $P3; cp -a n1.etcd n1.copy \
+        / restore n1 --initial-cluster n1=http://n1:2380 / etcd $N1";
+    assert_eq!(
+        verdict("two-answers", spread).blames.iter().map(|(line, _)| *line).collect::<Vec<_>>(),
+        [1]
+    );
+}
+
+#[test]
 fn attempts_go_back_and_replay_from_their_scenario() {
     let typed =
         ["etcdctl put a \\\n 'b c'", "etcdctl watch a --rev=1", "^C", "ps"].map(str::to_owned);
@@ -249,4 +275,43 @@ fn attempts_go_back_and_replay_from_their_scenario() {
         whole.world().fingerprint(),
         attempt(&exercise("slow-writes"), &typed[..2]).world().fingerprint()
     );
+}
+
+#[test]
+#[ignore = "long tier: plays 320 attempts"]
+fn exercises_survive_mistyped_and_reordered_solutions() {
+    let mut dice = 1_u64;
+    let mut roll = |sides: usize| {
+        dice = dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        usize::try_from(dice >> 33).expect("it has 31 bits") % sides
+    };
+    let all: Vec<String> = NAMES.into_iter().flat_map(solution).collect();
+    let words: Vec<&str> = all
+        .iter()
+        .flat_map(|line| line.split(' '))
+        .chain(["''", "é", "..", "/", "-1", "n9"])
+        .collect();
+    for name in NAMES.repeat(40) {
+        let mut lines = solution(name);
+        for _ in 0..3 {
+            lines.insert(roll(lines.len() + 1), all[roll(all.len())].clone());
+            let at = roll(lines.len());
+            let mut line: Vec<&str> = lines[at].split(' ').collect();
+            let place = roll(line.len());
+            line[place] = words[roll(words.len())];
+            lines[at] = line.join(" ");
+        }
+        let mut attempt = attempt(&exercise(name), &lines);
+        let verdict = attempt.check().clone();
+        assert_eq!(
+            verdict.is_passed(),
+            verdict.headline.to_string().starts_with("Repaired"),
+            "{lines:#?}"
+        );
+        let recorded = Scenario::parse(&attempt.world().recorded().to_string())
+            .expect("the recording is valid");
+        let mut replay = sim::World::of_scenario(&recorded);
+        replay.run_to_event(attempt.world().event());
+        assert_eq!(replay.fingerprint(), attempt.world().fingerprint(), "{name}: {lines:#?}");
+    }
 }

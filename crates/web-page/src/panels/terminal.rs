@@ -30,6 +30,12 @@ pub(crate) struct Props {
 pub(crate) fn Terminal(Props { attempt, transcript, programs, version }: &Props) -> Html {
     let (actions, screen) = (use_actions(), use_node_ref());
     browser::use_title(words::story_title(&attempt.title));
+    use_effect_with((), |()| {
+        // A frame must not take the focus from the page around it.
+        if !browser::is_embedded() {
+            browser::focus_element(PROMPT);
+        }
+    });
     let scrolled = screen.clone();
     use_effect_with(attempt.entries.len(), move |_| {
         if let Some(screen) = scrolled.cast::<web_sys::Element>() {

@@ -56,10 +56,10 @@ impl Run {
             game.attempt.show(&mut view);
         }
         if let Some(attempt) = self.exercise() {
-            (view.exercise, view.annotations.remarks) = (Some(attempt.view()), attempt.remarks());
+            view.exercise = Some(attempt.view());
             // The picture shows only the servers, as they are after the last line.
-            view.annotations.clients.clear();
-            view.annotations.tallies.clear();
+            view.annotations =
+                sim::view::Annotations { remarks: attempt.remarks(), ..Default::default() };
             view.cluster.messages.clear();
             view.cluster.losses.clear();
         }

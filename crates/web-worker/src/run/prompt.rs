@@ -30,7 +30,8 @@ pub(super) fn without_prompt(line: &str) -> &str {
 /// Whether the terminal runs the line.
 pub(super) fn is_for_shell(spec: &ClusterSpec, line: &str) -> bool {
     let (engine, command) = (spec.engine.engine(), command_in(line));
-    let mut words = without_prompt(line).split_whitespace();
+    let mut words =
+        without_prompt(line).split([' ', '\t', ';', '|', '&', '>']).filter(|word| !word.is_empty());
     let (first, second) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
     if !engine.has_host || first == "help" {
         return false;
@@ -57,7 +58,7 @@ mod tests {
         let spec = ClusterSpec::default();
         let console = "put a b / etcdctl put a b / $ etcdctl watch a / etcdctl member remove n3 / etcdctl member add n3 / kill n9 / help \
             / member list / etcdctl / crahs n1 / --endpoints=n2 get a";
-        let shell = "etcdctl member list / etcdctl --endpoints=n2:2379 get a / etcdctl get a | tail -1 / kill $P1 / kill -9 1 / $ ps \
+        let shell = "etcdctl member list / etcdctl --endpoints=n2:2379 get a / etcdctl get a | tail -1 / kill $P1 / kill -9 1 / $ ps / ls;ps \
             / A=1 / ./bin/etcdutl version / for n in 1; do ls; done / etcdctl member add n4 --peer-urls=http://n4:2380";
         for (lines, expected) in [(console, false), (shell, true)] {
             lines

@@ -1,7 +1,7 @@
 //! Starts a server as an operator does: its identity follows from its data directory, or else from its flags.
 //!
 //! A flag that is not given has the value of the `cluster` line. `--name`, `--data-dir` and the advertised URLs default
-//! to those of the machine. Errors are the messages that etcd exits with.
+//! to the machine's own. Errors are the messages that etcd exits with.
 //!
 //! Source: etcd release-3.5, `etcdserver/{server,cluster_util}.go`, and the observed behavior of 3.5.30.
 

@@ -23,7 +23,7 @@ pub(super) fn exercise(
 ) -> Html {
     let ended = attempt.verdict.as_ref().filter(|verdict| verdict.advice.is_some());
     let picture = if page.story.shows_cluster || ended.is_some() || attempt.goals.is_empty() {
-        html! { <ClusterDiagram scene={scene.clone()} motion={None} purpose={Purpose::Picture} /> }
+        html! { <ClusterDiagram scene={scene.clone()} motion={None} purpose={Purpose::Challenge} /> }
     } else {
         let show = actions.changing(|| PageEvent::ShowCluster);
         around(
@@ -69,7 +69,7 @@ fn track(actions: &Actions, attempt: &ExerciseView) -> Html {
     html! {
         <div class={classes!("track", (count > 14).then_some("long"))}>
             <ol class="way" aria-label={words::COMMANDS.spoken()}>{ for (0..=count).map(command) }</ol>
-            if count == 0 { { within("p", "wide", words::NO_COMMANDS) } }
+            if count == 0 { { within("p", "", words::NO_COMMANDS) } }
         </div>
     }
 }
@@ -78,7 +78,7 @@ fn alert(attempt: &ExerciseView) -> Html {
     let badge = (!attempt.goals.is_empty()).then(|| within("span", "alert", words::ALERT));
     let (headline, text) = match &attempt.verdict {
         Some(verdict) if verdict.is_passed() => {
-            (within("b", "agreed", verdict.headline.html()), Html::default())
+            (within("b", "agreed", verdict.headline.html()), verdict.consequence.html())
         }
         Some(verdict) if verdict.advice.is_some() => {
             (within("b", "broken", verdict.headline.html()), verdict.consequence.html())
@@ -166,7 +166,7 @@ fn debrief(actions: &Actions, attempt: &ExerciseView, verdict: &Verdict) -> Html
             vec![
                 within("code", "", write),
                 within("span", "", words::lost_revision(*revision)),
-                within("span", "wide", place.html()),
+                within("span", "", place.html()),
             ],
         )
     };
