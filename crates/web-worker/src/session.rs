@@ -49,7 +49,7 @@ enum Persistence {
 
 /// A run, its storage and its pending outputs.
 pub struct Session {
-    run: Run,
+    run: Box<Run>,
     keeping: Persistence,
     real_ns: u64,
     attempt: u32,
@@ -82,7 +82,7 @@ impl Session {
             branch: run.branch(),
             lines_kept: run.journal.changes(),
             timeline_at_ns: 0,
-            run,
+            run: Box::new(run),
             keeping,
             real_ns: 0,
             attempt: 0,

@@ -199,13 +199,13 @@ fn blames(attempt: &Attempt, lost: &[LostWrite]) -> Vec<(usize, Phrase)> {
     }
     if blames.is_empty() {
         let has_them = |state: &State| lost.iter().any(|write| state.world.serves(write));
-        let last = attempt
+        let line = attempt
             .states
             .iter()
             .rposition(has_them)
-            .filter(|last| last + 1 < attempt.states.len());
+            .filter(|line| line + 1 < attempt.states.len());
         blames.extend(
-            last.map(|index| (index, say!("After this, no running server had the lost writes."))),
+            line.map(|index| (index, say!("After this, no running server had the lost writes."))),
         );
     }
     blames
