@@ -221,8 +221,8 @@ pub enum Command {
     Rehearse {
         /// Identifies the reply.
         id: RequestId,
-        /// Each path with its length and its data.
-        files: Vec<(String, u64, Vec<u8>)>,
+        /// The copies.
+        backup: crate::reader::Backup,
     },
     /// Asks for [`Answer::View`](crate::Answer::View): Storage at a step of another story, which is not opened.
     StoryStep {

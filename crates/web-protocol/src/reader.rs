@@ -194,7 +194,7 @@ pub enum ReaderReply {
     /// A session for the simulation worker.
     Bootable(Box<Bootable>),
     /// The files for [`Command::Rehearse`](crate::Command::Rehearse).
-    Backup(Vec<(String, u64, Vec<u8>)>),
+    Backup(Backup),
     /// A window of a file's pieces.
     Pieces(Pieces),
     /// A piece with its first bytes.
@@ -215,6 +215,15 @@ pub struct Written {
     pub bytes: u64,
     /// What was done, and what is lost.
     pub notes: Vec<Note>,
+}
+
+/// Copies of the open files, for a terminal session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Backup {
+    /// Each path with its length and its data.
+    pub files: Vec<(String, u64, Vec<u8>)>,
+    /// Whether they need a later release than 3.5.
+    pub is_newer: bool,
 }
 
 /// Servers that boot from the directories.

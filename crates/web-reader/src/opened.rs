@@ -17,7 +17,7 @@ use super::records::RecordIndex;
 use super::rewrite::{Rewritten, export_etcd, repair_etcd};
 use super::secrets::{mask_key, mask_piece};
 use web_protocol::reader::{
-    Description, Keys, Past, Question, ROWS_MAX, ReaderReply, Records, Rewrite, Server,
+    Backup, Description, Keys, Past, Question, ROWS_MAX, ReaderReply, Records, Rewrite, Server,
 };
 
 /// Rejects the questions that [`Session`](super::session::Session) handles.
@@ -226,7 +226,12 @@ impl Opened {
             }
             Question::Boot => boot(self.directory.files()),
             Question::Backup => {
-                self.directory.backup_files().map_or_else(ReaderReply::Refused, ReaderReply::Backup)
+                self.directory.backup_files().map_or_else(ReaderReply::Refused, |files| {
+                    ReaderReply::Backup(Backup {
+                        files,
+                        is_newer: self.directory.is_newer_than_3_5(),
+                    })
+                })
             }
             Question::Make(_)
             | Question::Verify { .. }

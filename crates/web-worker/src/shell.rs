@@ -184,7 +184,7 @@ impl Shell {
             Command::SwapDisk { id, node, file } => {
                 (Some(id), Box::pin(self.swap_disk(node, file)))
             }
-            Command::Rehearse { id, files } => (Some(id), Box::pin(self.rehearse(files))),
+            Command::Rehearse { id, backup } => (Some(id), Box::pin(self.rehearse(backup))),
             Command::Keep { id } => (Some(id), Box::pin(self.keep())),
             Command::Return { id } => (Some(id), Box::pin(self.come_home(Ask::IfAvailable))),
             Command::TakeOver => (None, Box::pin(self.come_home(Ask::Steal))),

@@ -65,10 +65,15 @@ fn shell_checks_an_exercise_at_the_end_of_its_input() {
 #[test]
 fn shell_rehearses_a_restore_from_real_files() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/samples.tgz");
-    for (sample, name) in
-        [("kubernetes-snapshot", "own-snapshot"), ("etcd-healthy", "own-directory")]
-    {
-        let path = samples.join(sample);
+    let mut inputs = vec![
+        (samples.join("kubernetes-snapshot"), "own-snapshot"),
+        (samples.join("etcd-healthy"), "own-directory"),
+    ];
+    inputs.extend(
+        reference::data("corpus/current/3.6.14/data/killed.tar.gz")
+            .map(|path| (path, "own-directory")),
+    );
+    for (path, name) in inputs {
         let path = path.to_str().unwrap();
         let keys =
             String::from_utf8(quorarium(&["get", path, "", "--prefix", "--keys-only"]).stdout)
@@ -77,7 +82,7 @@ fn shell_rehearses_a_restore_from_real_files() {
             &[path],
             format!("{}\netcdctl get '' --prefix --keys-only", solution(name)).as_bytes(),
         );
-        assert!(status == Some(0) && keys.len() > 20 && text.contains(&keys), "{sample}: {text}");
+        assert!(status == Some(0) && keys.len() > 20 && text.contains(&keys), "{path}: {text}");
     }
 }
 

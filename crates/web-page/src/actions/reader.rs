@@ -23,7 +23,9 @@ use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
 use crate::words;
 use web_protocol::decoder::Tab;
-use web_protocol::reader::{Bootable, KUBERNETES, Past, Question, ReaderReply, Rewrite, Server};
+use web_protocol::reader::{
+    Backup, Bootable, KUBERNETES, Past, Question, ReaderReply, Rewrite, Server,
+};
 use web_protocol::{Answer, Command, Refusal, Speed};
 use web_protocol::{MAGIC, UNPACKED_BYTES_MAX};
 
@@ -410,9 +412,9 @@ impl Inner {
     }
 
     /// Passes the files copied by the reader to the simulation worker.
-    fn rehearse(self: &Rc<Self>, files: Vec<(String, u64, Vec<u8>)>) {
+    fn rehearse(self: &Rc<Self>, backup: Backup) {
         let (inner, Some(worker)) = (Rc::clone(self), &self.worker) else { return };
-        let opened = worker.request(|id| Command::Rehearse { id, files });
+        let opened = worker.request(|id| Command::Rehearse { id, backup });
         spawn_local(async move {
             let opened = opened.await;
             inner.session.take();
@@ -428,8 +430,8 @@ impl Inner {
         if let ReaderReply::Bootable(session) = told {
             return self.boot(*session);
         }
-        if let ReaderReply::Backup(files) = told {
-            return self.rehearse(files);
+        if let ReaderReply::Backup(backup) = told {
+            return self.rehearse(backup);
         }
         if let ReaderReply::Written(written, repaired) = &told
             && let Some(session) = self.session.borrow_mut().as_mut()

@@ -95,9 +95,9 @@ impl Shell {
     /// Opens a terminal session with copies of the user's files, leaving the stored session untouched.
     pub(super) async fn rehearse(
         self: &Rc<Self>,
-        files: Vec<(String, u64, Vec<u8>)>,
+        backup: web_protocol::reader::Backup,
     ) -> Result<Answer, Refusal> {
-        let attempt = terminal::exercise::Attempt::rehearsal(files)
+        let attempt = terminal::exercise::Attempt::rehearsal(backup.files, backup.is_newer)
             .map_err(|message| Refusal::NotPossible { message })?;
         self.park().await;
         self.stage(
