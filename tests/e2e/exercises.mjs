@@ -121,7 +121,7 @@ export const exercises = [
   { claim: "exercises: each solution can be pasted, passes, and leads to the next", test: (place) => at(place, "#exercise/member-down", everyExercise) },
   { claim: "exercises: a wrong repair has a debrief, a way back, and a link that the CLI judges", journey: true, test: (place) => at(place, "#exercise/nothing-answers", wrongRepair) },
   { claim: "exercises: the terminal has completion, continued lines, Ctrl-C and history", test: (place) => at(place, "#terminal", typing) },
-  ...["etcd-healthy", "kubernetes-snapshot"].map((name) => ({ claim: `exercises: a restore of ${name} can be rehearsed`, test: (place) => at(place, `#sample/${name}`, ownBackup) })),
+  ...["etcd-healthy", "kubernetes-snapshot/export"].map((name) => ({ claim: `exercises: a restore of ${name} can be rehearsed`, test: (place) => at(place, `#sample/${name}`, ownBackup) })),
   { claim: "exercises: the workbench's prompt takes shell lines", test: (place) => at(place, "#workbench", workbench) },
   ...onEveryScreen("exercises: the terminal and the debrief fit", looks),
 ];

@@ -220,7 +220,7 @@ export const panels = [
       visit(place, async (visitor) => {
         await visitor.hurry();
         same(await visitor.type("etcdctl put a b"), "OK", "a put as in a shell");
-        const { error } = await visitor.run("ls");
+        const { error } = await visitor.run("us");
         check(!error.includes("did you mean"), `a word that cannot be typed is not suggested: ${error}`);
       }),
   },

@@ -27,7 +27,9 @@ async function output({ page }) {
   await enter(page, "put a 1");
   await list.locator(".said", { hasText: /^OK$/ }).waitFor();
   await enter(page, "etcdctl --endpoints=n2:2379 put x 1");
-  await list.locator(".error", { hasText: "--endpoints is not simulated" }).waitFor();
+  await list.locator(".exchange", { hasText: "--endpoints=n2" }).locator(".said", { hasText: /^OK$/ }).waitFor();
+  await enter(page, "etcdctl --user=root put x 1");
+  await list.locator(".error", { hasText: "--user is not simulated" }).waitFor();
 }
 
 async function waits({ page }) {

@@ -95,6 +95,11 @@ fn differences(lines: &[String]) -> Vec<String> {
             .map(str::to_owned);
         // After an error in an option, the real program also prints its help.
         let out = masked(&output.text(Stream::Out), &[(r"(?s)^NAME:.*", "")]);
+        // Each real member raises its own alarm, unless that of another member reaches it first.
+        let out = masked(
+            &out,
+            &[(r"(memberID:\d+ alarm:NOSPACE )((, |\n)memberID:\d+ alarm:NOSPACE )+", "${1}")],
+        );
         let text = masked(
             &(out + &error.unwrap_or_default()),
             &[(r"3\.5\.\d+", "3.5"), (r"lease \w+", "lease ID")],

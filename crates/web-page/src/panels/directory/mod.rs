@@ -25,7 +25,7 @@ use crate::words;
 use web_protocol::decoder::Tab;
 use web_protocol::element::Element;
 use web_protocol::quantity::count;
-use web_protocol::reader::Server;
+use web_protocol::reader::{Question, Server};
 
 use super::glyph::Icon;
 use super::text::{ToHtml as _, around, button, with_code, within};
@@ -87,6 +87,11 @@ fn close(actions: &Actions) -> Html {
 
 fn boot(actions: &Actions, class: &'static str) -> Html {
     button(class, words::BOOT, actions.clicking(|actions| actions.reader().boot(Boot::Alone(None))))
+}
+
+fn rehearse(actions: &Actions, server: Server, class: &'static str) -> Html {
+    let open = actions.clicking(|actions| actions.reader().ask(Question::Backup));
+    html! { if server == Server::Etcd { { button(class, words::REHEARSE, open) } } }
 }
 
 fn error(why: &Phrase) -> Html {

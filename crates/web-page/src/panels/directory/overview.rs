@@ -2,7 +2,6 @@
 
 use files::report::{NoteKind, Overview, Topic};
 use phrase::{Phrase, Text};
-use web_protocol::reader::Server;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -17,7 +16,7 @@ use web_protocol::reader::{Diagnosis, Link, Question, Rewrite};
 use super::element::draw_all;
 use super::records::{field, jump};
 use super::rewrite::{download, notes};
-use super::{boot, error, kubernetes};
+use super::{boot, error, kubernetes, rehearse};
 
 /// `objects` is the decoder's part of the tab, which is empty without Kubernetes data.
 pub(super) fn draw(actions: &Actions, directory: &Directory, objects: Html) -> Html {
@@ -117,10 +116,11 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
             actions.clicking(move |actions| actions.reader().boot(place.clone())),
         )]
     } else {
-        let rehearse = actions.clicking(|actions| actions.reader().ask(Question::Backup));
-        let rehearse = (directory.description.server == Server::Etcd)
-            .then(|| button("big", words::REHEARSE, rehearse));
-        vec![boot(actions, PRIMARY), rehearse.unwrap_or_default(), note(words::BOOT_TEXT)]
+        vec![
+            boot(actions, PRIMARY),
+            rehearse(actions, directory.description.server, "big"),
+            note(words::BOOT_TEXT),
+        ]
     };
     if let Some(copy) = &directory.copy {
         let original = actions.clicking(|actions| actions.reader().open_original());

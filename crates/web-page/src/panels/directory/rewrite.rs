@@ -139,6 +139,7 @@ pub(super) fn Export(props: &Props) -> Html {
                 <button class="choice strong" aria-disabled={is_busy.to_string()}>{ words::EXPORT.html() }</button>
             </form>
             { made(&actions, &props.exported) }
+            if is_etcd { <p class="advice">{ words::REHEARSE_TEXT }{ " " }{ super::rehearse(&actions, props.server, "link") }</p> }
             if props.is_damaged && matches!(props.exported, RewriteProgress::Refused(_)) {
                 <p class="advice">{ to_repair(&actions) }</p>
             }
