@@ -35,7 +35,9 @@ async function welcome({ page }) {
   await says("has caught up");
   await page.locator("#server-n3").click();
   await shows(page, "workbench");
-  same([await hash(page), await page.locator(".server .who").innerText()], ["#workbench", "n3"], "the address and the selected server");
+  // The address follows the layout by a moment.
+  await until("the address of the workbench", async () => (await hash(page)) === "#workbench");
+  same(await page.locator(".server .who").innerText(), "n3", "the selected server");
   await page.locator("[data-drawer=console]").click();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
   await page.getByText("Speed ×1/10").waitFor();
