@@ -70,7 +70,7 @@ fn shell_rehearses_a_restore_from_real_files() {
         (samples.join("etcd-healthy"), "own-directory"),
     ];
     inputs.extend(
-        reference::data("corpus/current/3.6.14/data/killed.tar.gz")
+        reference::data("corpus/current/3.6.14/data/clean.tar.gz")
             .map(|path| (path, "own-directory")),
     );
     for (path, name) in inputs {
@@ -84,6 +84,14 @@ fn shell_rehearses_a_restore_from_real_files() {
         );
         assert!(status == Some(0) && keys.len() > 20 && text.contains(&keys), "{path}: {text}");
     }
+}
+
+#[test]
+fn shell_rehearsal_keeps_the_write_after_the_stored_commit_index() {
+    let Some(path) = reference::data("corpus/current/3.6.14/data/killed.tar.gz") else { return };
+    let lines = format!("{}\netcdctl get /late/last", solution("own-directory"));
+    let (status, text) = shell(&[path.to_str().unwrap()], lines.as_bytes());
+    assert!(status == Some(0) && text.contains("/late/last\nx\n"), "{text}");
 }
 
 #[test]
