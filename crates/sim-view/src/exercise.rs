@@ -3,6 +3,9 @@
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
+/// The line that stands for Ctrl-C in an attempt. No time passes after it.
+pub const INTERRUPT: &str = "^C";
+
 /// An exercise after some command lines. A terminal session is an exercise without goals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExerciseView {

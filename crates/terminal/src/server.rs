@@ -68,12 +68,7 @@ pub(crate) fn etcd(
     };
     let (session, world) = host.parts();
     session.texts.write(world, &log, "", true).map_err(|why| format!("{log}: {why}"))?;
-    session.texts.log_to(
-        world,
-        &log,
-        node,
-        world.server_log(node).map_or(0, sim::engine::ServerLog::end),
-    );
+    session.texts.log_to(world, &log, node, crate::texts::log_end(world, node));
     host.act(HostAction::Start(node, simulated))?;
     host.pass(MILLISECOND_NS);
     let state = State::Server(node, host.world().machine(node).boots());

@@ -25,7 +25,8 @@ struct TextFile {
     log: Option<(Node, usize)>,
 }
 
-fn log_end(world: &World, node: Node) -> usize {
+/// Returns the number of the next line in a machine's log.
+pub(crate) fn log_end(world: &World, node: Node) -> usize {
     world.server_log(node).map_or(0, sim::engine::ServerLog::end)
 }
 

@@ -92,6 +92,13 @@ fn shell_rehearsal_keeps_the_write_after_the_stored_commit_index() {
     let lines = format!("{}\netcdctl get /late/last", solution("own-directory"));
     let (status, text) = shell(&[path.to_str().unwrap()], lines.as_bytes());
     assert!(status == Some(0) && text.contains("/late/last\nx\n"), "{text}");
+    // Only real etcd applies that key's transaction, during replay: see docs/reference/compatibility.md.
+    let path = path.to_str().unwrap();
+    let keys =
+        String::from_utf8(quorarium(&["get", path, "", "--prefix", "--keys-only"]).stdout).unwrap();
+    let lines = format!("{}\netcdctl get '' --prefix --keys-only", solution("own-directory"));
+    let (_, text) = shell(&[path], lines.as_bytes());
+    assert!(text.contains(&keys.replace("/rejected\n\n", "")), "{text}");
 }
 
 #[test]

@@ -163,11 +163,7 @@ fn default(flag: Flag) -> String {
 /// Validates a value, and returns it in a form that can be compared.
 fn normalized(kind: Type, value: &str) -> Result<String, String> {
     let parsed = match kind {
-        Type::Bool => match value {
-            "1" | "t" | "T" | "true" | "TRUE" | "True" => Some("true".to_owned()),
-            "0" | "f" | "F" | "false" | "FALSE" | "False" => Some("false".to_owned()),
-            _ => None,
-        },
+        Type::Bool => switch(value).map(|is_on| is_on.to_string()),
         Type::Number => value.parse::<i64>().ok().map(|number| number.to_string()),
         Type::Duration => duration_ns(value).map(|ns| ns.to_string()),
         Type::Urls if !value.is_empty() => {
@@ -177,6 +173,15 @@ fn normalized(kind: Type, value: &str) -> Result<String, String> {
         Type::Urls | Type::Text => Some(value.to_owned()),
     };
     parsed.ok_or_else(|| "parse error".to_owned())
+}
+
+/// Parses a boolean as Go does.
+pub fn switch(value: &str) -> Option<bool> {
+    match value {
+        "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
+        "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
+        _ => None,
+    }
 }
 
 /// Parses a Go duration, such as `1h30m` or `1.5s`.

@@ -1,6 +1,7 @@
 //! Parses a command line as Cobra does: options may come before, between and after the words of the command.
 
-use etcd::flags::duration_ns;
+use etcd::flags::table::Type;
+use etcd::flags::{duration_ns, switch};
 use shell::Call;
 
 use super::table::{self, Command, Flag, Program};
@@ -67,7 +68,7 @@ impl Arguments {
             )
         };
         let value = value
-            .or((flag.kind == "b").then_some("true"))
+            .or((flag.kind == Type::Bool).then_some("true"))
             .or_else(|| rest.next().map(String::as_str));
         self.add(
             flag,
@@ -78,14 +79,16 @@ impl Arguments {
     fn add(&mut self, flag: Flag, value: &str) -> Ran {
         let problem = match flag.kind {
             _ if !flag.is_simulated => return Err(not_simulated(&format!("--{}", flag.name))),
-            "b" if switch(value).is_none() => {
+            Type::Bool if switch(value).is_none() => {
                 format!("strconv.ParseBool: parsing {value:?}: invalid syntax")
             }
-            "n" if value.parse::<i64>().is_err() => {
+            Type::Number if value.parse::<i64>().is_err() => {
                 format!("strconv.ParseInt: parsing {value:?}: invalid syntax")
             }
-            "d" if duration_ns(value).is_none() => format!("time: invalid duration {value:?}"),
-            _ => {
+            Type::Duration if duration_ns(value).is_none() => {
+                format!("time: invalid duration {value:?}")
+            }
+            Type::Bool | Type::Number | Type::Duration | Type::Urls | Type::Text => {
                 self.given.push((flag.name, value.to_owned()));
                 return Ok(());
             }
@@ -159,14 +162,6 @@ impl Arguments {
     }
 }
 
-fn switch(value: &str) -> Option<bool> {
-    match value {
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
-        "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
-        _ => None,
-    }
-}
-
 /// Returns the words that are neither options nor their values.
 fn plain_words<'a>(program: &Program, arguments: &'a [String]) -> Vec<&'a str> {
     let all = || {
@@ -185,7 +180,7 @@ fn plain_words<'a>(program: &Program, arguments: &'a [String]) -> Vec<&'a str> {
         };
         if !word.starts_with('-') {
             words.push(word.as_str());
-        } else if all().any(|flag| flag.kind != "b" && is_it(flag)) {
+        } else if all().any(|flag| flag.kind != Type::Bool && is_it(flag)) {
             rest.next();
         }
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use etcd::membership::Member;
-use etcd::request::{Call, Reply, RequestError, StatusReply};
+use etcd::request::{Call, Code, Reply, RequestError, StatusReply};
 use etcd::server::{Phase, View};
 use sim::engine::etcd::{
     Command, Get, Keys, Level, MemberCommand, json, log_line, node_of_address,
@@ -96,7 +96,7 @@ pub(crate) struct Error {
     /// What the program prints.
     pub(crate) message: String,
     /// The gRPC status, and what it says beyond the message.
-    status: String,
+    status: (Code, String),
     endpoint: Endpoint,
     was_connected: bool,
     at_ns: u64,
@@ -104,7 +104,7 @@ pub(crate) struct Error {
 
 impl Error {
     pub(crate) fn is_timeout(&self) -> bool {
-        self.status.starts_with("DeadlineExceeded")
+        self.status.0 == Code::DeadlineExceeded
     }
 
     /// Makes the warning name another endpoint. A client is named after the first of all its endpoints.
@@ -122,7 +122,8 @@ impl Error {
             None => "Addr: <nil>, LocalAddr: <nil>, AuthInfo: <nil>".to_owned(),
         };
         let target = json(&format!("etcd-endpoints://0xc000000000/{}", self.endpoint.text));
-        let error = json(&format!("rpc error: code = {}", self.status));
+        let error =
+            json(&format!("rpc error: code = {:?} desc = {}", self.status.0, self.status.1));
         let fields =
             format!(r#""target":{target},"peer":"Peer{{{peer}}}","attempt":0,"error":{error}"#);
         log_line(
@@ -274,24 +275,18 @@ impl<'a, 'h> Client<'a, 'h> {
                     let code = if let ClientError::Etcd(error) = &error {
                         error.code()
                     } else {
-                        etcd::request::Code::Unavailable
+                        Code::Unavailable
                     };
-                    *progress =
-                        failed(place, true, error.to_string(), format!("{code:?} desc = {error}"));
+                    *progress = failed(place, true, error.to_string(), (code, error.to_string()));
                 }
                 _ if is_stopped => {
-                    *progress = failed(
-                        place,
-                        true,
-                        late.clone(),
-                        format!("DeadlineExceeded desc = {late}"),
-                    );
+                    *progress = failed(place, true, late.clone(), (Code::DeadlineExceeded, late));
                 }
                 _ => {}
             },
             Progress::Connecting if now_ns >= deadline_ns || is_stopped => {
                 let why = unreachable(&group[0], self.host.world());
-                *progress = failed(0, false, late, format!("DeadlineExceeded desc = {why}"));
+                *progress = failed(0, false, late, (Code::DeadlineExceeded, why));
             }
             Progress::Connecting => {
                 let Some((place, node)) = serving(self.host.world(), group) else { return };
@@ -301,9 +296,7 @@ impl<'a, 'h> Client<'a, 'h> {
                     deadline_ns - now_ns,
                 )) {
                     Ok(sent) => Progress::Sent(place, sent),
-                    Err(why) => {
-                        failed(place, false, why.clone(), format!("InvalidArgument desc = {why}"))
-                    }
+                    Err(why) => failed(place, false, why.clone(), (Code::InvalidArgument, why)),
                 };
             }
         }

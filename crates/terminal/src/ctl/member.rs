@@ -105,7 +105,7 @@ pub(super) fn add(run: &mut Run<'_, '_>) -> Ran {
         &MemberAddRequest { peer_urls: peer_urls.clone(), is_learner },
         false,
     );
-    let names_role = is_learner && crate::server::version(run.host.world()).as_str() >= "3.6";
+    let names_role = is_learner && run.host.world().spec().engine.etcd().version.minor >= 6;
     let Some(reply) =
         change(run, command, 0, if names_role { "added as learner to" } else { "added to" })?
     else {
@@ -166,11 +166,8 @@ pub(super) fn move_leader(run: &mut Run<'_, '_>) -> Ran {
                 false,
             ));
             moved.map_err(|failure| run.failed(&failure, "{}"))?;
-            return {
-                run.output
-                    .line(&format!("Leadership transferred from {:x} to {id:x}", status.leader));
-                Ok(())
-            };
+            run.output.line(&format!("Leadership transferred from {:x} to {id:x}", status.leader));
+            return Ok(());
         }
     }
     Err(bad_arguments(&format!(

@@ -1,5 +1,7 @@
 //! The commands and options of `etcdctl` and `etcdutl`.
 
+use etcd::flags::table::Type;
+
 use super::{Ran, Run, endpoint, kv, lease, member, snapshot, watch};
 
 /// A command that the terminal has.
@@ -215,7 +217,7 @@ pub(super) fn program(name: &str) -> &'static Program {
 pub(super) struct Flag {
     pub(super) name: &'static str,
     pub(super) letter: &'static str,
-    pub(super) kind: &'static str,
+    pub(super) kind: Type,
     pub(super) default: &'static str,
     pub(super) is_simulated: bool,
 }
@@ -228,7 +230,12 @@ pub(super) fn flags(options: &'static str) -> impl Iterator<Item = Flag> {
         Flag {
             name: name.trim_start_matches('!'),
             letter,
-            kind,
+            kind: match kind {
+                "b" => Type::Bool,
+                "n" => Type::Number,
+                "d" => Type::Duration,
+                _ => Type::Text,
+            },
             default,
             is_simulated: !name.starts_with('!'),
         }

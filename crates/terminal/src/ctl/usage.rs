@@ -1,5 +1,7 @@
 //! Prints `--help` from the table of commands.
 
+use etcd::flags::table::Type;
+
 use super::table::{self, Flag};
 
 /// Returns the help for a command, for a group of commands, or for the whole program if `name` is empty.
@@ -35,9 +37,9 @@ fn options(title: &str, options: &'static str) -> Option<String> {
     let line = |Flag { name, letter, kind, default, .. }: Flag| {
         let short = if letter.is_empty() { "    ".to_owned() } else { format!("-{letter}, ") };
         match kind {
-            "b" => format!("  {short}--{name}[=false]"),
-            "n" => format!("  {short}--{name}=0"),
-            _ => format!("  {short}--{name}={default:?}"),
+            Type::Bool => format!("  {short}--{name}[=false]"),
+            Type::Number => format!("  {short}--{name}=0"),
+            Type::Duration | Type::Urls | Type::Text => format!("  {short}--{name}={default:?}"),
         }
     };
     let lines: Vec<String> =

@@ -61,10 +61,8 @@ pub(super) fn watch(run: &mut Run<'_, '_>) -> Ran {
         run.host.session.start(run.call, State::Watch(Box::new(watch)), run.call.is_background);
     if run.call.is_background {
         run.output.process = Some(id);
-        return {
-            run.host.pass(100 * MILLISECOND_NS);
-            Ok(())
-        };
+        run.host.pass(100 * MILLISECOND_NS);
+        return Ok(());
     }
     run.output.status = run.host.follow_watch(SECOND_NS, run.output)?;
     Ok(())

@@ -9,13 +9,11 @@ mod verdict;
 use ordered::Map;
 use phrase::{Phrase, say, text};
 use sim::scenario::{Challenge, SECOND_NS, SHELL_LINES_MAX, ShellLines, Statement, is_translation};
-use sim::view::exercise::{ExerciseView, TerminalEntry, Verdict};
+use sim::view::exercise::{ExerciseView, INTERRUPT, TerminalEntry, Verdict};
 use sim::{Node, Scenario, World};
 
 use crate::{Output, Stream, Terminal};
 
-/// The line that stands for Ctrl-C in an attempt. No time passes after it.
-pub const INTERRUPT: &str = "^C";
 /// The time that passes after each line.
 const PAUSE_NS: u64 = 10 * SECOND_NS;
 /// The most events in the setup, and in a whole attempt.

@@ -269,3 +269,11 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn time_reports_the_simulated_time_and_the_status_of_a_program() {
+    let mut session = Session::healthy();
+    assert_eq!(session.run("time sleep 61.5").text(Stream::Error), "\nreal\t1m1.500s\n");
+    assert_eq!(session.ok("time etcdctl put a b"), "OK\n");
+    assert_eq!(session.run("time etcdctl put").status, 128);
+}

@@ -8,9 +8,6 @@ use sim_view::Node;
 pub(crate) use web_protocol::ConsoleLine as Exchange;
 use web_protocol::RequestId;
 
-/// The line that stands for Ctrl-C in an exercise.
-pub(crate) const INTERRUPT: &str = "^C";
-
 /// Maximum number of history entries.
 pub(crate) const HISTORY_MAX: usize = 200;
 

@@ -4,6 +4,7 @@
 
 use std::rc::Rc;
 
+use sim_view::exercise::INTERRUPT;
 use sim_view::{ClientsView, Node};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
@@ -13,7 +14,7 @@ use crate::actions::browser::PROMPT;
 use crate::actions::language::use_language;
 use crate::actions::{Actions, story, use_actions, use_engine};
 use crate::model::completion;
-use crate::model::console::{Exchange, INTERRUPT, Transcript, lines};
+use crate::model::console::{Exchange, Transcript, lines};
 use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
 use crate::words;

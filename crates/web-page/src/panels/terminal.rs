@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim_view::exercise::{ExerciseView, TerminalEntry};
+use sim_view::exercise::{ExerciseView, INTERRUPT, TerminalEntry};
 use web_protocol::{ExerciseAct, Usage};
 use yew::prelude::*;
 
@@ -11,7 +11,7 @@ use super::text::{button, within};
 use crate::actions::browser::{self, PROMPT};
 use crate::actions::{story, use_actions};
 use crate::model::completion;
-use crate::model::console::{INTERRUPT, Transcript};
+use crate::model::console::Transcript;
 use crate::words;
 
 /// Commands that change nothing.

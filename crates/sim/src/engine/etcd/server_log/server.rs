@@ -258,15 +258,32 @@ impl Writer<'_> {
     }
 }
 
+/// How a process ended, as its exit status.
+#[derive(Clone, Copy)]
+enum Exit {
+    Removed = 0,
+    Failed = 1,
+    Panicked = 2,
+    Killed = 137,
+    Terminated = 143,
+}
+
+impl Exit {
+    /// A server reports its end only as etcd's message.
+    fn of(reason: &str) -> Exit {
+        match reason {
+            TERMINATED => Exit::Terminated,
+            KILLED => Exit::Killed,
+            REMOVED => Exit::Removed,
+            _ if reason.contains("Was the raft log corrupted") => Exit::Panicked,
+            _ => Exit::Failed,
+        }
+    }
+}
+
 /// Returns the exit status of a process that ended for this reason.
 pub fn exit_status(reason: &str) -> u8 {
-    match reason {
-        TERMINATED => 143,
-        KILLED => 137,
-        REMOVED => 0,
-        _ if reason.contains("Was the raft log corrupted") => 2,
-        _ => 1,
-    }
+    Exit::of(reason) as u8
 }
 
 pub(super) fn exited(log: &mut ServerLog, now_ns: u64, reason: &str) {
@@ -274,15 +291,15 @@ pub(super) fn exited(log: &mut ServerLog, now_ns: u64, reason: &str) {
         log.push(log_line(level, now_ns, caller, message, fields));
     };
     let error = |text| format!(r#""error":{}"#, json(text));
-    match exit_status(reason) {
-        137 => {}
-        143 => line(
+    match Exit::of(reason) {
+        Exit::Killed => {}
+        Exit::Terminated => line(
             Info,
             "osutil/interrupt_unix.go:64",
             "received signal; shutting down",
             r#""signal":"terminated""#,
         ),
-        0 => {
+        Exit::Removed => {
             line(Warn, "etcdserver/server.go:1156", "server error", &error(reason));
             line(
                 Warn,
@@ -291,12 +308,12 @@ pub(super) fn exited(log: &mut ServerLog, now_ns: u64, reason: &str) {
                 "",
             );
         }
-        2 => {
+        Exit::Panicked => {
             let message = &reason[reason.find("tocommit").unwrap_or(0)..];
             line(Panic, "raft etcdserver/zap_raft.go:101", message, "");
             log.push(format!("panic: {message}"));
         }
-        _ => match reason
+        Exit::Failed => match reason
             .split_once(": ")
             .filter(|(step, _)| step.starts_with("failed to") || *step == "discovery failed")
         {
