@@ -7,6 +7,7 @@
 //! database's newest revision. `verify` and `repair` also compare all revisions.
 
 use phrase::{Phrase, Text, text};
+use prost::Message as _;
 
 use crate::DataDir;
 use crate::read::differences::is_filled;
@@ -148,7 +149,10 @@ impl Newest {
         let KeyValue { key, value, .. } = &self.kv;
         let is_damaged =
             |found: &[u8], put: &[u8]| is_a_bit_away(found, put) || is_filled(found, put);
-        (put.key == key && is_damaged(value, &put.value))
+        // A flipped bit in the value's length can turn the lease into a part of the value.
+        let written = KeyValue { value: put.value.clone(), lease: put.lease, ..self.kv.clone() };
+        let has_other_length = is_a_bit_away(&self.kv.encode_to_vec(), &written.encode_to_vec());
+        (put.key == key && (is_damaged(value, &put.value) || has_other_length))
             || (put.value == value && is_damaged(key, &put.key))
     }
 

@@ -116,7 +116,7 @@ fn generated_flips_in_element_counts_lose_and_invent_no_data() {
 #[test]
 fn generated_flips_in_the_last_row_lose_and_invent_no_data() {
     check(0..reference::by_tier(50, 1000), damage::in_last_row);
-    check_each(&[542, 2726, 3641], damage::in_last_row);
+    check_each(&[542, 2726, 3641, 671_428], damage::in_last_row);
 }
 
 #[test]
