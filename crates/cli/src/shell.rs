@@ -73,7 +73,7 @@ fn open(arguments: &Arguments) -> Result<Attempt, Failure> {
         (_, Some((_, text))) => {
             Attempt::new(&sim::Scenario::parse(text).expect("a test has parsed it"))
         }
-        (None, None) => Attempt::rehearsal(Vec::new(), false),
+        (None, None) => Attempt::rehearsal(Vec::new(), None),
         (Some(path), None) if path == Path::new("-") => {
             return Err(Failure::Usage(
                 "PATH cannot be `-`, because standard input has the commands".into(),
@@ -88,7 +88,7 @@ fn open(arguments: &Arguments) -> Result<Attempt, Failure> {
             let directory = source::open_etcd(path, "the shell simulates only etcd")?;
             directory
                 .backup_files()
-                .and_then(|files| Attempt::rehearsal(files, directory.is_newer_than_3_5()))
+                .and_then(|files| Attempt::rehearsal(files, directory.minor_version()))
         }
     };
     let name = || arguments.path.clone().unwrap_or_default().display().to_string();

@@ -12,10 +12,10 @@ const PIECE_BYTES: u64 = 1 << 20;
 const READ_BYTES_MAX: u64 = 8 * BYTES_MAX;
 
 impl DataDir {
-    /// Whether the files have a cluster version that etcd 3.5 refuses to start from.
-    pub fn is_newer_than_3_5(&self) -> bool {
-        let minor = |version: &String| version.split('.').nth(1)?.parse::<u32>().ok();
-        self.inspect().versions.iter().filter_map(minor).any(|minor| minor > 5)
+    /// The newest minor version of etcd that the files name. Older releases refuse to start from them.
+    pub fn minor_version(&self) -> Option<u16> {
+        let minor = |version: &String| version.split('.').nth(1)?.parse::<u16>().ok();
+        self.inspect().versions.iter().filter_map(minor).max()
     }
 
     /// Returns the files for rehearsing a restore: `backup.db`, or those in `backup.etcd`. Each has its path, its

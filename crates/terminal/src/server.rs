@@ -2,8 +2,10 @@
 
 use etcd::flags::table;
 use etcd::flags::{FlagError, Flags, Url};
+use etcd::release::{Rule, Version};
 use shell::{Call, Output, Sink};
 use sim::engine::ServerFlags;
+use sim::engine::Settings;
 use sim::engine::etcd::{Level, json, log_line, node_of_address, unsimulated, with_flags};
 use sim::scenario::{HostAction, MILLISECOND_NS};
 use sim::{Node, World};
@@ -28,8 +30,11 @@ pub(crate) fn usual_flags(node: Node) -> String {
     )
 }
 
-pub(crate) fn version(world: &World) -> String {
-    world.spec().engine.version().unwrap_or_default()
+pub(crate) fn version(world: &World) -> Version {
+    match &world.spec().engine {
+        Settings::Etcd(settings) => settings.version,
+        Settings::Zookeeper(_) => unreachable!("only etcd has a terminal"),
+    }
 }
 
 pub(crate) fn etcd(
@@ -38,10 +43,12 @@ pub(crate) fn etcd(
     output: &mut Output,
 ) -> Result<(), Failure> {
     let now_ns = host.now_ns();
-    let flags = match Flags::parse(call.arguments, call.environment) {
+    let flags = match Flags::parse(call.arguments, call.environment)
+        .and_then(|flags| flags.for_release(version(host.world())))
+    {
         Ok(flags) => flags,
         Err(FlagError::Help) => {
-            output.line(&help());
+            output.line(&help(version(host.world())));
             return Ok(());
         }
         Err(FlagError::Usage(message)) => return Err(Failure::Exit(2, message)),
@@ -185,9 +192,10 @@ pub(crate) fn flags() -> impl Iterator<Item = table::Flag> {
     table::flags().filter(|flag| sim::engine::etcd::is_applied(flag.name))
 }
 
-fn help() -> String {
+fn help(version: Version) -> String {
     let line = |flag: table::Flag| {
-        let prefix = if flag.is_experimental { "experimental-" } else { "" };
+        let is_experimental = flag.is_experimental && !version.has(Rule::DROPS_OLD_FLAGS);
+        let prefix = if is_experimental { "experimental-" } else { "" };
         let default =
             if flag.default.is_empty() { String::new() } else { format!(" '{}'", flag.default) };
         format!("\n  --{prefix}{}{default}", flag.name)

@@ -222,8 +222,8 @@ pub struct Written {
 pub struct Backup {
     /// Each path with its length and its data.
     pub files: Vec<(String, u64, Vec<u8>)>,
-    /// Whether they need a later release than 3.5.
-    pub is_newer: bool,
+    /// The newest minor version of etcd that they name.
+    pub minor_version: Option<u16>,
 }
 
 /// Servers that boot from the directories.

@@ -5,7 +5,7 @@
 //! them. Membership comes from the files. All other settings are the simulator's defaults, which the UI points out.
 
 use disk::Disk;
-use etcd::release::{FIRST_MINOR, LAST_PATCHES, Version};
+use etcd::release::{FIRST_MINOR, Version};
 use etcd_datadir::{
     DataDir, DataDirError, DataFile, ExportAs, Inspection, Kind, MemberSummary, disk_with,
 };
@@ -195,9 +195,7 @@ fn release(members: &[Member]) -> Version {
         versions.any(|version| version.starts_with(&format!("3.{minor}.")))
     };
     let minor = (FIRST_MINOR + 1..=Version::NEWEST.minor).rfind(has);
-    minor.map_or(Version::DEFAULT, |minor| {
-        Version::new(minor, LAST_PATCHES[usize::from(minor - FIRST_MINOR)])
-    })
+    minor.and_then(Version::last_of).unwrap_or(Version::DEFAULT)
 }
 
 /// Builds the `cluster` line. Only the segment size can be inferred, from the preallocated newest segment.

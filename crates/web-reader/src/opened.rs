@@ -229,7 +229,7 @@ impl Opened {
                 self.directory.backup_files().map_or_else(ReaderReply::Refused, |files| {
                     ReaderReply::Backup(Backup {
                         files,
-                        is_newer: self.directory.is_newer_than_3_5(),
+                        minor_version: self.directory.minor_version(),
                     })
                 })
             }

@@ -79,7 +79,7 @@ mod tests {
 
     fn line(flags: &str) -> Result<String, String> {
         let mut scenario = base(&Variables::default())?;
-        set_release(&mut scenario, Version::NEWEST)?;
+        set_release(&mut scenario, Version::CURRENT)?;
         apply_flags(&mut scenario, &parse(flags).unwrap())?;
         Ok(scenario.cluster.to_string())
     }

@@ -57,24 +57,28 @@ pub(crate) fn flags_if_named_etcd() -> Option<Vec<OsString>> {
 /// Like etcd, exits with 2 for a malformed command line and with 1 for any other error.
 pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
     let result = match flags::parse(arguments, std::env::vars_os()) {
-        Ok(flags) if flags.is_true("version") => variables::version().and_then(print_version),
-        Ok(flags) => serve(&flags),
-        Err(FlagError::Help) => print(&(flags::help() + variables::HELP)),
+        Ok(flags) if flags.is_true("version") => {
+            variables::version().and_then(print_version).map_err(FlagError::Invalid)
+        }
+        Ok(flags) => serve(flags),
+        Err(FlagError::Help) => {
+            print(&(flags::help() + variables::HELP)).map_err(FlagError::Invalid)
+        }
+        Err(error) => Err(error),
+    };
+    match result {
+        Ok(()) | Err(FlagError::Help) => ExitCode::SUCCESS,
         Err(FlagError::Usage(message)) => {
             output::log(message);
             output::log("Run `etcd --help` for the list of flags.");
-            return ExitCode::from(2);
+            ExitCode::from(2)
         }
-        Err(FlagError::Invalid(message)) => Err(message),
-    };
-    result.map_or_else(
-        |message| {
+        Err(FlagError::Invalid(message)) => {
             // A harness may hide the configured log, so an error always goes to standard error.
             Log::default().write(Level::Fatal, &message, &[]);
             ExitCode::FAILURE
-        },
-        |()| ExitCode::SUCCESS,
-    )
+        }
+    }
 }
 
 fn print(text: &str) -> Result<(), String> {
@@ -86,7 +90,7 @@ fn print_version(version: Option<Version>) -> Result<(), String> {
     let (os, arch) = (go_name(std::env::consts::OS), go_name(std::env::consts::ARCH));
     print(&format!(
         "etcd Version: {}\nGit SHA: none (simulated by Quorarium {})\nGo Version: none\nGo OS/Arch: {os}/{arch}\n",
-        version.unwrap_or(Version::NEWEST),
+        version.unwrap_or(Version::CURRENT),
         env!("CARGO_PKG_VERSION"),
     ))
 }
@@ -105,13 +109,11 @@ fn go_name(rust_name: &str) -> &str {
     }
 }
 
-fn serve(flags: &Flags) -> Result<(), String> {
-    let log = Arc::new(Log::open(flags)?);
+fn serve(flags: Flags) -> Result<(), FlagError> {
+    let log = Arc::new(Log::open(&flags)?);
     let warnings = Arc::clone(&log);
     ::serve::terminal::redirect_warnings(move |text| warnings.write(Level::Warn, text, &[]));
-    for warning in flags::check(flags)? {
-        log.write(Level::Warn, &warning, &[]);
-    }
+    flags::check(&flags)?;
     let variables = Variables::read()?;
     let mut scenario = cluster::base(&variables)?;
     let mut directory = HostDirectory::open(flags.data_dir().as_ref())?;
@@ -119,6 +121,11 @@ fn serve(flags: &Flags) -> Result<(), String> {
     let is_new = stored.is_none();
     let versions = stored.as_ref().map(|stored| &stored.versions[..]);
     let release = release::choose(cluster::named_release(&scenario, &variables), versions)?;
+    // The directory can decide the release, and the release decides which flags exist.
+    let flags = &flags.for_release(release.version)?;
+    for warning in flags::check(flags)? {
+        log.write(Level::Warn, &warning, &[]);
+    }
     cluster::set_release(&mut scenario, release.version)?;
     cluster::apply_flags(&mut scenario, flags)?;
     let mut options = options(flags, &variables, scenario, stored.map(|stored| stored.disk))?;
@@ -142,7 +149,7 @@ fn serve(flags: &Flags) -> Result<(), String> {
     let (disk, signal) = run_until(signals, cluster, &log)?;
     directory.write(&disk, options.scenario.cluster.nodes, Limits::of(flags))?;
     log.write(Level::Info, "closed etcd server", &[]);
-    signal.map_or(Ok(()), die_by)
+    Ok(signal.map_or(Ok(()), die_by)?)
 }
 
 /// Serves until a signal or the command `end`. Returns the disk with the final data, and the signal.

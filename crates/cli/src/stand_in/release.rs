@@ -18,7 +18,7 @@ pub(super) fn choose(
     versions: Option<&[String]>,
 ) -> Result<Choice, String> {
     let choice = |version, warning| Ok(Choice { version, warning });
-    let Some(versions) = versions else { return choice(named.unwrap_or(Version::NEWEST), None) };
+    let Some(versions) = versions else { return choice(named.unwrap_or(Version::CURRENT), None) };
     let Some(stored) = versions.iter().filter_map(|version| parse(version)).max() else {
         // Every later release can start from a directory of the oldest one.
         let version = named.unwrap_or(Version::new(FIRST_MINOR, LAST_PATCHES[0]));
@@ -34,7 +34,7 @@ pub(super) fn choose(
             Version::NEWEST
         ));
     }
-    let version = named.or_else(|| newest_patch(stored)).ok_or_else(|| {
+    let version = named.or_else(|| Version::last_of(stored.minor)).ok_or_else(|| {
         format!("the data directory is from etcd {from}, which is not simulated; set QUORARIUM_ETCD_VERSION to upgrade it")
     })?;
     if version < stored {
@@ -56,11 +56,6 @@ fn parse(text: &str) -> Option<Version> {
     (version != Version::new(0, 0)).then_some(version)
 }
 
-fn newest_patch(cluster: Version) -> Option<Version> {
-    let patch = LAST_PATCHES.get(usize::from(cluster.minor.checked_sub(FIRST_MINOR)?))?;
-    Some(Version::new(cluster.minor, *patch))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -76,8 +71,9 @@ mod tests {
             ("3.4.23", "3.3.0", "3.4.23 Some(\"upgrading the data directory from etcd 3.3"),
             ("", "3.0.0", "3.4.45 Some(\"the data directory does not show its release"),
             ("", "3.3.0", "the data directory is from etcd 3.3, which is not simulated"),
-            ("", "3.7.0", "the data directory is from etcd 3.7, but"),
-            ("3.6.14", "3.6.0 3.7.0", "the data directory is from etcd 3.7, but"),
+            ("", "3.7.0", "3.7.1 None"),
+            ("", "3.8.0", "the data directory is from etcd 3.8, but"),
+            ("3.6.14", "3.6.0 3.7.0", "invalid downgrade"),
             ("3.4.45", "3.5.0", "invalid downgrade"),
         ] {
             let versions: Vec<String> = stored.split(' ').map(String::from).collect();

@@ -14,10 +14,11 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::txn;
+use super::quota;
 use crate::mvcc::{Backend, Bucket, Store};
 use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::{AlarmAction, AlarmMember, AlarmRequest, AlarmType};
+use crate::release::{Rule, Version};
 use crate::request::{Alarm, AlarmKind, AlarmReply, RequestError};
 
 /// The requests that alarms block on this server.
@@ -44,10 +45,12 @@ impl Forbidden {
     }
 
     /// Returns an error if an alarm blocks the request.
-    pub(super) fn permit(self, request: &InternalRaftRequest) -> Result<(), RequestError> {
-        let uses_space = request.put.is_some()
-            || request.lease_grant.is_some()
-            || request.txn.as_ref().is_some_and(txn::has_put);
+    pub(super) fn permit(
+        self,
+        request: &InternalRaftRequest,
+        version: Version,
+    ) -> Result<(), RequestError> {
+        let uses_space = quota::cost(request, version).is_some();
         let is_of_store = uses_space
             || request.txn.is_some()
             || request.delete_range.is_some()
@@ -64,6 +67,7 @@ impl Forbidden {
         &mut self,
         store: &mut Store<B>,
         request: AlarmRequest,
+        version: Version,
     ) -> AlarmReply {
         let member = AlarmMember { member_id: request.member_id, alarm: request.alarm };
         let key = member.encode_to_vec();
@@ -71,13 +75,14 @@ impl Forbidden {
         let mut alarms = raised(store);
         let stands = alarms.contains(&own);
         let others = alarms.iter().filter(|alarm| alarm.kind == own.kind && **alarm != own).count();
+        let is_ignored = own.kind == AlarmKind::None && version.has(Rule::IGNORES_EMPTY_ALARM);
         match request.action() {
             AlarmAction::Get => {
                 alarms.retain(|alarm| request.alarm() == AlarmType::None || alarm.kind == own.kind);
                 return AlarmReply { alarms };
             }
             // Without a member and a kind, the key would be empty. etcd 3.4 exits, and 3.5 ignores the request.
-            AlarmAction::Activate if key.is_empty() => return AlarmReply::default(),
+            AlarmAction::Activate if key.is_empty() || is_ignored => return AlarmReply::default(),
             AlarmAction::Activate if !stands => {
                 store.set(Bucket::Alarm, &key, Bytes::new());
                 if others == 0 && own.kind != AlarmKind::None {

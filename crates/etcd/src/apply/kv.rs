@@ -11,6 +11,7 @@ use crate::mvcc::{
     Backend, KeyRange, KeyValues, MvccError, RangeOptions, RangeResult, Row, Store, WriteTxn,
 };
 use crate::proto::rpc::{DeleteRangeRequest, PutRequest};
+use crate::release::{Rule, Version};
 use crate::request::{
     CompactReply, DeleteRangeReply, PutReply, Range, RangeReply, RequestError, ResponseHeader,
     SortOrder, SortTarget,
@@ -26,12 +27,16 @@ pub(super) fn check_put<B: Backend>(
     check_kept(store, put)
 }
 
-/// Validates a put inside a transaction, where etcd checks the lease last.
+/// Validates a put inside a transaction, where etcd checks the lease last before 3.7.
 pub(super) fn check_put_in_txn<B: Backend>(
     store: &Store<B>,
     lessor: &Lessor,
     put: &PutRequest,
+    version: Version,
 ) -> Result<(), RequestError> {
+    if version.has(Rule::CHECKS_LEASE_FIRST) {
+        return check_put(store, lessor, put);
+    }
     check_kept(store, put)?;
     check_lease(lessor, put)
 }
@@ -91,6 +96,7 @@ pub(super) fn compact<B: Backend>(
 /// a sort target other than the key, but no sort order, therefore sorts only the keys within the limit.
 pub(super) fn range(
     range: &Range,
+    version: Version,
     read: impl FnOnce(&KeyRange, RangeOptions) -> Result<RangeResult, MvccError>,
 ) -> Result<RangeReply, RequestError> {
     let limit = usize::try_from(range.limit).ok().filter(|&limit| limit > 0);
@@ -105,8 +111,11 @@ pub(super) fn range(
     let more = limit.is_some_and(|limit| rows.len() > limit);
     rows.truncate(limit.unwrap_or(usize::MAX));
     if range.keys_only {
+        let is_from_index =
+            version.has(Rule::KEYS_COME_FROM_INDEX) && range.sort_target != SortTarget::Value;
         for row in &mut rows {
             row.value = &[];
+            row.lease = if is_from_index { 0 } else { row.lease };
         }
     }
     let kvs = rows.into_iter().map(|row| found.kvs.keep(row).into()).collect();
@@ -117,8 +126,9 @@ pub(super) fn range(
 pub(super) fn read<B: Backend>(
     store: &Store<B>,
     request: &Range,
+    version: Version,
 ) -> Result<RangeReply, RequestError> {
-    range(request, |keys, options| store.range(keys, options))
+    range(request, version, |keys, options| store.range(keys, options))
 }
 
 fn has_bounds(range: &Range) -> bool {

@@ -31,6 +31,7 @@ use crate::mvcc::{Backend, Committed, Compaction, MemoryBackend, MvccError, Step
 use crate::proto::LoggedRequest;
 use crate::proto::etcdserverpb::{InternalRaftRequest, Request as V2Request};
 use crate::proto::rpc;
+use crate::release::{Rule, Version};
 use crate::request::{
     LeaseGrantReply, LeaseRevokeReply, Range, RangeReply, Reply, RequestError, Txn, TxnReply,
     WatchRequest, WatchStreamId,
@@ -52,8 +53,8 @@ pub struct Applier<B = MemoryBackend> {
     quota_bytes: Option<u64>,
     /// No client is waiting for responses. See [`Applier::of_log`].
     is_unawaited: bool,
-    /// Whether entries below the consistent index write the membership rows again, as in etcd 3.4.
-    pub(crate) rewrites_rows: bool,
+    /// The release whose rules apply.
+    pub(crate) version: Version,
 }
 
 /// The result of applying an entry.
@@ -162,7 +163,7 @@ impl<B: Backend> Applier<B> {
             now_ns: 0,
             quota_bytes: None,
             is_unawaited: false,
-            rewrites_rows: true,
+            version: Version::DEFAULT,
         }
     }
 
@@ -183,7 +184,9 @@ impl<B: Backend> Applier<B> {
 
     /// Whether the request fits within the backend quota. Returns `true` for requests that are exempt from the quota.
     pub fn fits_quota(&self, request: &InternalRaftRequest) -> bool {
-        let Some((quota, cost)) = self.quota_bytes.zip(quota::cost(request)) else { return true };
+        let Some((quota, cost)) = self.quota_bytes.zip(quota::cost(request, self.version)) else {
+            return true;
+        };
         self.store.size_bytes().saturating_add(u64::try_from(cost).unwrap_or(u64::MAX)) < quota
     }
 
@@ -294,12 +297,12 @@ impl<B: Backend> Applier<B> {
 
     /// Serves a range request from the local store. The response header contains only the revision.
     pub fn range(&self, range: &Range) -> Result<RangeReply, RequestError> {
-        kv::read(&self.store, range)
+        kv::read(&self.store, range, self.version)
     }
 
     /// Serves a read-only transaction from the local store.
     pub fn read_txn(&self, txn: Txn) -> Result<TxnReply, RequestError> {
-        txn::read(&self.store, &txn.into())
+        txn::read(&self.store, &txn.into(), self.version)
     }
 
     /// Applies the next entry.
@@ -385,7 +388,8 @@ impl<B: Backend> Applier<B> {
 
     /// Writes the membership rows that the entry at `index` changed.
     fn save_rows(&mut self, index: u64, before: &Cluster) {
-        if self.rewrites_rows || index == self.store.consistent_index() {
+        // etcd 3.4 writes the rows again for entries below the consistent index.
+        if !self.version.has(Rule::SAVES_RAFT_STATE) || index == self.store.consistent_index() {
             rows::save(&mut self.store, before, &self.cluster);
         }
     }
@@ -430,13 +434,13 @@ impl<B: Backend> Applier<B> {
     fn dies_of(&self, request: &InternalRaftRequest) -> bool {
         let txn = request.txn.as_ref();
         txn.is_some_and(|txn| txn::keeps_what_it_deletes(&self.store, &self.lessor, txn))
-            && self.forbidden.permit(request).is_ok()
+            && self.forbidden.permit(request, self.version).is_ok()
     }
 
     fn apply_v3(&mut self, request: InternalRaftRequest) -> Applied {
         let proposal_id = proposal_id(&request);
         let fits_quota = self.fits_quota(&request);
-        match self.forbidden.permit(&request).and_then(|()| self.carry_out(request)) {
+        match self.forbidden.permit(&request, self.version).and_then(|()| self.carry_out(request)) {
             Ok(Some(_)) if !fits_quota => {
                 Applied::V3 { proposal_id, result: Err(RequestError::NoSpace) }
             }
@@ -462,13 +466,14 @@ impl<B: Backend> Applier<B> {
             self.committed(&committed);
             Reply::DeleteRange(reply)
         } else if let Some(request) = request.txn {
-            let (reply, committed) = txn::txn(&mut self.store, &self.lessor, request)?;
+            let (reply, committed) =
+                txn::txn(&mut self.store, &self.lessor, request, self.version)?;
             self.committed(&committed);
             Reply::Txn(reply)
         } else if let Some(compaction) = request.compaction {
             Reply::Compact(kv::compact(&mut self.store, compaction.revision)?)
         } else if let Some(request) = request.alarm {
-            Reply::Alarm(self.forbidden.alarm(&mut self.store, request))
+            Reply::Alarm(self.forbidden.alarm(&mut self.store, request, self.version))
         } else {
             return self.carry_out_lease(&request);
         };

@@ -9,6 +9,7 @@
 use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::request_op::Request as Operation;
 use crate::proto::rpc::{PutRequest, RequestOp, TxnRequest};
+use crate::release::{Rule, Version};
 
 /// Bytes charged per put, in addition to the key and value.
 const KEY_OVERHEAD: usize = 256;
@@ -17,12 +18,12 @@ const LEASE_OVERHEAD: usize = 64;
 
 /// The bytes that a request may add to the backend, or `None` if it is exempt from the quota. Since 3.4.20, requests
 /// that add nothing are exempt.
-pub(super) fn cost(request: &InternalRaftRequest) -> Option<usize> {
+pub(super) fn cost(request: &InternalRaftRequest, version: Version) -> Option<usize> {
     if let Some(put) = &request.put {
         return Some(cost_of_put(put));
     }
     if let Some(txn) = &request.txn {
-        return Some(cost_of_txn(txn)).filter(|cost| *cost > 0);
+        return Some(cost_of_txn(txn, version)).filter(|cost| *cost > 0);
     }
     request.lease_grant.is_some().then_some(LEASE_OVERHEAD)
 }
@@ -31,11 +32,14 @@ fn cost_of_put(put: &PutRequest) -> usize {
     KEY_OVERHEAD + put.key.len() + put.value.len()
 }
 
-/// The cost of the more expensive branch. Puts in nested transactions are not counted.
-fn cost_of_txn(txn: &TxnRequest) -> usize {
+/// The cost of the more expensive branch. Only the newest releases count nested transactions.
+fn cost_of_txn(txn: &TxnRequest, version: Version) -> usize {
     let cost = |operations: &[RequestOp]| -> usize {
         let cost_of = |operation: &RequestOp| match &operation.request {
             Some(Operation::RequestPut(put)) => cost_of_put(put),
+            Some(Operation::RequestTxn(inner)) if version.has(Rule::COUNTS_NESTED_PUTS) => {
+                cost_of_txn(inner, version)
+            }
             _ => 0,
         };
         operations.iter().map(cost_of).sum()

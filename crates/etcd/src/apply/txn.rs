@@ -18,6 +18,7 @@ use crate::proto::rpc::request_op::Request as Operation;
 use crate::proto::rpc::{
     Compare, CompareResult, CompareTarget, RangeRequest, RequestOp, TxnRequest,
 };
+use crate::release::{Rule, Version};
 use crate::request::{OperationReply, RequestError, TxnReply};
 
 /// Executes a transaction. Returns the response and the changes.
@@ -25,12 +26,13 @@ pub(super) fn txn<B: Backend>(
     store: &mut Store<B>,
     lessor: &Lessor,
     request: TxnRequest,
+    version: Version,
 ) -> Result<(TxnReply, Committed), RequestError> {
     let mut path = VecDeque::new();
     choose(store, &request, &mut path);
-    check_all(store, lessor, &request, &path)?;
+    check_all(store, lessor, &request, &path, version)?;
     let mut txn = store.write();
-    let mut reply = carry_out(&mut txn, request, &mut path);
+    let mut reply = carry_out(&mut txn, request, &mut path, version);
     let committed = txn.end();
     reply.header = kv::at(committed.revision);
     Ok((reply, committed))
@@ -87,30 +89,24 @@ pub(super) fn keeps_what_it_deletes<B: Backend>(
         }
         Ok(())
     });
-    walked.is_err() && check_all(store, lessor, request, &path).is_ok()
+    walked.is_err() && check_all(store, lessor, request, &path, Version::DEFAULT).is_ok()
 }
 
 /// Serves a read-only transaction.
 pub(super) fn read<B: Backend>(
     store: &Store<B>,
     request: &TxnRequest,
+    version: Version,
 ) -> Result<TxnReply, RequestError> {
     let succeeded = request.compare.iter().all(|compare| holds(store, compare));
     let mut responses = Vec::new();
     for operation in branch(request, succeeded) {
         if let Some(Operation::RequestRange(range)) = &operation.request {
             check_range(store, range)?;
-            responses.push(OperationReply::Range(kv::read(store, &range.clone().into())?));
+            responses.push(OperationReply::Range(kv::read(store, &range.clone().into(), version)?));
         }
     }
     Ok(TxnReply { header: kv::at(store.revision()), succeeded, responses })
-}
-
-/// Whether either branch contains a top-level put, which uses space.
-pub(super) fn has_put(request: &TxnRequest) -> bool {
-    let is_put =
-        |operation: &RequestOp| matches!(operation.request, Some(Operation::RequestPut(_)));
-    request.success.iter().chain(&request.failure).any(is_put)
 }
 
 fn branch(request: &TxnRequest, succeeded: bool) -> &[RequestOp] {
@@ -149,26 +145,28 @@ fn check<'a>(
     Ok(())
 }
 
-/// Validates the selected operations against the state before the transaction. Like etcd, this checks all puts before
+/// Validates the selected operations against the state before the transaction. Before 3.6, etcd checks all puts before
 /// any range.
 fn check_all<B: Backend>(
     store: &Store<B>,
     lessor: &Lessor,
     request: &TxnRequest,
     path: &VecDeque<bool>,
+    version: Version,
 ) -> Result<(), RequestError> {
-    check(request, &mut path.iter(), &|operation| {
-        if let Operation::RequestPut(put) = operation {
-            return kv::check_put_in_txn(store, lessor, put);
-        }
-        Ok(())
-    })?;
-    check(request, &mut path.iter(), &|operation| {
-        if let Operation::RequestRange(range) = operation {
-            return check_range(store, range);
-        }
-        Ok(())
-    })
+    let check_with = |includes_ranges: bool| {
+        check(request, &mut path.iter(), &|operation| match operation {
+            Operation::RequestPut(put) => kv::check_put_in_txn(store, lessor, put, version),
+            Operation::RequestRange(range) if includes_ranges => check_range(store, range),
+            Operation::RequestRange(_)
+            | Operation::RequestDeleteRange(_)
+            | Operation::RequestTxn(_) => Ok(()),
+        })
+    };
+    match check_with(true) {
+        Err(error) if !version.has(Rule::CHECKS_TXN_IN_ORDER) => check_with(false).and(Err(error)),
+        checked => checked,
+    }
 }
 
 /// Executes the selected operations in order. An empty operation gets no response, but servers never propose one.
@@ -176,6 +174,7 @@ fn carry_out<B: Backend>(
     txn: &mut WriteTxn<'_, B>,
     request: TxnRequest,
     path: &mut VecDeque<bool>,
+    version: Version,
 ) -> TxnReply {
     let succeeded = path.pop_front().expect("a choice for each transaction on the way");
     let chosen = if succeeded { request.success } else { request.failure };
@@ -187,10 +186,13 @@ fn carry_out<B: Backend>(
                 OperationReply::DeleteRange(kv::delete_range(txn, &delete))
             }
             Operation::RequestRange(range) => {
-                let found = kv::range(&range.into(), |keys, options| txn.range(keys, options));
+                let found =
+                    kv::range(&range.into(), version, |keys, options| txn.range(keys, options));
                 OperationReply::Range(found.unwrap_or_default())
             }
-            Operation::RequestTxn(inner) => OperationReply::Txn(carry_out(txn, inner, path)),
+            Operation::RequestTxn(inner) => {
+                OperationReply::Txn(carry_out(txn, inner, path, version))
+            }
         });
     }
     reply
@@ -207,9 +209,11 @@ pub fn holds<B: Backend>(store: &Store<B>, compare: &Compare) -> bool {
     found.iter().all(|kv| holds_for(compare, &kv))
 }
 
+/// As in etcd, an unknown target is equal to anything, and an unknown operator always holds.
 fn holds_for(compare: &Compare, kv: &Row<'_>) -> bool {
     let union = compare.target_union.as_ref();
     let order = match (compare.target(), union) {
+        _ if CompareTarget::try_from(compare.target).is_err() => Ordering::Equal,
         (CompareTarget::Value, Some(TargetUnion::Value(value))) => kv.value.cmp(value),
         (CompareTarget::Value, _) => kv.value.cmp(&[]),
         (CompareTarget::Version, Some(TargetUnion::Version(number))) => kv.version.cmp(number),
@@ -225,6 +229,7 @@ fn holds_for(compare: &Compare, kv: &Row<'_>) -> bool {
         (CompareTarget::Lease, _) => kv.lease.cmp(&0),
     };
     match compare.result() {
+        _ if CompareResult::try_from(compare.result).is_err() => true,
         CompareResult::Equal => order == Ordering::Equal,
         CompareResult::NotEqual => order != Ordering::Equal,
         CompareResult::Greater => order == Ordering::Greater,

@@ -11,10 +11,11 @@ mod rights;
 mod store;
 mod tokens;
 
+pub(crate) use password::BYTES_MAX as PASSWORD_BYTES_MAX;
 pub use password::ClearText;
 pub use rights::Checks;
 pub(crate) use store::is_enabled;
-pub use store::{AuthStore, Changed};
+pub use store::{AuthStore, Changed, is_valid_range};
 pub(crate) use tokens::{COMMON_NAME, Tokens};
 
 use crate::request::RequestError;
@@ -64,6 +65,8 @@ pub enum AuthError {
     OldRevision,
     #[error("auth: authentication failed, password was given for no password user")]
     NoPassword,
+    #[error("bcrypt: password length exceeds 72 bytes")]
+    PasswordTooLong,
 }
 
 impl AuthError {

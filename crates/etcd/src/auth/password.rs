@@ -14,7 +14,7 @@ const COST: u32 = 10;
 const COST_MAX: u32 = 12;
 const ENGINE: GeneralPurpose = GeneralPurpose::new(&BCRYPT, NO_PAD);
 /// The number of bytes that bcrypt reads, including the terminating zero.
-const BYTES_MAX: usize = 72;
+pub(crate) const BYTES_MAX: usize = 72;
 
 /// A clear-text password from a log entry.
 #[derive(Debug, Clone, PartialEq, Eq)]

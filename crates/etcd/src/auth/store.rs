@@ -11,11 +11,12 @@ use super::{AuthError, ClearText, ROOT};
 use crate::apply::Applier;
 use crate::mvcc::backend::AUTH_REVISION;
 use crate::mvcc::{Backend, Bucket};
-use crate::proto::authpb::{Role, User};
+use crate::proto::authpb::{Permission, PermissionType, Role, User};
 use crate::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
 use crate::proto::rpc::{
     AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserAddRequest,
 };
+use crate::release::Rule;
 
 /// In the bucket `auth`: 1 if authentication is enabled.
 const ENABLED: &[u8] = b"authEnabled";
@@ -105,11 +106,16 @@ impl<B: Backend> AuthStore<'_, B> {
             permit(
                 self.user(&author.username).is_ok_and(|user| has_role(&user, &text(&get.role))),
             )?;
-            let permissions = self.role(&get.role)?.key_permission;
+            let mut permissions = self.role(&get.role)?.key_permission;
+            if get.role == ROOT && self.0.version.has(Rule::ROOT_ROLE_HAS_ALL_KEYS) {
+                let (perm_type, range_end) =
+                    (PermissionType::Readwrite.into(), Bytes::from_static(&[0]));
+                permissions = vec![Permission { perm_type, key: Bytes::new(), range_end }];
+            }
             return Ok(Some(permissions.iter().map(|one| one.encode_to_vec().into()).collect()));
         }
         if request.auth_status.is_some() {
-            permit(false)?;
+            permit(self.0.version.has(Rule::ANYBODY_READS_AUTH_STATUS))?;
             let is_on = if self.is_on() { "true" } else { "false" };
             return Ok(Some(vec![is_on.into(), self.revision().to_string().into()]));
         }
@@ -222,6 +228,9 @@ impl<B: Backend> AuthStore<'_, B> {
 
     fn grant_permission(&mut self, grant: AuthRoleGrantPermissionRequest) -> Change {
         let new = grant.perm.ok_or(AuthError::PermissionNotGiven)?;
+        let is_checked = self.0.version.follows(Rule::CHECKS_PERMISSION_RANGE);
+        AuthError::InvalidManagement
+            .unless(!is_checked || is_valid_range(&new.key, &new.range_end))?;
         let mut role = self.role(&grant.name)?;
         let permissions = &mut role.key_permission;
         // If several permissions start at this key, only the first is compared.
@@ -269,6 +278,11 @@ impl<B: Backend> AuthStore<'_, B> {
     fn set(&mut self, bucket: Bucket, name: &[u8], value: Vec<u8>) {
         self.0.backend_mut().put(bucket, name, value.into());
     }
+}
+
+/// Whether a permission has a key and a range that is not empty.
+pub fn is_valid_range(key: &[u8], range_end: &[u8]) -> bool {
+    !key.is_empty() && (matches!(range_end, [] | [0]) || key < range_end)
 }
 
 pub(super) fn has_role(user: &User, role: &str) -> bool {

@@ -1,12 +1,14 @@
 //! Parses etcd's command line and `ETCD_…` variables, with the rules and messages of Go's `flag` package.
 
 mod initial_cluster;
+mod release;
 pub mod table;
 mod url;
 
 use ordered::Map;
 
 pub use self::initial_cluster::InitialCluster;
+use self::release::is_outdated;
 use self::table::{Flag, Type};
 pub use self::url::Url;
 
@@ -21,11 +23,19 @@ pub enum FlagError {
     Invalid(String),
 }
 
+impl From<String> for FlagError {
+    fn from(message: String) -> FlagError {
+        FlagError::Invalid(message)
+    }
+}
+
 /// The flags that were given, in either form. Every value is valid for the type of its flag.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Flags {
     values: Map<&'static str, String>,
     unknown_variables: Vec<String>,
+    /// The flags that etcd 3.7 lacks in the spelling that was given: an argument's name, or a variable.
+    outdated: Vec<(&'static str, String)>,
 }
 
 impl Flags {
@@ -74,6 +84,7 @@ impl Flags {
             FlagError::Usage(format!("invalid value {value:?} for flag -{name}: {reason}"))
         };
         self.values.insert(flag.name, normalized(flag.kind, &value).map_err(invalid)?);
+        self.outdated.extend(is_outdated(name).then(|| (flag.name, name.to_owned())));
         Ok(())
     }
 
@@ -83,8 +94,8 @@ impl Flags {
             return Ok(());
         };
         // Scripts and images use ETCD_VERSION for the release that they install.
-        let flag = table::find(&name.to_ascii_lowercase().replace('_', "-"))
-            .filter(|flag| flag.name != "version");
+        let name = name.to_ascii_lowercase().replace('_', "-");
+        let flag = table::find(&name).filter(|flag| flag.name != "version");
         let Some(flag) = flag else {
             self.unknown_variables.push(variable.to_owned());
             return Ok(());
@@ -92,6 +103,7 @@ impl Flags {
         let invalid = |reason| {
             FlagError::Invalid(format!("invalid value {value:?} for {variable}: {reason}"))
         };
+        self.outdated.extend(is_outdated(&name).then(|| (flag.name, variable.to_owned())));
         if self.values.insert(flag.name, normalized(flag.kind, value).map_err(invalid)?).is_some() {
             return Err(FlagError::Invalid(format!(
                 "conflicting environment variable {variable} is shadowed by corresponding command-line flag (either \
@@ -319,7 +331,7 @@ mod tests {
     #[test]
     fn arguments_parse_to_the_same_flags() {
         let flags = parse("-name a --pre-vote ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME=1m").unwrap();
-        assert_eq!(Flags::parse(&flags.arguments(), &[]), Ok(flags));
+        assert_eq!(Flags::parse(&flags.arguments(), &[]).unwrap().values, flags.values);
     }
 
     #[test]

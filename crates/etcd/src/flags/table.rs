@@ -1,7 +1,7 @@
-//! The flags of etcd 3.4 to 3.6, and what the stand-in does with each.
+//! The flags of etcd 3.4 to 3.7, and what the stand-in does with each.
 //!
 //! etcd 3.6 dropped the prefix `experimental-` from many flags. The table lists every flag without it, and both
-//! spellings are accepted for the flags that are marked with `*`.
+//! spellings are accepted for the flags that are marked with `*`. etcd 3.7 has only the spelling without it.
 
 /// The type of a flag's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +58,7 @@ const GROUPS: &[(Effect, &str)] = &[
          compact-hash-check-enabled*:b=false compact-hash-check-time*:d=1m cert-file key-file trusted-ca-file
          client-cert-auth:b=false client-crl-file client-cert-allowed-hostname auto-tls:b=false
          self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version
-         max-snapshots:n=5 max-wals:n=5",
+         max-snapshots:n=5 max-wals:n=5 feature-gates",
     ),
     (
         Effect::None,
@@ -90,7 +90,7 @@ const GROUPS: &[(Effect, &str)] = &[
     ),
     (
         Effect::Refused("the stand-in does not have this feature"),
-        "config-file wal-dir listen-metrics-urls:u feature-gates enable-pprof:b=false enable-v2v3*
+        "config-file wal-dir listen-metrics-urls:u enable-pprof:b=false enable-v2v3*
          enable-distributed-tracing*:b=false stop-grpc-service-on-defrag*:b=false",
     ),
 ];

@@ -41,7 +41,7 @@ impl<B: Backend> Store<B> {
         if revision > self.revision() {
             return Err(MvccError::FutureRevision);
         }
-        let revision = if revision > 0 { revision } else { self.revision() };
+        let revision = if revision == 0 { self.revision() } else { revision.max(0) };
         Ok(HashKv {
             hash: self.hash_until(revision, self.compact_revision(), false),
             revision: self.revision(),
@@ -85,7 +85,11 @@ impl<B: Backend> Store<B> {
     /// With `keeps_tombstones`, the tombstones at `revision` count as kept, so something is always kept.
     fn hash_until(&self, revision: i64, compact: i64, keeps_tombstones: bool) -> u32 {
         let rules = self.rules();
-        let mut compacted = self.index().keep(revision, rules);
+        // etcd overlooks the keys that were deleted and put again at `revision`. Up to the compact revision, that would
+        // make the hash depend on the compaction's progress.
+        let loses_replaced_keys = rules.loses_replaced_keys
+            || (rules.tombstone_survives_compaction && revision > compact);
+        let mut compacted = self.index().keep(revision, Rules { loses_replaced_keys, ..rules });
         let is_empty = compacted.is_empty() && !keeps_tombstones;
         compacted.truncate(compacted.partition_point(|revision| revision.main <= compact));
         of_history(self.backend(), revision, compact, &KeptRevisions { compacted, is_empty }, rules)

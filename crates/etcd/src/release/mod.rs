@@ -30,8 +30,17 @@ pub struct Version {
 impl Version {
     /// The release that is simulated unless another is chosen.
     pub const DEFAULT: Version = Version::new(4, 34);
+    /// The release of the stand-in and of new clusters in the web app: the newest 3.6.
+    pub const CURRENT: Version = Version::new(6, LAST_PATCHES[2]);
+
     /// The newest simulated release.
-    pub const NEWEST: Version = Version::new(6, LAST_PATCHES[2]);
+    pub const NEWEST: Version = Version::new(7, LAST_PATCHES[3]);
+
+    /// The last known patch of 3.`minor`, if that minor version is simulated.
+    pub fn last_of(minor: u16) -> Option<Self> {
+        let patch = LAST_PATCHES.get(usize::from(minor.checked_sub(FIRST_MINOR)?))?;
+        Some(Self::new(minor, *patch))
+    }
 
     /// The release 3.`minor`.`patch`.
     pub const fn new(minor: u16, patch: u16) -> Self {
@@ -41,6 +50,12 @@ impl Version {
     /// Whether the release has a rule.
     pub fn has(self, rule: Rule) -> bool {
         rule.holds_in(self.minor, self.patch)
+    }
+
+    /// Whether a simulated server has a rule that is simulated only from 3.5 on. Recorded runs of 3.4 servers exist
+    /// without these rules, and must keep their fingerprints.
+    pub fn follows(self, rule: Rule) -> bool {
+        self.minor > Version::DEFAULT.minor && self.has(rule)
     }
 
     /// The cluster version for this release, which has patch 0.
@@ -78,7 +93,9 @@ impl fmt::Display for Version {
 
 /// The text does not name a simulated release.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, phrase::Say)]
-#[say("unknown version {text:?}: 3.4.0 to 3.4.45, 3.5.0 to 3.5.33 and 3.6.0 to 3.6.14 are known")]
+#[say(
+    "unknown version {text:?}: 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 and 3.7.0 to 3.7.1 are known"
+)]
 pub struct UnknownVersion {
     /// The text.
     pub text: String,
@@ -92,8 +109,7 @@ impl FromStr for Version {
         let simulated = || {
             let (minor, patch) = text.strip_prefix("3.")?.split_once('.')?;
             let version = Version::new(minor.parse().ok()?, patch.parse().ok()?);
-            let last = LAST_PATCHES.get(usize::from(version.minor.checked_sub(FIRST_MINOR)?))?;
-            (version.patch <= *last && version <= Version::NEWEST).then_some(version)
+            (version <= Version::last_of(version.minor)?).then_some(version)
         };
         simulated().ok_or_else(|| UnknownVersion { text: text.to_owned() })
     }
@@ -113,13 +129,14 @@ mod tests {
 
     #[test]
     fn an_unknown_version_is_an_error_that_lists_the_known_versions() {
-        for text in ["3.3.27", "3.4.46", "3.5.34", "3.6.15", "3.7.0", "3.6", "4.5.0", "3.5.1.1", ""]
-        {
+        for text in [
+            "3.3.27", "3.4.46", "3.5.34", "3.6.15", "3.7.2", "3.8.0", "3.6", "4.5.0", "3.5.1.1", "",
+        ] {
             let error = text.parse::<Version>().unwrap_err().to_string();
             for (minor, last) in (FIRST_MINOR..=Version::NEWEST.minor).zip(LAST_PATCHES) {
                 assert!(error.contains(&format!("3.{minor}.0 to 3.{minor}.{last}")), "{error}");
             }
         }
-        assert_eq!("3.6.14".parse(), Ok(Version::NEWEST));
+        assert_eq!("3.7.1".parse(), Ok(Version::NEWEST));
     }
 }

@@ -119,8 +119,26 @@ rules! {
         "`member add` needs a connected quorum of the larger cluster, not all voters";
     COMBINES_ALARMS = [NO, NO, ALL, ALL]:
         "all active alarms are enforced, and permissions are checked during an alarm";
+    CHECKS_TXN_IN_ORDER = [NO, NO, ALL, ALL]:
+        "a transaction fails with the error of its first invalid operation, not of its first invalid put";
+    IGNORES_EMPTY_ALARM = [NO, ALL, ALL, ALL]:
+        "raising an alarm of type `NONE` has no effect";
+    COUNTS_NESTED_PUTS = [NO, 33, 14, 1]:
+        "puts in nested transactions count toward the quota, and fail during a NOSPACE alarm (#22139)";
+    FORCED_CLUSTER_KEEPS_APPLIED = [NO, 22, 1, ALL]:
+        "`--force-new-cluster` keeps the entries that the database has applied beyond the WAL's commit index (#20055)";
+    ROOT_ROLE_HAS_ALL_KEYS = [NO, NO, ALL, ALL]:
+        "`role get root` lists one permission for all keys";
+    RENEWS_KNOWN_LEASES_AT_ONCE = [NO, NO, NO, ALL]:
+        "a keep-alive for an existing lease does not wait until the committed entries are applied (#20589)";
+    CHECKS_LEASE_FIRST = [NO, NO, NO, ALL]:
+        "a put in a transaction reports a missing lease before a missing key";
+    KEYS_COME_FROM_INDEX = [NO, NO, NO, ALL]:
+        "a `keys_only` range has no leases, unless it is sorted by value";
+    ANYBODY_READS_AUTH_STATUS = [NO, NO, NO, ALL]:
+        "`auth status` needs no user";
 
-    // Running a server, but simulated only from 3.5 on: see `ServerConfig::follows`.
+    // Running a server, but simulated only from 3.5 on: see `Version::follows`.
     PROMOTES_KNOWN_MEMBERS = [24, 7, ALL, ALL]:
         "promoting an unknown member is rejected without a log entry";
     REMOVES_FAILED_MEMBERS = [ALL, ALL, ALL, ALL]:
@@ -139,6 +157,10 @@ rules! {
         "any user may list members and alarms";
     USERS_READ_STATUS = [NO, 32, 12, ALL]:
         "any user may run `endpoint status`";
+    CHECKS_PERMISSION_RANGE = [25, 8, ALL, ALL]:
+        "a permission with an empty key or an empty range is rejected";
+    REJECTS_LONG_PASSWORDS = [28, 10, ALL, ALL]:
+        "a new password of more than 72 bytes is rejected";
 
     // The gRPC and HTTP interfaces.
     HEALTH_EXCLUDES_ALARMS = [16, ALL, ALL, ALL]:
@@ -173,6 +195,26 @@ rules! {
         "an unknown sort order is rejected";
     LEARNER_FAILS_PRECONDITION = [NO, NO, ALL, ALL]:
         "a learner rejects requests with `FAILED_PRECONDITION` instead of `UNAVAILABLE`";
+    ACCEPTS_BEARER_TOKENS = [NO, 32, 13, ALL]:
+        "a token may have the prefix `Bearer `";
+    MAINTENANCE_ERRORS_HAVE_CODES = [NO, NO, ALL, ALL]:
+        "`defrag`, `snapshot save` and hashes report auth errors like other calls, instead of as `UNKNOWN`";
+    HAS_DOWNGRADE = [NO, ALL, ALL, ALL]:
+        "`downgrade validate` and `downgrade cancel` exist";
+    DOWNGRADE_NAMES_MINOR = [NO, NO, ALL, ALL]:
+        "they report a version without its patch, and `downgrade cancel` succeeds without a downgrade";
+    HAS_RANGE_STREAM = [NO, NO, NO, ALL]:
+        "`RangeStream` sends a range in chunks";
+    TRIMS_STATUS_ERRORS = [NO, NO, NO, ALL]:
+        "an alarm in a status has no trailing space";
+
+    // Flags.
+    HAS_FEATURE_GATES = [NO, NO, ALL, ALL]:
+        "`--feature-gates` exists";
+    DROPS_OLD_FLAGS = [NO, NO, NO, ALL]:
+        "`--discovery`, `--discovery-proxy` and all flags that start with `--experimental-` are unknown";
+    GATES_LEASES_AND_PRIORITY = [NO, NO, NO, ALL]:
+        "the feature gates `FastLeaseKeepAlive` and `PriorityRequest` exist";
 }
 
 #[cfg(test)]

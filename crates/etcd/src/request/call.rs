@@ -250,7 +250,7 @@ impl From<rpc::DeleteRangeRequest> for DeleteRange {
 
 /// Rejects an unknown sort target, as etcd 3.6 does. Releases up to 3.5 crash on it if the range has at least two keys.
 fn range(range: rpc::RangeRequest) -> Result<Range, CallError> {
-    if rpc::SortTarget::try_from(range.sort_target).is_err() {
+    if !range.key.is_empty() && rpc::SortTarget::try_from(range.sort_target).is_err() {
         return Err(RequestError::InvalidSortOption.into());
     }
     Ok(range.into())
@@ -279,6 +279,9 @@ fn operation(operation: rpc::RequestOp) -> Result<Operation, CallError> {
 
 /// If the operand is missing or does not match the target, the comparison uses zero.
 fn compare(compare: rpc::Compare) -> Compare {
+    if let Some((result, target)) = in_place_of_unknown(&compare) {
+        return Compare { key: compare.key, range_end: compare.range_end, result, target };
+    }
     let result = match compare.result() {
         rpc::CompareResult::Equal => CompareResult::Equal,
         rpc::CompareResult::Greater => CompareResult::Greater,
@@ -303,6 +306,19 @@ fn compare(compare: rpc::Compare) -> Compare {
         (rpc::CompareTarget::Lease, _) => CompareTarget::Lease(0),
     };
     Compare { key: compare.key, range_end: compare.range_end, result, target }
+}
+
+/// Returns an equivalent of a comparison whose operator or target is unknown. In etcd, an unknown operator holds, except
+/// on the value of a missing key. An unknown target is equal to anything.
+fn in_place_of_unknown(compare: &rpc::Compare) -> Option<(CompareResult, CompareTarget)> {
+    let result = rpc::CompareResult::try_from(compare.result);
+    let above = match (result, rpc::CompareTarget::try_from(compare.target)) {
+        (Ok(_), Ok(_)) => return None,
+        (Err(_), Ok(rpc::CompareTarget::Value)) => 0,
+        (Err(_) | Ok(rpc::CompareResult::Equal), _) => -1,
+        (Ok(_), Err(_)) => i64::MAX,
+    };
+    Some((CompareResult::Greater, CompareTarget::Version(above)))
 }
 
 fn alarm(request: rpc::AlarmRequest) -> AlarmChange {
@@ -360,7 +376,8 @@ mod tests {
         assert_eq!(unknown, Err(CallError::UnknownMethod("KV/Nothing".to_owned())));
         let torn = Call::new("KV/Put", Bytes::from_static(&[0x0a, 5, b'a']), false);
         assert!(matches!(torn, Err(CallError::Malformed(_))), "{torn:?}");
-        let sorted = rpc::RangeRequest { sort_target: 9, ..rpc::RangeRequest::default() };
+        let sorted =
+            rpc::RangeRequest { key: "k".into(), sort_target: 9, ..rpc::RangeRequest::default() };
         assert_eq!(call("KV/Range", &sorted), Err(RequestError::InvalidSortOption.into()));
         let success = vec![rpc::RequestOp { request: None }];
         let empty = rpc::TxnRequest { success, ..rpc::TxnRequest::default() };

@@ -95,6 +95,6 @@ fn auth_code(error: AuthError) -> Code {
         | E::PermissionNotGranted => Code::FailedPrecondition,
         E::Denied => Code::PermissionDenied,
         E::InvalidToken => Code::Unauthenticated,
-        E::NoPassword => Code::Unknown,
+        E::NoPassword | E::PasswordTooLong => Code::Unknown,
     }
 }

@@ -32,7 +32,7 @@ impl CompactHashes {
 
     /// The hash of the compaction at this revision, if it is still kept.
     pub(super) fn at(&self, revision: i64) -> Option<HashKv> {
-        self.hashes.iter().find(|kept| kept.revision == revision && revision > 0).copied()
+        self.hashes.iter().find(|kept| kept.revision == revision).copied()
     }
 }
 

@@ -215,15 +215,13 @@ impl ServerConfig {
         self.version.has(Rule::CONFIRMS_LESSOR)
     }
 
-    /// Whether the server has a rule that is simulated only from 3.5 on. Recorded runs of 3.4 servers exist without
-    /// these rules, and must keep their fingerprints.
-    pub(super) fn follows(&self, rule: Rule) -> bool {
-        self.version.minor > Version::DEFAULT.minor && self.version.has(rule)
-    }
-
     /// How much of a transaction the server checks against the user's permissions.
     pub(super) fn permission_checks(&self) -> Checks {
-        if self.follows(Rule::CHECKS_NESTED_TXN) { Checks::of(self.version) } else { Checks::Outer }
+        if self.version.follows(Rule::CHECKS_NESTED_TXN) {
+            Checks::of(self.version)
+        } else {
+            Checks::Outer
+        }
     }
 
     /// The watch bugs in the configured release.
@@ -231,7 +229,7 @@ impl ServerConfig {
         let overtakes = !self.version.has(Rule::ORDERS_WATCH_RESPONSES);
         WatchFaults {
             reports_progress_early: !self.version.has(Rule::HOLDS_EARLY_PROGRESS),
-            awaits_start: self.follows(Rule::HOLDS_EARLY_PROGRESS),
+            awaits_start: self.version.follows(Rule::HOLDS_EARLY_PROGRESS),
             overtakes,
             resume: if overtakes {
                 Resume::AtBeginning

@@ -15,6 +15,7 @@ use crate::bugs::Bug;
 use crate::lease::NANOS_PER_SECOND;
 use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::{LeaseCheckpoint, LeaseCheckpointRequest, LeaseRevokeRequest};
+use crate::release::Rule;
 use crate::request::{
     LeaseKeepAliveReply, LeaseTimeToLive, LeaseTimeToLiveReply, Reply, RequestError, RequestId,
 };
@@ -62,11 +63,14 @@ impl Running {
         let is_stalled = now_ns >= self.ticked_ns + STALLED_TICKS * self.config.tick_ns;
         let must_confirm = self.config.always_confirms_leases
             || is_stalled && matches!(ask, ReadKind::KeepAlive { .. });
+        let is_known =
+            matches!(ask, ReadKind::KeepAlive { lease, .. } if self.applier.lessor().exists(lease));
+        let is_fast = is_known && self.config.version.has(Rule::RENEWS_KNOWN_LEASES_AT_ONCE);
         let read = Read { client: id, ask, since_ns: now_ns };
         if must_confirm && self.config.confirms_lessor() {
             self.reads.push(read);
         } else {
-            self.reads.push_known(read, self.reported.commit);
+            self.reads.push_known(read, if is_fast { 0 } else { self.reported.commit });
         }
         Ok(None)
     }

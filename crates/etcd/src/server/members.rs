@@ -132,7 +132,7 @@ impl Running {
             return Err(RequestError::MemberNotEnoughStarted);
         }
         // A member that is down is not part of the active quorum.
-        let is_down = self.config.follows(Rule::REMOVES_FAILED_MEMBERS)
+        let is_down = self.config.version.follows(Rule::REMOVES_FAILED_MEMBERS)
             && self.connections.has_just_failed(id, now_ns)
             || !self.is_connected(id, now_ns + 1, now_ns);
         if id != self.member_id && is_down {
@@ -151,7 +151,7 @@ impl Running {
             return Err(RequestError::NotLeader);
         }
         let matched = |id| self.node.progress(id).map(|progress| progress.match_index);
-        if matched(id).is_none() && self.config.follows(Rule::PROMOTES_KNOWN_MEMBERS) {
+        if matched(id).is_none() && self.config.version.follows(Rule::PROMOTES_KNOWN_MEMBERS) {
             return Err(RequestError::MemberNotFound);
         }
         let own = matched(self.member_id).unwrap_or(0);

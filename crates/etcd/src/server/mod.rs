@@ -101,7 +101,7 @@ use crate::request::{
     Reply, Request, RequestError, RequestId, WatchRequest, WatchResponse, WatchStreamId,
 };
 
-pub(crate) use proposing::REQUEST_BYTES_MAX;
+pub use proposing::REQUEST_BYTES_MAX;
 
 /// An input to a server.
 #[derive(Debug, Clone)]

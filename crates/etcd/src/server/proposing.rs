@@ -15,7 +15,7 @@ use crate::release::Rule;
 use crate::request::{AlarmAction, AlarmChange, AlarmKind, RequestError, RequestId};
 
 /// The largest request, encoded: `--max-request-bytes`.
-pub(crate) const REQUEST_BYTES_MAX: usize = 3 * 1024 * 1024 / 2;
+pub const REQUEST_BYTES_MAX: usize = 3 * 1024 * 1024 / 2;
 /// The maximum number of committed but unapplied entries. Beyond it, new requests are rejected.
 const UNAPPLIED_MAX: u64 = 5000;
 /// How often a leader asks the members for their versions.

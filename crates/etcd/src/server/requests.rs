@@ -40,7 +40,7 @@ impl Running {
     }
 
     fn serve(&mut self, now_ns: u64, id: RequestId, request: Request, effects: &mut Effects) {
-        let snapshots = self.config.follows(Rule::LEARNERS_SERVE_SNAPSHOTS);
+        let snapshots = self.config.version.follows(Rule::LEARNERS_SERVE_SNAPSHOTS);
         let served = if self.is_learner() && !request.is_for_learners(snapshots) {
             Err(RequestError::NotSupportedForLearner)
         } else if self.config.has_auth {
@@ -182,7 +182,7 @@ impl Running {
             None
         };
         if matches!(&request, WatchRequest::Create(create) if create.start_revision < 0)
-            && self.config.follows(Rule::REJECTS_NEGATIVE_WATCH)
+            && self.config.version.follows(Rule::REJECTS_NEGATIVE_WATCH)
         {
             request = WatchRequest::Refused(RequestError::Compacted.to_string());
         }
@@ -436,7 +436,7 @@ impl Running {
     /// The hash of the history up to a revision, 0 for all of it.
     pub(super) fn hash_at(&self, revision: i64) -> Result<HashKv, MvccError> {
         let store = self.applier.store();
-        if let Some(kept) = self.compact_hashes.at(revision) {
+        if let Some(kept) = self.compact_hashes.at(revision).filter(|_| revision > 0) {
             Ok(HashKv { revision: store.revision(), ..kept })
         } else if self.config.version.has(Rule::HASHES_COMPACT_REVISION) {
             store.hash_kv_from_compact(revision)
@@ -446,8 +446,9 @@ impl Running {
     }
 
     fn hash_kv(&self, revision: i64) -> Answer {
-        let hash_kv = self.hash_at(revision)?;
-        let header = self.header(hash_kv.revision);
-        Ok(Reply::HashKv(HashKvReply { header, hash_kv }))
+        // After a compaction at revision 0, etcd takes a request for the current hash for that compaction's.
+        let of_nothing = self.compact_hashes.at(0).filter(|_| revision == 0);
+        let hash_kv = of_nothing.map_or_else(|| self.hash_at(revision), Ok)?;
+        Ok(Reply::HashKv(HashKvReply { header: self.header_now(), hash_kv }))
     }
 }

@@ -307,3 +307,25 @@ pub(crate) struct AuthResponse {
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub(crate) items: Vec<Bytes>,
 }
+
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(crate) struct RangeStreamResponse {
+    #[prost(message, optional, tag = "1")]
+    pub(crate) range_response: Option<RangeResponse>,
+}
+
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(crate) struct DowngradeRequest {
+    #[prost(int32, tag = "1")]
+    pub(crate) action: i32,
+    #[prost(string, tag = "2")]
+    pub(crate) version: String,
+}
+
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(crate) struct DowngradeResponse {
+    #[prost(message, optional, tag = "1")]
+    pub(crate) header: Option<ResponseHeader>,
+    #[prost(string, tag = "2")]
+    pub(crate) version: String,
+}

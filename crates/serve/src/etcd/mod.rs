@@ -5,6 +5,7 @@
 //! requests, as real etcd does.
 
 mod credentials;
+mod downgrade;
 mod election;
 pub(crate) mod gateway;
 pub(crate) mod grpc;
@@ -15,6 +16,7 @@ mod lock;
 mod messages;
 pub(crate) mod metrics;
 mod queue;
+mod range_stream;
 mod releases;
 mod response;
 pub(crate) mod router;
@@ -79,6 +81,11 @@ pub(crate) async fn dispatch(
         "etcdserverpb.Maintenance/Snapshot" => {
             stream::spawn(client, context, async move |client, sender| {
                 snapshot(&client, messages.first().await?, context, &sender).await
+            })
+        }
+        "etcdserverpb.KV/RangeStream" if has(client, Rule::HAS_RANGE_STREAM) => {
+            stream::spawn(client, context, async move |client, sender| {
+                range_stream::serve(&client, messages.first().await?, context, &sender).await
             })
         }
         "v3electionpb.Election/Observe" => {
@@ -156,6 +163,7 @@ enum Unary<'a> {
     Own(&'a str),
     Lock(lock::Method),
     Election(election::Method),
+    Downgrade,
     Health,
 }
 
@@ -165,6 +173,9 @@ impl Unary<'_> {
         let malformed = || unimplemented(format!("malformed method name: \"/{path}\""));
         let (service, method) = path.rsplit_once('/').ok_or_else(malformed)?;
         let found = match (service.strip_prefix("etcdserverpb."), service) {
+            (Some("Maintenance"), _) if method == "Downgrade" => {
+                version.has(Rule::HAS_DOWNGRADE).then_some(Unary::Downgrade)
+            }
             (Some("KV" | "Watch" | "Lease" | "Cluster" | "Maintenance" | "Auth"), _) => {
                 let own = path.strip_prefix("etcdserverpb.");
                 let own = own.filter(|own| Call::methods().any(|known| known == *own));
@@ -207,6 +218,7 @@ async fn unary(
         _ if context.lacks_leader(client) => Err(Status::from(RequestError::NoLeader)),
         Unary::Lock(method) => context.in_time(method.answer(client, message)).await,
         Unary::Election(method) => context.in_time(method.answer(client, message)).await,
+        Unary::Downgrade => context.in_time(downgrade::answer(client, message)).await,
         Unary::Health => health::check(message),
     }
 }
@@ -238,9 +250,11 @@ fn invalid_message(error: CallError, undecodable: &str) -> Status {
 
 /// Sends a request to the client's server and waits for the reply.
 async fn ask(client: &Client, timeout_ns: Option<u64>, call: Call) -> Result<Reply, Status> {
-    request(client, timeout_ns, call)
-        .await?
-        .map_err(|error| status::in_release(error, settings(client).version))
+    let (method, version) = (call.method(), settings(client).version);
+    request(client, timeout_ns, call).await?.map_err(|error| {
+        status::of_maintenance(&error, method, version)
+            .unwrap_or_else(|| status::in_release(error, version))
+    })
 }
 
 /// Like `ask`, but keeps the server's error typed.

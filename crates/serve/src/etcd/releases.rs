@@ -1,4 +1,4 @@
-//! The methods, request fields and response fields that etcd 3.5 and 3.6 added to the gRPC API.
+//! The methods, request fields and response fields that etcd 3.5 to 3.7 added to the gRPC API.
 //!
 //! Source: etcd release-3.6, `server/etcdserver/api/v3rpc/{key,maintenance,member}.go`.
 
@@ -10,7 +10,7 @@
 use bytes::Bytes;
 use etcd::proto::{calls, rpc};
 use etcd::release::{Rule, Version};
-use etcd::request::{Call, Reply, RequestError};
+use etcd::request::{Call, Reply, RequestError, StatusReply};
 use prost::Message as _;
 use rpc::request_op::Request as Operation;
 
@@ -55,16 +55,30 @@ pub(super) async fn prepare(client: &Client, context: Context, call: &Call) -> R
     if is_valid { Ok(()) } else { Err(RequestError::InvalidSortOption.into()) }
 }
 
-fn has_known_order(range: &rpc::RangeRequest) -> bool {
-    rpc::SortOrder::try_from(range.sort_order).is_ok()
+/// An empty key is reported first.
+pub(super) fn has_known_order(range: &rpc::RangeRequest) -> bool {
+    range.key.is_empty() || rpc::SortOrder::try_from(range.sort_order).is_ok()
 }
 
 fn has_known_orders(txn: &rpc::TxnRequest) -> bool {
-    txn.success.iter().chain(&txn.failure).all(|operation| match &operation.request {
+    let operations = txn.success.iter().chain(&txn.failure).map(|operation| &operation.request);
+    let has_key = |operation: &&Option<Operation>| match operation {
+        Some(Operation::RequestRange(range)) => !range.key.is_empty(),
+        Some(Operation::RequestPut(put)) => !put.key.is_empty(),
+        Some(Operation::RequestDeleteRange(delete)) => !delete.key.is_empty(),
+        _ => true,
+    };
+    operations.take_while(has_key).all(|operation| match operation {
         Some(Operation::RequestRange(range)) => has_known_order(range),
         Some(Operation::RequestTxn(inner)) => has_known_orders(inner),
         _ => true,
     })
+}
+
+fn status_errors(client: &Client, status: &StatusReply) -> Vec<String> {
+    let is_trimmed = has(client, Rule::TRIMS_STATUS_ERRORS);
+    let errors = status.errors().into_iter();
+    errors.map(|error| if is_trimmed { error.trim_end().to_owned() } else { error }).collect()
 }
 
 /// Encodes the response to a call, with the fields that the release has.
@@ -85,12 +99,13 @@ pub(super) fn response(client: &Client, call: &Call, reply: Reply) -> Result<Byt
             storage_version: storage_version(client).unwrap_or_default(),
             db_size_quota: settings(client).quota_bytes.cast_signed(),
             downgrade_info: Some(DowngradeInfo {}),
+            errors: status_errors(client, &reply),
             ..response::status(reply)
         }),
         Reply::HashKv(reply) if reports_storage => {
             let asked = calls::HashKvRequest::decode(call.message().clone()).unwrap_or_default();
             let hash_revision =
-                if asked.revision > 0 { asked.revision } else { reply.hash_kv.revision };
+                if asked.revision == 0 { reply.hash_kv.revision } else { asked.revision };
             encoded(&HashKvResponse { hash_revision, ..response::hash_kv(reply) })
         }
         reply => response::message(reply, &client.port.addresses),

@@ -87,7 +87,7 @@ fn header_only(header: request::ResponseHeader) -> Vec<u8> {
     HeaderResponse { header: Some(header.into()) }.encode_to_vec()
 }
 
-fn range(reply: RangeReply) -> RangeResponse {
+pub(super) fn range(reply: RangeReply) -> RangeResponse {
     let RangeReply { header, kvs, more, count } = reply;
     let kvs = kvs.into_iter().map(Into::into).collect();
     RangeResponse { header: Some(header.into()), kvs, more, count }

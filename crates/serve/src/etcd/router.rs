@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use etcd::release::Rule;
 use hyper::body::Incoming;
 use hyper::header::{ALLOW, CONTENT_TYPE, HeaderValue};
 use hyper::service::service_fn;
@@ -63,7 +64,11 @@ fn signed(client: &Arc<Client>, request: &Request<Incoming>) -> Arc<Client> {
     let names = ["token", "authorization", "grpc-metadata-token"];
     match names.into_iter().find_map(|name| request.headers().get(name)) {
         // Valid tokens need no escaping. An invalid token must still fit on one line of the recording.
-        Some(token) => Arc::new(client.signed(token.as_bytes().escape_ascii().to_string())),
+        Some(token) => {
+            let bare = token.as_bytes().strip_prefix(b"Bearer ");
+            let bare = bare.filter(|_| super::has(client, Rule::ACCEPTS_BEARER_TOKENS));
+            Arc::new(client.signed(bare.unwrap_or(token.as_bytes()).escape_ascii().to_string()))
+        }
         None => Arc::clone(client),
     }
 }

@@ -30,6 +30,21 @@ impl From<RunEnded> for Status {
     }
 }
 
+/// Returns the status of an auth error for the maintenance calls that older releases answer with Go's own error.
+pub(super) fn of_maintenance(
+    error: &ClientError,
+    method: &str,
+    version: Version,
+) -> Option<Status> {
+    let ClientError::Etcd(RequestError::Auth(error)) = error else { return None };
+    let call = method.strip_prefix("Maintenance/")?;
+    let is_raw = matches!(call, "Defragment" | "Snapshot" | "Hash" | "HashKV")
+        && !version.has(Rule::MAINTENANCE_ERRORS_HAVE_CODES);
+    let text =
+        error.to_string().replace("etcdserver:", "auth:").replace("name not found", "not found");
+    is_raw.then(|| Status::new(Code::Unknown, text))
+}
+
 /// Returns the status that a release sends for a server's error.
 pub(super) fn in_release(error: ClientError, version: Version) -> Status {
     let is_learner = error == ClientError::Etcd(RequestError::NotSupportedForLearner);

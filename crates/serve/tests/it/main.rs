@@ -14,6 +14,7 @@ mod leaderless;
 mod members;
 mod ports;
 mod real;
+mod recorded;
 mod releases;
 mod streams;
 mod zookeeper;

@@ -135,7 +135,7 @@ impl<'h> Run<'_, 'h> {
 }
 
 fn version(run: &mut Run<'_, '_>) -> Ran {
-    let version = crate::server::version(run.host.world());
+    let version = crate::server::version(run.host.world()).to_string();
     let minor = version.rsplit_once('.').map_or("", |(minor, _)| minor);
     run.output.line(&format!("{} version: {version}\nAPI version: {minor}", run.call.name));
     run.operands::<0>("version takes no arguments").map(drop)

@@ -110,7 +110,7 @@ fn fetch(
         }
     };
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
-    let version = crate::server::version(host.world());
+    let version = crate::server::version(host.world()).to_string();
     let minor = version.rsplit_once('.').map_or("", |(minor, _)| minor);
     let response = match path {
         "/health" => Some(health::summary(host, node, query)),

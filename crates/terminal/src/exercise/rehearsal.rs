@@ -11,11 +11,11 @@ const OF_SNAPSHOT: &str = include_str!("../../../../www/scenarios/exercise/own-s
 const OF_DIRECTORY: &str = include_str!("../../../../www/scenarios/exercise/own-directory.scn");
 
 impl Attempt {
-    /// Starts a session with copies of the user's files: each path with its length and its data. With
-    /// `is_newer`, the servers run the newest simulated release instead of 3.5.
+    /// Starts a session with copies of the user's files: each path with its length and its data. The servers run
+    /// 3.5, unless the files have a later `minor_version`.
     pub fn rehearsal(
         files: Vec<(String, u64, Vec<u8>)>,
-        is_newer: bool,
+        minor_version: Option<u16>,
     ) -> Result<Attempt, Phrase> {
         let text = match files.first() {
             None => TERMINAL,
@@ -23,8 +23,9 @@ impl Attempt {
             Some(_) => OF_SNAPSHOT,
         };
         let mut scenario = Scenario::parse(text).expect("a test has parsed it");
-        if is_newer {
-            scenario.cluster = scenario.cluster.with(&format!("version={}", Version::NEWEST))?;
+        if let Some(minor) = minor_version.filter(|minor| *minor > 5) {
+            let version = Version::last_of(minor).unwrap_or(Version::NEWEST);
+            scenario.cluster = scenario.cluster.with(&format!("version={version}"))?;
         }
         let mut attempt = Attempt::new(&scenario)?;
         for (path, len, data) in files {

@@ -97,7 +97,7 @@ impl Shell {
         self: &Rc<Self>,
         backup: web_protocol::reader::Backup,
     ) -> Result<Answer, Refusal> {
-        let attempt = terminal::exercise::Attempt::rehearsal(backup.files, backup.is_newer)
+        let attempt = terminal::exercise::Attempt::rehearsal(backup.files, backup.minor_version)
             .map_err(|message| Refusal::NotPossible { message })?;
         self.park().await;
         self.stage(

@@ -135,10 +135,10 @@ fn a_directory_keeps_its_release_until_a_variable_names_another() {
 
 #[test]
 fn a_directory_of_a_newer_release_is_refused() {
-    let folder = with_data("release-3.7", "");
-    replace_in_database(&folder, "3.6.0", "3.7.0");
-    assert_refused(&folder, "", "is from etcd 3.7");
-    assert_refused(&folder, "QUORARIUM_ETCD_VERSION=3.6.14", "is from etcd 3.7");
+    let folder = with_data("release-3.8", "");
+    replace_in_database(&folder, "3.6.0", "3.8.0");
+    assert_refused(&folder, "", "is from etcd 3.8");
+    assert_refused(&folder, "QUORARIUM_ETCD_VERSION=3.6.14", "is from etcd 3.8");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use super::{BCRYPT_COST, TokenRequest, header};
-use crate::auth::{AuthError, AuthStore, ClearText, Tokens};
+use crate::auth::{AuthError, AuthStore, ClearText, PASSWORD_BYTES_MAX, Tokens};
 use crate::mvcc::DiskBackend;
 use crate::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
 use crate::release::Rule;
@@ -114,22 +114,28 @@ fn permit(
     request: &Request,
 ) -> Result<(), RequestError> {
     let (config, store) = (&server.config, AuthStore(&mut server.applier));
-    let guards_all = config.follows(Rule::GUARDS_ALL_CALLS);
+    let guards_all = config.version.follows(Rule::GUARDS_ALL_CALLS);
     let is_list = match request {
         Request::Alarm(change) => change.action == AlarmAction::Get,
         request => matches!(request, Request::MemberList),
     };
     match request {
-        _ if is_list && config.follows(Rule::USERS_LIST_MEMBERS) => store.check_user(&author?)?,
-        Request::Status if config.follows(Rule::USERS_READ_STATUS) => store.check_user(&author?)?,
-        Request::Status | Request::MoveLeader { .. } if config.follows(Rule::GUARDS_STATUS) => {
+        _ if is_list && config.version.follows(Rule::USERS_LIST_MEMBERS) => {
+            store.check_user(&author?)?
+        }
+        Request::Status if config.version.follows(Rule::USERS_READ_STATUS) => {
+            store.check_user(&author?)?
+        }
+        Request::Status | Request::MoveLeader { .. }
+            if config.version.follows(Rule::GUARDS_STATUS) =>
+        {
             store.check_admin(&author?)?;
         }
         Request::Compact(_) | Request::Alarm(_) | Request::MemberList if guards_all => {
             store.check_admin(&author?)?;
         }
         Request::LeaseTimeToLive(asked)
-            if asked.keys && config.follows(Rule::GUARDS_LEASE_KEYS) =>
+            if asked.keys && config.version.follows(Rule::GUARDS_LEASE_KEYS) =>
         {
             permit_leases(&store, &author?, &[asked.id], false)?;
         }
@@ -157,11 +163,14 @@ fn permit(
                 config.permission_checks(),
             )?;
         }
+        Request::MemberAdd(_) => {
+            request.check()?;
+            store.check_admin(&author?)?;
+        }
         Request::Defragment
         | Request::Snapshot
         | Request::Hash
         | Request::HashKv { .. }
-        | Request::MemberAdd(_)
         | Request::MemberRemove { .. }
         | Request::MemberUpdate(_)
         | Request::MemberPromote { .. } => store.check_admin(&author?)?,
@@ -191,7 +200,14 @@ fn permit_leases(
 }
 
 /// Replaces a password with its hash. etcd 3.4 logs the password itself, and has no field for a hash.
-fn hash_password(server: &mut Running, user: &[u8], password: &mut Bytes, hashed: &mut Bytes) {
+fn hash_password(
+    server: &mut Running,
+    user: &[u8],
+    password: &mut Bytes,
+    hashed: &mut Bytes,
+) -> Result<(), AuthError> {
+    let is_limited = server.config.version.follows(Rule::REJECTS_LONG_PASSWORDS);
+    AuthError::PasswordTooLong.unless(!is_limited || password.len() <= PASSWORD_BYTES_MAX)?;
     if !server.config.version.has(Rule::HASHES_PASSWORDS_FIRST) {
         hashed.clear();
     } else if !password.is_empty() {
@@ -199,6 +215,7 @@ fn hash_password(server: &mut Running, user: &[u8], password: &mut Bytes, hashed
             ClearText { password: std::mem::take(password), request: server.proposals.next_id() };
         *hashed = STANDARD.encode(clear.hashed_at(BCRYPT_COST, user)).into();
     }
+    Ok(())
 }
 
 /// Converts an Auth request to its log form.
@@ -214,10 +231,10 @@ fn proposal(
         if add.options.is_some_and(|options| options.no_password) {
             add.hashed_password.clear();
         } else {
-            hash_password(server, &add.name, &mut add.password, &mut add.hashed_password);
+            hash_password(server, &add.name, &mut add.password, &mut add.hashed_password)?;
         }
     } else if let Some(change) = &mut request.auth_user_change_password {
-        hash_password(server, &change.name, &mut change.password, &mut change.hashed_password);
+        hash_password(server, &change.name, &mut change.password, &mut change.hashed_password)?;
     } else if request.auth_status.is_some() && !server.config.version.has(Rule::HAS_AUTH_STATUS) {
         return Err(RequestError::NoAuthStatus);
     }

@@ -11,7 +11,6 @@ use crate::bugs::Bug;
 use crate::membership::join_context;
 use crate::mvcc::{DiskBackend, Store};
 use crate::proto::etcdserverpb::Metadata;
-use crate::release::Rule;
 use crate::server::election::ElectionTimeouts;
 use crate::server::running::{Node, Running};
 use crate::server::{BootStep, Effects, Fatal, ServerConfig, ServerEvent};
@@ -121,7 +120,7 @@ const MAX_INFLIGHT_MESSAGES: usize = 4096 / 8;
 
 /// Applies the server's configuration to the state machine.
 fn configure(applier: &mut Applier<DiskBackend>, config: &ServerConfig) {
-    applier.rewrites_rows = !config.version.has(Rule::SAVES_RAFT_STATE);
+    applier.version = config.version;
     applier.set_lease_rules(config.lease_rules());
     applier.set_quota(config.quota_backend_bytes);
     applier.watches_mut().set_progress_interval(config.watch_progress_ns);

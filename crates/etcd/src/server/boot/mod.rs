@@ -226,7 +226,13 @@ fn open(
         Ok(opened) => opened,
         Err(error) => return Ok(Err(error)),
     };
+    let store = restore(config, backend.clone())?;
     if config.forces_new_cluster {
+        if config.version.has(Rule::FORCED_CLUSTER_KEEPS_APPLIED) {
+            let last = replay.entries.last().map_or(0, |entry| entry.index);
+            replay.hard_state.commit =
+                replay.hard_state.commit.max(store.consistent_index().min(last));
+        }
         let own = ids(&replay)?.node_id;
         let ConfState { voters, learners, .. } = &snapshot.metadata.conf_state;
         let learners =
@@ -240,7 +246,6 @@ fn open(
         )
         .map_err(|error| save_failed(&error))?;
     }
-    let store = restore(config, backend.clone())?;
     check_consistent_index(config, &store, snapshot.metadata.index)?;
     Ok(Ok(Recovered { snapshot, cluster, store, wal, replay }))
 }

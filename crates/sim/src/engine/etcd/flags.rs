@@ -46,7 +46,9 @@ pub fn is_applied(name: &str) -> bool {
 /// with `true`: the cluster behaves the same without them.
 pub fn unsimulated(flags: &Flags) -> Vec<(&'static str, bool)> {
     let is_harmless = |flag: &table::Flag| {
-        !matches!(flag.effect, Effect::Refused(_)) || flag.name == "listen-metrics-urls"
+        // `Flags::for_release` replaces the gates with their switches.
+        let is_refused = matches!(flag.effect, Effect::Refused(_)) || flag.name == "feature-gates";
+        !is_refused || flag.name == "listen-metrics-urls"
     };
     let changed = table::flags().filter(|flag| flags.is_changed(*flag) && !is_applied(flag.name));
     changed.map(|flag| (flag.name, is_harmless(&flag))).collect()
