@@ -18,6 +18,7 @@ mod manual;
 mod names;
 mod peers;
 mod process;
+mod proto;
 mod serve;
 mod site;
 mod tally;
@@ -45,6 +46,7 @@ usage: cargo xtask COMMAND
                         build the site into dist/, and its archive and the CLI into target/dist/;
                         `site` skips the CLI, and --url enables link previews
   words [TAG]           update the translation files; a new TAG such as de-DE adds a language
+  proto                 generate the code for etcd's messages from crates/etcd/proto
   conformance DIR       run upstream's data-driven raft cases from DIR
   bench AREA [--json] [--wasm] [--wasm-page] [--filter WORD] [--repetitions N]
                         run the benchmarks for raft, etcd, sim, zookeeper or page
@@ -79,6 +81,7 @@ fn run() -> Result<ExitCode, Failure> {
         "finish-site" => site::finish(),
         "words" => words::run(&rest),
         "kubernetes-schema" => kubernetes::run(&rest),
+        "proto" => proto::run(),
         "conformance" => conformance(&rest),
         "bench" => bench::run(&rest),
         "compare" => compare::run(&rest).map(|()| ExitCode::SUCCESS),

@@ -11,7 +11,7 @@ use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
 use crate::tools::{self, Browser, Tool};
-use crate::{Failure, bench, download_size, process};
+use crate::{Failure, bench, download_size, process, proto};
 
 /// Where the site under test is built. `dist/` belongs to the user.
 pub(crate) const SITE_UNDER_TEST: &str = "target/page-under-test";
@@ -185,11 +185,17 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
     let mut clippy = Command::new("cargo");
     clippy.args(["clippy", "--no-deps", "--bench=instructions"]).args(bench::only("instructions"));
     clippy.args(["--", "-Dwarnings"]);
+    // The generator is outside the workspace, so nothing else in a tier builds it.
+    let mut generator = Command::new("cargo");
+    generator.arg("clippy").args(proto::GENERATOR).args(["--", "-Dwarnings"]);
     let mut instructions = Command::new("cargo");
     instructions.args(["xtask", "bench", "--check-instructions"]);
-    for (name, mut command) in
-        [("rustdoc", rustdoc), ("clippy, benchmark", clippy), ("instruction counts", instructions)]
-    {
+    for (name, mut command) in [
+        ("rustdoc", rustdoc),
+        ("clippy, benchmark", clippy),
+        ("clippy, generator", generator),
+        ("instruction counts", instructions),
+    ] {
         if report.step(name, &mut command)? {
             report.tally.step_passed();
         }

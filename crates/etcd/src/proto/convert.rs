@@ -48,6 +48,13 @@ impl TryFrom<raftpb::Entry> for raft::Entry {
     }
 }
 
+impl raftpb::HardState {
+    /// Whether all fields are zero. etcd never writes an empty hard state.
+    pub fn is_empty(&self) -> bool {
+        *self == raftpb::HardState::default()
+    }
+}
+
 impl From<raft::HardState> for raftpb::HardState {
     fn from(state: raft::HardState) -> raftpb::HardState {
         raftpb::HardState { term: state.term, vote: state.vote, commit: state.commit }

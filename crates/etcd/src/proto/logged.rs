@@ -7,6 +7,7 @@ use prost::{DecodeError, Message};
 
 use super::etcdserverpb::{InternalRaftRequest, Request};
 use super::go;
+use super::text::{Compact, Field, fields_of};
 
 /// The data of a normal entry. It displays as `etcd-dump-logs` prints it.
 #[derive(Debug, Clone, PartialEq)]
@@ -40,6 +41,25 @@ impl fmt::Display for LoggedRequest {
             LoggedRequest::V3(request) => f.write_str(&request.to_text()),
             LoggedRequest::V2(request) => write_v2(request, f),
         }
+    }
+}
+
+impl InternalRaftRequest {
+    /// The request field by field.
+    pub fn fields(&self) -> Vec<Field> {
+        fields_of(self)
+    }
+
+    /// The request as etcd's own tools print it.
+    pub fn to_text(&self) -> String {
+        Compact(&self.fields()).to_string()
+    }
+}
+
+impl Request {
+    /// The request field by field.
+    pub fn fields(&self) -> Vec<Field> {
+        fields_of(self)
     }
 }
 

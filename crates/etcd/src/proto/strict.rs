@@ -5,6 +5,8 @@
 //!
 //! Source: the code that gogo/protobuf 1.3 generates (`Unmarshal`, `skip`).
 
+pub use super::generated::shapes::*;
+
 /// A field's expected encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wire {
@@ -44,68 +46,6 @@ impl Refused {
 
 use Wire::{Bytes, Message, Varint};
 
-/// `walpb.Record`.
-pub const RECORD: Shape = Shape {
-    name: "Record",
-    fields: &[(1, Varint, "Type"), (2, Varint, "Crc"), (3, Bytes, "Data")],
-};
-/// `raftpb.Entry`.
-pub const ENTRY: Shape = Shape {
-    name: "Entry",
-    fields: &[(1, Varint, "Type"), (2, Varint, "Term"), (3, Varint, "Index"), (4, Bytes, "Data")],
-};
-/// `raftpb.HardState`.
-pub const HARD_STATE: Shape = Shape {
-    name: "HardState",
-    fields: &[(1, Varint, "Term"), (2, Varint, "Vote"), (3, Varint, "Commit")],
-};
-/// `etcdserverpb.Metadata`.
-pub const METADATA: Shape =
-    Shape { name: "Metadata", fields: &[(1, Varint, "NodeID"), (2, Varint, "ClusterID")] };
-/// `walpb.Snapshot`. The `ConfState` field that 3.5 added is skipped as unknown bytes.
-pub const SNAPSHOT_MARK: Shape =
-    Shape { name: "Snapshot", fields: &[(1, Varint, "Index"), (2, Varint, "Term")] };
-/// `mvccpb.KeyValue`.
-pub const KEY_VALUE: Shape = Shape {
-    name: "KeyValue",
-    fields: &[
-        (1, Bytes, "Key"),
-        (2, Varint, "CreateRevision"),
-        (3, Varint, "ModRevision"),
-        (4, Varint, "Version"),
-        (5, Bytes, "Value"),
-        (6, Varint, "Lease"),
-    ],
-};
-/// `leasepb.Lease`.
-pub const LEASE: Shape = Shape {
-    name: "Lease",
-    fields: &[(1, Varint, "ID"), (2, Varint, "TTL"), (3, Varint, "RemainingTTL")],
-};
-/// `etcdserverpb.AlarmMember`.
-pub const ALARM_MEMBER: Shape =
-    Shape { name: "AlarmMember", fields: &[(1, Varint, "MemberID"), (2, Varint, "Alarm")] };
-/// `authpb.User`.
-pub const USER: Shape = Shape {
-    name: "User",
-    fields: &[
-        (1, Bytes, "Name"),
-        (2, Bytes, "Password"),
-        (3, Bytes, "Roles"),
-        (4, Message(&USER_ADD_OPTIONS), "Options"),
-    ],
-};
-const USER_ADD_OPTIONS: Shape =
-    Shape { name: "UserAddOptions", fields: &[(1, Varint, "NoPassword")] };
-/// `authpb.Role`.
-pub const ROLE: Shape = Shape {
-    name: "Role",
-    fields: &[(1, Bytes, "Name"), (2, Message(&PERMISSION), "KeyPermission")],
-};
-const PERMISSION: Shape = Shape {
-    name: "Permission",
-    fields: &[(1, Varint, "PermType"), (2, Bytes, "Key"), (3, Bytes, "RangeEnd")],
-};
 /// Decodes a message as the generated code does, and discards the result.
 pub fn check(shape: &Shape, message: &[u8]) -> Result<(), Refused> {
     let mut at = 0;

@@ -5,69 +5,18 @@ use std::sync::Arc;
 use bytes::Bytes;
 use etcd::mvcc::prefix_end;
 use etcd::proto::calls::WatchCreateRequest;
-use etcd::proto::mvccpb;
 use etcd::request::{
     Compare, CompareResult, CompareTarget, DeleteRange, EventKind, KeyValue, Operation, Put,
     ResponseHeader as Header, SortOrder,
 };
 
-use super::messages::{HeaderResponse, ResponseHeader};
+use super::messages::{
+    CampaignRequest, CampaignResponse, HeaderResponse, LeaderKey, LeaderRequest, LeaderResponse,
+    NameRequest,
+};
 use super::queue::{self, Watch, encoded, read};
 use crate::client::Client;
 use crate::etcd::grpc::{Code, Sender, Status};
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct NameRequest {
-    #[prost(bytes = "bytes", tag = "1")]
-    name: Bytes,
-}
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct CampaignRequest {
-    #[prost(bytes = "bytes", tag = "1")]
-    name: Bytes,
-    #[prost(int64, tag = "2")]
-    lease: i64,
-    #[prost(bytes = "bytes", tag = "3")]
-    value: Bytes,
-}
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct LeaderKey {
-    #[prost(bytes = "bytes", tag = "1")]
-    name: Bytes,
-    #[prost(bytes = "bytes", tag = "2")]
-    key: Bytes,
-    #[prost(int64, tag = "3")]
-    revision: i64,
-    #[prost(int64, tag = "4")]
-    lease: i64,
-}
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct CampaignResponse {
-    #[prost(message, optional, tag = "1")]
-    header: Option<ResponseHeader>,
-    #[prost(message, optional, tag = "2")]
-    leader: Option<LeaderKey>,
-}
-
-/// The request of `Proclaim`, and of `Resign`, which has no value.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct LeaderRequest {
-    #[prost(message, optional, tag = "1")]
-    leader: Option<LeaderKey>,
-    #[prost(bytes = "bytes", tag = "2")]
-    value: Bytes,
-}
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct LeaderResponse {
-    #[prost(message, optional, tag = "1")]
-    header: Option<ResponseHeader>,
-    #[prost(message, optional, tag = "2")]
-    kv: Option<mvccpb::KeyValue>,
-}
 
 /// The service's unary methods.
 #[derive(Clone, Copy)]

@@ -4,32 +4,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::messages::{HeaderResponse, ResponseHeader};
+use super::messages::{HeaderResponse, LockRequest, LockResponse, UnlockRequest};
 use super::queue::{self, encoded, read};
 use crate::client::Client;
 use crate::etcd::grpc::Status;
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct LockRequest {
-    #[prost(bytes = "bytes", tag = "1")]
-    name: Bytes,
-    #[prost(int64, tag = "2")]
-    lease: i64,
-}
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct LockResponse {
-    #[prost(message, optional, tag = "1")]
-    header: Option<ResponseHeader>,
-    #[prost(bytes = "bytes", tag = "2")]
-    key: Bytes,
-}
-
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-struct UnlockRequest {
-    #[prost(bytes = "bytes", tag = "1")]
-    key: Bytes,
-}
 
 /// The service's methods, both unary.
 #[derive(Clone, Copy)]

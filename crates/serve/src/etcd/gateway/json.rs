@@ -22,18 +22,6 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
     GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true),
 );
 
-/// Maps the enums in `messages.txt` to the names that etcd's error messages use.
-const ENUMS: [(&str, &str); 8] = [
-    ("SortOrder", "etcdserverpb.RangeRequest_SortOrder"),
-    ("SortTarget", "etcdserverpb.RangeRequest_SortTarget"),
-    ("CompareResult", "etcdserverpb.Compare_CompareResult"),
-    ("CompareTarget", "etcdserverpb.Compare_CompareTarget"),
-    ("Filter", "etcdserverpb.WatchCreateRequest_FilterType"),
-    ("AlarmAction", "etcdserverpb.AlarmRequest_AlarmAction"),
-    ("AlarmType", "etcdserverpb.AlarmType"),
-    ("PermissionType", "authpb.Permission_Type"),
-];
-
 /// Converts JSON to a message by the standard rules. Unknown fields and unknown enum names are ignored.
 pub(super) fn standard_message(
     kind: &MessageDescriptor,
@@ -92,7 +80,10 @@ pub(super) fn message(kind: &MessageDescriptor, json: &Json) -> Result<DynamicMe
         } else {
             value(&field.kind(), json)?
         };
-        message.set_field(&field, value);
+        // In a oneof, the member with the highest number wins. A zero does not replace another member.
+        if field.kind().as_message().is_some() || !value.is_default_for_field(&field) {
+            message.set_field(&field, value);
+        }
     }
     Ok(message)
 }
@@ -116,12 +107,16 @@ fn value(kind: &Kind, json: &Json) -> Result<Value, String> {
 
 fn variant(kind: &EnumDescriptor, json: &Json) -> Result<i32, String> {
     let Json::String(name) = json else { return integer(json, "int32") };
-    let unknown = || {
-        let own = kind.full_name().trim_end_matches(".Enum");
-        let known = ENUMS.iter().find(|(name, _)| *name == own).map_or(own, |(_, known)| known);
-        format!("unknown value {name:?} for enum {known}")
-    };
+    let unknown = || format!("unknown value {name:?} for enum {}", go_name(kind));
     kind.get_value_by_name(name).map(|value| value.number()).ok_or_else(unknown)
+}
+
+/// Go joins a nested enum to its message with an underscore.
+fn go_name(kind: &EnumDescriptor) -> String {
+    match kind.parent_message() {
+        Some(parent) => format!("{}_{}", parent.full_name(), kind.name()),
+        None => kind.full_name().to_owned(),
+    }
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other errors are about the length")]

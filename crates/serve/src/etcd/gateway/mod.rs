@@ -8,7 +8,6 @@
 
 mod json;
 mod routes;
-mod schema;
 
 use std::sync::Arc;
 
@@ -102,7 +101,7 @@ async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
             format!("{error}: the body limit is {BODY_BYTES_MAX} bytes"),
         )
     })?;
-    let code = if route.takes_many() { Code::Unknown } else { Code::InvalidArgument };
+    let code = if route.takes_many { Code::Unknown } else { Code::InvalidArgument };
     let messages = from_json(&body.to_bytes(), route).map_err(|error| Status::new(code, error))?;
     Ok(Messages::of(&messages))
 }
@@ -119,11 +118,11 @@ pub(crate) fn from_json(body: &[u8], route: &Route) -> Result<Vec<Bytes>, String
         Ok(message(&route.request, &value)?.encode_to_vec().into())
     };
     let mut messages = Deserializer::from_slice(body).into_iter().map(encode);
-    if route.takes_many() && is_standard {
+    if route.takes_many && is_standard {
         return Ok(messages.map_while(Result::ok).collect());
     }
     let first: Option<Bytes> = messages.next().transpose()?;
-    if route.takes_many() {
+    if route.takes_many {
         return Ok(first.into_iter().chain(messages.map_while(Result::ok)).collect());
     }
     Ok(vec![first.unwrap_or_default()])

@@ -1,67 +1,68 @@
-//! Maps gateway paths to gRPC methods.
+//! Maps gateway paths to gRPC methods, and methods to the descriptors of their messages.
+
+use std::sync::LazyLock;
 
 use etcd::release::{Rule, Version};
-use prost_reflect::MessageDescriptor;
+use prost_reflect::{DescriptorPool, MessageDescriptor, MethodDescriptor};
 
-use super::schema;
+/// `cargo xtask proto` generates the descriptors from the services in `crates/etcd/proto`.
+static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
+    let encoded = include_bytes!(concat!(env!("CARGO_MANIFEST_DIR"), "/descriptors.bin"));
+    DescriptorPool::decode(&encoded[..]).expect("a test decodes them")
+});
 
-/// Each row has the path under `/v3/`, the method, the request message and the response message.
-const ROUTES: &[[&str; 4]] = &[
-    ["kv/range", "etcdserverpb.KV/Range", "Range", "RangeReply"],
-    ["kv/put", "etcdserverpb.KV/Put", "Put", "PutReply"],
-    ["kv/deleterange", "etcdserverpb.KV/DeleteRange", "Delete", "DeleteReply"],
-    ["kv/txn", "etcdserverpb.KV/Txn", "Txn", "TxnReply"],
-    ["kv/compaction", "etcdserverpb.KV/Compact", "Compact", "Done"],
-    ["watch", "etcdserverpb.Watch/Watch", "Watch", "WatchReply"],
-    ["lease/grant", "etcdserverpb.Lease/LeaseGrant", "Grant", "LeaseReply"],
-    ["lease/keepalive", "etcdserverpb.Lease/LeaseKeepAlive", "Lease", "LeaseReply"],
-    ["lease/revoke", "etcdserverpb.Lease/LeaseRevoke", "Lease", "Done"],
-    ["lease/timetolive", "etcdserverpb.Lease/LeaseTimeToLive", "TimeToLive", "TimeToLiveReply"],
-    ["lease/leases", "etcdserverpb.Lease/LeaseLeases", "Empty", "Leases"],
-    ["kv/lease/revoke", "etcdserverpb.Lease/LeaseRevoke", "Lease", "Done"],
-    ["kv/lease/timetolive", "etcdserverpb.Lease/LeaseTimeToLive", "TimeToLive", "TimeToLiveReply"],
-    ["kv/lease/leases", "etcdserverpb.Lease/LeaseLeases", "Empty", "Leases"],
-    ["cluster/member/add", "etcdserverpb.Cluster/MemberAdd", "MemberAdd", "MemberAddReply"],
-    ["cluster/member/remove", "etcdserverpb.Cluster/MemberRemove", "MemberId", "Members"],
-    ["cluster/member/update", "etcdserverpb.Cluster/MemberUpdate", "MemberUpdate", "Members"],
-    ["cluster/member/list", "etcdserverpb.Cluster/MemberList", "MemberList", "Members"],
-    ["cluster/member/promote", "etcdserverpb.Cluster/MemberPromote", "MemberId", "Members"],
-    ["maintenance/alarm", "etcdserverpb.Maintenance/Alarm", "Alarm", "Alarms"],
-    ["maintenance/status", "etcdserverpb.Maintenance/Status", "Empty", "Status"],
-    ["maintenance/defragment", "etcdserverpb.Maintenance/Defragment", "Empty", "Done"],
-    ["maintenance/hash", "etcdserverpb.Maintenance/Hash", "Empty", "Hash"],
-    ["maintenance/hashkv", "etcdserverpb.Maintenance/HashKV", "HashKv", "HashKvReply"],
-    ["maintenance/snapshot", "etcdserverpb.Maintenance/Snapshot", "Empty", "Snapshot"],
-    [
-        "maintenance/transfer-leadership",
-        "etcdserverpb.Maintenance/MoveLeader",
-        "MoveLeader",
-        "Done",
-    ],
-    ["lock/lock", "v3lockpb.Lock/Lock", "Lock", "LockReply"],
-    ["lock/unlock", "v3lockpb.Lock/Unlock", "Unlock", "Done"],
-    ["election/campaign", "v3electionpb.Election/Campaign", "Campaign", "CampaignReply"],
-    ["election/proclaim", "v3electionpb.Election/Proclaim", "Proclaim", "Done"],
-    ["election/leader", "v3electionpb.Election/Leader", "Election", "Leader"],
-    ["election/observe", "v3electionpb.Election/Observe", "Election", "Leader"],
-    ["election/resign", "v3electionpb.Election/Resign", "Resign", "Done"],
-    ["auth/enable", "etcdserverpb.Auth/AuthEnable", "Empty", "Done"],
-    ["auth/disable", "etcdserverpb.Auth/AuthDisable", "Empty", "Done"],
-    ["auth/status", "etcdserverpb.Auth/AuthStatus", "Empty", "AuthStatus"],
-    ["auth/authenticate", "etcdserverpb.Auth/Authenticate", "Password", "Token"],
-    ["auth/user/add", "etcdserverpb.Auth/UserAdd", "UserAdd", "Done"],
-    ["auth/user/get", "etcdserverpb.Auth/UserGet", "Name", "Roles"],
-    ["auth/user/list", "etcdserverpb.Auth/UserList", "Empty", "Users"],
-    ["auth/user/delete", "etcdserverpb.Auth/UserDelete", "Name", "Done"],
-    ["auth/user/changepw", "etcdserverpb.Auth/UserChangePassword", "Password", "Done"],
-    ["auth/user/grant", "etcdserverpb.Auth/UserGrantRole", "GrantRole", "Done"],
-    ["auth/user/revoke", "etcdserverpb.Auth/UserRevokeRole", "RevokeRole", "Done"],
-    ["auth/role/add", "etcdserverpb.Auth/RoleAdd", "Name", "Done"],
-    ["auth/role/get", "etcdserverpb.Auth/RoleGet", "Role", "Permissions"],
-    ["auth/role/list", "etcdserverpb.Auth/RoleList", "Empty", "Roles"],
-    ["auth/role/delete", "etcdserverpb.Auth/RoleDelete", "Role", "Done"],
-    ["auth/role/grant", "etcdserverpb.Auth/RoleGrantPermission", "Permit", "Done"],
-    ["auth/role/revoke", "etcdserverpb.Auth/RoleRevokePermission", "Forbid", "Done"],
+/// Each row has the path under `/v3/` and the method.
+const ROUTES: &[[&str; 2]] = &[
+    ["kv/range", "etcdserverpb.KV/Range"],
+    ["kv/put", "etcdserverpb.KV/Put"],
+    ["kv/deleterange", "etcdserverpb.KV/DeleteRange"],
+    ["kv/txn", "etcdserverpb.KV/Txn"],
+    ["kv/compaction", "etcdserverpb.KV/Compact"],
+    ["watch", "etcdserverpb.Watch/Watch"],
+    ["lease/grant", "etcdserverpb.Lease/LeaseGrant"],
+    ["lease/keepalive", "etcdserverpb.Lease/LeaseKeepAlive"],
+    ["lease/revoke", "etcdserverpb.Lease/LeaseRevoke"],
+    ["lease/timetolive", "etcdserverpb.Lease/LeaseTimeToLive"],
+    ["lease/leases", "etcdserverpb.Lease/LeaseLeases"],
+    ["kv/lease/revoke", "etcdserverpb.Lease/LeaseRevoke"],
+    ["kv/lease/timetolive", "etcdserverpb.Lease/LeaseTimeToLive"],
+    ["kv/lease/leases", "etcdserverpb.Lease/LeaseLeases"],
+    ["cluster/member/add", "etcdserverpb.Cluster/MemberAdd"],
+    ["cluster/member/remove", "etcdserverpb.Cluster/MemberRemove"],
+    ["cluster/member/update", "etcdserverpb.Cluster/MemberUpdate"],
+    ["cluster/member/list", "etcdserverpb.Cluster/MemberList"],
+    ["cluster/member/promote", "etcdserverpb.Cluster/MemberPromote"],
+    ["maintenance/alarm", "etcdserverpb.Maintenance/Alarm"],
+    ["maintenance/status", "etcdserverpb.Maintenance/Status"],
+    ["maintenance/defragment", "etcdserverpb.Maintenance/Defragment"],
+    ["maintenance/hash", "etcdserverpb.Maintenance/Hash"],
+    ["maintenance/hashkv", "etcdserverpb.Maintenance/HashKV"],
+    ["maintenance/snapshot", "etcdserverpb.Maintenance/Snapshot"],
+    ["maintenance/transfer-leadership", "etcdserverpb.Maintenance/MoveLeader"],
+    ["lock/lock", "v3lockpb.Lock/Lock"],
+    ["lock/unlock", "v3lockpb.Lock/Unlock"],
+    ["election/campaign", "v3electionpb.Election/Campaign"],
+    ["election/proclaim", "v3electionpb.Election/Proclaim"],
+    ["election/leader", "v3electionpb.Election/Leader"],
+    ["election/observe", "v3electionpb.Election/Observe"],
+    ["election/resign", "v3electionpb.Election/Resign"],
+    ["auth/enable", "etcdserverpb.Auth/AuthEnable"],
+    ["auth/disable", "etcdserverpb.Auth/AuthDisable"],
+    ["auth/status", "etcdserverpb.Auth/AuthStatus"],
+    ["auth/authenticate", "etcdserverpb.Auth/Authenticate"],
+    ["auth/user/add", "etcdserverpb.Auth/UserAdd"],
+    ["auth/user/get", "etcdserverpb.Auth/UserGet"],
+    ["auth/user/list", "etcdserverpb.Auth/UserList"],
+    ["auth/user/delete", "etcdserverpb.Auth/UserDelete"],
+    ["auth/user/changepw", "etcdserverpb.Auth/UserChangePassword"],
+    ["auth/user/grant", "etcdserverpb.Auth/UserGrantRole"],
+    ["auth/user/revoke", "etcdserverpb.Auth/UserRevokeRole"],
+    ["auth/role/add", "etcdserverpb.Auth/RoleAdd"],
+    ["auth/role/get", "etcdserverpb.Auth/RoleGet"],
+    ["auth/role/list", "etcdserverpb.Auth/RoleList"],
+    ["auth/role/delete", "etcdserverpb.Auth/RoleDelete"],
+    ["auth/role/grant", "etcdserverpb.Auth/RoleGrantPermission"],
+    ["auth/role/revoke", "etcdserverpb.Auth/RoleRevokePermission"],
 ];
 
 /// A gRPC method with the descriptors of its request and response.
@@ -69,6 +70,8 @@ pub(crate) struct Route {
     pub(crate) method: &'static str,
     pub(super) request: MessageDescriptor,
     pub(super) reply: MessageDescriptor,
+    /// Whether the method accepts a stream of requests.
+    pub(super) takes_many: bool,
     /// The release whose gateway has the route.
     pub(super) version: Version,
 }
@@ -80,20 +83,16 @@ impl Route {
             "maintenance/hashkv" => version.has(Rule::GATEWAY_HAS_HASH_KV),
             _ => true,
         };
-        let [_, method, request, reply] =
-            ROUTES.iter().find(|[known, ..]| exists && *known == path)?;
-        Some(Route {
-            method,
-            request: schema::message(request),
-            reply: schema::message(reply),
-            version,
-        })
+        let [_, method] = ROUTES.iter().find(|[known, _]| exists && *known == path)?;
+        let described = descriptor(method).expect("a test looks up the methods of all routes");
+        let (request, reply) = (described.input(), described.output());
+        Some(Route { method, request, reply, takes_many: described.is_client_streaming(), version })
     }
+}
 
-    /// Whether the method accepts a stream of requests.
-    pub(super) fn takes_many(&self) -> bool {
-        self.method.ends_with("/Watch") || self.method.ends_with("/LeaseKeepAlive")
-    }
+fn descriptor(method: &str) -> Option<MethodDescriptor> {
+    let (service, name) = method.split_once('/')?;
+    DESCRIPTORS.get_service_by_name(service)?.methods().find(|method| method.name() == name)
 }
 
 #[cfg(test)]
