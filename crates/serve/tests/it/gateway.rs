@@ -6,7 +6,7 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::real::Etcd;
 use crate::{enter, server, start};
@@ -135,6 +135,139 @@ lock/lock {"name":"bA==","lease":8}
 lock/unlock {}
 election/campaign {"name":"ZQ==","lease":8}"#;
 
+/// Calls that the gateway of 3.6 rejects with 400. Each is followed by a line with the error after `proto: `.
+const PROTOJSON_REJECTS: &str = r#"kv/txn {"compare":[{"value":"MQ==","version":1}]}
+(line 1:29): error parsing "version", oneof etcdserverpb.Compare.target_union is already set
+kv/txn {"compare":[{"version":0,"lease":0}]}
+(line 1:26): error parsing "lease", oneof etcdserverpb.Compare.target_union is already set
+kv/txn {"success":[{"request_put":{},"requestRange":{}}]}
+(line 1:31): error parsing "requestRange", oneof etcdserverpb.RequestOp.request is already set
+kv/range {"key":"YQ==","key":"YQ=="}
+(line 1:15): duplicate field "key"
+kv/range {"key":null,"\u006bey":"YQ=="}
+(line 1:13): duplicate field "\u006bey"
+kv/range {"é":1,"range_end":"","rangeEnd":""}
+(line 1:23): duplicate field "rangeEnd"
+kv/txn {"compare":[],"compare":[]}
+(line 1:15): duplicate field "compare"
+kv/txn {"failure":[{"request_range":{"limit":1,"limit":1}}]}
+(line 1:41): duplicate field "limit"
+kv/range {"limit":"+1"}
+(line 1:10): invalid value for int64 field limit: "+1"
+kv/range {"limit":"01"}
+(line 1:10): invalid value for int64 field limit: "01"
+kv/range {"limit":" 1"}
+(line 1:10): invalid value for int64 field limit: " 1"
+kv/range {"limit":""}
+(line 1:10): invalid value for int64 field limit: ""
+kv/range {"limit":1.00000000000000000001}
+(line 1:10): invalid value for int64 field limit: 1.00000000000000000001
+kv/range {"limit":-9223372036854775809}
+(line 1:10): invalid value for int64 field limit: -9223372036854775809
+kv/range {"limit":[1]}
+(line 1:10): invalid value for int64 field limit: [
+cluster/member/remove {"ID":18446744073709551616}
+(line 1:7): invalid value for uint64 field ID: 18446744073709551616
+kv/range {"sort_order":2147483648}
+(line 1:15): invalid value for enum field sortOrder: 2147483648
+kv/range {"keys_only":"true"}
+(line 1:14): invalid value for bool field keysOnly: "true"
+kv/range {"key":"+-=="}
+(line 1:8): invalid value for bytes field key: "+-=="
+kv/range {"key":"YQ\n\n"}
+(line 1:8): invalid value for bytes field key: "YQ\n\n"
+kv/txn {"compare":[null]}
+syntax error (line 1:13): unexpected token null"#;
+
+/// Calls that the gateway of 3.6 accepts.
+const PROTOJSON_ACCEPTS: &str = r#"kv/put {"key":"YQ","value":"YWJj\n"}
+kv/txn {"compare":[{"key":"YQ==","value":null,"version":1}]}
+kv/txn {"compare":[{"key":"Yg==","target":1.0,"create_revision":0}]}
+kv/range {"key":"YQ==","x":1,"x":{"key":[1e999,"]}\""],"key":{}}}
+kv/range {"key":"YQ==","limit":"1e1","revision":-0.0,"sort_order":0.2e1}
+lease/grant {"TTL":"3.6e3","ID":9007199254740993.0}
+lease/grant {"TTL":36000e-1,"ID":"9.223372036854775807e18"}"#;
+
+fn protojson_rejections() -> impl Iterator<Item = (&'static str, &'static str)> {
+    PROTOJSON_REJECTS.lines().step_by(2).zip(PROTOJSON_REJECTS.lines().skip(1).step_by(2))
+}
+
+/// Posts a path and a body that are separated by a space. Returns the status and the response as it was sent.
+fn exchange(server: SocketAddr, call: &str) -> (u16, Value) {
+    let (path, body) = call.split_once(' ').unwrap();
+    let head = format!("POST /v3/{path} HTTP/1.0\r\nContent-Length: {}", body.len());
+    let (status, body) = send(server, &format!("{head}\r\n\r\n{body}"));
+    (status, serde_json::from_str(&body).unwrap())
+}
+
+#[test]
+fn protojson_rejects_repeated_fields_and_malformed_values_from_3_6() {
+    let cluster = start("cluster etcd nodes=1 version=3.6.14", 10.0, &[]);
+    let second_line =
+        ("kv/put \n{\"key\":\"\",\n \"key\":1}", r#"(line 2:2): duplicate field "key""#);
+    for (call, error) in protojson_rejections().chain([second_line]) {
+        let expected = json!({ "code": 3, "message": format!("proto: {error}") });
+        assert_eq!(exchange(server(&cluster, 1), call), (400, expected), "{call}");
+    }
+}
+
+#[test]
+fn protojson_accepts_every_exact_form_of_an_integer() {
+    let cluster = start("cluster etcd nodes=1 version=3.6.14", 10.0, &[]);
+    let accepted = |call| {
+        let (status, response) = exchange(server(&cluster, 1), call);
+        assert_eq!(status, 200, "{call}: {response}");
+        response
+    };
+    let responses: Vec<Value> = PROTOJSON_ACCEPTS.lines().map(accepted).collect();
+    assert_eq!([&responses[1]["succeeded"], &responses[2]["succeeded"]], [true, true]);
+    assert_eq!(responses[3]["kvs"][0]["value"], "YWJj");
+    let ids = [&responses[5]["ID"], &responses[6]["ID"]];
+    assert_eq!(ids, ["9007199254740993", "9223372036854775807"]);
+}
+
+#[test]
+fn protojson_limits_the_depth_of_messages_but_not_of_unknown_fields() {
+    let cluster = start("cluster etcd nodes=1 version=3.6.14", 10.0, &[]);
+    let nested = |open: &str, close: &str, times| {
+        let call = format!("kv/txn {}{{}}{}", open.repeat(times), close.repeat(times));
+        exchange(server(&cluster, 1), &call)
+    };
+    let txn = |times| nested(r#"{"success":[{"request_txn":"#, "}]}", times);
+    assert_eq!(txn(40).0, 200);
+    assert_eq!(txn(5_000).1["message"], "proto: exceeded max recursion depth");
+    assert_eq!(nested(r#"{"x":"#, "}", 5_000).0, 200);
+}
+
+#[test]
+fn jsonpb_accepts_repeated_fields_and_two_members_of_a_oneof_before_3_6() {
+    for version in ["3.4.34", "3.5.33"] {
+        let cluster = start(&format!("cluster etcd nodes=1 version={version}"), 10.0, &[]);
+        let call = |call: &str| exchange(server(&cluster, 1), call);
+        assert_eq!(call(r#"kv/put {"key":"Yg==","key":"YQ==","value":"MQ=="}"#).0, 200);
+        for members in
+            [r#""target":"VALUE","value":"MQ==","version":7"#, r#""value":"","version":1"#]
+        {
+            let (_, response) =
+                call(&format!(r#"kv/txn {{"compare":[{{"key":"YQ==",{members}}}]}}"#));
+            assert_eq!(response["succeeded"], true, "{version}: {members}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "long tier: needs a real etcd"]
+fn protojson_errors_are_those_of_the_newer_real_gateway() {
+    let Some(binary) = reference::Etcd::v3_5() else { return };
+    let etcd = Etcd::start(&binary, "serve-real-protojson");
+    for (call, error) in protojson_rejections() {
+        let (status, response) = exchange(etcd.address, call);
+        // Some builds of Go's library put a no-break space after the prefix.
+        let message = response["message"].as_str().unwrap_or_default().replace('\u{a0}', " ");
+        assert_eq!((status, message), (400, format!("proto: {error}")), "{call}");
+    }
+}
+
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn calls_in_json_are_answered_as_by_a_real_server() {
@@ -148,6 +281,7 @@ fn calls_in_json_are_answered_as_by_the_newer_real_gateway() {
     let Some(binary) = reference::Etcd::v3_5() else { return };
     // Behind its gateway, the real server is not 3.6 and accepts any sort order.
     let calls = CALLS.lines().filter(|call| !call.contains(r#""sort_order":9"#));
+    let calls = calls.chain(PROTOJSON_ACCEPTS.lines());
     compare(
         &binary,
         "3.6.14",

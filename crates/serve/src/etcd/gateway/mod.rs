@@ -6,7 +6,8 @@
 //! A streaming response has one `{"result":…}` line per message. If a stream fails before its first message, the HTTP
 //! status reflects the error. The whole body is read before the call starts, and WebSocket upgrades are not supported.
 
-mod json;
+mod jsonpb;
+mod protojson;
 mod routes;
 
 use std::sync::Arc;
@@ -110,22 +111,34 @@ async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
 /// none. A stream stops at the first malformed value, which before 3.6 is an error if no valid value precedes it.
 pub(crate) fn from_json(body: &[u8], route: &Route) -> Result<Vec<Bytes>, String> {
     let is_standard = route.version.has(Rule::GATEWAY_2);
-    let message = if is_standard { json::standard_message } else { json::message };
-    let encode = |value: serde_json::Result<Value>| -> Result<Bytes, String> {
-        let value = value.map_err(|error| {
-            if error.is_eof() { "unexpected EOF".to_owned() } else { error.to_string() }
-        })?;
-        Ok(message(&route.request, &value)?.encode_to_vec().into())
-    };
-    let mut messages = Deserializer::from_slice(body).into_iter().map(encode);
+    let mut messages =
+        read_all(body, &route.request, is_standard).map(|read| Ok(read?.encode_to_vec().into()));
     if route.takes_many && is_standard {
         return Ok(messages.map_while(Result::ok).collect());
     }
-    let first: Option<Bytes> = messages.next().transpose()?;
+    let first: Result<Option<Bytes>, String> = messages.next().transpose();
     if route.takes_many {
-        return Ok(first.into_iter().chain(messages.map_while(Result::ok)).collect());
+        return Ok(first?.into_iter().chain(messages.map_while(Result::ok)).collect());
     }
-    Ok(vec![first.unwrap_or_default()])
+    Ok(vec![first?.unwrap_or_default()])
+}
+
+/// Reads each JSON value of a body as a message, only when the iterator reaches the value.
+fn read_all<'a>(
+    body: &'a [u8],
+    kind: &'a MessageDescriptor,
+    is_standard: bool,
+) -> Box<dyn Iterator<Item = Result<DynamicMessage, String>> + 'a> {
+    let syntax = |error: serde_json::Error| {
+        if error.is_eof() { "unexpected EOF".to_owned() } else { error.to_string() }
+    };
+    if is_standard {
+        let values = protojson::values(body);
+        Box::new(values.map(move |json| protojson::message(kind, json.map_err(syntax)?)))
+    } else {
+        let values = Deserializer::from_slice(body).into_iter();
+        Box::new(values.map(move |json| jsonpb::message(kind, &json.map_err(syntax)?)))
+    }
 }
 
 fn to_json(kind: &MessageDescriptor, message: Bytes) -> Vec<u8> {

@@ -1,7 +1,4 @@
-//! Reads a message from JSON as etcd's gateway does.
-//!
-//! From 3.6, the gateway follows the standard rules for protobuf in JSON. Earlier releases use Go's `jsonpb`, which is
-//! stricter in some places and laxer in others:
+//! Reads a message from JSON as the gateway of etcd 3.4 and 3.5 does, which uses Go's `jsonpb`.
 //!
 //! | value | accepted |
 //! |---|---|
@@ -12,56 +9,13 @@
 
 use base64::engine::{GeneralPurpose, GeneralPurposeConfig};
 use base64::{DecodeError, Engine as _, alphabet};
-use prost_reflect::{
-    DeserializeOptions, DynamicMessage, EnumDescriptor, Kind, MessageDescriptor, Value,
-};
+use prost_reflect::{DynamicMessage, EnumDescriptor, Kind, MessageDescriptor, Value};
 use serde_json::Value as Json;
 
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &alphabet::STANDARD,
     GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true),
 );
-
-/// Converts JSON to a message by the standard rules. Unknown fields and unknown enum names are ignored.
-pub(super) fn standard_message(
-    kind: &MessageDescriptor,
-    json: &Json,
-) -> Result<DynamicMessage, String> {
-    let (options, mut json) = (DeserializeOptions::new().deny_unknown_fields(false), json.clone());
-    as_in_go(&Kind::Message(kind.clone()), &mut json)?;
-    DynamicMessage::deserialize_with_options(kind.clone(), json, &options)
-        .map_err(|error| format!("proto: {error}"))
-}
-
-/// Covers the cases in which Go's reading of the standard differs from `prost-reflect`'s.
-fn as_in_go(kind: &Kind, json: &mut Json) -> Result<(), String> {
-    match (kind, &mut *json) {
-        (_, Json::Array(items)) => items.iter_mut().try_for_each(|item| as_in_go(kind, item))?,
-        (Kind::Message(kind), Json::Object(object)) => {
-            for field in kind.fields() {
-                let is_field = |name: &String| name == field.name() || name == field.json_name();
-                let mut given = object.iter_mut().filter(|(name, _)| is_field(name));
-                if let Some((_, value)) = given.next() {
-                    as_in_go(&field.kind(), value)?;
-                }
-                if let Some((name, _)) = given.next() {
-                    return Err(format!("proto: duplicate field {name:?}"));
-                }
-            }
-        }
-        (Kind::Bytes, Json::String(text)) if text.ends_with('=') && text.len() % 4 != 0 => {
-            return Err(format!("proto: invalid value for bytes field: {text:?}"));
-        }
-        // A quoted integer may have a fraction or an exponent.
-        (Kind::Int64 | Kind::Uint64, Json::String(text)) => {
-            if let Ok(number) = serde_json::from_str(text) {
-                *json = Json::Number(number);
-            }
-        }
-        _ => {}
-    }
-    Ok(())
-}
 
 /// Converts JSON to a message as `jsonpb` does, or returns etcd's error text.
 pub(super) fn message(kind: &MessageDescriptor, json: &Json) -> Result<DynamicMessage, String> {
