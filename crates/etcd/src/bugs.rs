@@ -38,6 +38,12 @@ pub enum Bug {
     AcceptsRemovedMember,
     /// A compaction loses the keys that were deleted and put again at its revision (etcd 22376).
     ReplacedKeysLost,
+    /// A promotion is not saved in the database (etcd 19557).
+    PromotionNotSaved,
+    /// Only the member that answers the client checks a transaction's reads (etcd 18667).
+    ReadsCheckedOnce,
+    /// Permissions are not checked in nested transactions (CVE-2026-33343).
+    NestedTxnUnchecked,
 }
 
 /// A set of injected bugs for the server and its raft core. The default is empty.

@@ -163,6 +163,7 @@ fn recorder(options: &Options) -> Result<Recorder, Error> {
 /// Enables real etcd behavior that scenarios disable by default, and limits the WAL. The recording includes these
 /// settings.
 fn as_real(mut options: Options) -> Options {
+    options.scenario.cluster.choose_release();
     if let Settings::Etcd(settings) = &mut options.scenario.cluster.engine {
         settings.has_auth = true;
         settings.segment_bytes.get_or_insert(SEGMENT_BYTES);

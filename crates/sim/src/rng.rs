@@ -34,6 +34,8 @@ pub enum Consumer {
     Founders,
     /// Whether the servers use pre-vote.
     PreVote,
+    /// The servers' release.
+    Release,
 }
 
 impl Consumer {
@@ -49,6 +51,7 @@ impl Consumer {
             Consumer::Plan(fault) => 4 << 32 | u64::from(fault),
             Consumer::Founders => 5,
             Consumer::PreVote => 6,
+            Consumer::Release => 7,
         }
     }
 }

@@ -31,6 +31,7 @@ pub(super) fn base(variables: &Variables) -> Result<Scenario, String> {
     if !matches!(scenario.cluster.engine, Settings::Etcd(_)) {
         return Err("QUORARIUM_SCENARIO: expected `cluster etcd`".to_owned());
     }
+    scenario.cluster.choose_release();
     let for_scene = (variables.scene.is_some() && variables.scenario.is_none()).then_some(3);
     match (variables.nodes.or(for_scene), &variables.scenario) {
         (Some(nodes), Some(_)) if nodes != scenario.cluster.nodes => {

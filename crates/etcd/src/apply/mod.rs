@@ -25,6 +25,7 @@ use raft::{ConfChange, ConfChangeType, Entry, EntryId, EntryType};
 
 use alarm::Forbidden;
 
+use crate::bugs::{Bug, Bugs};
 use crate::lease::{LeaseRules, Lessor};
 use crate::membership::{Cluster, MembershipError};
 use crate::mvcc::{Backend, Committed, Compaction, MemoryBackend, MvccError, Step, Store};
@@ -55,6 +56,7 @@ pub struct Applier<B = MemoryBackend> {
     is_unawaited: bool,
     /// The release whose rules apply.
     pub(crate) version: Version,
+    pub(crate) bugs: Bugs,
 }
 
 /// The result of applying an entry.
@@ -164,6 +166,7 @@ impl<B: Backend> Applier<B> {
             quota_bytes: None,
             is_unawaited: false,
             version: Version::DEFAULT,
+            bugs: Bugs::NONE,
         }
     }
 
@@ -530,7 +533,11 @@ impl<B: Backend> Applier<B> {
             }
         };
         done.map_err(|source| ApplyError::Membership { index, source })?;
-        self.save_rows(index, &before);
+        let is_promotion =
+            change.change_type == ConfChangeType::AddNode && before.member(id).is_some();
+        if !(is_promotion && self.bugs.has(Bug::PromotionNotSaved)) {
+            self.save_rows(index, &before);
+        }
         Ok(Applied::ConfChange { change, refused: None })
     }
 }

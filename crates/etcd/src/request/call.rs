@@ -169,7 +169,7 @@ impl Call {
 
     /// The name given to [`Call::certified`].
     pub fn common_name(&self) -> Option<&str> {
-        self.token.strip_prefix(COMMON_NAME)
+        user_of_certificate(&self.token)
     }
 
     /// The auth token, or an empty string.
@@ -201,6 +201,11 @@ impl Call {
     pub fn body(&self) -> &CallBody {
         &self.body
     }
+}
+
+/// The Common Name that [`Call::certified`] has put in place of a token.
+pub fn user_of_certificate(token: &str) -> Option<&str> {
+    token.strip_prefix(COMMON_NAME)
 }
 
 /// Serializes the call as it was sent. The decoded request can be derived from that.

@@ -35,7 +35,7 @@ mod txn;
 mod watch;
 mod wire;
 
-pub use call::{Call, CallBody, CallError};
+pub use call::{Call, CallBody, CallError, user_of_certificate};
 pub use check::check_urls;
 pub use cluster::{MemberAdd, MemberChangeReply, MemberListReply, MemberUpdate};
 pub use code::Code;

@@ -206,7 +206,7 @@ impl ServerConfig {
     /// Whether members without a waiting client skip a transaction's range operations and their checks (etcd issue
     /// 18667).
     pub(super) fn leaves_out_ranges(&self) -> bool {
-        self.has_known_faults()
+        self.has_known_faults() || self.bugs.has(Bug::ReadsCheckedOnce)
     }
 
     /// Whether a leader confirms its leadership before it serves lease requests, and stops revoking leases once it is
@@ -217,7 +217,8 @@ impl ServerConfig {
 
     /// How much of a transaction the server checks against the user's permissions.
     pub(super) fn permission_checks(&self) -> Checks {
-        if self.version.follows(Rule::CHECKS_NESTED_TXN) {
+        if self.version.follows(Rule::CHECKS_NESTED_TXN) && !self.bugs.has(Bug::NestedTxnUnchecked)
+        {
             Checks::of(self.version)
         } else {
             Checks::Outer

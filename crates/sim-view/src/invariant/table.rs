@@ -131,6 +131,10 @@ invariants! {
         never return.");
     Z8 "Z8" "epochs-ascend" Durability text!("Epochs and zxids on disk never decrease; currentEpoch is at most acceptedEpoch.");
     Z9 "Z9" "sessions-expire" Session text!("A session expires once its client is gone, even across a leader change.");
+    M9 "M9" "metadata-matches" Mvcc
+        text!("Leases, alarms, users and members match the log, in every store and response.");
+    Permissions "permissions" "access-is-granted" Clients
+        text!("A request is denied if and only if its user lacks a permission.");
 }
 
 impl Invariant {

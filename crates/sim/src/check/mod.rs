@@ -142,6 +142,12 @@ pub trait Checker {
     /// A client received a response on a watch stream.
     fn watch_received(&mut self, _stream: u64, _: &WatchAnswer) {}
 
+    /// A client that speaks the protocol itself sent a message on its stream.
+    fn sent_on_stream(&mut self, _stream: u64, _: Node, _: &Command) {}
+
+    /// Such a client received a message.
+    fn received_on_stream(&mut self, _stream: u64, _: &WatchAnswer) {}
+
     /// The run has ended. May be called more than once.
     fn finish(&mut self, _: &[Machine]) {}
 

@@ -34,6 +34,10 @@ impl Clients {
         self.connection_free_ns.get(&(client, node)).copied().unwrap_or(0)
     }
 
+    pub(crate) fn stream_of_client(&self, client: ClientId) -> Option<u64> {
+        self.streams.get(&client).map(|(stream, _)| *stream)
+    }
+
     /// Returns a stream's client and server.
     pub(crate) fn stream_owner(&self, stream: u64) -> Option<(ClientId, Node)> {
         let found = self.streams.iter().find(|(_, (one, _))| *one == stream);

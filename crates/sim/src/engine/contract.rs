@@ -32,6 +32,9 @@ pub(crate) trait Flags {
 
     /// Resolves the settings that the `cluster` line leaves to the seed.
     fn choose(&mut self, _seed: u64) {}
+
+    /// Resolves only the release, which everything else may depend on.
+    fn choose_release(&mut self, _seed: u64) {}
 }
 
 /// An engine's client command, as the simulator sees it.

@@ -158,6 +158,11 @@ impl ClusterSpec {
         low + small(drawn)
     }
 
+    /// Replaces a range of releases with the one that the seed chooses.
+    pub fn choose_release(&mut self) {
+        self.engine.flags_mut().choose_release(self.seed);
+    }
+
     /// Parses a `log` line.
     pub(super) fn parse_log(&mut self, words: &mut Words) -> Result<(), Problem> {
         self.logs.push(GivenLog::parse(words, self)?);

@@ -55,6 +55,9 @@ pub(crate) trait Host {
         retry: Option<(u64, Outcome)>,
     );
 
+    /// Sends a message on the client's own stream, and opens the stream if needed.
+    fn send_on_stream(&mut self, client: u32, node: Node, command: Command);
+
     /// Starts a watch. A slow client periodically falls behind.
     fn watch(&mut self, client: u32, node: Node, watch: Watch, is_slow: bool);
 

@@ -243,7 +243,7 @@ workloads! {
     /// Starts a workload of mixed operations.
     Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
         [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \
-        [compact=W] [replace=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
+        [compact=W] [replace=W] [api=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
     /// Starts a simulated operator who changes the membership.
     Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
     /// Starts a workload of clients with sessions.

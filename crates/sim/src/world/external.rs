@@ -141,6 +141,7 @@ impl World {
             self.stop_waiting(request, &ClientError::Canceled);
         }
         if let Some((stream, node)) = self.clients.close_stream(client) {
+            self.checks.watch_closed(stream);
             let payload = StreamInput::Close;
             // A close does not overtake earlier messages on its connection.
             let last_ns = self.clients.last_arrival_ns(client, node).max(self.now_ns);
@@ -151,10 +152,16 @@ impl World {
 
     /// Sends a message on a client's stream. The first message opens the stream.
     pub(super) fn send_on_stream(&mut self, client: ClientId, node: Node, command: Command) {
+        let before = self.clients.stream_of_client(client);
         let (stream, arrives_ns) = self.clients.send_on_stream(self.now_ns, client, node);
+        // A message to another server replaces the client's stream.
+        if let Some(before) = before.filter(|before| *before != stream) {
+            self.checks.watch_closed(before);
+        }
         if let Some(kind) = command.stream_operation() {
             self.clients.call_sent(client, kind);
         }
+        self.checks.sent_on_stream(stream, node, &command);
         let payload = StreamInput::Sent(Arc::new(command));
         self.queue.push(arrives_ns, Due::WatchArrival { stream, node, payload });
     }
@@ -165,6 +172,7 @@ impl World {
         if let Some((kind, has_succeeded)) = answer.ended_operation() {
             self.clients.call_answered(client, kind, has_succeeded);
         }
+        self.checks.received_on_stream(stream, &answer);
         self.record(TraceEvent::WatchReceived { stream, answer: Arc::clone(&answer) });
         self.deliver(client, |external| Delivery::Watch(external, answer));
         let payload = StreamInput::Taken(1);
@@ -175,6 +183,7 @@ impl World {
     pub(super) fn external_stream_ended(&mut self, stream: u64, why: Option<ClientError>) {
         if let Some((client, _)) = self.clients.stream_owner(stream) {
             self.clients.close_stream(client);
+            self.checks.watch_closed(stream);
             self.deliver(client, |external| Delivery::StreamEnd(external, why));
         }
     }

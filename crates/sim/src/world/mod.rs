@@ -133,7 +133,8 @@ pub struct Performed {
 
 impl World {
     /// Creates a world at time 0. Its first events boot the servers.
-    pub fn new(spec: ClusterSpec) -> World {
+    pub fn new(mut spec: ClusterSpec) -> World {
+        spec.choose_release();
         let (nodes, founders) = (spec.nodes, spec.founders());
         let machines: Vec<Machine> =
             (1..=nodes).map(|number| Machine::new(&spec, Node(number))).collect();

@@ -105,6 +105,9 @@ impl World {
         self.fired.insert("reload");
         self.network.clear();
         self.queue.keep_actions();
+        for stream in self.machines.iter().flat_map(|one| self.clients.streams_to(one.node())) {
+            self.checks.watch_closed(stream);
+        }
         for (request, outcome) in self.clients.orphan_all() {
             self.record(TraceEvent::Ended { request, outcome, revision: None });
         }

@@ -118,6 +118,10 @@ impl Host for World {
         );
     }
 
+    fn send_on_stream(&mut self, client: u32, node: Node, command: Command) {
+        World::send_on_stream(self, ClientId::Simulated(client), node, command);
+    }
+
     fn watch(&mut self, client: u32, node: Node, watch: Watch, is_slow: bool) {
         if let Some(watcher) = self
             .subscribe(ClientId::Simulated(client), 0, node, Subscription::Watch(watch))

@@ -121,10 +121,10 @@ fn permit(
     };
     match request {
         _ if is_list && config.version.follows(Rule::USERS_LIST_MEMBERS) => {
-            store.check_user(&author?)?
+            store.check_user(&author?)?;
         }
         Request::Status if config.version.follows(Rule::USERS_READ_STATUS) => {
-            store.check_user(&author?)?
+            store.check_user(&author?)?;
         }
         Request::Status | Request::MoveLeader { .. }
             if config.version.follows(Rule::GUARDS_STATUS) =>

@@ -120,7 +120,7 @@ const MAX_INFLIGHT_MESSAGES: usize = 4096 / 8;
 
 /// Applies the server's configuration to the state machine.
 fn configure(applier: &mut Applier<DiskBackend>, config: &ServerConfig) {
-    applier.version = config.version;
+    (applier.version, applier.bugs) = (config.version, config.bugs);
     applier.set_lease_rules(config.lease_rules());
     applier.set_quota(config.quota_backend_bytes);
     applier.watches_mut().set_progress_interval(config.watch_progress_ns);

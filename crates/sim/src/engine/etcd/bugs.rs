@@ -77,6 +77,12 @@ bugs! {
         text!("a deposed leader keeps revoking leases (etcd 15247)");
     52 "replaced-keys-lost" M4 [Server(EtcdBug::ReplacedKeysLost)]
         text!("a compaction loses keys deleted and recreated at its revision (etcd 22376)");
+    53 "promotion-not-saved" M9 [Server(EtcdBug::PromotionNotSaved)]
+        text!("the database keeps a promoted member as a learner (etcd 19557)");
+    54 "reads-checked-once" M1 [Server(EtcdBug::ReadsCheckedOnce)]
+        text!("only the member that answers the client checks a transaction's reads (etcd 18667)");
+    55 "nested-txn-unchecked" Permissions [Server(EtcdBug::NestedTxnUnchecked)]
+        text!("permissions are not checked in nested transactions (CVE-2026-33343)");
 }
 
 /// Collects the server rules that the enabled bugs disable.

@@ -1,7 +1,7 @@
 //! etcd's settings on the `cluster` line.
 //!
 //! With `pre-vote=mixed`, each server startup draws the flag. With `pre-vote=any`, the seed chooses the mode, so one
-//! `cluster` line covers a family of clusters in a seed search.
+//! `cluster` line covers a family of clusters in a seed search. With `version=3.5..3.7`, it chooses the release.
 
 use std::fmt;
 
@@ -71,6 +71,8 @@ pub struct Settings {
     pub segment_bytes: Option<u64>,
     /// The etcd release whose behavior the servers follow.
     pub version: Version,
+    /// The last minor version that the seed may choose instead, for `version=3.5..3.7`. A world has made the choice.
+    pub last_minor: Option<u16>,
     /// Applied entries between two snapshots (`--snapshot-count`). The default depends on the version.
     pub snapshot_count: u64,
     /// The number of entries before a snapshot that stay in memory for slow followers.
@@ -109,6 +111,7 @@ impl Default for Settings {
             pre_vote: PreVote::Always,
             segment_bytes: None,
             version: Version::default(),
+            last_minor: None,
             snapshot_count: Version::DEFAULT.snapshot_count(),
             catch_up_entries: 5_000,
             batch_interval_ns: 100 * MILLISECOND_NS,
@@ -155,7 +158,7 @@ pub(super) const KEYS: &[&str] = &[
 
 pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [tick=T] \
                                 [election=TICKS] [pre-vote=true|false|mixed|any] [latency=T..T] [sync=T..T] [segment=SIZE] \
-                                [version=3.N.N] [snapshot-count=N] [catch-up=N] \
+                                [version=3.N.N|3.N..3.N] [snapshot-count=N] [catch-up=N] \
                                 [batch-interval=T] [compaction-batch=N] [quota=SIZE] \
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [compact-hash-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
                                 [auth-token=simple] [confirm-leases=true|false]";
@@ -181,7 +184,7 @@ impl Flags for Settings {
         match key {
             "pre-vote" => self.pre_vote = pre_vote(value)?,
             "version" => {
-                self.version = version(value)?;
+                (self.version, self.last_minor) = versions(value)?;
                 self.snapshot_count = self.version.snapshot_count();
             }
             "snapshot-count" => {
@@ -234,7 +237,13 @@ impl Flags for Settings {
         vec![
             ("pre-vote", self.pre_vote.to_string()),
             ("segment", self.segment_bytes.map(print_size).unwrap_or_default()),
-            ("version", self.version.to_string()),
+            (
+                "version",
+                self.last_minor.map_or_else(
+                    || self.version.to_string(),
+                    |last| format!("3.{}..3.{last}", self.version.minor),
+                ),
+            ),
             ("snapshot-count", count.map(|count| count.to_string()).unwrap_or_default()),
             ("catch-up", self.catch_up_entries.to_string()),
             ("batch-interval", print_time(self.batch_interval_ns)),
@@ -255,7 +264,20 @@ impl Flags for Settings {
         self.snapshot_count
     }
 
+    fn choose_release(&mut self, seed: u64) {
+        let Some(last) = self.last_minor.take() else { return };
+        let first = self.version;
+        let ahead = Stream::new(seed, Consumer::Release).below(u64::from(last - first.minor) + 1);
+        let minor =
+            u16::try_from(ahead).ok().and_then(|ahead| Version::last_of(first.minor + ahead));
+        self.version = minor.expect("both ends of the range are simulated");
+        if self.snapshot_count == first.snapshot_count() {
+            self.snapshot_count = self.version.snapshot_count();
+        }
+    }
+
     fn choose(&mut self, seed: u64) {
+        self.choose_release(seed);
         if self.pre_vote == PreVote::Any {
             self.pre_vote = match self.pre_votes(seed) {
                 Some(true) => PreVote::Always,
@@ -288,6 +310,16 @@ fn pre_vote(word: &Word) -> Result<PreVote, Problem> {
     found
         .map(|(pre_vote, _)| *pre_vote)
         .ok_or_else(|| word.problem(text!("neither yes nor no:"), expected))
+}
+
+/// Parses one release, or a range of minor versions. A range begins with the last patch of its first version.
+fn versions(word: &Word) -> Result<(Version, Option<u16>), Problem> {
+    let Some((first, last)) = word.text.split_once("..") else { return Ok((version(word)?, None)) };
+    let minor = |text: &str| Version::last_of(text.strip_prefix("3.")?.parse().ok()?);
+    let ends = minor(first).zip(minor(last)).filter(|(first, last)| first <= last);
+    let expected = text!("a range of minor versions within `3.4..3.7`");
+    ends.map(|(first, last)| (first, Some(last.minor)))
+        .ok_or_else(|| word.problem(text!("out of range:"), expected))
 }
 
 fn version(word: &Word) -> Result<Version, Problem> {

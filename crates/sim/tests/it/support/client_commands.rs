@@ -202,6 +202,7 @@ pub(crate) fn mix(key: KeyPattern, until: LoadEnd) -> impl Strategy<Value = Mix>
                     lease,
                     compact,
                     replace: txn / 2,
+                    api: get / 2,
                 },
                 watches,
                 slow_watches,

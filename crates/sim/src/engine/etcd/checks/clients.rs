@@ -1,4 +1,5 @@
 //! Checks client responses against the order of applied entries: `replay`, `serializable`, `at-most-once`, M3 and M6.
+//! For logged requests, it also checks `permissions`.
 //!
 //! The committed log is replayed once ([`Replay`]). Each response carries a revision, which determines the state that
 //! it must show. That revision must also be at least as new as anything the client could have known when it sent the
@@ -92,8 +93,22 @@ impl Check for Clients {
             ) => {
                 response.rejected_as_compacted(range, results);
             }
+            (
+                Request::Range(range),
+                AnswerBody::Error(ClientError::Etcd(RequestError::FutureRevision)),
+            ) => {
+                response.rejected_as_future(range, results);
+            }
             (_, AnswerBody::Etcd(reply)) if answer.certainty == Certainty::Done => {
+                response.outcome(None, results);
                 response.wrote(reply, results);
+            }
+            (
+                _,
+                AnswerBody::Error(error)
+                | AnswerBody::Unavailable(error @ ClientError::Etcd(RequestError::Auth(_))),
+            ) => {
+                response.outcome(Some(error), results);
             }
             _ => {}
         }
@@ -163,13 +178,6 @@ impl Clients {
 
 fn read_invariant(is_serializable: bool) -> Invariant {
     if is_serializable { Invariant::Serializable } else { Invariant::Replay }
-}
-
-/// Whether a key is within a range's revision filters. A bound of 0 is no bound.
-fn passes_filters(range: &Range, kv: &KeyValue) -> bool {
-    let is_within = |revision, min, max| revision >= min && (max == 0 || revision <= max);
-    is_within(kv.mod_revision, range.min_mod_revision, range.max_mod_revision)
-        && is_within(kv.create_revision, range.min_create_revision, range.max_create_revision)
 }
 
 /// The response being checked.
@@ -246,6 +254,11 @@ impl CheckedResponse<'_> {
             });
         }
         let invariant = if is_past { Invariant::M3 } else { read_invariant(is_serializable) };
+        if at > revision || revision > self.replay.model.revision() {
+            self.report(invariant, false, results, || {
+                say!("{} served a read at revision {at}, which does not exist yet", self.node)
+            });
+        }
         self.content(invariant, range, reply, at, results);
     }
 
@@ -260,21 +273,14 @@ impl CheckedResponse<'_> {
         if !self.replay.model.remembers(at) {
             return;
         }
-        let mut expected: Vec<&KeyValue> =
-            self.replay.model.range(&range.key, &range.range_end, at).collect();
-        let count = i64::try_from(expected.len()).unwrap_or(i64::MAX);
-        expected.retain(|kv| passes_filters(range, kv));
-        let limit = usize::try_from(range.limit).ok().filter(|limit| *limit > 0);
-        let shown = expected.len().min(limit.unwrap_or(usize::MAX));
-        let sorted = range.sort_order == etcd::request::SortOrder::None
-            && range.sort_target == etcd::request::SortTarget::Key;
-        let compares = !range.count_only && sorted;
-        let is_same = |(one, other): (&KeyValue, &&KeyValue)| {
-            one.key == other.key && (range.keys_only || one.value == other.value)
-        };
+        let read = self.replay.model.read(range, at).in_order_of(reply);
+        let expected: Vec<KeyValue> = read.kvs().collect();
         let pairs = || reply.kvs.iter().zip(&expected);
-        let is_right = reply.kvs.len() == shown && pairs().all(is_same);
-        let holds = reply.count == count && (!compares || is_right);
+        let holds = (reply.count, reply.more, reply.kvs.len())
+            == (read.count, read.more(), expected.len())
+            && pairs().all(|(one, other)| {
+                (&one.key, &one.value, one.lease) == (&other.key, &other.value, other.lease)
+            });
         self.report(invariant, holds, results, || {
             let shown = |kv: &KeyValue| {
                 let (key, value) =
@@ -282,7 +288,7 @@ impl CheckedResponse<'_> {
                 format!("{key}={value}")
             };
             let answered: Vec<String> = reply.kvs.iter().take(4).map(shown).collect();
-            let right: Vec<String> = expected.iter().take(4).map(|kv| shown(kv)).collect();
+            let right: Vec<String> = expected.iter().take(4).map(shown).collect();
             say!(
                 "{} returned [{}] at revision {at}; expected [{}]",
                 self.node,
@@ -290,7 +296,7 @@ impl CheckedResponse<'_> {
                 right.join(" ")
             )
         });
-        if holds && compares {
+        if holds && !range.count_only {
             let numbers = |kv: &KeyValue| (kv.create_revision, kv.mod_revision, kv.version);
             let are_right = pairs().all(|(one, other)| numbers(one) == numbers(other));
             self.report(Invariant::M6, are_right, results, || {
@@ -314,6 +320,40 @@ impl CheckedResponse<'_> {
                     self.node
                 )
             });
+        }
+    }
+
+    /// Checks that a read rejected as too early asked for a revision that no client had seen.
+    fn rejected_as_future(&self, range: &Range, results: &mut CheckResults) {
+        let (at, seen) = (range.revision, if range.serializable { 1 } else { self.floor.revision });
+        self.report(Invariant::M3, at > seen, results, || {
+            say!("{} rejected revision {at} as a future revision, but a client had already seen revision {seen}", self.node)
+        });
+    }
+
+    /// Checks that a logged request fails if and only if the model rejects its entry.
+    fn outcome(&self, error: Option<&ClientError>, results: &mut CheckResults) {
+        let Some(IndexedEffect { index, effect }) = self.replay.placed(self.request) else {
+            return;
+        };
+        let is_denial = matches!(error, Some(ClientError::Etcd(RequestError::Auth(_))));
+        let invariant =
+            if effect.is_denied || is_denial { Invariant::Permissions } else { Invariant::Replay };
+        // A success that agrees with the model exercises `replay` only if more is compared.
+        if error.is_some() || effect.is_rejected {
+            self.report(
+                invariant,
+                error.is_some() == effect.is_rejected,
+                results,
+                || match error {
+                    Some(error) => say!(
+                        "{} rejected entry {index}, which must succeed: {}",
+                        self.node,
+                        error.to_string()
+                    ),
+                    None => say!("{} acknowledged entry {index}, which must fail", self.node),
+                },
+            );
         }
     }
 
@@ -441,7 +481,7 @@ mod tests {
             let success = operations.map(|one| RequestOp { request: Some(one) }).to_vec();
             let txn = TxnRequest { success, ..TxnRequest::default() };
             let logged = InternalRaftRequest { txn: Some(txn), ..Default::default() };
-            let range = RangeReply { kvs: Vec::from_iter(read), ..RangeReply::default() };
+            let range = RangeReply { kvs: Vec::from_iter(read), count: 1, ..RangeReply::default() };
             let responses =
                 vec![OperationReply::Range(range), OperationReply::Put(PutReply::default())];
             let reply = Reply::Txn(TxnReply { header: HEADER, succeeded: true, responses });

@@ -1,7 +1,7 @@
 //! The `Check` trait, and the notifications that a check receives from the simulator.
 
 use disk::Disk;
-use etcd::request::{Request, WatchResponse};
+use etcd::request::{Request, WatchCreate, WatchResponse};
 use etcd::server::ServerEvent as EtcdEvent;
 
 use super::facts::{Facts, StepChanges};
@@ -43,6 +43,9 @@ pub(super) trait Check {
 
     /// A client opened a watch, or reopened it after a disconnect.
     fn watch_opened(&mut self, _: WatchOpened<'_>) {}
+
+    /// A client that speaks the watch protocol itself received the response to a creation.
+    fn external_watch(&mut self, _: &Facts, _: &ExternalWatch<'_>, _: &mut CheckResults) {}
 
     /// A client ends its watch.
     fn watch_closed(&mut self, _stream: u64) {}
@@ -106,6 +109,16 @@ pub(super) struct Answered<'a> {
     pub(super) asked: Option<Request>,
     pub(super) is_read: bool,
     pub(super) answer: &'a Answer,
+}
+
+/// A request to create a watch on a stream, with its response.
+pub(super) struct ExternalWatch<'a> {
+    pub(super) node: Node,
+    pub(super) stream: u64,
+    pub(super) create: &'a WatchCreate,
+    pub(super) response: &'a WatchResponse,
+    /// The server's applied index when the client sent the request.
+    pub(super) applied: u64,
 }
 
 /// The end of a request.

@@ -1,6 +1,6 @@
 //! Records the client history for the linearizability search. The history has only values, no revisions.
 
-use etcd::request::{Operation as RequestOperation, OperationReply, Reply, Request};
+use etcd::request::{OperationReply, Reply, Request};
 use ordered::SharedList;
 
 use super::facts::Facts;
@@ -94,19 +94,13 @@ fn has_changed(response: &OperationReply) -> bool {
     }
 }
 
-/// Whether the search includes a command. It excludes historical and serializable reads, partial reads, commands that
-/// are not about keys, and writes whose value is not in the request.
+/// Whether the search includes a command. It excludes historical and serializable reads, partial reads, and commands
+/// that are not about keys.
 fn is_searched(command: &Command) -> bool {
     match call(command.etcd()) {
-        Some(Request::Put(put)) => !put.ignore_value,
-        Some(Request::DeleteRange(_)) => true,
         Some(Request::Txn(txn)) if txn.is_read_only() => !txn.is_serializable(),
-        Some(Request::Txn(txn)) => !txn.success.iter().chain(&txn.failure).any(keeps_a_value),
+        Some(Request::Put(_) | Request::DeleteRange(_) | Request::Txn(_)) => true,
         Some(Request::Range(range)) => answers::is_whole(&range),
         _ => false,
     }
-}
-
-fn keeps_a_value(operation: &RequestOperation) -> bool {
-    matches!(operation, RequestOperation::Put(put) if put.ignore_value)
 }

@@ -10,8 +10,9 @@ use raft::MessageType;
 
 use super::cluster::Cluster;
 use super::facts::shadow::view;
-use super::group::{Answered, Check as _, Ended, Received, Step};
+use super::group::{Answered, Check as _, Ended, ExternalWatch, Received, Step};
 use super::lineage::{Arrival, Lineage, Start};
+use super::streams::Streams;
 use super::{Every, Facts, invariants};
 use crate::base::Node;
 use crate::check::{
@@ -32,6 +33,7 @@ pub struct Checks {
     clusters: Map<u32, Cluster>,
     /// The latest stream of each watcher, and its server.
     streams: Map<u64, (u64, Node)>,
+    external: Streams,
     /// Whether servers of different histories have formed one cluster. No invariant has to hold then.
     is_mixed: bool,
     is_finished: bool,
@@ -47,6 +49,7 @@ impl Checks {
                 Cluster { facts: Facts::new(machines), every: Every::default() },
             )]),
             streams: Map::new(),
+            external: Streams::default(),
             is_mixed: false,
             is_finished: false,
         }
@@ -324,7 +327,25 @@ impl Checker for Checks {
         self.check(opened.node, |every, _, _| every.watch_opened(opened));
     }
 
+    fn sent_on_stream(&mut self, stream: u64, node: Node, command: &Command) {
+        let applied = self.of(node).facts.shadows.of(node).now.applied;
+        self.external.sent(stream, node, command.etcd(), applied);
+    }
+
+    fn received_on_stream(&mut self, stream: u64, answer: &WatchAnswer) {
+        let (Some(node), response) = (self.external.server(stream), answer.etcd()) else { return };
+        if !response.created {
+            self.check(node, |every, facts, results| {
+                every.watch_received(facts, stream, response, results)
+            });
+        } else if let Some((create, applied)) = &self.external.created(stream) {
+            let watch = ExternalWatch { node, stream, create, response, applied: *applied };
+            self.check(node, |every, facts, results| every.external_watch(facts, &watch, results));
+        }
+    }
+
     fn watch_closed(&mut self, stream: u64) {
+        self.external.close(stream);
         self.clusters.values_mut().for_each(|cluster| cluster.every.watch_closed(stream));
     }
 

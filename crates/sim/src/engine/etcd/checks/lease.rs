@@ -211,6 +211,7 @@ impl Leases {
         let (IndexedEffect { index, effect }, term) = (replayed.placed, replayed.term);
         if let Some((lease, ttl)) = effect.granted {
             self.granted.insert(index, lease);
+            self.ended_at.remove(&lease);
             self.ttls.insert(lease, ttl);
         }
         let own = self.own.remove(&effect.proposal);

@@ -25,6 +25,7 @@ mod group;
 mod judge;
 mod lineage;
 mod names;
+mod streams;
 
 use ::etcd::request::WatchResponse;
 
@@ -33,7 +34,7 @@ use crate::check::{CheckResults, FaultFreeServers, RequestSent, WatchOpened};
 use crate::invariant::{INVARIANTS, Invariant};
 use crate::machine::{Fatal, Machine};
 use facts::{Facts, StepChanges};
-use group::{Answered, Check, Ended, Received, Step};
+use group::{Answered, Check, Ended, ExternalWatch, Received, Step};
 pub use judge::Checks;
 
 macro_rules! checks {
@@ -102,6 +103,10 @@ macro_rules! checks {
                 $(self.$file.watch_opened(opened);)*
             }
 
+            fn external_watch(&mut self, facts: &Facts, watch: &ExternalWatch<'_>, results: &mut CheckResults) {
+                $(self.$file.external_watch(facts, watch, results);)*
+            }
+
             fn watch_closed(&mut self, stream: u64) {
                 $(self.$file.watch_closed(stream);)*
             }
@@ -128,9 +133,12 @@ checks! {
     elections Elections: R1 R4 R8 R11 C3 C4,
     durability Durability: W1 W2 W3 W4 W5 W6 W7 W8,
     logs Logs: R2 R3 R5 R6 R7 R9 R10,
-    clients Clients: Replay Serializable AtMostOnce M3 M6,
+    clients Clients: Replay Serializable AtMostOnce M3 M6 Permissions,
     lease Leases: L1 L2 L3 L4 L5 L6,
     store Stores: M1 M2 M4 M5 M6 M7 M8,
+    metadata StoredMetadata: M5 M9,
+    listings Listings: M9,
+    permissions Permissions: Permissions,
     watch Watches: WatchOrdered WatchUnique WatchReliable WatchAtomic WatchResumable WatchBookmarkable WatchExact,
     history History: Linearizable,
     liveness Liveness: Liveness,

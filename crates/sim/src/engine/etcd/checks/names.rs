@@ -5,6 +5,7 @@
 //! lease ends. That is modeled as an operation with unknown outcome that sees exactly the value put with the lease.
 //!
 //! If a key gets the same value twice, that value no longer identifies a revision, so a comparison with it is left out.
+//! The same holds for all values of a key that a put with `ignore_value` names. Such a put writes nothing.
 
 use ordered::{Map, Set};
 
@@ -26,6 +27,8 @@ pub(super) struct Names {
     revisions: Map<(Key, i64), Value>,
     /// How many puts write each value to each key.
     puts: Map<(Key, i64), u32>,
+    /// The keys of puts with `ignore_value`.
+    kept: Set<Key>,
 }
 
 impl Names {
@@ -61,10 +64,18 @@ impl Names {
 
     fn put_at(&mut self, put: &Put, revision: Option<i64>) {
         let (key, value) = (self.key(&put.key), self.value(&put.value));
+        if put.ignore_value {
+            self.kept.insert(key);
+            return;
+        }
         *self.puts.get_or_default((key, value.into())) += 1;
         if let Some(revision) = revision {
             self.revisions.insert((key, revision), value);
         }
+    }
+
+    fn written(&mut self, put: &Put) -> Option<(Key, Value)> {
+        (!put.ignore_value).then(|| (self.key(&put.key), self.value(&put.value)))
     }
 
     fn learn_kvs(&mut self, kvs: &[KeyValue]) {
@@ -114,7 +125,7 @@ impl Names {
         let sees = answers::observations(self, request, reply);
         match (request, reply) {
             (Request::Put(put), _) => {
-                let writes = vec![(self.key(&put.key), self.value(&put.value))];
+                let writes = Vec::from_iter(self.written(put));
                 Some(vec![Branch { sees, writes }])
             }
             (Request::DeleteRange(delete), _) => {
@@ -183,7 +194,8 @@ impl Names {
         leased
             .map(|put| {
                 let (key, value) = (self.key(&put.key), self.value(&put.value));
-                Branch { sees: vec![(key, Sees::Is(value))], writes: vec![(key, 0)] }
+                let sees = if put.ignore_value { Sees::Not(0) } else { Sees::Is(value) };
+                Branch { sees: vec![(key, sees)], writes: vec![(key, 0)] }
             })
             .collect()
     }
@@ -231,7 +243,7 @@ impl Names {
         let key = *self.keys.get(&compare.key).filter(|_| compare.range_end.is_empty())?;
         let value = match &compare.target {
             CompareTarget::Mod(0) | CompareTarget::Create(0) | CompareTarget::Version(0) => 0,
-            CompareTarget::Mod(revision) => {
+            CompareTarget::Mod(revision) if !self.kept.contains(&key) => {
                 let is_unique =
                     |value: &&Value| self.puts.get(&(key, (**value).into())) <= Some(&1);
                 *self.revisions.get(&(key, *revision)).filter(is_unique)?
@@ -258,9 +270,7 @@ impl Names {
         let mut writes = Vec::new();
         for (place, operation) in operations.iter().enumerate() {
             match operation {
-                Operation::Put(put) => {
-                    writes.push((self.key(&put.key), self.value(&put.value)));
-                }
+                Operation::Put(put) => writes.extend(self.written(put)),
                 Operation::DeleteRange(delete) => {
                     let keys = self.in_range(&delete.key, &delete.range_end);
                     writes.extend(keys.into_iter().map(|key| (key, 0)));

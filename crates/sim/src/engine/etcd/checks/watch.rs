@@ -8,21 +8,25 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use etcd::request::{Event, EventKind, WatchResponse};
+use etcd::release::Rule;
+use etcd::request::{Event, EventKind, WatchCreate, WatchResponse};
 use ordered::{Map, SharedMap};
 use phrase::{Phrase, say};
 
 use super::facts::Facts;
 use super::facts::model::Model;
-use super::{Check, FaultFreeServers, WatchOpened, describe};
+use super::{Check, ExternalWatch, FaultFreeServers, WatchOpened, describe};
 use crate::base::{Node, SECOND_NS};
 use crate::check::CheckResults;
-use crate::engine::etcd::{Watch, watched};
+use crate::engine::etcd::{Keys, Until, Watch, watched};
 use crate::invariant::Invariant;
 
 /// The maximum delay before a watch must deliver what its server has applied. Even slow clients receive responses more
 /// often while any are pending.
 const SILENCE_NS: u64 = 3 * SECOND_NS;
+
+/// The watch ID of a progress notification for all watches on a stream.
+const WHOLE_STREAM: i64 = -1;
 
 /// The state of one client watch.
 #[derive(Clone, Debug)]
@@ -43,10 +47,19 @@ struct WatchProgress {
     is_heard: bool,
 }
 
+/// Identifies a watch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Owner {
+    /// A simulated client's watcher, which outlasts its streams.
+    Watcher(u64),
+    /// A watch ID on the stream of a client that speaks the protocol itself.
+    Stream(u64, i64),
+}
+
 /// The state of the watch checks: all watches, and the watcher on each stream.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Watches {
-    progress: SharedMap<u64, WatchProgress>,
+    progress: SharedMap<Owner, WatchProgress>,
     streams: SharedMap<u64, u64>,
     /// The revision and clock reading of each server in the fault-free quorum at the last silence check. A clock that
     /// was set back stands still, and so do its server's periodic tasks.
@@ -58,7 +71,7 @@ impl Check for Watches {
     fn watch_opened(&mut self, opened: WatchOpened<'_>) {
         let WatchOpened { watcher, stream, node, watch, from_revision, .. } = opened;
         self.streams.insert(stream, watcher);
-        let before = self.progress.get(&watcher);
+        let before = self.progress.get(&Owner::Watcher(watcher));
         let up_to = before.and_then(|progress| progress.up_to);
         let watch = Arc::clone(watch.etcd());
         let range = watched(&watch);
@@ -67,13 +80,35 @@ impl Check for Watches {
         let is_heard = true;
         let progress =
             WatchProgress { watch, range, node, up_to, from_revision, is_resumed, begun, is_heard };
-        self.progress.insert(watcher, progress);
+        self.progress.insert(Owner::Watcher(watcher), progress);
+    }
+
+    fn external_watch(&mut self, _: &Facts, watch: &ExternalWatch<'_>, _: &mut CheckResults) {
+        let ExternalWatch { node, stream, create, response, .. } = *watch;
+        if response.canceled {
+            return;
+        }
+        let key =
+            if create.key.is_empty() { Bytes::from_static(b"\0") } else { create.key.clone() };
+        let mut progress = WatchProgress {
+            watch: Arc::new(as_command(create)),
+            range: (key, create.range_end.clone()),
+            node,
+            up_to: None,
+            from_revision: create.start_revision,
+            is_resumed: false,
+            begun: Vec::new(),
+            is_heard: true,
+        };
+        progress.created(response);
+        self.progress.insert(Owner::Stream(stream, response.watch_id), progress);
     }
 
     fn watch_closed(&mut self, stream: u64) {
-        if let Some(watcher) = self.streams.remove(&stream) {
-            self.progress.remove(&watcher);
+        for owner in self.owners(stream, WHOLE_STREAM) {
+            self.progress.remove(&owner);
         }
+        self.streams.remove(&stream);
     }
 
     fn fault_free(&mut self, facts: &Facts, alone: &FaultFreeServers, results: &mut CheckResults) {
@@ -111,7 +146,7 @@ impl Watches {
     /// Checks the watches that received nothing since the last check. They must have all events that their server had
     /// applied by then.
     fn silent(&mut self, model: &Model, results: &mut CheckResults) {
-        let watchers: Vec<u64> = self.progress.keys().copied().collect();
+        let watchers: Vec<Owner> = self.progress.keys().copied().collect();
         for watcher in watchers {
             let Some(progress) = self.progress.get_mut(&watcher) else { continue };
             let is_silent = !std::mem::take(&mut progress.is_heard);
@@ -128,21 +163,33 @@ impl Watches {
         model: &Model,
         results: &mut CheckResults,
     ) {
-        let progress = self.streams.get(&stream).copied();
-        let Some(progress) = progress.and_then(|watcher| self.progress.get_mut(&watcher)) else {
-            return;
-        };
-        progress.is_heard = true;
-        if response.canceled {
-            progress.canceled(response, model, results);
-            self.watch_closed(stream);
-        } else if response.created {
-            progress.created(response);
-        } else if response.events.is_empty() {
-            progress.progress(response.header.revision, model, results);
-        } else {
-            progress.events(response, model, results);
+        for owner in self.owners(stream, response.watch_id) {
+            let Some(progress) = self.progress.get_mut(&owner) else { continue };
+            progress.is_heard = true;
+            if response.canceled {
+                progress.canceled(response, model, results);
+                self.progress.remove(&owner);
+                self.streams.remove(&stream);
+            } else if response.created {
+                progress.created(response);
+            } else if response.events.is_empty() {
+                progress.progress(response.header.revision, model, results);
+            } else {
+                progress.events(response, model, results);
+            }
         }
+    }
+
+    /// The watches that a response with this ID is for.
+    fn owners(&self, stream: u64, watch_id: i64) -> Vec<Owner> {
+        if let Some(watcher) = self.streams.get(&stream) {
+            return vec![Owner::Watcher(*watcher)];
+        }
+        let (first, last) =
+            if watch_id == WHOLE_STREAM { (i64::MIN, i64::MAX) } else { (watch_id, watch_id) };
+        let watches =
+            self.progress.range(Owner::Stream(stream, first)..=Owner::Stream(stream, last));
+        watches.map(|(owner, _)| *owner).collect()
     }
 }
 
@@ -181,7 +228,17 @@ impl WatchProgress {
     }
 
     fn progress(&mut self, revision: i64, model: &Model, results: &mut CheckResults) {
-        let Some(up_to) = self.up_to.filter(|up_to| *up_to < revision) else { return };
+        let Some(up_to) = self.up_to else { return };
+        // Older releases also notify a watch that is ahead of its server.
+        let is_early = revision < up_to && model.version.has(Rule::HOLDS_EARLY_PROGRESS);
+        if is_early || revision > model.revision() {
+            self.check(Invariant::WatchBookmarkable, false, revision, results, || {
+                say!("received a progress notification for revision {revision}, outside {up_to} to {}", model.revision())
+            });
+        }
+        if revision <= up_to {
+            return;
+        }
         let missing = self.expected(up_to, revision, model).next();
         let at = missing.map_or(revision, |(at, _)| at);
         self.check(Invariant::WatchBookmarkable, missing.is_none(), at, results, || {
@@ -359,6 +416,27 @@ impl WatchProgress {
         results.check_with_revision(invariant, holds, &[self.node], revision, || {
             say!("`{watch}` on {node} {does}", watch = self.watch, node = self.node, does = say())
         });
+    }
+}
+
+/// The `watch` command that is closest to a request, for reports.
+fn as_command(create: &WatchCreate) -> Watch {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let until = match &create.range_end[..] {
+        [] => Until::One,
+        [0] => Until::FromKey,
+        end => Until::End(text(end)),
+    };
+    let WatchCreate {
+        start_revision: revision, prev_kv, progress_notify, no_put, no_delete, ..
+    } = *create;
+    Watch {
+        keys: Keys { key: text(&create.key), until },
+        revision,
+        prev_kv,
+        progress_notify,
+        no_put,
+        no_delete,
     }
 }
 

@@ -1,10 +1,11 @@
 //! Digests the key-values in a write's response: previous values and a transaction's reads.
 
-use etcd::proto::rpc::RangeRequest;
 use etcd::request::{KeyValue, OperationReply, Reply};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// A digest of a response's key-values, in order. `None` if the request asks for something that is not compared.
+use super::read::Read;
+
+/// A digest of a response's key-values, in order. `None` if the order is not determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::engine::etcd::checks) struct ResponseDigest(Option<u64>);
 
@@ -42,9 +43,15 @@ impl ResponseDigest {
         kvs.into_iter().for_each(|kv| self.see(kv));
     }
 
-    /// Marks the response as not comparable.
-    pub(super) fn give_up(&mut self) {
-        self.0 = None;
+    pub(super) fn see_number(&mut self, number: i64) {
+        self.0 = self.0.map(|digest| xxh3_64_with_seed(&number.to_le_bytes(), digest));
+    }
+
+    /// Adds the expected result of a range.
+    pub(super) fn see_read(&mut self, read: &Read<'_>) {
+        read.kvs().for_each(|kv| self.see(&kv));
+        self.see_number(2 * read.count + i64::from(read.more()));
+        self.0 = self.0.filter(|_| !read.has_ties());
     }
 
     /// Whether a response's digest matches the expected digest.
@@ -55,22 +62,17 @@ impl ResponseDigest {
     fn see_responses(&mut self, responses: &[OperationReply]) {
         for response in responses {
             match response {
-                OperationReply::Range(reply) => self.see_all(&reply.kvs),
+                OperationReply::Range(reply) => {
+                    self.see_all(&reply.kvs);
+                    self.see_number(2 * reply.count + i64::from(reply.more));
+                }
                 OperationReply::Put(reply) => self.see_all(&reply.prev_kv),
-                OperationReply::DeleteRange(reply) => self.see_all(&reply.prev_kvs),
+                OperationReply::DeleteRange(reply) => {
+                    self.see_all(&reply.prev_kvs);
+                    self.see_number(reply.deleted);
+                }
                 OperationReply::Txn(reply) => self.see_responses(&reply.responses),
             }
         }
     }
-}
-
-/// Whether a range returns all its keys at the current revision, in key order.
-pub(super) fn is_plain(range: &RangeRequest) -> bool {
-    let plain = RangeRequest {
-        key: range.key.clone(),
-        range_end: range.range_end.clone(),
-        serializable: range.serializable,
-        ..RangeRequest::default()
-    };
-    *range == plain
 }

@@ -11,13 +11,17 @@
 //! The facts are updated for a whole step before any check runs. The step's changes are in its [`StepChanges`] and in the
 //! server's [`Shadow`](shadow::Shadow).
 
+mod access;
 pub(super) mod configurations;
 pub(super) mod digest;
 pub(super) mod durable;
 pub(super) mod log;
+pub(super) mod metadata;
 pub(super) mod model;
+mod read;
 pub(super) mod replay;
 pub(super) mod shadow;
+pub(super) mod users;
 
 use configurations::Configurations;
 use phrase::Text;

@@ -4,27 +4,33 @@
 //! the result. The model shares no code with the servers' stores. It keeps history after a compaction is committed,
 //! since a lagging server may still read older revisions: see [`Model::forget_before`].
 //!
-//! After an unsupported request (authentication, both kinds of alarm at once), the model reports that it has lost track of the
-//! state. Source: etcd release-3.4, `etcdserver/apply.go`, `mvcc/kvstore_txn.go`.
+//! Before 3.6, a server's reaction to an alarm depends on when it started, if another kind of alarm is active or
+//! authentication is enabled. The model then reports that it has lost track of the state.
+//!
+//! Source: etcd release-3.4, `etcdserver/apply.go`, `mvcc/kvstore_txn.go`.
 
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Store};
+use etcd::mvcc::{Bucket, DiskBackend, Revision, Store};
+use etcd::proto::etcdserverpb::InternalRaftRequest;
 use etcd::proto::rpc::compare::TargetUnion;
 use etcd::proto::rpc::request_op::Request as Operation;
 use etcd::proto::rpc::{
-    AlarmAction, AlarmMember, AlarmRequest, AlarmType, Compare, CompareResult, CompareTarget,
+    AlarmAction, AlarmRequest, AlarmType, Compare, CompareResult, CompareTarget,
     DeleteRangeRequest, PutRequest, TxnRequest,
 };
 use etcd::proto::{LoggedRequest, mvccpb};
+use etcd::release::{self, Rule};
 use etcd::request::KeyValue;
 use ordered::{Set, SharedList, SharedMap, SharedSet};
 use phrase::{Text, text};
 use prost::Message as _;
 
-use super::digest::{self, ResponseDigest};
+use super::digest::ResponseDigest;
+use super::metadata::{Metadata, Row, pairs, rows_of};
+use super::users::Users;
 
 /// The maximum lease TTL in seconds.
 const TTL_MAX: i64 = 9_000_000_000;
@@ -62,6 +68,10 @@ impl Checkpoints {
 pub(crate) struct Effect {
     /// The entry's proposal ID.
     pub(crate) proposal: u64,
+    /// Whether the request fails, so that its client must get an error.
+    pub(crate) is_rejected: bool,
+    /// Whether it fails because its user lacks a permission.
+    pub(crate) is_denied: bool,
     /// The revision after the entry.
     pub(crate) revision: i64,
     /// Whether the entry created that revision.
@@ -100,6 +110,15 @@ pub(crate) struct Model {
     /// Members with an active NOSPACE alarm. Requests that use space are rejected while there is one.
     full: Set<u64>,
     lost: Option<Text>,
+    /// The entry that is being applied.
+    pub(super) index: u64,
+    pub(in crate::engine::etcd::checks) metadata: Metadata,
+    /// The users and roles from a log index on.
+    users: SharedMap<u64, Users>,
+    /// The servers' release.
+    pub(in crate::engine::etcd::checks) version: release::Version,
+    /// Whether the servers have the Auth service. Without it, they ignore the users in their store.
+    pub(in crate::engine::etcd::checks) has_auth: bool,
 }
 
 impl Model {
@@ -117,34 +136,37 @@ impl Model {
             corrupt: Set::new(),
             full: Set::new(),
             lost: None,
+            index: 0,
+            metadata: Metadata::default(),
+            users: SharedMap::from_iter([(0, Users::default())]),
+            version: release::Version::DEFAULT,
+            has_auth: false,
         }
     }
 
     /// Creates a model that continues from the rows of a store.
     pub(super) fn of_store(store: &Store<DiskBackend>) -> Model {
-        let rows = |bucket| {
-            let mut rows = Vec::new();
-            store.backend().scan(bucket, &[], None, &mut |key, value| {
-                rows.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
-                std::ops::ControlFlow::Continue(())
-            });
-            rows
-        };
         let mut model = Model::new();
-        for (name, row) in rows(Bucket::Key) {
+        for (name, row) in pairs(store, Bucket::Key) {
             // The empty row of a revision bump counts as a key with an empty name, as it does in etcd.
             let pair = mvccpb::KeyValue::decode(row).ok();
             if let Some((at, pair)) = Revision::from_bytes(&name).zip(pair) {
                 model.set(pair.key.clone(), at.revision.main, (!at.tombstone).then(|| pair.into()));
             }
         }
-        let ids = rows(Bucket::Lease).into_iter().filter_map(|(id, _)| id.first_chunk().copied());
-        model.leases = ids.map(i64::from_be_bytes).collect();
-        for AlarmMember { member_id, alarm } in
-            rows(Bucket::Alarm).into_iter().filter_map(|(key, _)| AlarmMember::decode(key).ok())
-        {
-            model.alarm(&AlarmRequest { action: AlarmAction::Activate.into(), member_id, alarm });
+        for (row, value) in rows_of(store) {
+            model.metadata.set(row, 0, Some(value));
+            if let Row::Lease(id) = row {
+                model.leases.insert(id);
+            } else if let Row::Alarm(member_id, alarm) = row {
+                model.alarm(&AlarmRequest {
+                    action: AlarmAction::Activate.into(),
+                    member_id,
+                    alarm,
+                });
+            }
         }
+        model.users.insert(0, Users::of_store(store));
         (model.revision, model.compact_revision) = (store.revision(), store.compact_revision());
         model.forgotten = model.compact_revision;
         model
@@ -173,66 +195,177 @@ impl Model {
             0 => request.header.as_ref().map_or(0, |header| header.id),
             id => id,
         };
-        let before = self.revision;
-        let mut digest = ResponseDigest::nothing();
-        let (mut deleted, mut succeeded) = (0, None);
-        let (mut granted, mut revoked) = (None, None);
-        if let Some(alarm) = request.alarm {
-            self.alarm(&alarm);
-        } else if !self.corrupt.is_empty() && request.lease_checkpoint.is_none() {
-            // Every server rejects the request.
-        } else if !self.full.is_empty() && uses_space(&request) {
-            // So it does during a NOSPACE alarm.
-        } else if let Some(put) = request.put {
-            if self.may_put(&put) {
-                self.write(|model, at| model.put(&put, at, &mut digest));
-            }
-        } else if let Some(delete) = request.delete_range {
-            self.write(|model, at| deleted = model.delete(&delete, at, &mut digest));
-        } else if let Some(txn) = request.txn {
-            succeeded = self.txn(txn, &mut digest);
-        } else if let Some(compaction) = request.compaction {
-            if compaction.revision > self.compact_revision && compaction.revision <= self.revision {
-                self.compact_revision = compaction.revision;
-            }
-        } else if let Some(grant) = request.lease_grant {
-            if grant.id != 0 && !self.leases.contains(&grant.id) && grant.ttl <= TTL_MAX {
-                self.leases.insert(grant.id);
-                granted = Some((grant.id, grant.ttl));
-            }
-        } else if let Some(revoke) = request.lease_revoke {
-            if self.leases.remove(&revoke.id) {
-                self.write(|model, at| model.delete_lease(revoke.id, at));
-                revoked = Some(revoke.id);
-            }
-        } else if let Some(request) = request.lease_checkpoint {
-            for one in request.checkpoints {
-                let before = self.checkpoints.get(&one.id).copied();
-                self.checkpoints.insert(one.id, Checkpoints::after(before, one.remaining_ttl));
-            }
-        } else if request.range.is_none() && request.auth_status.is_none() {
-            self.lost = Some(text!("a log entry has a request that the model does not support"));
+        let mut effect = Effect {
+            proposal,
+            is_rejected: false,
+            is_denied: !self.permits(&request),
+            revision: self.revision,
+            modified: false,
+            deleted: 0,
+            succeeded: None,
+            digest: ResponseDigest::nothing(),
+            granted: None,
+            revoked: None,
+        };
+        effect.is_rejected =
+            effect.is_denied || self.is_blocked(&request) || !self.carry_out(*request, &mut effect);
+        (effect.modified, effect.revision) = (self.revision > effect.revision, self.revision);
+        let has_users = self.has_auth && self.users_at(self.index).is_enabled;
+        let conditions = [!self.corrupt.is_empty(), !self.full.is_empty(), has_users];
+        if conditions.iter().filter(|holds| **holds).count() > 1
+            && !self.version.has(Rule::COMBINES_ALARMS)
+        {
+            self.lost = Some(text!(
+                "an alarm was active together with another kind of alarm or with authentication"
+            ));
         }
-        let modified = self.revision > before;
-        let revision = self.revision;
-        Some(Effect { proposal, revision, modified, deleted, succeeded, digest, granted, revoked })
+        Some(effect)
     }
 
-    fn alarm(&mut self, alarm: &AlarmRequest) {
-        let members = match alarm.alarm() {
+    /// Whether the entry's user has access to its keys, and was authenticated after the last change of users or roles.
+    fn permits(&self, request: &InternalRaftRequest) -> bool {
+        let users = self.users_at(self.index);
+        if !self.has_auth || !users.is_enabled {
+            return true;
+        }
+        let (needs, author) = (self.access_of(request), request.header.clone().unwrap_or_default());
+        needs.is_empty()
+            || (author.auth_revision > users.changes && users.allows(&author.username, &needs))
+    }
+
+    /// Whether an alarm makes every server reject the request.
+    fn is_blocked(&self, request: &InternalRaftRequest) -> bool {
+        let is_nested = self.version.has(Rule::COUNTS_NESTED_PUTS);
+        let uses_space = request.put.is_some()
+            || request.lease_grant.is_some()
+            || request.txn.as_ref().is_some_and(|txn| has_put(txn, is_nested));
+        let changes_store = uses_space
+            || request.txn.is_some()
+            || request.delete_range.is_some()
+            || request.compaction.is_some()
+            || request.lease_revoke.is_some();
+        (changes_store && !self.corrupt.is_empty()) || (uses_space && !self.full.is_empty())
+    }
+
+    /// Executes a request. Returns whether it succeeds.
+    fn carry_out(&mut self, request: InternalRaftRequest, effect: &mut Effect) -> bool {
+        if let Some(put) = request.put {
+            let may_put = self.may_put(&put);
+            if may_put {
+                self.write(|model, at| model.put(&put, at, &mut effect.digest));
+            }
+            return may_put;
+        } else if let Some(delete) = request.delete_range {
+            self.write(|model, at| effect.deleted = model.delete(&delete, at, &mut effect.digest));
+        } else if let Some(txn) = request.txn {
+            effect.succeeded = self.txn(txn, &mut effect.digest);
+            return effect.succeeded.is_some();
+        } else if let Some(compaction) = request.compaction {
+            return self.compact(compaction.revision);
+        } else if let Some(grant) = request.lease_grant {
+            effect.granted = self.grant(grant.id, grant.ttl).then_some((grant.id, grant.ttl));
+            return effect.granted.is_some();
+        } else if let Some(revoke) = request.lease_revoke {
+            effect.revoked = self.revoke(revoke.id).then_some(revoke.id);
+            return effect.revoked.is_some();
+        } else if let Some(request) = request.lease_checkpoint {
+            request.checkpoints.iter().for_each(|one| self.checkpoint(one.id, one.remaining_ttl));
+        } else if let Some(alarm) = request.alarm {
+            self.alarm(&alarm);
+        } else if self.has_auth && request.range.is_none() {
+            return self.manage_users(&request);
+        }
+        true
+    }
+
+    fn compact(&mut self, revision: i64) -> bool {
+        let is_possible = revision > self.compact_revision && revision <= self.revision;
+        if is_possible {
+            self.compact_revision = revision;
+            self.metadata.set(Row::CompactRevision, self.index, Some(revision));
+        }
+        is_possible
+    }
+
+    fn grant(&mut self, id: i64, ttl: i64) -> bool {
+        let is_granted = id != 0 && ttl <= TTL_MAX && self.leases.insert(id);
+        if is_granted {
+            self.metadata.set(Row::Lease(id), self.index, Some(ttl));
+            // An earlier lease with this ID may have left a checkpoint.
+            if self.checkpoints.contains_key(&id) {
+                self.checkpoint(id, 0);
+            }
+        }
+        is_granted
+    }
+
+    fn revoke(&mut self, id: i64) -> bool {
+        let exists = self.leases.remove(&id);
+        if exists {
+            self.write(|model, at| model.delete_lease(id, at));
+            self.metadata.set(Row::Lease(id), self.index, None);
+            self.metadata.set(Row::Checkpoint(id), self.index, None);
+        }
+        exists
+    }
+
+    fn checkpoint(&mut self, id: i64, left_s: i64) {
+        let before = self.checkpoints.get(&id).copied();
+        self.checkpoints.insert(id, Checkpoints::after(before, left_s));
+        let is_stored = left_s != 0 && self.leases.contains(&id);
+        self.metadata.set(Row::Checkpoint(id), self.index, is_stored.then_some(left_s));
+    }
+
+    fn alarm(&mut self, request: &AlarmRequest) {
+        let is_active = match request.action() {
+            AlarmAction::Activate => true,
+            AlarmAction::Deactivate => false,
+            AlarmAction::Get => return,
+        };
+        let member = request.member_id;
+        let members = match request.alarm() {
             AlarmType::Corrupt => &mut self.corrupt,
             AlarmType::Nospace => &mut self.full,
-            AlarmType::None => return,
+            AlarmType::None
+                if is_active && (member == 0 || self.version.has(Rule::IGNORES_EMPTY_ALARM)) =>
+            {
+                return;
+            }
+            AlarmType::None => &mut Set::new(),
         };
-        match alarm.action() {
-            AlarmAction::Activate => _ = members.insert(alarm.member_id),
-            AlarmAction::Deactivate => _ = members.remove(&alarm.member_id),
-            AlarmAction::Get => {}
+        _ = if is_active { members.insert(member) } else { members.remove(&member) };
+        self.metadata.set(Row::Alarm(member, request.alarm), self.index, is_active.then_some(1));
+    }
+
+    fn manage_users(&mut self, request: &InternalRaftRequest) -> bool {
+        let mut users = self.users_at(self.index).clone();
+        let author = request.header.clone().unwrap_or_default();
+        let succeeds = users.apply(&author.username, request, self.version);
+        if users != *self.users_at(self.index) {
+            self.users.insert(self.index, users);
         }
-        // Which of the two a server enforces then depends on when it started.
-        if !self.corrupt.is_empty() && !self.full.is_empty() {
-            self.lost = Some(text!("a NOSPACE and a CORRUPT alarm were active at once"));
-        }
+        succeeds
+    }
+
+    /// The users and roles after an entry.
+    pub(in crate::engine::etcd::checks) fn users_at(&self, index: u64) -> &Users {
+        self.users.range(..=index).next_back().expect("the first state is never dropped").1
+    }
+
+    /// Every state of the users and roles from an entry on.
+    pub(in crate::engine::etcd::checks) fn users_since(
+        &self,
+        index: u64,
+    ) -> impl Iterator<Item = &Users> {
+        std::iter::once(self.users_at(index))
+            .chain(self.users.range(index + 1..).map(|(_, users)| users))
+    }
+
+    /// Drops the history of leases, alarms and users before an entry.
+    pub(super) fn forget_entries_before(&mut self, index: u64) {
+        self.metadata.forget_before(index);
+        let later = self.users.range(index + 1..).map(|(since, users)| (*since, users.clone()));
+        self.users = std::iter::once((0, self.users_at(index).clone())).chain(later).collect();
     }
 
     /// Runs `change` under one new revision. The revision advances only if something changed.
@@ -331,9 +464,15 @@ impl Model {
         i64::try_from(count).unwrap_or(i64::MAX)
     }
 
+    /// The keys that are attached to a lease now.
+    pub(super) fn keys_of(&self, lease: i64) -> impl Iterator<Item = &Bytes> {
+        let own =
+            self.attached.range((lease, Bytes::new())..).take_while(move |(id, _)| *id == lease);
+        own.map(|(_, key)| key)
+    }
+
     fn delete_lease(&mut self, lease: i64, at: i64) {
-        let own = self.attached.range((lease, Bytes::new())..).take_while(|(id, _)| *id == lease);
-        let keys: Vec<Bytes> = own.map(|(_, key)| key.clone()).collect();
+        let keys: Vec<Bytes> = self.keys_of(lease).cloned().collect();
         for key in keys {
             self.set(key, at, None);
         }
@@ -357,11 +496,14 @@ impl Model {
             for operation in chosen {
                 match operation {
                     Operation::RequestPut(put) => model.put(&put, at, digest),
-                    Operation::RequestDeleteRange(delete) => _ = model.delete(&delete, at, digest),
-                    Operation::RequestRange(range) if digest::is_plain(&range) => {
-                        digest.see_all(model.range(&range.key, &range.range_end, i64::MAX));
+                    Operation::RequestDeleteRange(delete) => {
+                        let deleted = model.delete(&delete, at, digest);
+                        digest.see_number(deleted);
                     }
-                    Operation::RequestRange(_) => digest.give_up(),
+                    Operation::RequestRange(range) => {
+                        let at = if range.revision > 0 { range.revision } else { i64::MAX };
+                        digest.see_read(&model.read(&range.into(), at));
+                    }
                     Operation::RequestTxn(_) => {}
                 }
             }
@@ -454,12 +596,13 @@ impl Model {
     }
 }
 
-/// As in etcd, a put in a nested transaction does not count.
-fn uses_space(request: &etcd::proto::etcdserverpb::InternalRaftRequest) -> bool {
-    let mut operations = request.txn.iter().flat_map(|txn| txn.success.iter().chain(&txn.failure));
-    request.put.is_some()
-        || request.lease_grant.is_some()
-        || operations.any(|one| matches!(one.request, Some(Operation::RequestPut(_))))
+/// Whether either branch has a put. Nested transactions count only if `is_nested`.
+fn has_put(txn: &TxnRequest, is_nested: bool) -> bool {
+    txn.success.iter().chain(&txn.failure).any(|one| match &one.request {
+        Some(Operation::RequestPut(_)) => true,
+        Some(Operation::RequestTxn(inner)) => is_nested && has_put(inner, true),
+        _ => false,
+    })
 }
 
 fn value_at(history: &SharedList<Version>, at: i64) -> Option<&KeyValue> {

@@ -124,6 +124,7 @@ impl Replay {
         self.revisions = self.revisions.iter().skip(gone).copied().collect();
         self.forgotten += gone as u64;
         self.model.forget_before(self.compacted);
+        self.model.forget_entries_before(self.forgotten);
         self.compacted = self.model.compact_revision();
         // Requests are not logged in the order of their numbers.
         let last_gone = self.requests.range(..index).map(|(_, request)| *request).max();
@@ -158,6 +159,9 @@ impl Replay {
             self.model = Model::of_store(store);
             self.begin_after(view.log().applied.max(store.consistent_index()));
         }
+        if let Some(config) = view(machine).map(etcd::server::View::config) {
+            (self.model.version, self.model.has_auth) = (config.version, config.has_auth);
+        }
         if self.is_lost || self.last_index() >= committed {
             return;
         }
@@ -183,6 +187,7 @@ impl Replay {
         data: Option<&Bytes>,
     ) -> Option<Replayed> {
         let index = self.last_index() + 1;
+        self.model.index = index;
         let effect = data.and_then(|data| self.model.apply(data));
         self.revisions.push_back(self.model.revision());
         let effect = effect?;

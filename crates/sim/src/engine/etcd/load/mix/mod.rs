@@ -7,8 +7,9 @@
 //! By default a client sends its next operation after the previous one has ended and a think time has passed (closed
 //! loop). With `rate=200/s`, clients take turns on a fixed schedule (open loop). The numbers after `put`, `get` and the
 //! other operations are weights. An operation that is not listed has weight 0. If none is listed, all except `replace`
-//! have weight 1.
+//! and `api` have weight 1.
 
+mod api;
 mod pace;
 mod running;
 mod session;
@@ -110,22 +111,25 @@ pub struct Weights {
     /// hashed, so that older runs keep their fingerprints.
     #[serde(skip)]
     pub replace: u32,
+    /// Sends any request of etcd's API with random options. Runs only if it is listed, and is not hashed either.
+    #[serde(skip)]
+    pub api: u32,
 }
 
 impl Weights {
     /// The operation names in the scenario language, in order.
-    pub const NAMES: [&'static str; 10] =
-        ["put", "get", "stale", "old", "range", "del", "txn", "lease", "compact", "replace"];
+    pub const NAMES: [&'static str; 11] =
+        ["put", "get", "stale", "old", "range", "del", "txn", "lease", "compact", "replace", "api"];
 
     /// The weights in the order of [`Weights::NAMES`].
-    pub fn all(&self) -> [u32; 10] {
-        let Weights { put, get, stale, old, range, del, txn, lease, compact, replace } = *self;
-        [put, get, stale, old, range, del, txn, lease, compact, replace]
+    pub fn all(&self) -> [u32; 11] {
+        let Weights { put, get, stale, old, range, del, txn, lease, compact, replace, api } = *self;
+        [put, get, stale, old, range, del, txn, lease, compact, replace, api]
     }
 
-    fn of(weights: [u32; 10]) -> Weights {
-        let [put, get, stale, old, range, del, txn, lease, compact, replace] = weights;
-        Weights { put, get, stale, old, range, del, txn, lease, compact, replace }
+    fn of(weights: [u32; 11]) -> Weights {
+        let [put, get, stale, old, range, del, txn, lease, compact, replace, api] = weights;
+        Weights { put, get, stale, old, range, del, txn, lease, compact, replace, api }
     }
 }
 
@@ -147,14 +151,14 @@ impl Workload for Mix {
                 Some(place) => {
                     let weight =
                         small(value.number_in(0, 1_000, text!("expected" => "a weight"))?);
-                    weights.get_or_insert(([0; 10], word)).0[place] = weight;
+                    weights.get_or_insert(([0; 11], word)).0[place] = weight;
                 }
                 None => mix.set(&name, &value, &word)?,
             }
         }
         mix.weights = match weights {
-            None => Weights { replace: 0, ..Weights::of([1; 10]) },
-            Some((weights, word)) if weights == [0; 10] => {
+            None => Weights { replace: 0, api: 0, ..Weights::of([1; 11]) },
+            Some((weights, word)) if weights == [0; 11] => {
                 return Err(
                     word.problem(text!("all weights are 0:"), text!("at least one weight above 0"))
                 );

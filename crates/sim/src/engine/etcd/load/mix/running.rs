@@ -117,9 +117,20 @@ impl Running for RunningMix {
 
     fn turn(&mut self, host: &mut dyn Host, client: u32) {
         let (mix, place) = (Arc::clone(&self.mix), (client - self.first_client) as usize);
-        let turn = self.sessions[place].turn(host.now_ns(), &mix, &self.zipf);
+        let session = &mut self.sessions[place];
+        let turn = session.turn(host, &mix, &self.zipf);
         if turn.tried.is_none() {
             self.quota.begin();
+        }
+        if turn.command.is_on_stream() {
+            // The stream stays on one server, and its messages have no response to wait for.
+            host.send_on_stream(
+                client,
+                Node(1 + client % host.founders()),
+                (*turn.command).clone(),
+            );
+            session.abandon(host.now_ns(), &mix);
+            return session.next_ns.into_iter().for_each(|at_ns| host.turn_at(client, at_ns));
         }
         let leader = if turn.command.is_for_leader() { host.leader() } else { None };
         let retry = turn.tried.map(|tried| (tried.first, tried.outcome));
@@ -146,6 +157,7 @@ impl Running for RunningMix {
 
     /// Resumes the sessions whose pending operation will never get a response, after a think time.
     fn wake(&mut self, now_ns: u64) -> Vec<(u32, u64)> {
+        self.sessions.iter_mut().for_each(Session::log_out);
         let idle = self.sessions.iter_mut().filter(|session| session.next_ns.is_none());
         idle.for_each(|session| session.abandon(now_ns, &self.mix));
         self.turns().collect()

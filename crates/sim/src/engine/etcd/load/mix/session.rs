@@ -18,6 +18,7 @@ use ordered::Map;
 
 use serde::{Deserialize, Serialize};
 
+use super::api::{self, Api};
 use super::zipf::Zipf;
 use super::{Mix, Weights};
 use crate::base::{MILLISECOND_NS, Node, Outcome, Span};
@@ -29,6 +30,7 @@ use crate::engine::{self, AnswerBody, Ended, Operation};
 use crate::machine::{Answer, Certainty};
 use crate::rng::{Consumer, Stream};
 use crate::scenario::KeyPattern;
+use crate::workload::Host;
 
 /// The maximum number of keys whose last state a session remembers.
 const SEEN_MAX: usize = 64;
@@ -111,6 +113,8 @@ pub(crate) struct Session {
     client: u32,
     stream: Stream,
     memory: Memory,
+    /// The token of the session's last login, or an empty string. No token outlasts a reload.
+    token: String,
     /// The time of the session's next turn; `None` while an operation is in progress.
     pub(crate) next_ns: Option<u64>,
 }
@@ -126,7 +130,7 @@ impl Session {
             lease: None,
             trying: None,
         };
-        Session { client, stream, memory, next_ns: Some(next_ns) }
+        Session { client, stream, memory, token: String::new(), next_ns: Some(next_ns) }
     }
 
     pub(super) fn stream(&mut self) -> &mut Stream {
@@ -140,15 +144,16 @@ impl Session {
 
     pub(crate) fn resume(seed: u64, client: u32, head: SessionHead) -> Session {
         let stream = Stream::at(seed, Consumer::Session(client), head.position);
-        Session { client, stream, memory: head.memory, next_ns: head.next_ns }
+        Session { client, stream, memory: head.memory, token: String::new(), next_ns: head.next_ns }
     }
 
     /// Retries the current operation or starts the next one.
-    pub(super) fn turn(&mut self, now_ns: u64, mix: &Mix, zipf: &Zipf) -> SessionTurn {
+    pub(super) fn turn(&mut self, host: &dyn Host, mix: &Mix, zipf: &Zipf) -> SessionTurn {
+        let now_ns = host.now_ns();
         self.next_ns = None;
         let again = self.memory.trying.take();
         let trying = again.unwrap_or_else(|| Trying {
-            command: Arc::new(self.next(mix, zipf).into()),
+            command: Arc::new(self.next(host, mix, zipf).into()),
             tried: None,
             deadline_ns: now_ns + mix.timeout_ns,
             left: mix.retries,
@@ -160,7 +165,7 @@ impl Session {
     }
 
     /// Chooses the next operation.
-    fn next(&mut self, mix: &Mix, zipf: &Zipf) -> Command {
+    fn next(&mut self, host: &dyn Host, mix: &Mix, zipf: &Zipf) -> Command {
         self.memory.begun += 1;
         let deleted = std::mem::take(&mut self.memory.deleted);
         if deleted > 0 && mix.weights.compact > 0 && self.stream.below(COMPACTED_ONE_IN) == 0 {
@@ -192,6 +197,11 @@ impl Session {
             "replace" => Command::Txn(self.replace(mix, zipf)),
             "lease" => self.lease(mix, zipf),
             "compact" => Command::Compact { revision: self.before_now(), physical: false },
+            "api" => {
+                let (value, revision) = (self.value(mix).into(), self.memory.revision);
+                Api { stream: &mut self.stream, host, mix, value, revision, token: &self.token }
+                    .draw()
+            }
             name => unreachable!("{name} is no kind of operation"),
         }
     }
@@ -362,6 +372,10 @@ impl Session {
         self.think(now_ns, mix);
     }
 
+    pub(super) fn log_out(&mut self) {
+        self.token.clear();
+    }
+
     /// Abandons a request that will never get a response.
     pub(super) fn abandon(&mut self, now_ns: u64, mix: &Mix) {
         if let Some(trying) = self.memory.trying.take() {
@@ -379,6 +393,9 @@ impl Session {
 
     fn learn(&mut self, command: &Command, answer: &Answer) {
         self.memory.revision = self.memory.revision.max(answer.revision.unwrap_or(0));
+        if let Some(token) = api::token(command, answer) {
+            self.token = token;
+        }
         if deletes(command) {
             self.memory.deleted = answer.revision.unwrap_or(0);
         }
@@ -402,7 +419,7 @@ impl Session {
 }
 
 /// The n-th key of the pattern, from 0.
-fn key_at(mix: &Mix, place: u64) -> String {
+pub(super) fn key_at(mix: &Mix, place: u64) -> String {
     let KeyPattern { prefix, range, suffix } = &mix.key;
     match range {
         Some((low, _)) => format!("{prefix}{}{suffix}", low + place),
