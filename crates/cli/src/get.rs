@@ -181,7 +181,7 @@ fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Fa
     let range = range(arguments);
     let mut listing = directory.list(&range).map_err(fails)?;
     source::warn_of_uncommitted(listing.uncommitted());
-    source::warn(listing.permission_warning());
+    source::warn(listing.permission_warnings());
     let is_sorted = arguments.sort_by.is_some() || arguments.order.is_some();
     let limit = if arguments.limit == 0 { i64::MAX } else { arguments.limit };
     let next = |listing: &mut Listing, printed: i64| match is_sorted {

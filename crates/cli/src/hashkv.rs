@@ -33,7 +33,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     source::warn_of_log(&directory);
     let state = directory.state().map_err(|error| Failure::keys(source_name(), &error))?;
     source::warn_of_uncommitted(state.uncommitted());
-    source::warn(state.permission_warning());
+    source::warn(state.permission_warnings());
     let hash = state.hash_kv_as_written(&directory, arguments.rev);
     let hash = hash.map_err(|error| Failure::state(source_name(), &error))?;
     if let Some(problem) = state.problem() {

@@ -376,11 +376,9 @@ pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     }
 }
 
-/// Prints a warning, if there is one.
-pub(crate) fn warn(warning: Option<impl std::fmt::Display>) {
-    if let Some(warning) = warning {
-        crate::output::warn(warning);
-    }
+/// Prints warnings, if there are any.
+pub(crate) fn warn(warnings: impl IntoIterator<Item = impl std::fmt::Display>) {
+    warnings.into_iter().for_each(crate::output::warn);
 }
 
 /// Warns if the keys may be wrong because the log is missing, the log belongs to another history, or delta snapshots

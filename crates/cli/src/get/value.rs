@@ -55,7 +55,7 @@ pub(super) fn print(
 fn read(directory: &DataDir, range: &Range) -> Result<Option<Version>, StateError> {
     let mut listing = directory.list(range)?;
     source::warn_of_uncommitted(listing.uncommitted());
-    source::warn(listing.permission_warning());
+    source::warn(listing.permission_warnings());
     let kvs = match listing.next_page(1) {
         Err(error) if is_compacted_key(&error, range) => {
             return from_log(directory, range).map(Some);

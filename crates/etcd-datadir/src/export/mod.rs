@@ -187,7 +187,7 @@ pub(super) fn with_findings(
     let without_log = (directory.chosen_history() == Some(ChosenHistory::Database))
         .then(|| directory.database_only());
     let (source, applied) = (without_log.as_ref().unwrap_or(directory), state.applied_index());
-    let disputed = state.permission_warning();
+    let disputed = state.permission_warnings();
     let mut exported = export_state(source, state, export, store)?;
     exported.warnings.extend(interrupted_compaction(source).map(finished));
     exported.warnings.extend(disputed);

@@ -54,6 +54,11 @@ impl Release {
         Some(Release::new(minor, *patch))
     }
 
+    /// The first release of this minor version.
+    pub(crate) fn first_patch(self) -> Release {
+        Release::new(self.0.minor, 0)
+    }
+
     /// The newest known release of the previous minor version, or `None` for 3.4.
     pub(crate) fn line_before(self) -> Option<Release> {
         Release::newest(self.0.minor.min(last_minor() + 1) - 1)

@@ -71,7 +71,7 @@ pub(super) fn rebuilt(
     let gone = known_of(directory, scan, applied, is_database_foreign);
     let mut warnings = unchecked(not_checked);
     warnings
-        .extend(suspect.warning().into_iter().chain(doubtful).chain(state.permission_warning()));
+        .extend(suspect.warning().into_iter().chain(doubtful).chain(state.permission_warnings()));
     let early_end = early_end(&entries, scan, applied);
     let lacks_entries = gone.is_some() || early_end.is_some();
     warnings.extend(early_end);

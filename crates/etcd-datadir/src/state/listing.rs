@@ -37,9 +37,9 @@ impl Listing {
         self.state.uncommitted()
     }
 
-    /// See [`State::permission_warning`].
-    pub fn permission_warning(&self) -> Option<phrase::Phrase> {
-        self.state.permission_warning()
+    /// See [`State::permission_warnings`].
+    pub fn permission_warnings(&self) -> impl Iterator<Item = phrase::Phrase> {
+        self.state.permission_warnings()
     }
 
     /// Returns up to `keys` more keys, or `None` at the end. The reply's count covers all remaining keys.

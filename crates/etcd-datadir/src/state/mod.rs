@@ -11,6 +11,7 @@
 //! permissions decide whether an entry takes effect; see [`users`] and [`replay`].
 
 pub(crate) mod alignment;
+mod by_release;
 pub(crate) mod compacted;
 pub(crate) mod divergence;
 pub(crate) mod history;
@@ -24,6 +25,7 @@ use bytes::Bytes;
 use ordered::SharedSet;
 use phrase::{Phrase, Say, say};
 
+use self::by_release::ByRelease;
 use self::replay::{Booting, Remaining, Witness};
 use self::users::{Checks, Passwords, Users};
 use crate::matching::two_histories::ChosenHistory;
@@ -61,6 +63,7 @@ pub struct State {
     made: Vec<(u64, i64)>,
     /// The checks to use when no database shows an entry's outcome.
     booting: Booting,
+    by_release: ByRelease,
     /// The keys written by entries that only some releases deny.
     disputed: SharedSet<Bytes>,
 }
@@ -200,8 +203,11 @@ impl State {
 
     fn before_entries(store: Store<FileBackend>) -> State {
         let backend_index = store.consistent_index();
+        let (applier, mut by_release) = (Applier::of_log(store), ByRelease::default());
+        by_release.read_backend(&applier);
         State {
-            applier: Applier::of_log(store),
+            applier,
+            by_release,
             path: String::new(),
             backend_index,
             applied_index: backend_index,
@@ -237,29 +243,50 @@ impl State {
             self.terms.push((entry.term, self.store().revision()));
         }
         let before = self.store().revision();
-        let State { applier: log, passwords, backend_index, booting, disputed, .. } = self;
-        if entry.index <= *backend_index {
+        if entry.index <= self.backend_index {
             // An entry that the backend already has can change only the members.
-            log.apply(entry)?;
+            self.applier.apply(entry)?;
         } else {
-            let users = &mut Users { log, passwords };
-            let takes_effect = match witness {
-                Some(witness) => replay::when_witnessed(users, entry, witness, later),
-                None if booting.with(Checks::All).applies(users, entry) => true,
-                None if booting.with(Checks::Outer).applies(users, entry) => {
-                    let writes = v3_request(entry).map(|request| Writes::of(*request));
-                    for write in writes.iter().flat_map(Writes::all) {
-                        disputed.insert(write.first_key());
-                    }
-                    booting.applies(users, entry)
-                }
-                None => false,
-            };
-            replay::apply(users, entry, takes_effect)?;
+            self.apply_new(entry, witness, later)?;
         }
         self.applied_index = self.applied_index.max(entry.index);
         let revision = self.store().revision();
         self.made.extend((revision > before).then_some((entry.index, revision)));
+        Ok(())
+    }
+
+    fn apply_new(
+        &mut self,
+        entry: &raft::Entry,
+        witness: Option<&Witness<'_>>,
+        later: &mut Remaining<'_>,
+    ) -> Result<(), ApplyError> {
+        let State { applier: log, passwords, booting, disputed, by_release, .. } = self;
+        let (users, request) = (&mut Users { log, passwords }, v3_request(entry));
+        if request.as_ref().is_some_and(|request| by_release.rejects(users, request, later)) {
+            return replay::apply(users, entry, None, false);
+        }
+        let takes_effect = match witness {
+            Some(witness) => replay::when_witnessed(users, entry, witness, later),
+            None if booting.with(Checks::All).applies(users, entry) => true,
+            None if booting.with(Checks::Outer).applies(users, entry) => {
+                let writes = request.clone().map(|request| Writes::of(*request));
+                for write in writes.iter().flat_map(Writes::all) {
+                    disputed.insert(write.first_key());
+                }
+                booting.applies(users, entry)
+            }
+            None => false,
+        };
+        let is_alarm = request.as_ref().is_some_and(|request| request.alarm.is_some());
+        let is_v2 = request.as_ref().is_none_or(|request| request.v2.is_some());
+        replay::apply(users, entry, request, takes_effect)?;
+        if is_alarm && by_release.all_have(Rule::COMBINES_ALARMS) {
+            log.enforce_all_alarms();
+        }
+        if is_v2 {
+            by_release.read_backend(log);
+        }
         Ok(())
     }
 
@@ -285,9 +312,20 @@ impl State {
         self.uncommitted
     }
 
-    /// A warning if the keys depend on the server's patch release, which the files do not show.
-    pub fn permission_warning(&self) -> Option<Phrase> {
-        (!self.disputed.is_empty()).then(|| {
+    /// Whether the roles depend on the server's patch release, which the files do not show.
+    pub(crate) fn has_guessed_grant(&self) -> bool {
+        self.by_release.has_guessed_grant
+    }
+
+    /// Warnings if keys or roles depend on the server's patch release, which the files do not show.
+    pub fn permission_warnings(&self) -> impl Iterator<Item = Phrase> + use<> {
+        let grant = self.has_guessed_grant().then(|| {
+            say!(
+                "the WAL grants a permission with an empty key or range. etcd since 3.4.25 and 3.5.8 rejects it, and \
+                 the files do not show what this server did. Check the roles with `etcdctl role get`"
+            )
+        });
+        let denied = (!self.disputed.is_empty()).then(|| {
             say!(
                 "the WAL has unapplied transactions whose user lacks a permission. They write to {}. etcd since \
                  3.4.44, 3.5.30 and 3.6.11 denies them; older releases may apply them. `get`, `hashkv` and `export` \
@@ -295,7 +333,8 @@ impl State {
                  applies them",
                 named(&self.disputed.iter().collect::<Vec<_>>())
             )
-        })
+        });
+        denied.into_iter().chain(grant)
     }
 
     /// The first error from reading the backend. A file that is read on demand may change or become unreadable, and
@@ -426,10 +465,10 @@ impl Source {
                 (backend_at(directory, from)?, replay.entries)
             }
         };
-        // Finding the release reads the WAL again, and only a transaction with reads depends on it.
-        let has_reads = entries.iter().any(replay::has_reads);
+        // Finding the release reads the WAL again, and only some transactions depend on it.
+        let depends = entries.iter().any(replay::has_reads_or_nests);
         let booting =
-            if has_reads { Booting::of(release_of(directory), false) } else { Booting::BEFORE_3_7 };
+            if depends { Booting::of(release_of(directory), false) } else { Booting::BEFORE_3_7 };
         Ok(Source { backend, entries, end, booting })
     }
 

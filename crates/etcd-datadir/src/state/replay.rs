@@ -3,7 +3,7 @@
 //! The WAL does not always show this. The server that responds to the client rejects a transaction that reads an
 //! unavailable revision or exceeds the user's permissions. A server that only applies the entry skips the reads, and so
 //! may not reject it (etcd issue 18667, fixed in 3.7). Permissions are not checked while an alarm is active, and newer releases check
-//! more permissions in a transaction. If a database has applied the same entries, it serves as a witness: its revisions
+//! more permissions in a transaction and block nested puts during a NOSPACE alarm. If a database has applied the same entries, it serves as a witness: its revisions
 //! show the outcome.
 
 use std::collections::VecDeque;
@@ -16,10 +16,13 @@ use crate::Release;
 use crate::read::request::v3_request;
 use etcd::apply::{Applier, ApplyError};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
-use etcd::release::Rule;
+use etcd::proto::etcdserverpb::InternalRaftRequest;
+use etcd::proto::rpc::RequestOp;
+use etcd::proto::rpc::request_op::Request;
+use etcd::release::{Rule, Version};
 
 /// At most this many later entries are applied to find out whether an entry took effect.
-const LOOKAHEAD: usize = 256;
+pub(super) const LOOKAHEAD: usize = 256;
 /// Stop the lookahead when one outcome leads by this score.
 const DECISIVE: i32 = 4;
 
@@ -41,7 +44,7 @@ impl<'a> Remaining<'a> {
         self.read.pop_front().or_else(|| self.unread.next())
     }
 
-    fn peek(&mut self, place: usize) -> Option<&raft::Entry> {
+    pub(super) fn peek(&mut self, place: usize) -> Option<&raft::Entry> {
         while self.read.len() <= place {
             self.read.push_back(self.unread.next()?);
         }
@@ -55,22 +58,30 @@ pub(crate) struct Booting {
     pub(crate) checks: Checks,
     /// Whether it checks a transaction's reads.
     pub(crate) checks_reads: bool,
+    /// Whether a NOSPACE alarm blocks the puts in nested transactions.
+    counts_nested_puts: bool,
 }
 
 impl Booting {
     /// The checks of 3.4 to 3.6, if the patch release is unknown.
-    pub(crate) const BEFORE_3_7: Booting = Booting { checks: Checks::All, checks_reads: false };
+    pub(crate) const BEFORE_3_7: Booting =
+        Booting { checks: Checks::All, checks_reads: false, counts_nested_puts: false };
 
     /// The checks of `release`. Unless `is_patch_known`, entries that any of its patches denies are skipped.
     pub(crate) fn of(release: Release, is_patch_known: bool) -> Booting {
         let checks = if is_patch_known { release.checks() } else { Checks::All };
-        Booting { checks, checks_reads: release.has(Rule::CHECKS_TXN_READS) }
+        Booting {
+            checks,
+            checks_reads: release.has(Rule::CHECKS_TXN_READS),
+            counts_nested_puts: release.has(Rule::COUNTS_NESTED_PUTS),
+        }
     }
 
     /// Whether an entry takes effect.
     pub(crate) fn applies(self, users: &mut Users<'_>, entry: &raft::Entry) -> bool {
         (users.log.passes_users() || users.let_in(entry, self.checks_reads, self.checks))
             && !(self.checks_reads && is_refused(users.log, entry))
+            && !(self.counts_nested_puts && is_blocked(users.log, entry))
     }
 
     pub(crate) fn with(self, checks: Checks) -> Booting {
@@ -105,13 +116,14 @@ pub(crate) fn when_witnessed(
     if lead == 0 { when_awaited } else { lead > 0 }
 }
 
-/// Applies an entry, or only advances the index if it does not take effect.
+/// Applies an entry and its `request`, or only advances the index if it does not take effect.
 pub(crate) fn apply(
     users: &mut Users<'_>,
     entry: &raft::Entry,
+    request: Option<Box<InternalRaftRequest>>,
     takes_effect: bool,
 ) -> Result<(), ApplyError> {
-    users.take_over(entry);
+    request.into_iter().for_each(|request| users.take_over(request));
     if takes_effect {
         users.log.apply(entry)?;
     } else {
@@ -123,12 +135,12 @@ pub(crate) fn apply(
 /// Returns whether an entry takes effect in the newest release when a client waits for it, and whether all servers
 /// agree.
 fn when_awaited(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
-    let (by_users, by_reads) =
-        (users.let_in(entry, true, Checks::All), !is_refused(users.log, entry));
+    let by_users = users.let_in(entry, true, Checks::All);
+    let by_store = !is_refused(users.log, entry) && !is_blocked(users.log, entry);
     // Servers that started while an alarm was active still check permissions.
     let is_certain =
-        (by_users && by_reads) || !Booting::BEFORE_3_7.with(Checks::Outer).applies(users, entry);
-    ((by_users || users.log.passes_users()) && by_reads, is_certain)
+        (by_users && by_store) || !Booting::BEFORE_3_7.with(Checks::Outer).applies(users, entry);
+    ((by_users || users.log.passes_users()) && by_store, is_certain)
 }
 
 /// Scores a later entry. If its outcome is uncertain too, its own row decides.
@@ -145,12 +157,18 @@ fn is_refused(log: &Applier<FileBackend>, entry: &raft::Entry) -> bool {
     reads_the_past(entry) && !asked().is_ok_and(|applied| applied.is_done())
 }
 
-/// Whether an entry is a transaction with a range request.
-pub(crate) fn has_reads(entry: &raft::Entry) -> bool {
+/// Whether the newest release rejects an entry because of an alarm.
+fn is_blocked(log: &Applier<FileBackend>, entry: &raft::Entry) -> bool {
+    log.has_alarm() && v3_request(entry).is_some_and(|it| log.alarm_blocks(&it, Version::NEWEST))
+}
+
+/// Whether an entry is a transaction with a range request or a nested transaction.
+pub(crate) fn has_reads_or_nests(entry: &raft::Entry) -> bool {
     v3_request(entry).and_then(|request| request.txn).is_some_and(|txn| {
         let mut writes = txn.clone();
         etcd::apply::leave_out_ranges(&mut writes);
-        writes != txn
+        let nests = |it: &RequestOp| matches!(it.request, Some(Request::RequestTxn(_)));
+        writes != txn || txn.success.iter().chain(&txn.failure).any(nests)
     })
 }
 
@@ -170,8 +188,8 @@ fn score(
     let next = Revision::new(log.store().revision() + 1, 0);
     let mut users = Users { log, passwords: &mut Passwords::default() };
     // The replay itself reports an entry that cannot be applied.
-    if apply(&mut users, entry, takes_effect).is_err() {
-        _ = apply(&mut users, entry, false);
+    if apply(&mut users, entry, v3_request(entry), takes_effect).is_err() {
+        _ = apply(&mut users, entry, None, false);
     }
     let mut score = 0;
     log.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
@@ -189,8 +207,9 @@ mod tests {
     use super::*;
     use crate::State;
     use etcd::mvcc::{Rules, Store};
-    use etcd::proto::authpb::{Permission, PermissionType};
-    use etcd::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
+    use etcd::proto::authpb::{Permission, PermissionType, Role};
+    use etcd::proto::etcdserverpb::RequestHeader;
+    use etcd::proto::membership::ClusterVersionSetRequest;
     use etcd::proto::rpc;
     use prost::Message as _;
 
@@ -274,7 +293,7 @@ mod tests {
         }
         let unknown = State::uncompacted(empty(), &log).unwrap();
         assert_eq!(unknown.store().revision(), 2);
-        assert!(unknown.permission_warning().unwrap().contains("a, w"));
+        assert!(unknown.permission_warnings().next().unwrap().contains("a, w"));
     }
 
     #[test]
@@ -311,5 +330,87 @@ mod tests {
         assert_eq!(made(&log), 2, "now he may");
         log.extend([alarm(rpc::AlarmAction::Deactivate), role("no")]);
         assert_eq!(made(&log), 2, "and no longer");
+    }
+
+    fn cluster_version(version: &str) -> InternalRaftRequest {
+        let set = ClusterVersionSetRequest { ver: version.to_owned().into() };
+        InternalRaftRequest { cluster_version_set: Some(set), ..InternalRaftRequest::default() }
+    }
+
+    fn raise(kind: rpc::AlarmType) -> InternalRaftRequest {
+        let action = rpc::AlarmAction::Activate.into();
+        let alarm = rpc::AlarmRequest { action, member_id: 1, alarm: kind.into() };
+        InternalRaftRequest { alarm: Some(alarm), ..InternalRaftRequest::default() }
+    }
+
+    fn replayed(log: Vec<InternalRaftRequest>) -> State {
+        let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        State::uncompacted(empty, &entries(log)).unwrap()
+    }
+
+    #[test]
+    fn alarm_without_a_type_is_stored_only_by_3_4() {
+        for (version, stored) in [("3.4.0", 1), ("3.5.0", 0), ("3.7.0", 0)] {
+            let state = replayed(vec![cluster_version(version), raise(rpc::AlarmType::None)]);
+            assert_eq!(state.store().backend().bucket(Bucket::Alarm).len(), stored, "{version}");
+        }
+    }
+
+    #[test]
+    fn alarm_does_not_suspend_permissions_since_3_6() {
+        for (version, revision) in [("3.5.0", 3), ("3.6.0", 2)] {
+            let delete = rpc::DeleteRangeRequest { key: "a".into(), ..Default::default() };
+            let (delete_range, put_by_bob) = (Some(delete), put("bob", ""));
+            let delete = InternalRaftRequest { delete_range, put: None, ..put_by_bob };
+            let mut log = users();
+            log.extend([cluster_version(version), enable(), put("root", "a")]);
+            log.extend([raise(rpc::AlarmType::Nospace), delete]);
+            assert_eq!(replayed(log).store().revision(), revision, "{version}");
+        }
+    }
+
+    #[test]
+    fn grant_of_an_empty_key_follows_the_cluster_version_and_later_auth_revisions() {
+        // Without the grant, the auth revision is 6 when bob writes.
+        let cases = [
+            ("3.6.0", Some(6), false, false),
+            ("3.5.0", Some(6), false, true),
+            ("3.5.0", Some(7), true, false),
+            ("3.5.0", None, false, true),
+            ("3.4.0", Some(6), false, true),
+            ("3.4.0", Some(7), true, false),
+            ("3.4.0", None, true, true),
+        ];
+        for (version, revision, is_granted, is_guess) in cases {
+            let mut log = users();
+            log.insert(0, cluster_version(version));
+            log.insert(4, grant("", "\0", PermissionType::Readwrite));
+            log.push(enable());
+            log.extend(revision.map(|revision| {
+                let mut write = put("bob", "a");
+                write.header.as_mut().unwrap().auth_revision = revision;
+                write
+            }));
+            let (state, case) = (replayed(log), format!("{version}, {revision:?}"));
+            let role = state.store().backend().get(Bucket::AuthRoles, b"app").unwrap();
+            assert_eq!(Role::decode(role).unwrap().key_permission.len() == 1, is_granted, "{case}");
+            assert_eq!(state.store().revision() == 2, is_granted && revision.is_some(), "{case}");
+            assert_eq!(state.permission_warnings().count() == 1, is_guess, "{case}");
+        }
+    }
+
+    #[test]
+    fn nested_put_during_nospace_follows_the_release_or_the_database() {
+        let nested = in_txn(in_txn(put("", "a")));
+        let log = entries(vec![raise(rpc::AlarmType::Nospace), nested]);
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        for (release, revision) in [("3.6.13", 2), ("3.6.14", 1)] {
+            let booting = Booting::of(release.parse().unwrap(), true);
+            let state = State::booted(empty(), &log, booting).unwrap();
+            assert_eq!(state.store().revision(), revision, "{release}");
+            let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+            let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
+            assert_eq!(again.store().revision(), revision, "the database of {release}");
+        }
     }
 }

@@ -11,6 +11,7 @@ use etcd::apply::{Applier, leave_out_ranges};
 pub(crate) use etcd::auth::Checks;
 use etcd::auth::{AuthStore, Changed, ClearText};
 use etcd::mvcc::FileBackend;
+use etcd::proto::etcdserverpb::InternalRaftRequest;
 
 /// Cleartext passwords, by user.
 pub(crate) type Passwords = Map<Bytes, ClearText>;
@@ -35,9 +36,8 @@ impl Users<'_> {
         store.check_keys(&request.header.clone().unwrap_or_default(), &request, checks).is_ok()
     }
 
-    /// Applies an entry's changes to users and roles.
-    pub(crate) fn take_over(&mut self, entry: &raft::Entry) {
-        let Some(request) = v3_request(entry) else { return };
+    /// Applies a request's changes to users and roles.
+    pub(crate) fn take_over(&mut self, request: Box<InternalRaftRequest>) {
         let (passes, mut store) = (self.log.passes_users(), AuthStore(self.log));
         if !passes && store.check_admin(&request.header.clone().unwrap_or_default()).is_err() {
             return;

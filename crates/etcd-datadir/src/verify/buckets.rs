@@ -54,7 +54,14 @@ pub(super) fn check(
     // If all revisions were written in one term, the WAL was never truncated.
     let is_never_cut = made.term_of(i64::MAX).1 <= 1;
     let is_settled = |bucket: Bucket| !later.iter().any(|entry| changes(entry, bucket));
-    for (bucket, kind, is_same) in COMPARED.into_iter().filter(|compared| is_settled(compared.0)) {
+    let is_guessed =
+        |bucket| made.has_guessed_grant() && matches!(bucket, Bucket::Auth | Bucket::AuthRoles);
+    not_checked
+        .extend(made.has_guessed_grant().then(|| {
+            say!("the roles: the WAL grants a permission that only some releases accept")
+        }));
+    let compared = COMPARED.into_iter().filter(|it| is_settled(it.0) && !is_guessed(it.0));
+    for (bucket, kind, is_same) in compared {
         let shown = found.len() + SHOWN;
         let mut differs = |pair: &Pair, detail: Phrase| {
             if found.len() >= shown {

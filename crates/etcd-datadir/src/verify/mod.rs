@@ -192,7 +192,7 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
     found.warnings.extend(log_warning(directory));
     found.warnings.extend(cut_off_entries(directory));
     found.warnings.extend(two_histories::doubt(directory));
-    found.warnings.extend(boot.state.as_ref().and_then(State::permission_warning));
+    found.warnings.extend(boot.state.as_ref().into_iter().flat_map(State::permission_warnings));
     found.warnings.extend(learner_warning(&boot));
     if let Some(exit) = boot.died.as_ref().filter(|exit| exit.cause.is_none()) {
         name_death(exit, &mut found.damage);

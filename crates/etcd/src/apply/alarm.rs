@@ -44,6 +44,10 @@ impl Forbidden {
         Forbidden { space, change, passes_users: false }
     }
 
+    pub(super) fn blocks_any(self) -> bool {
+        self.space || self.change
+    }
+
     /// Returns an error if an alarm blocks the request.
     pub(super) fn permit(
         self,

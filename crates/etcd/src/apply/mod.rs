@@ -193,6 +193,16 @@ impl<B: Backend> Applier<B> {
         self.store.size_bytes().saturating_add(u64::try_from(cost).unwrap_or(u64::MAX)) < quota
     }
 
+    /// Whether an alarm is enforced.
+    pub fn has_alarm(&self) -> bool {
+        self.forbidden.blocks_any()
+    }
+
+    /// Whether the enforced alarms block a request in a given release.
+    pub fn alarm_blocks(&self, request: &InternalRaftRequest, version: Version) -> bool {
+        self.forbidden.permit(request, version).is_err()
+    }
+
     /// Whether permission checks are skipped because an alarm was raised.
     pub fn passes_users(&self) -> bool {
         self.forbidden.passes_users
@@ -430,7 +440,7 @@ impl<B: Backend> Applier<B> {
     }
 
     /// Enforces all active alarms and all permissions, whichever alarm changed last.
-    pub(crate) fn enforce_all_alarms(&mut self) {
+    pub fn enforce_all_alarms(&mut self) {
         self.forbidden = Forbidden::by_all(&self.store);
     }
 
