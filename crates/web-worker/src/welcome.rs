@@ -23,11 +23,27 @@ pub fn welcome(name: &str) -> Option<&'static str> {
         "etcd" => Some(FIRST_VISIT),
         "etcd-5" => Some(
             "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=1MB \
-            snapshot-count=250 catch-up=50 auto-compaction=10000\n",
+            version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n",
         ),
         "zookeeper" => Some(include_str!("../../../www/scenarios/zookeeper.scn")),
         "ensemble-3" => Some(ensemble!(3)),
         "ensemble-5" => Some(ensemble!(5)),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn presets_of_etcd_run_the_current_release() {
+        for name in ["etcd", "etcd-5"] {
+            let scenario = sim::scenario::Scenario::parse(welcome(name).unwrap()).unwrap();
+            assert_eq!(
+                scenario.cluster.engine.version(),
+                Some(etcd::release::Version::CURRENT.to_string())
+            );
+        }
     }
 }

@@ -69,10 +69,10 @@ fn shell_rehearses_a_restore_from_real_files() {
         (samples.join("kubernetes-snapshot"), "own-snapshot"),
         (samples.join("etcd-healthy"), "own-directory"),
     ];
-    inputs.extend(
-        reference::data("corpus/current/3.6.14/data/clean.tar.gz")
-            .map(|path| (path, "own-directory")),
-    );
+    for release in ["3.6.14", "3.7.1"] {
+        let path = reference::data(&format!("corpus/current/{release}/data/clean.tar.gz"));
+        inputs.extend(path.map(|path| (path, "own-directory")));
+    }
     for (path, name) in inputs {
         let path = path.to_str().unwrap();
         let keys =

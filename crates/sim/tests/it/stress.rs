@@ -1,5 +1,8 @@
 //! Tests that each stress scenario reaches the situation that it targets, and that the invariants hold there.
 
+use std::collections::BTreeSet;
+
+use sim::bugs::BugId;
 use sim::check::{Invariant, State};
 use sim::scenario::{Node, SECOND_NS};
 use sim::{World, seed_search};
@@ -11,6 +14,7 @@ const SILENT_MEMBERS: &str = include_str!("../grounds/silent-members.scn");
 const REFUSED_REVOCATION: &str = include_str!("../grounds/refused-revocation.scn");
 const CHAOS: &str = include_str!("../../../../www/scenarios/chaos.scn");
 const RESTLESS: &str = include_str!("../../../../www/scenarios/restless.scn");
+const WHOLE_API: &str = include_str!("../../../../www/scenarios/whole-api.scn");
 
 #[test]
 fn each_scenario_exercises_its_invariant() {
@@ -53,6 +57,78 @@ fn etcd_3_5_violates_no_invariant_under_random_faults() {
 #[test]
 fn etcd_3_6_violates_no_invariant_under_random_faults() {
     check_release("3.6.14");
+}
+
+#[test]
+fn whole_api_violates_no_invariant_also_with_a_short_memory() {
+    let mut exercised = BTreeSet::new();
+    for seed in seeds(reference::by_tier(1..4, 1..61)) {
+        let mut scenario = scenario(WHOLE_API);
+        scenario.cluster.seed = seed;
+        let mut world = World::of_scenario(&scenario);
+        if seed % 2 == 0 {
+            world.remember_entries(30);
+        }
+        world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
+        assert_eq!(world.checks().results().violations(), [], "seed {seed}");
+        exercised.extend(world.checks().results().exercised_invariants());
+    }
+    assert!(exercised.contains(&Invariant::M9) && exercised.contains(&Invariant::Permissions));
+}
+
+#[test]
+fn whole_api_finds_each_of_its_bugs() {
+    for (id, seed) in
+        [("promotion-not-saved", 12), ("reads-checked-once", 3), ("nested-txn-unchecked", 3)]
+    {
+        let bug = BugId::find(id).unwrap();
+        let invariant = bug.info().unwrap().invariant;
+        let run = seed_search::run(
+            &seed_search::with_bugs(&scenario(WHOLE_API), &[bug]),
+            seed,
+            &[invariant],
+        );
+        assert!(
+            run.violations.iter().any(|one| one.invariant == invariant),
+            "{id}: {:?}",
+            run.violations
+        );
+    }
+}
+
+#[test]
+fn releases_in_a_range_are_chosen_by_the_seed_and_then_printed() {
+    let chosen = |seed| {
+        let line = format!("cluster etcd seed={seed} version=3.5..3.7");
+        let cluster = scenario(&line).cluster;
+        assert!(cluster.to_string().contains(" version=3.5..3.7"), "{cluster}");
+        let world = World::new(cluster);
+        assert_eq!(&scenario(&world.spec().to_string()).cluster, world.spec());
+        world.spec().engine.version().unwrap()
+    };
+    let all: BTreeSet<String> = (1..20).map(chosen).collect();
+    assert_eq!(Vec::from_iter(all), ["3.5.33", "3.6.14", "3.7.1"]);
+    for range in ["3.7..3.5", "3.3..3.5", "3.5..3.8", "3.5.1..3.6", ".."] {
+        assert!(
+            sim::scenario::Scenario::parse(&format!("cluster etcd version={range}")).is_err(),
+            "{range}"
+        );
+    }
+}
+
+#[test]
+fn watches_of_an_external_client_are_judged() {
+    let text = "cluster etcd nodes=3\n2s client 1 on n1 call Watch/Watch CgMKAWs=\n3s put k 1\n4s put k 2\n5s end\n";
+    let world = played(text);
+    let results = world.checks().results();
+    assert_eq!(results.state(Invariant::WatchExact), State::Holds { looked: 2 }, "one for each event");
+    // Before 3.4.25, a snapshot makes a watch deliver its events again.
+    let old = played(
+        "cluster etcd nodes=3 seed=14 version=3.4.20 snapshot-count=5 catch-up=1\n\
+         2s client 1 on n3 call Watch/Watch CgMKAWs=\n3s put k 1\n4s isolate n3\n\
+         4s load put key=other rate=20/s count=40\n8s heal\n12s end\n",
+    );
+    assert!(old.checks().results().is_broken(Invariant::WatchUnique));
 }
 
 #[test]

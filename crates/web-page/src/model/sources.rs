@@ -12,6 +12,8 @@ pub(crate) struct Source {
     pub(crate) key: String,
     /// A short description.
     pub(crate) label: String,
+    /// The tag that the functions are taken from, such as `v3.4.34`.
+    pub(crate) release: String,
     /// The name and URL of each function, with the main function first.
     pub(crate) functions: Vec<(String, String)>,
 }
@@ -27,7 +29,12 @@ pub(crate) fn parse(file: &str) -> Result<Vec<Source>, &str> {
         let (head, functions) = line.split_once('|').ok_or(line)?;
         let (key, label) = head.trim().split_once(' ').ok_or(line)?;
         let (engine, key, label) = (engine.to_owned(), key.to_owned(), label.to_owned());
-        let mut source = Source { engine, key, label, functions: Vec::new() };
+        let release = base
+            .split_once("/blob/")
+            .and_then(|(_, path)| path.split('/').next())
+            .ok_or(line)?
+            .to_owned();
+        let mut source = Source { engine, key, label, release, functions: Vec::new() };
         for function in functions.split('|') {
             let (name, place) = function.trim().split_once(' ').ok_or(line)?;
             source.functions.push((name.to_owned(), format!("{base}{place}")));

@@ -87,12 +87,21 @@ pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
         let href = functions.find(|(own, _)| own == name).map(|(_, address)| address.clone());
         html! { <a {href} target="_blank" rel="noreferrer"><code>{ name }</code></a> }
     };
-    html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().map(link) }</p> }
+    let is_first = |(own, _): &(String, String)| props.names.first() == Some(own);
+    let row = table.iter().find(|row| row.functions.iter().any(is_first));
+    html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().map(link) }{ row.map(|row| release(&row.release)) }</p> }
 }
 
+/// Links show one release, whichever the cluster runs. A full row names it, and a single link has it in its title.
 fn links(row: &Source, most: usize) -> Html {
+    let title = format!("{} · {}", words::source_label(&row.label), row.release);
     let link = |(name, address): &(String, String)| {
-        html! { <a class="source" href={address.clone()} title={words::source_label(&row.label).to_owned()} target="_blank" rel="noreferrer">{ name }</a> }
+        html! { <a class="source" href={address.clone()} title={title.clone()} target="_blank" rel="noreferrer">{ name }</a> }
     };
-    row.functions.iter().take(most).map(link).collect()
+    let release = (most > 1).then(|| release(&row.release));
+    row.functions.iter().take(most).map(link).chain(release).collect()
+}
+
+fn release(tag: &str) -> Html {
+    html! { <small class="release">{ tag }</small> }
 }
