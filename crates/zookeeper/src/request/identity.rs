@@ -42,7 +42,8 @@ impl Identity {
     }
 
     /// Returns the identity without its password hash.
-    pub(crate) fn public(&self) -> Identity {
+    #[must_use]
+    pub fn public(&self) -> Identity {
         let id = match self.scheme.as_str() {
             DIGEST => self.id.split(':').next().unwrap_or_default(),
             SUPER => "",
@@ -60,7 +61,7 @@ pub(crate) fn digest(credentials: &[u8]) -> String {
 }
 
 /// Returns the identities that the credentials prove, or `None` if authentication fails.
-pub(crate) fn authenticate(
+pub fn authenticate(
     scheme: &str,
     credentials: &[u8],
     address: &str,
@@ -79,7 +80,7 @@ pub(crate) fn authenticate(
 }
 
 /// Whether `acl` grants the client at least one of `perms`.
-pub(crate) fn may(acl: &[Acl], perms: i32, client: &[Identity]) -> bool {
+pub fn may(acl: &[Acl], perms: i32, client: &[Identity]) -> bool {
     let matches = |acl: &Acl| {
         acl.perms & perms != 0
             && (is_anyone(acl) || client.iter().any(|identity| is_matched(acl, identity)))
@@ -105,7 +106,7 @@ fn is_matched(acl: &Acl, identity: &Identity) -> bool {
 }
 
 /// Returns the ACL to store: duplicates are removed, and `auth` is replaced by the client's identities.
-pub(crate) fn resolve(acls: &[Acl], client: &[Identity]) -> Result<Vec<Acl>, Code> {
+pub fn resolve(acls: &[Acl], client: &[Identity]) -> Result<Vec<Acl>, Code> {
     let mut resolved = Vec::with_capacity(acls.len());
     for (at, acl) in acls.iter().enumerate() {
         if acls[..at].contains(acl) {

@@ -17,8 +17,7 @@ mod length;
 mod path;
 mod reply;
 
-pub use identity::Identity;
-pub(crate) use identity::{authenticate, may, resolve};
+pub use identity::{Identity, authenticate, may, resolve};
 pub use length::LENGTH_MAX;
 pub use path::is_valid as is_valid_path;
 pub use reply::{OperationResult, ReadResult, Reply};

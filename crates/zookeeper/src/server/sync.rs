@@ -56,6 +56,14 @@ impl Syncing {
         self.tickets.contains(&ticket)
     }
 
+    /// Returns a transaction that is waiting to be logged or synced.
+    pub(super) fn transaction(&self, zxid: Zxid) -> Option<&Logged> {
+        self.batch.iter().chain(&self.queued).rev().find_map(|(_, work)| match work {
+            Work::Write(logged) if logged.header.zxid == zxid => Some(&**logged),
+            Work::Write(_) | Work::Ping | Work::Read(_) | Work::Invalid(_) => None,
+        })
+    }
+
     /// Whether a batch is being synced.
     pub(super) fn is_under_way(&self) -> bool {
         !self.tickets.is_empty()

@@ -9,6 +9,7 @@ use crate::Zxid;
 use crate::database::Database;
 use crate::request::Identity;
 use crate::session::Session;
+use crate::txn::Logged;
 
 /// The server's lifecycle phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,6 +120,11 @@ impl<'a> View<'a> {
     pub fn last_prepared(self) -> Zxid {
         let standalone = || self.running().map_or(Zxid::ZERO, |running| running.prepared.zxid);
         self.peer().map_or_else(standalone, PeerView::last_logged)
+    }
+
+    /// Returns a transaction that is not durable yet.
+    pub fn pending_transaction(self, zxid: Zxid) -> Option<&'a Logged> {
+        self.running()?.syncing.transaction(zxid)
     }
 
     /// Whether a log sync is in progress.

@@ -7,8 +7,8 @@ use std::ops::Range;
 use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{QuorumEvent, Segment, ServerId};
 use ::zookeeper::server::{
-    ConnectionId, Effects as ServerEffects, Input as ServerInput, Phase, Server as ZooKeeper,
-    ServerEvent,
+    ClientMessage, ConnectionId, Effects as ServerEffects, Input as ServerInput,
+    Message as ServerMessage, Phase, Server as ZooKeeper, ServerEvent,
 };
 use disk::Disk;
 use ordered::Set;
@@ -41,6 +41,18 @@ pub struct Server {
     committed: Zxid,
     zookeeper: ZooKeeper,
     clients: Clients,
+    /// The client traffic of the last step, for the checks. It is not part of the trace.
+    exchanges: Vec<Exchange>,
+}
+
+/// A message between a server and a client library, with the stream of its connection.
+#[derive(Clone, Debug)]
+pub(super) enum Exchange {
+    /// The server received a message, which may belong to a simulated client's operation.
+    Received(u64, ClientMessage, Option<u64>),
+    Sent(u64, ServerMessage),
+    /// The server has applied the transactions up to this one, and has sent their messages.
+    Applied(Zxid),
 }
 
 /// Creates a server that has not accessed its disk yet.
@@ -60,6 +72,7 @@ pub(super) fn start(
         committed: Zxid::ZERO,
         zookeeper,
         clients: Clients::new(site.spec.nodes > 1),
+        exchanges: Vec::new(),
     };
     engine::Server::Zookeeper(Box::new(server))
 }
@@ -73,6 +86,24 @@ impl Server {
     /// Finds the client that owns a session.
     pub(super) fn client_of(&self, session: i64) -> Option<SessionClient> {
         self.clients.client_of(session)
+    }
+
+    /// The client traffic of the last step, in order.
+    pub(super) fn exchanges(&self) -> &[Exchange] {
+        &self.exchanges
+    }
+
+    fn note_received(&mut self, input: &ServerInput) {
+        let ServerInput::Client { connection, message } = input else { return };
+        let xid = if let ClientMessage::Request { xid, .. } = message { Some(*xid) } else { None };
+        let operation = xid.and_then(|xid| self.clients.request_of(*connection, xid));
+        self.exchanges.push(Exchange::Received(connection.0, message.clone(), operation));
+    }
+
+    fn note_sent(&mut self, messages: &[(ConnectionId, ServerMessage)]) {
+        self.exchanges.extend(messages.iter().map(|(id, one)| Exchange::Sent(id.0, one.clone())));
+        let database = self.zookeeper.view().database();
+        self.exchanges.extend(database.map(|database| Exchange::Applied(database.last_processed)));
     }
 
     fn is_standalone(&self) -> bool {
@@ -134,9 +165,11 @@ impl Process for Server {
         disk: &mut Disk,
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
+        self.exchanges.clear();
         let mut inputs = VecDeque::from(self.inputs(now_ns, input, effects)?);
         while let Some(input) = inputs.pop_front() {
             self.clients.note_xid(&input, effects);
+            self.note_received(&input);
             let mut own = ServerEffects::default();
             let result = self.zookeeper.step(now_ns, input, disk, &mut own);
             result.map_err(|own| Fatal {
@@ -148,6 +181,7 @@ impl Process for Server {
                 self.report(event, effects);
             }
             self.send(own.segments, effects);
+            self.note_sent(&own.messages);
             for (ConnectionId(stream), message) in own.messages {
                 inputs.extend(self.clients.receive(
                     self.zookeeper.view(),

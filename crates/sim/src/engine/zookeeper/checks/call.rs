@@ -1,6 +1,6 @@
 //! Converts an external client's frame to the equivalent zkCli command, so that the same checks apply.
 //!
-//! A request without such a command stays an [`Ask::Call`]. Only the order and the zxid of its response are checked.
+//! A request without such a command stays an [`Ask::Call`]. `protocol` checks the content of every response.
 
 use std::sync::Arc;
 
@@ -66,10 +66,7 @@ fn of_write(write: &Write) -> Ask {
     }
 }
 
-#[expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "no check compares the results of the other reads"
-)]
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other reads need no command")]
 fn of_read(read: &Read) -> Option<Ask> {
     let arguments = |path: &String, watch: &bool| ReadArguments {
         path: path.clone(),

@@ -67,6 +67,7 @@ impl Clients {
         }
         session.stream = stream;
         session.order.connected(last_seen);
+        session.watching.reconnected();
     }
 
     pub(super) fn heard(&mut self, stream: u64, answer: &WatchAnswer) {

@@ -4,6 +4,7 @@ use ::zookeeper::database::Database;
 use ::zookeeper::tree::{CONFIG, Node as Znode, Tree};
 use ::zookeeper::{Acl, Stat, Zxid};
 use files::report::excerpt;
+use ordered::Set;
 use phrase::{Phrase, say};
 
 use super::number;
@@ -42,6 +43,20 @@ fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
     Some(Difference { what, since: live.last_processed })
 }
 
+/// Finds a znode that a tree does not list under its owner or its quota. The server would never delete or limit it.
+fn other_index(live: &Database, restored: &Database) -> Option<Difference> {
+    let tree = &restored.tree;
+    let owners = tree.owners();
+    let ephemerals = owners.iter().flat_map(|owner| tree.ephemerals(*owner));
+    let listed: Set<&str> = ephemerals.chain(tree.transient().map(|(path, _)| path)).collect();
+    let (path, node) = tree.nodes().find(|(path, node)| {
+        listed.contains(path) == (node.stat.ephemeral_owner == 0)
+            || tree.quota(path) != live.tree.quota(path)
+    })?;
+    let what = say!("{path} is not indexed by its owner, its kind or its quota");
+    Some(Difference { what, since: node.stat.czxid })
+}
+
 /// The first field in which two stats differ.
 fn other_field(was: &Stat, is: &Stat) -> Option<Phrase> {
     let fields = |stat: &Stat| {
@@ -78,7 +93,7 @@ pub(in crate::engine::zookeeper) fn difference(
     let mut after = restored.tree.nodes().filter(is_compared);
     loop {
         match (before.next(), after.next()) {
-            (None, None) => return None,
+            (None, None) => return other_index(live, restored),
             (Some((path, node)), None) => return gone(path, node),
             (None, Some((path, node))) => return come(path, node),
             (Some((path, node)), Some((results, _))) if path < results => {
@@ -98,6 +113,8 @@ pub(in crate::engine::zookeeper) fn difference(
                     say!("a field of a znode" => "{path} has {field}")
                 } else if had != has {
                     say!("{path} has ACL {}, expected {}", print_list(has), print_list(had))
+                } else if was.children != is.children {
+                    say!("{path} has {} children, expected {}", is.children, was.children)
                 } else {
                     continue;
                 };

@@ -2,7 +2,9 @@
 //!
 //! | file | invariants |
 //! |---|---|
-//! | `alone` | W1, Z1, Z2 and Z4 on a standalone server |
+//! | `history` | none; keeps the transactions and the database after each |
+//! | `protocol` | `replay`, Z5 and Z9 for every message on a connection |
+//! | `standalone` | W1, Z1, Z2 and Z4 on a standalone server |
 //! | `ensemble` | the ensemble invariants |
 //! | `faults` | `fatal` |
 //! | `database` | Z2; also compares databases |
@@ -18,13 +20,15 @@ mod ensemble;
 mod expiry;
 mod external;
 mod faults;
+mod history;
 mod multi;
 mod order;
+mod protocol;
 mod standalone;
 mod watch;
 
 use ::zookeeper::Zxid;
-use ::zookeeper::server::{Message as Sent, Phase, ServerEvent, View};
+use ::zookeeper::server::{ClientMessage, Message as Sent, Phase, ServerEvent, View};
 use bytes::Bytes;
 use ordered::Map;
 use phrase::say;
@@ -36,11 +40,14 @@ pub(super) use self::ensemble::{Election, TxnOutcome};
 use self::expiry::Expiry;
 use self::external::{External, Pending};
 use self::faults::Faults;
+pub(super) use self::history::parent;
+use self::protocol::{Judge, Protocol};
 use self::standalone::Standalone;
 use super::client::session::SessionMessage;
 use super::command::Ask;
 use super::event::EventDetail;
 use super::print::Reply;
+use super::process::Exchange;
 use crate::base::Node;
 use crate::check::{
     Acknowledged, CheckResults, Checker, FaultFreeServers, RequestSent, SessionOpened,
@@ -53,12 +60,14 @@ use crate::scenario::{Fault, FaultNames};
 
 /// The number of transactions whose databases are remembered. It exceeds the number that can be waiting for a disk.
 const REMEMBERED: usize = 2_000;
+/// The number of epochs to remember.
+const EPOCHS: usize = 64;
 
 /// The standalone invariants, then the ensemble invariants.
 pub(super) const INVARIANTS: [&[Invariant]; 2] = {
     use Invariant::{Fatal, Liveness, R7, Replay, W1, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8, Z9};
     [
-        &[W1, Fatal, Z1, Z2, Z3, Z4, Z5, Z9],
+        &[W1, Replay, Fatal, Z1, Z2, Z3, Z4, Z5, Z9],
         &[R7, W1, Replay, Liveness, Fatal, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8, Z9],
     ]
 };
@@ -68,6 +77,8 @@ pub(super) const INVARIANTS: [&[Invariant]; 2] = {
 pub struct Checks {
     shared: Shared,
     servers: Servers,
+    /// The connections of each running server.
+    protocols: Map<Node, Protocol>,
 }
 
 /// The state that the standalone and ensemble checks share.
@@ -102,6 +113,7 @@ struct Step<'a> {
     view: View<'a>,
     machine: &'a Machine,
     effects: &'a Effects,
+    exchanges: &'a [Exchange],
 }
 
 impl Step<'_> {
@@ -162,7 +174,7 @@ impl Checks {
             expiry: Expiry::default(),
             skips_syncs: false,
         };
-        Checks { shared, servers }
+        Checks { shared, servers, protocols: Map::new() }
     }
 
     /// The outcome of an ensemble's transaction, if it is known.
@@ -192,6 +204,7 @@ impl Checks {
 
     fn stopped(&mut self, node: Node) {
         self.shared.external.close_all(node);
+        self.protocols.remove(&node);
         match &mut self.servers {
             Servers::Standalone(standalone) => standalone.fault_free_since_ns = None,
             Servers::Ensemble(ensemble) => ensemble.stopped(node),
@@ -253,6 +266,23 @@ impl Checks {
                 self.check_answer(answered, Some(committed_before));
             }
         }
+    }
+
+    /// Checks the messages that a server has exchanged with its clients.
+    fn check_protocol(&mut self, step: &Step<'_>) {
+        for exchange in step.exchanges {
+            if let Exchange::Received(_, ClientMessage::Connect(connect), _) = exchange {
+                self.protocols.values_mut().for_each(|one| one.session_resumed(connect.session));
+            }
+        }
+        let history = match &self.servers {
+            Servers::Standalone(standalone) => &standalone.history,
+            Servers::Ensemble(ensemble) => &ensemble.history,
+        };
+        let (node, config, clock_ns) = (step.node, step.view.config(), step.machine.shown_ns());
+        let judge =
+            &mut Judge { node, config, history, clock_ns, results: &mut self.shared.results };
+        self.protocols.get_or_default(node).stepped(step, judge);
     }
 
     /// Checks Z9.
@@ -385,14 +415,16 @@ impl Checker for Checks {
 
     fn after_step(&mut self, machine: &Machine, effects: &Effects) {
         let Some(server) = machine.server() else { return };
-        let view = server.zookeeper().server().view();
-        let step = Step { node: machine.node(), view, machine, effects };
+        let (view, exchanges) =
+            (server.zookeeper().server().view(), server.zookeeper().exchanges());
+        let step = Step { node: machine.node(), view, machine, effects, exchanges };
         match &mut self.servers {
             Servers::Standalone(standalone) => standalone.stepped(&step, &mut self.shared),
             Servers::Ensemble(ensemble) => ensemble.stepped(&step, &mut self.shared),
         }
         self.check_frames(&step);
         self.check_sessions(&step);
+        self.check_protocol(&step);
     }
 
     fn received(&mut self, from: Node, to: Node, _: &Message) {

@@ -1,7 +1,7 @@
 //! Checks the invariants of a standalone server: W1, Z1, Z2 and Z4.
 //!
-//! The check keeps a copy of the database after each recent transaction. After a restart, it compares the restored
-//! database with the copy for the same transaction, znode by znode.
+//! The check applies each transaction to a reference database as soon as the server prepares it. After a restart, it
+//! compares the restored database with the reference for the same transaction, znode by znode.
 
 use std::collections::VecDeque;
 
@@ -13,6 +13,7 @@ use phrase::{Phrase, say};
 
 use super::database::{Difference, check_ephemerals, difference};
 use super::faults::Faults;
+use super::history::History;
 use super::multi::{Change, Multi};
 use super::{REMEMBERED, Shared, Step, number};
 use crate::base::Node;
@@ -25,8 +26,8 @@ const MULTIS: usize = 200;
 /// The state of the standalone server checks.
 #[derive(Clone, Default)]
 pub(super) struct Standalone {
-    /// The database after each recent transaction, oldest first.
-    databases: VecDeque<Database>,
+    /// The recent transactions. The last committed transaction is the last that the server has applied.
+    pub(super) history: History,
     /// The `multi` requests that became transactions, oldest first.
     multis: VecDeque<Multi>,
     /// The changes that each pending `multi` makes if it succeeds.
@@ -54,13 +55,6 @@ impl Standalone {
         say!("{zxid} ({file} at offset {offset})")
     }
 
-    fn remember(&mut self, database: &Database) {
-        if self.databases.len() == REMEMBERED {
-            self.databases.pop_front();
-        }
-        self.databases.push_back(database.clone());
-    }
-
     /// A `multi` has become a transaction.
     fn prepared(&mut self, multi: Multi) {
         if self.multis.len() == MULTIS {
@@ -78,16 +72,14 @@ impl Standalone {
         results: &mut CheckResults,
     ) {
         let place = self.multis.iter().position(|multi| multi.zxid == zxid);
-        let (Some(place), Some(database)) = (place, self.databases.back()) else { return };
+        let (Some(place), Some(database)) = (place, self.history.state(zxid)) else { return };
         let multi = &mut self.multis[place];
         let has_failed = reported.is_empty();
         if !has_failed {
             multi.changes = reported;
         }
         let part = multi.in_tree(&database.tree);
-        // Later transactions of the same batch may have changed the same nodes.
-        let is_newest = multi.zxid == database.last_processed;
-        let is_so = if has_failed { part.done == 0 } else { part.done == part.of || !is_newest };
+        let is_so = part.done == if has_failed { 0 } else { part.of };
         multi.check(is_so, part, node, results);
         if has_failed {
             self.multis.remove(place);
@@ -97,9 +89,9 @@ impl Standalone {
     /// Adopts the restored database as the history after a restart.
     fn go_on_from(&mut self, database: &Database) {
         let last = database.last_processed;
-        self.databases.retain(|known| known.last_processed < last);
+        self.history.establish(last, None);
+        self.history.adopt(last, Some(database));
         self.multis.retain(|multi| multi.zxid <= last);
-        self.remember(database);
         self.answered = self.answered.min(last);
     }
 
@@ -119,6 +111,7 @@ impl Standalone {
             match event {
                 ServerEvent::Ready => self.restored(node, database, shared),
                 ServerEvent::Prepared { zxid, connection, xid } => {
+                    self.history.propose(*zxid, step.view.pending_transaction(*zxid));
                     let simulated = request.and_then(|id| Some((id, self.asked.remove(&id)?)));
                     let external = || shared.external.multi(connection.as_ref()?.0, *xid);
                     if let Some((request, changes)) = simulated.or_else(external) {
@@ -136,12 +129,25 @@ impl Standalone {
     }
 
     fn applied(&mut self, node: Node, database: &Database, results: &mut CheckResults) {
-        let last = database.last_processed;
-        if self.databases.back().is_some_and(|known| known.last_processed == last) {
+        let zxid = database.last_processed;
+        if std::mem::replace(&mut self.history.committed, zxid) == zxid {
             return;
         }
-        self.remember(database);
-        if let Some(multi) = self.multis.iter().find(|multi| multi.zxid == last) {
+        if let Some(state) = self.history.state(zxid) {
+            let differs = state.tree.digest() != database.tree.digest();
+            if let Some(Difference { what, since }) =
+                differs.then(|| difference(state, database)).flatten()
+            {
+                let detail = say!(
+                    "{node} differs from the committed state at transaction {zxid}: {what}, last changed by {since}"
+                );
+                results.violated(Invariant::Replay, &[node], number(zxid), &[], detail);
+            }
+        } else {
+            // With `forceSync=false`, one step prepares and applies a transaction, so the checks miss its content.
+            self.history.adopt(zxid, Some(database));
+        }
+        if let Some(multi) = self.multis.iter().find(|multi| multi.zxid == zxid) {
             let part = multi.in_tree(&database.tree);
             multi.check(part.is_all_or_none(), part, node, results);
         }
@@ -161,7 +167,7 @@ impl Standalone {
         faults.recovered();
         let last = database.last_processed;
         shared.results.entries_lost(node, &|write| write.index > number(last));
-        let is_behind = self.databases.back().is_some_and(|live| live.last_processed > last);
+        let is_behind = self.history.committed > last;
         self.go_on_from(database);
         shared.clients.note_lists_of(&database.tree);
         if is_behind {
@@ -177,11 +183,7 @@ impl Standalone {
         restored: &Database,
         faults: &Faults,
     ) -> Option<(&Database, Option<Phrase>)> {
-        let live = self
-            .databases
-            .iter()
-            .rev()
-            .find(|live| live.last_processed == restored.last_processed)?;
+        let live = self.history.state(restored.last_processed)?;
         let detail = difference(live, restored).map(|Difference { what, since }| {
             let (last, since) = (self.transaction(live.last_processed), self.transaction(since));
             say!(

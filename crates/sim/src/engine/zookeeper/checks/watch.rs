@@ -5,11 +5,12 @@
 //! again and the server at once reports what has changed, so the invariant spans connections.
 //!
 //! A client is not notified about a znode that it may not read. So znodes that ever had a non-default ACL are skipped.
+//! `protocol` checks the events of those znodes, and of persistent watches, on each single connection.
 
 use ::zookeeper::request::{Reply as Answer, SetWatches};
 use ::zookeeper::server::{EventKind, WatchEvent};
 use ::zookeeper::{ClientStat, Code, Zxid};
-use ordered::Map;
+use ordered::{Map, Set};
 use phrase::say;
 
 use super::super::command::{Ask, ReadArguments};
@@ -22,6 +23,8 @@ use crate::invariant::Invariant;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watching {
     paths: Map<String, KnownNode>,
+    /// The paths on which the client may have a recursive watch.
+    recursive: Set<String>,
 }
 
 /// What the client knows of a node, for each of its watches.
@@ -89,6 +92,9 @@ impl Watching {
     /// Returns whether the client had been notified of the state in a response; `None` if it has no watch there.
     fn saw(&mut self, ask: &Ask, reply: &Reply) -> Option<bool> {
         let path = ask.path()?;
+        if let Ask::AddWatch { is_recursive: true, .. } = ask {
+            self.recursive.insert(path.to_owned());
+        }
         // Up to 3.8 a persistent watch replaces a one-time watch on the same path.
         if let Ask::RemoveWatches(_) | Ask::AddWatch { .. } = ask {
             self.paths.remove(path);
@@ -132,6 +138,17 @@ impl Watching {
         }
         for path in &set.child {
             self.paths.get_or_default(path.clone()).children = known(path).children;
+        }
+        self.recursive.extend(set.persistent_recursive.iter().cloned());
+        self.reconnected();
+    }
+
+    /// Up to 3.8, a recursive watch that is set again replaces the child watch on its path, and reports no children.
+    pub(super) fn reconnected(&mut self) {
+        for path in &self.recursive {
+            if let Some(known) = self.paths.get_mut(path) {
+                known.children = None;
+            }
         }
     }
 
@@ -207,6 +224,20 @@ mod tests {
         assert_eq!(client.saw(&Ask::Stat(arguments(true)), &absent), None);
         assert_eq!(client.saw(&Ask::Get(arguments(true)), &data(1, 1)), Some(false), "it came");
         assert_eq!(client.saw(&Ask::Get(arguments(false)), &absent), Some(false), "it is gone");
+    }
+
+    #[test]
+    fn a_recursive_watch_replaces_a_child_watch_after_a_reconnect() {
+        let client = &mut Watching::default();
+        let add = Ask::AddWatch { path: "/a".to_owned(), is_recursive: true };
+        assert_eq!(client.saw(&add, &Reply::Answer(Answer::Done)), None);
+        assert_eq!(client.saw(&Ask::List(arguments(true)), &children(&[])), None);
+        assert_eq!(
+            client.clone().saw(&Ask::List(arguments(false)), &children(&["x"])),
+            Some(false)
+        );
+        client.reconnected();
+        assert_eq!(client.saw(&Ask::List(arguments(false)), &children(&["x"])), None);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //!
 //! A response carries the zxid of the last transaction that it includes.
 //!
-//! - A read must show the database at that transaction, however old it is.
+//! - That transaction must be committed, however old it is. `protocol` compares the content of the response.
 //! - A write must be that transaction, and must follow everything that was committed when it was sent. This makes
 //!   writes linearizable.
 //! - A `sync` must include everything that its server's leader had committed when it was sent. If that leader has been
@@ -10,15 +10,14 @@
 
 use ::zookeeper::database::Database;
 use ::zookeeper::request::Reply as Answer;
-use ::zookeeper::tree::{Node as Znode, Tree, ZOOKEEPER};
 use ::zookeeper::{Code, Zxid};
 use phrase::{Phrase, say};
 
 use super::super::super::command::Ask;
 use super::super::super::print::Reply;
+use super::super::history::{History, ZxidPosition};
 use super::super::multi::{self, Multi};
 use super::super::number;
-use super::history::{History, ZxidPosition};
 use crate::base::Node;
 use crate::check::CheckResults;
 use crate::invariant::Invariant;
@@ -69,17 +68,7 @@ impl Answered<'_> {
                 if part.of == 0 { is_undone || !has_failed(answer) } else { part.done == part.of };
             return multi.check(is_right, part, self.node, results);
         }
-        match self.fits(&state.tree, history.state_before(zxid).map(|was| &was.tree)) {
-            Some(false) => {
-                self.violated(
-                    &say!("but the tree at that point gives a different result"),
-                    results,
-                );
-            }
-            Some(true) => results.exercised(Invariant::Replay),
-            None if is_sync => results.exercised(Invariant::Replay),
-            None => {}
-        }
+        results.exercised(Invariant::Replay);
     }
 
     /// Whether the command's last request became a transaction, including an error transaction.
@@ -96,7 +85,14 @@ impl Answered<'_> {
             self.reply,
             Reply::Answer(_)
                 | Reply::Failed(
-                    Code::NoNode | Code::NodeExists | Code::BadVersion | Code::NotEmpty
+                    Code::NoNode
+                        | Code::NodeExists
+                        | Code::BadVersion
+                        | Code::NotEmpty
+                        | Code::NoAuth
+                        | Code::InvalidAcl
+                        | Code::QuotaExceeded
+                        | Code::NoChildrenForEphemerals
                 )
         );
         is_write && is_decided
@@ -112,48 +108,6 @@ impl Answered<'_> {
         let asks =
             if let Ask::Multi(all) = self.ask { all } else { std::slice::from_ref(self.ask) };
         asks.iter().find(|ask| has_succeeded && ask.is_write())?.path()
-    }
-
-    /// Whether the response matches the trees before and after its transaction; `None` if it is not compared.
-    fn fits(&self, tree: &Tree, before: Option<&Tree>) -> Option<bool> {
-        let path = self.ask.path().filter(|path| !path.starts_with(ZOOKEEPER))?;
-        let node = tree.node(path);
-        // The data of an external client need not be UTF-8, and was converted in the same way.
-        let has = |node: &Znode, data: &str| {
-            String::from_utf8_lossy(node.data.as_deref().unwrap_or_default()) == data
-        };
-        let answer = match (self.ask, self.reply) {
-            (_, Reply::Answer(answer)) => answer,
-            (Ask::Create(create), Reply::Failed(Code::NodeExists)) if !create.is_sequential => {
-                return Some(node.is_some());
-            }
-            (
-                Ask::Get(_) | Ask::Stat(_) | Ask::List(_) | Ask::Set { .. } | Ask::Delete { .. },
-                Reply::Failed(Code::NoNode),
-            ) => return Some(node.is_none()),
-            _ => return None,
-        };
-        Some(match (self.ask, answer) {
-            (Ask::Get(_), Answer::Data { data, stat }) => {
-                node.is_some_and(|node| node.data == *data && node.client_stat() == *stat)
-            }
-            (Ask::Stat(_), Answer::Stat(stat)) => node.map(Znode::client_stat) == Some(*stat),
-            (Ask::List(_), Answer::Children { names, .. }) => {
-                node.is_some() && tree.children(path).map(|(name, _)| name).eq(names)
-            }
-            (Ask::Set { data, .. }, Answer::Stat(stat)) => {
-                let is_so = |node: &Znode| has(node, data) && node.client_stat() == *stat;
-                stat.mzxid == self.zxid && node.is_some_and(is_so)
-            }
-            (Ask::Create(create), Answer::Created { path, .. }) => {
-                tree.node(path).is_some_and(|node| {
-                    node.stat.czxid == self.zxid
-                        && create.data.as_ref().is_none_or(|data| has(node, data))
-                })
-            }
-            (Ask::Delete { .. }, Answer::Done) => node.is_none() && before?.node(path).is_some(),
-            _ => return None,
-        })
     }
 
     fn violated(&self, problem: &Phrase, results: &mut CheckResults) {
@@ -212,14 +166,10 @@ mod tests {
     }
 
     #[test]
-    fn a_read_may_be_old_but_shows_the_committed_tree_that_it_names() {
+    fn a_read_may_be_old_but_names_a_committed_transaction() {
         let get = Ask::Get(ReadArguments { path: "/a".to_owned(), ..ReadArguments::default() });
         let absent = |zxid| found(&get, &Reply::Failed(Code::NoNode), zxid);
         assert_eq!(absent(1), None);
-        assert_eq!(
-            absent(2).as_deref(),
-            Some("but the tree at that point gives a different result")
-        );
         assert_eq!(absent(3).as_deref(), Some("which is not committed"));
     }
 

@@ -9,9 +9,9 @@ use ::zookeeper::txn::{Logged, Txn};
 use phrase::{say, text};
 
 use super::super::database::check_ephemerals;
-use super::super::number;
-use super::history::ZxidPosition;
-use super::{EPOCHS, Ensemble, id};
+use super::super::history::ZxidPosition;
+use super::super::{EPOCHS, number};
+use super::{Ensemble, id};
 use crate::base::Node;
 use crate::check::CheckResults;
 use crate::invariant::Invariant;

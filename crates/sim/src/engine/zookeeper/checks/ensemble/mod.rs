@@ -6,7 +6,6 @@
 //! | file | invariants |
 //! |---|---|
 //! | this file | Z1, Z7: a serving server has the tree of a committed transaction |
-//! | `history` | none; keeps the order |
 //! | `elections` | none; keeps the votes that decided an election |
 //! | `leaders` | Z6, Z7, R7, W1: what leaders establish, propose and commit |
 //! | `files` | Z8: epochs and transactions on disk |
@@ -20,7 +19,6 @@
 mod answers;
 mod elections;
 mod files;
-mod history;
 mod leaders;
 mod liveness;
 mod moves;
@@ -41,11 +39,11 @@ use self::answers::{ExpectedState, is_same};
 pub(in crate::engine::zookeeper) use self::elections::Election;
 use self::elections::Elections;
 use self::files::Files;
-use self::history::{History, ZxidPosition};
 use self::leaders::Established;
 use self::liveness::Liveness;
 use self::moves::Moves;
 use super::database::{Difference, check_ephemerals, difference};
+use super::history::{History, ZxidPosition};
 use super::{INVARIANTS, Shared, Step, number};
 use crate::base::Node;
 use crate::check::{CheckResults, FaultFreeServers};
@@ -53,14 +51,11 @@ use crate::engine::{Operation, PATIENCE_NS};
 use crate::invariant::Invariant;
 use crate::machine::{Answer, Blame, Fatal, Machine};
 
-/// The number of epochs to remember.
-const EPOCHS: usize = 64;
-
 /// The state of the ensemble checks.
 #[derive(Clone, Default)]
 pub(super) struct Ensemble {
     all: Vec<Member>,
-    history: History,
+    pub(super) history: History,
     /// The established leader of each recent epoch.
     leaders: Map<i64, Node>,
     /// The configuration after the last committed transaction.
