@@ -247,7 +247,8 @@ workloads! {
     /// Starts a simulated operator who changes the membership.
     Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
     /// Starts a workload of clients with sessions.
-    Sessions(Sessions) = sessions "[clients=N] [key=PATTERN] [value=SIZE] [think=T..T] [for=T | count=N]",
+    Sessions(Sessions) = sessions "[clients=N] [key=PATTERN] [value=SIZE] [think=T..T] [api=basic|all] \
+        [for=T | count=N]",
 }
 
 fn or_stop(loads: &str) -> Phrase {

@@ -76,6 +76,19 @@ fn ensembles_of_any_size_keep_every_promise_and_put_each_to_the_test() {
     assert_eq!(unseen, []);
 }
 
+#[test]
+fn whole_api_is_served_as_the_model_expects_standalone_and_in_an_ensemble() {
+    let ensemble = ground_text("zookeeper-api");
+    for text in [ensemble.replace("nodes=3", "nodes=1"), ensemble] {
+        let ground = scenario(&text);
+        assert!(ground.to_string().contains(" api=all "), "the setting is saved");
+        for seed in 1..=reference::by_tier(1, 100) {
+            let exercised = assert_clean(&ground, seed);
+            assert!(exercised.contains(&Invariant::Replay) && exercised.contains(&Invariant::Z5));
+        }
+    }
+}
+
 /// n1 misses a write. The leader loses its disk and elects n1, while the third server is away.
 const WIPED: &str = "\
 cluster zookeeper nodes=3 seed=1 tickTime=200ms

@@ -49,6 +49,8 @@ pub struct Settings {
     pub extended_types: Option<bool>,
     /// `startTime`: the wall-clock time at virtual time 0, in milliseconds since 1970; 2024-01-01 if it is not set.
     pub start_time_ms: Option<u64>,
+    /// `containerCheckInterval`: how often expired containers and TTL nodes are deleted; one minute if it is not set.
+    pub container_check_ns: Option<u64>,
 }
 
 impl Default for Settings {
@@ -71,6 +73,7 @@ impl Default for Settings {
             stores_client_addresses: None,
             extended_types: None,
             start_time_ms: None,
+            container_check_ns: None,
         }
     }
 }
@@ -100,6 +103,7 @@ pub(super) const KEYS: &[&str] = &[
     "clientAddresses",
     "extendedTypesEnabled",
     "startTime",
+    "containerCheckInterval",
 ];
 
 pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N] [observers=N] [tickTime=T] \
@@ -107,7 +111,8 @@ pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N]
                                 [snapCount=N] [preAllocSize=SIZE] [minSessionTimeout=T] [maxSessionTimeout=T] \
                                 [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
                                 [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false] \
-                                [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS]";
+                                [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS] \
+                                [containerCheckInterval=T]";
 
 /// Every server of an election talks to every other one, and real ensembles seldom have more than seven voters.
 pub(super) const NODES_MAX: u32 = 25;
@@ -140,6 +145,9 @@ impl Settings {
             extended_types: self.extended_types.unwrap_or(true),
             started_at_ms: start_ms.unwrap_or(default.started_at_ms),
             session_id_offset_ms: start_ms.unwrap_or(0),
+            container_check_ms: self
+                .container_check_ns
+                .map_or(default.container_check_ms, |ns| ns / MILLISECOND_NS),
             ensemble: (spec.nodes > 1).then(|| self.ensemble(spec, node, rejoins)),
             ..default
         }
@@ -220,6 +228,9 @@ impl Flags for Settings {
                 let what = text!("expected" => "milliseconds");
                 self.start_time_ms = Some(value.number_in(0, START_TIME_MS_MAX, what)?);
             }
+            "containerCheckInterval" => {
+                self.container_check_ns = Some(time_or_milliseconds(value)?);
+            }
             _ => return Ok(false),
         }
         Ok(true)
@@ -254,6 +265,7 @@ impl Flags for Settings {
             ("clientAddresses", flag(self.stores_client_addresses)),
             ("extendedTypesEnabled", flag(self.extended_types)),
             ("startTime", self.start_time_ms.map(|ms| ms.to_string()).unwrap_or_default()),
+            ("containerCheckInterval", time(self.container_check_ns)),
         ]
     }
 

@@ -7,13 +7,16 @@
 //! Each client sends a few requests at once, waits for all responses, and continues after a think time. It reads with
 //! and without watches, writes, creates persistent and ephemeral znodes, deletes, and sends `multi` requests. Many
 //! requests fail, since all clients use the same znodes. In an ensemble a client also sends `sync`, and occasionally a
-//! `check` outside a `multi`.
+//! `check` outside a `multi`. With `api=all`, most requests come from [`api`] instead.
+
+mod api;
 
 use std::fmt;
 
 use phrase::text;
 use serde::{Deserialize, Serialize};
 
+use self::api::Api;
 use super::command::{Ask, Command, Create, ReadArguments};
 use crate::base::{MILLISECOND_NS, Span, print_size};
 use crate::engine::{Ended, PATIENCE_NS};
@@ -46,11 +49,14 @@ pub struct Sessions {
     pub value_bytes: u32,
     /// Time from the last answer to the next requests.
     pub think: Span,
+    /// Whether clients use the whole API (`api=all`). Fingerprints cover the effects of this field, but not the field.
+    #[serde(skip)]
+    pub uses_whole_api: bool,
     /// When the workload ends.
     pub until: LoadEnd,
 }
 
-const SETTINGS: [&str; 6] = ["clients", "key", "value", "think", "for", "count"];
+const SETTINGS: [&str; 7] = ["clients", "key", "value", "think", "api", "for", "count"];
 
 impl Default for Sessions {
     fn default() -> Sessions {
@@ -59,6 +65,7 @@ impl Default for Sessions {
             key: KeyPattern { prefix: "/k/".into(), range: Some((0, 9)), suffix: String::new() },
             value_bytes: 16,
             think: Span::milliseconds(5, 50),
+            uses_whole_api: false,
             until: LoadEnd::Never,
         }
     }
@@ -87,6 +94,10 @@ impl Workload for Sessions {
                     let (low_ns, high_ns) = value.time_span()?;
                     load.think = Span { low_ns, high_ns };
                 }
+                "api" if ["basic", "all"].contains(&value.text.as_str()) => {
+                    load.uses_whole_api = value.text == "all";
+                }
+                "api" => return Err(value.problem(text!("invalid API"), text!("`basic` or `all`"))),
                 "for" | "count" => load.until.set(&name, &value, &word)?,
                 _ => return Err(word.unknown_setting(&name, &SETTINGS)),
             }
@@ -124,9 +135,10 @@ impl Sessions {
 
 impl fmt::Display for Sessions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Sessions { clients, key, value_bytes, think, until } = self;
+        let Sessions { clients, key, value_bytes, think, uses_whole_api, until } = self;
         let (key, value) = (quoted(&format!("key={key}")), print_size(u64::from(*value_bytes)));
         write!(f, "load sessions clients={clients} {key} value={value} think={think}")?;
+        f.write_str(if *uses_whole_api { " api=all" } else { "" })?;
         until.print(f)
     }
 }
@@ -165,15 +177,27 @@ pub(crate) struct SessionsHead {
 }
 
 impl LoadClient {
-    /// Draws the client's next requests. A request that ends the session is sent on its own.
-    fn requests(&mut self, load: &Sessions, quota: &mut Quota, is_ensemble: bool) -> Vec<Ask> {
+    /// Draws the client's next requests. A request that ends the session or changes the quota is sent on its own.
+    fn requests(
+        &mut self,
+        load: &Sessions,
+        quota: &mut Quota,
+        is_ensemble: bool,
+        is_first: bool,
+    ) -> Vec<Ask> {
         if self.stream.below(60) == 0 {
             quota.begin();
             return vec![Ask::Close];
         }
+        if load.uses_whole_api && is_first && self.stream.below(8) == 0 {
+            return vec![Api { load, stream: &mut self.stream, number: quota.begin() }.quota()];
+        }
         let count = 1 + self.stream.below(AT_ONCE);
         let request = |_| {
             let number = quota.begin();
+            if load.uses_whole_api && self.stream.below(8) != 0 {
+                return Api { load, stream: &mut self.stream, number }.request();
+            }
             let own = if is_ensemble { self.ensemble_request(load) } else { None };
             own.unwrap_or_else(|| self.request(load, number))
         };
@@ -192,10 +216,6 @@ impl LoadClient {
     fn request(&mut self, load: &Sessions, number: u64) -> Ask {
         let path = fill(&load.key, &mut self.stream);
         let arguments = |path: String, watch| ReadArguments { path, stat: false, watch };
-        let parent = |path: &str| match path.rsplit_once('/') {
-            Some(("", _)) | None => "/".to_owned(),
-            Some((parent, _)) => parent.to_owned(),
-        };
         let watch = self.stream.below(2) == 0;
         match self.stream.below(20) {
             0..=4 => Ask::Get(arguments(path, watch)),
@@ -222,6 +242,10 @@ impl LoadClient {
             _ => Ask::Delete { path, version: -1 },
         }
     }
+}
+
+fn parent(path: &str) -> String {
+    super::checks::parent(path).to_owned()
 }
 
 fn data(load: &Sessions, number: u64) -> String {
@@ -267,7 +291,8 @@ impl Running for RunningSessions {
         };
         let one = &mut self.clients[(client - self.first_client) as usize];
         one.next_ns = None;
-        for ask in one.requests(&self.load, &mut self.quota, host.machines().len() > 1) {
+        let (is_ensemble, is_first) = (host.machines().len() > 1, client == self.first_client);
+        for ask in one.requests(&self.load, &mut self.quota, is_ensemble, is_first) {
             host.ask(client, node, Command { client: None, ask }.into(), PATIENCE_NS);
         }
     }
