@@ -111,7 +111,10 @@ impl Standalone {
             match event {
                 ServerEvent::Ready => self.restored(node, database, shared),
                 ServerEvent::Prepared { zxid, connection, xid } => {
-                    self.history.propose(*zxid, step.view.pending_transaction(*zxid));
+                    // With `forceSync=false`, the history may already have the state at the end of this step.
+                    if *zxid > self.history.committed {
+                        self.history.propose(*zxid, step.view.pending_transaction(*zxid));
+                    }
                     let simulated = request.and_then(|id| Some((id, self.asked.remove(&id)?)));
                     let external = || shared.external.multi(connection.as_ref()?.0, *xid);
                     if let Some((request, changes)) = simulated.or_else(external) {
