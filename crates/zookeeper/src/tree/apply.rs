@@ -150,10 +150,9 @@ impl Tree {
                 self.acls.release(old);
             }
         }
-        // The snapshot may contain the child and an older version of the parent. Only `create` repairs that.
-        if matches!(create.kind, CreateKind::Node { .. }) {
-            let _ = self.change(parent, |parent| raise_cversion(&mut parent.stat, header, create));
-        }
+        // The snapshot may contain the child and an older version of the parent. Upstream repairs that only for `create`.
+        // Unlike upstream, our snapshots can contain any child that was created after its parent was written.
+        let _ = self.change(parent, |parent| raise_cversion(&mut parent.stat, header, create));
         Code::NodeExists
     }
 
@@ -206,7 +205,9 @@ impl Tree {
         if node.children > 0 {
             let below: Vec<String> = self.below(path).map(|(path, _)| path.to_string()).collect();
             for path in below.iter().rev() {
+                let bytes = self.node(path).map_or(0, Node::data_len);
                 self.remove(path);
+                self.count_in_quota(path, -1, -Usage::bytes_of(bytes));
             }
         }
         self.remove(path);
@@ -275,5 +276,55 @@ fn raise_cversion(parent: &mut Stat, header: &Header, create: &Create) {
     if cversion > parent.cversion {
         parent.cversion = cversion;
         parent.pzxid = header.zxid;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Zxid;
+    use crate::tree::Loader;
+
+    fn create(path: &str, kind: CreateKind, parent_cversion: i32) -> Txn {
+        Txn::Create(Create { path: path.into(), data: None, acl: None, kind, parent_cversion })
+    }
+
+    fn apply(tree: &mut Tree, first_zxid: i64, txns: &[Txn]) {
+        for (zxid, txn) in (first_zxid..).map(Zxid).zip(txns) {
+            tree.apply(&Header { zxid, ..Header::default() }, txn, &mut |_, _| {});
+        }
+    }
+
+    #[test]
+    fn replay_of_any_kind_of_create_updates_a_parent_that_the_snapshot_wrote_earlier() {
+        let with_stat = CreateKind::WithStat { is_ephemeral: false };
+        for kind in [with_stat, CreateKind::Container, CreateKind::Ttl { ms: 5 }] {
+            let (before, mut live, txns) = (Tree::new(), Tree::new(), [create("/a", kind, 1)]);
+            apply(&mut live, 1, &txns);
+            let mut loader = Loader::default();
+            for (path, node) in live.nodes() {
+                let node = Node { children: 0, ..before.node(path).unwrap_or(node).clone() };
+                loader.node(path.to_owned(), node).expect("parents come first");
+            }
+            let mut restored = loader.finish();
+            apply(&mut restored, 1, &txns);
+            assert_eq!(restored.node("/"), live.node("/"), "{kind:?}");
+        }
+    }
+
+    #[test]
+    fn replay_of_a_delete_takes_newer_children_out_of_the_quota_usage() {
+        let create = |path| create(path, CreateKind::Node { is_ephemeral: false }, 1);
+        let quota = ["/zookeeper/quota/q", "/zookeeper/quota/q/zookeeper_limits"];
+        let mut tree = Tree::new();
+        apply(&mut tree, 1, &quota.map(create));
+        apply(&mut tree, 3, &["/q", "/q/a", "/zookeeper/quota/q/zookeeper_stats"].map(create));
+        let delete = Txn::Delete { path: "/q/a".into(), is_by_server: false };
+        let txns = [delete, create("/q/a"), create("/q/a/b")];
+        // The second round replays the transactions over a tree that already has them.
+        for _ in 0..2 {
+            apply(&mut tree, 6, &txns);
+            assert_eq!(tree.quota("/q").map(|quota| quota.usage.count()), Some(3));
+        }
     }
 }
