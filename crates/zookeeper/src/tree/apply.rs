@@ -150,8 +150,8 @@ impl Tree {
                 self.acls.release(old);
             }
         }
-        // The snapshot may contain the child and an older version of the parent. Upstream repairs that only for `create`.
-        // Unlike upstream, our snapshots can contain any child that was created after its parent was written.
+        // The snapshot may contain the child and an older version of the parent. Upstream repairs that only for
+        // `create`. Unlike upstream, our snapshots can contain any child that was created after its parent was written.
         let _ = self.change(parent, |parent| raise_cversion(&mut parent.stat, header, create));
         Code::NodeExists
     }

@@ -1,8 +1,8 @@
 //! The additional requests of `load sessions api=all`.
 //!
 //! All clients draw from the same paths, which are the workload's keys and one child of each. A path changes its kind,
-//! its ACL and its watchers over time, so requests race on one container, one TTL node or one ACL. Expected versions are
-//! small numbers, so that they often match.
+//! its ACL and its watchers over time, so requests race on one container, one TTL node or one ACL. Expected versions
+//! are small numbers, so that they often match.
 
 use ::zookeeper::Acl;
 use ::zookeeper::tree::QUOTA;
@@ -60,7 +60,8 @@ impl Api<'_> {
     /// Draws a command for the quota of the keys' parent.
     ///
     /// zkCli changes a quota with several writes. If those interleave, or `delquota` is interrupted, the usage is wrong
-    /// until a restart, as it is upstream. So only one client sends these commands, and it deletes the quota atomically.
+    /// until a restart, as it is upstream. So only one client sends these commands, and it deletes the quota
+    /// atomically.
     pub(super) fn quota(&mut self) -> Ask {
         let path = parent(&self.load.first_path());
         let most = self.stream.below(20) + 2;
@@ -105,7 +106,8 @@ impl Api<'_> {
         Create { path, data, acl, is_sequential, is_ephemeral, is_container, ttl_ms }
     }
 
-    /// Draws an ACL under which some client keeps `ADMIN`. The server rejects the IPv6 address, and `auth` before `addauth`.
+    /// Draws an ACL under which some client keeps `ADMIN`. The server rejects the IPv6 address, and `auth` before
+    /// `addauth`.
     fn acl(&mut self) -> Vec<Acl> {
         let perms = i32::try_from(self.stream.below(32)).unwrap_or_default();
         let entry =
