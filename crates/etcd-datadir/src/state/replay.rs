@@ -123,7 +123,9 @@ pub(crate) fn apply(
     request: Option<Box<InternalRaftRequest>>,
     takes_effect: bool,
 ) -> Result<(), ApplyError> {
-    request.into_iter().for_each(|request| users.take_over(request));
+    if let Some(request) = request {
+        users.take_over(request);
+    }
     if takes_effect {
         users.log.apply(entry)?;
     } else {

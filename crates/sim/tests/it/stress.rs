@@ -121,7 +121,11 @@ fn watches_of_an_external_client_are_judged() {
     let text = "cluster etcd nodes=3\n2s client 1 on n1 call Watch/Watch CgMKAWs=\n3s put k 1\n4s put k 2\n5s end\n";
     let world = played(text);
     let results = world.checks().results();
-    assert_eq!(results.state(Invariant::WatchExact), State::Holds { looked: 2 }, "one for each event");
+    assert_eq!(
+        results.state(Invariant::WatchExact),
+        State::Holds { looked: 2 },
+        "one for each event"
+    );
     // Before 3.4.25, a snapshot makes a watch deliver its events again.
     let old = played(
         "cluster etcd nodes=3 seed=14 version=3.4.20 snapshot-count=5 catch-up=1\n\

@@ -336,7 +336,7 @@ impl Checker for Checks {
         let (Some(node), response) = (self.external.server(stream), answer.etcd()) else { return };
         if !response.created {
             self.check(node, |every, facts, results| {
-                every.watch_received(facts, stream, response, results)
+                every.watch_received(facts, stream, response, results);
             });
         } else if let Some((create, applied)) = &self.external.created(stream) {
             let watch = ExternalWatch { node, stream, create, response, applied: *applied };

@@ -30,14 +30,14 @@ impl Model {
         for operation in txn.success.iter().chain(&txn.failure).flat_map(|one| &one.request) {
             match operation {
                 Operation::RequestRange(range) => {
-                    needs.push(Access::new(false, &range.key, &range.range_end))
+                    needs.push(Access::new(false, &range.key, &range.range_end));
                 }
                 Operation::RequestPut(put) => {
-                    self.for_put(put, self.version.follows(Rule::CHECKS_PUTS_IN_TXN), needs)
+                    self.for_put(put, self.version.follows(Rule::CHECKS_PUTS_IN_TXN), needs);
                 }
                 Operation::RequestDeleteRange(delete) => for_delete(delete, needs),
                 Operation::RequestTxn(inner) if self.version.follows(Rule::CHECKS_NESTED_TXN) => {
-                    self.for_txn(inner, needs)
+                    self.for_txn(inner, needs);
                 }
                 Operation::RequestTxn(_) => {}
             }

@@ -38,7 +38,7 @@ pub(in crate::engine::etcd::checks) struct Users {
     /// The number of changes, which is one less than the auth revision.
     pub(super) changes: u64,
     /// Each user's roles.
-    users: SharedMap<Bytes, Set<Bytes>>,
+    roles_of: SharedMap<Bytes, Set<Bytes>>,
     roles: SharedMap<Bytes, Vec<Permission>>,
 }
 
@@ -51,7 +51,7 @@ impl Users {
         let mut all = Users { is_enabled, changes: revision.saturating_sub(1), ..Users::default() };
         for (name, row) in pairs(store, Bucket::AuthUsers) {
             let roles = User::decode(row).unwrap_or_default().roles;
-            all.users.insert(name, roles.into_iter().map(Bytes::from).collect());
+            all.roles_of.insert(name, roles.into_iter().map(Bytes::from).collect());
         }
         for (name, row) in pairs(store, Bucket::AuthRoles) {
             all.roles.insert(name, Role::decode(row).unwrap_or_default().key_permission);
@@ -61,9 +61,9 @@ impl Users {
 
     /// Names a user or role that differs between two states, or else the bucket `auth`.
     pub(in crate::engine::etcd::checks) fn difference(&self, other: &Users) -> String {
-        let mut users = self.users.keys().chain(other.users.keys());
+        let mut users = self.roles_of.keys().chain(other.roles_of.keys());
         let mut roles = self.roles.keys().chain(other.roles.keys());
-        let user = users.find(|name| self.users.get(*name) != other.users.get(*name));
+        let user = users.find(|name| self.roles_of.get(*name) != other.roles_of.get(*name));
         let role = roles.find(|name| self.roles.get(*name) != other.roles.get(*name));
         let named = user.map(|name| ("authUsers", name)).or(role.map(|name| ("authRoles", name)));
         named.map_or("auth".to_owned(), |(bucket, name)| {
@@ -72,7 +72,7 @@ impl Users {
     }
 
     fn has_role(&self, user: &[u8], role: &[u8]) -> bool {
-        self.users.get(user).is_some_and(|roles| roles.contains(role))
+        self.roles_of.get(user).is_some_and(|roles| roles.contains(role))
     }
 
     /// Whether a user may manage the cluster.
@@ -88,7 +88,7 @@ impl Users {
     /// Walks from the first key through adjoining permissions, until they reach the end of the range.
     fn grants(&self, user: &[u8], access: &Access) -> bool {
         let other = if access.writes { PermissionType::Read } else { PermissionType::Write };
-        let roles = self.users.get(user).into_iter().flatten();
+        let roles = self.roles_of.get(user).into_iter().flatten();
         let all = roles.filter_map(|role| self.roles.get(role)).flatten();
         let granted: Vec<&Permission> = all.filter(|one| one.perm_type() != other).collect();
         let (mut reached, goal) = (access.key.clone(), end(&access.key, &access.range_end));
@@ -120,9 +120,9 @@ impl Users {
     ) -> bool {
         let is_admin = self.is_admin(user);
         if let Some(login) = &request.authenticate {
-            self.is_enabled && self.users.contains_key(&login.name)
+            self.is_enabled && self.roles_of.contains_key(&login.name)
         } else if let Some(get) = &request.auth_user_get {
-            (is_admin || get.name == user) && self.users.contains_key(&get.name)
+            (is_admin || get.name == user) && self.roles_of.contains_key(&get.name)
         } else if let Some(get) = &request.auth_role_get {
             (is_admin || self.has_role(user, &get.role)) && self.roles.contains_key(&get.role)
         } else if request.auth_status.is_some() {
@@ -148,27 +148,27 @@ impl Users {
         if request.auth_disable.is_some() {
             return Some(std::mem::take(&mut self.is_enabled));
         } else if let Some(add) = &request.auth_user_add {
-            require(!add.name.is_empty() && !self.users.contains_key(&add.name))?;
-            self.users.insert(add.name.clone(), Set::new());
+            require(!add.name.is_empty() && !self.roles_of.contains_key(&add.name))?;
+            self.roles_of.insert(add.name.clone(), Set::new());
         } else if let Some(change) = &request.auth_user_change_password {
-            self.users.get(&change.name)?;
+            self.roles_of.get(&change.name)?;
         } else if let Some(delete) = &request.auth_user_delete {
             require(!is_protected(&delete.name))?;
-            self.users.remove(&delete.name)?;
+            self.roles_of.remove(&delete.name)?;
         } else if let Some(grant) = &request.auth_user_grant_role {
             require(grant.role == ROOT || self.roles.contains_key(&grant.role))?;
-            return Some(self.users.get_mut(&grant.user)?.insert(grant.role.clone()));
+            return Some(self.roles_of.get_mut(&grant.user)?.insert(grant.role.clone()));
         } else if let Some(revoke) = &request.auth_user_revoke_role {
             require(!(is_protected(&revoke.name) && revoke.role == ROOT))?;
-            require(self.users.get_mut(&revoke.name)?.remove(&revoke.role))?;
+            require(self.roles_of.get_mut(&revoke.name)?.remove(&revoke.role))?;
         } else if let Some(add) = &request.auth_role_add {
             require(!add.name.is_empty() && !self.roles.contains_key(&add.name))?;
             self.roles.insert(add.name.clone(), Vec::new());
         } else if let Some(delete) = &request.auth_role_delete {
             require(!is_protected(&delete.role))?;
             self.roles.remove(&delete.role)?;
-            for user in self.users.clone().keys() {
-                self.users.get_mut(user)?.remove(&delete.role);
+            for user in self.roles_of.clone().keys() {
+                self.roles_of.get_mut(user)?.remove(&delete.role);
             }
         } else if let Some(grant) = &request.auth_role_grant_permission {
             let new = grant.perm.clone()?;
