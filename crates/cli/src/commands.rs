@@ -10,7 +10,7 @@ use clap::{Parser, Subcommand};
 
 use crate::{
     bugs, completions, diff, do_command, export, get, hashkv, history, hunt, inspect, lab, link,
-    log, objects, open, repair, run, serve, shell, shrink, stand_in, tree, verify,
+    log, objects, open, repair, reports, run, serve, shell, shrink, stand_in, tree, verify,
 };
 
 /// The exit codes, as shown in the help and the manual page.
@@ -65,6 +65,12 @@ pub(crate) enum Command {
     /// Does not mask the values in a result, including Kubernetes Secrets.
     #[command(after_long_help = example("quorarium do crash leader"))]
     Do(do_command::Arguments),
+    /// Summarize the scene reports of a test job.
+    ///
+    /// Lists each scene's verdict, the times of its faults, and the requests that they hit. Fails if no fault was
+    /// exercised, a fault was not handled, or a stand-in exited with an error. Prints keys, but no values.
+    #[command(after_long_help = example("quorarium reports runs"))]
+    Reports(reports::Arguments),
     /// Practice etcd operations on a simulated cluster, with etcdctl and etcdutl.
     ///
     /// Runs the command lines of standard input; `help` lists the commands. Ten simulated seconds pass after each line.

@@ -37,6 +37,7 @@ mod parallel;
 mod reference_page;
 mod repair;
 mod report;
+mod reports;
 mod run;
 mod scenario_file;
 mod serve;
@@ -83,6 +84,7 @@ fn run(command: Command) -> Result<ExitCode, Failure> {
         Command::Serve(arguments) => serve::run(&arguments),
         Command::Etcd(arguments) => Ok(stand_in::run(&arguments.flags)),
         Command::Do(arguments) => do_command::run(&arguments),
+        Command::Reports(arguments) => reports::run(&arguments),
         Command::Inspect(arguments) => inspect::run(&arguments),
         Command::Get(arguments) => get::run(&arguments),
         Command::Objects(arguments) => objects::run(&arguments),

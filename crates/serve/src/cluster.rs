@@ -146,12 +146,15 @@ impl Cluster {
 }
 
 fn setup(options: &Options) -> Result<Setup, Error> {
+    let stand_in =
+        if let Listen::StandIn(stand_in) = &options.listen { Some(stand_in) } else { None };
     Ok(Setup {
         speed: options.speed,
         client_names: options.clients.clone(),
         scene: options.scene.clone(),
         recorder: recorder(options)?,
-        keeps_disk: matches!(options.listen, Listen::StandIn(_)),
+        report: stand_in.and_then(|stand_in| stand_in.report.clone()),
+        keeps_disk: stand_in.is_some(),
     })
 }
 

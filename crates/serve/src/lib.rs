@@ -40,8 +40,8 @@ pub use advertised::Advertised;
 pub use cluster::Cluster;
 pub use control::{CommandResult, Control, send_command, send_to_control_port};
 pub use driver::{
-    RestoreError, RunSummary, SCENES, Scene, SceneError, SceneReport, SceneResult, SceneSpec,
-    Verdict,
+    FaultTime, HitOutcome, HitRequest, Hits, RestoreError, RunSummary, SCENES, Scene, SceneError,
+    SceneReport, SceneResult, SceneSpec, Verdict,
 };
 pub use net::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
 pub use options::{Address, Binding, Error, Listen, Options, StandIn, Transport};

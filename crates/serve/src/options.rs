@@ -57,6 +57,8 @@ pub struct StandIn {
     pub disk: Option<disk::Disk>,
     /// Whether to remove the other members of that directory, as `--force-new-cluster` does.
     pub forces_new_cluster: bool,
+    /// A new file that always has the report of the scenes, as JSON.
+    pub report: Option<PathBuf>,
 }
 
 /// One listening socket of a stand-in.

@@ -23,7 +23,6 @@ mod variables;
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -69,11 +68,13 @@ pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
     match result {
         Ok(()) | Err(FlagError::Help) => ExitCode::SUCCESS,
         Err(FlagError::Usage(message)) => {
+            variables::record_error(&message);
             output::log(message);
             output::log("Run `etcd --help` for the list of flags.");
             ExitCode::from(2)
         }
         Err(FlagError::Invalid(message)) => {
+            variables::record_error(&message);
             // A harness may hide the configured log, so an error always goes to standard error.
             Log::default().write(Level::Fatal, &message, &[]);
             ExitCode::FAILURE
@@ -126,6 +127,9 @@ fn serve(flags: Flags) -> Result<(), FlagError> {
     for warning in flags::check(flags)? {
         log.write(Level::Warn, &warning, &[]);
     }
+    for name in variables::unknown() {
+        log.write(Level::Warn, &format!("unrecognized environment variable {name}"), &[]);
+    }
     cluster::set_release(&mut scenario, release.version)?;
     cluster::apply_flags(&mut scenario, flags)?;
     let mut options = options(flags, &variables, scenario, stored.map(|stored| stored.disk))?;
@@ -173,12 +177,14 @@ fn options(
     scenario: Scenario,
     disk: Option<Disk>,
 ) -> Result<Options, String> {
+    let record = variables::recording()?;
     let stand_in = StandIn {
         listeners: urls::listeners(flags, tls::configure(flags)?.as_ref())?,
         control_port: variables.control_port,
         advertised: urls::advertised(flags),
         disk,
         forces_new_cluster: flags.is_true("force-new-cluster"),
+        report: record.as_ref().map(|path| path.with_added_extension("json")),
     };
     Ok(Options {
         scenario,
@@ -187,7 +193,7 @@ fn options(
         clients: Vec::new(),
         scene: variables.scene.clone(),
         speed: 1.0,
-        record: variables.recording()?,
+        record,
     })
 }
 
@@ -223,17 +229,6 @@ fn log_summary(log: &Log, summary: &RunSummary) {
             "scene report",
             &[("verdict", report.verdict.to_string()), ("report", report.to_string())],
         );
-        // Some harnesses discard the log.
-        if let Some(path) = summary.recording.as_ref().map(|path| path.with_added_extension("json"))
-        {
-            let written = ::serve::private_file::options()
-                .create_new(true)
-                .open(&path)
-                .and_then(|mut file| writeln!(file, "{}", report.to_json()));
-            if let Err(error) = written {
-                log.write(Level::Warn, &format!("cannot write {}: {error}", path.display()), &[]);
-            }
-        }
     }
     if let Some(path) = &summary.recording {
         let fields = [

@@ -82,6 +82,6 @@ mod tests {
                 chosen.map_or_else(|error| error, |it| format!("{} {:?}", it.version, it.warning));
             assert!(text.starts_with(expected), "{named} on {stored}: {text}");
         }
-        assert_eq!(choose(None, None), Ok(Choice { version: Version::NEWEST, warning: None }));
+        assert_eq!(choose(None, None), Ok(Choice { version: Version::CURRENT, warning: None }));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::env;
 use std::fmt::Display;
+use std::io::Write as _;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -16,7 +17,7 @@ Quorarium's variables:
   QUORARIUM_SCENARIO      A scenario file with the cluster and scheduled faults.
   QUORARIUM_RECORD        A new file to record the run in, or a directory that gets one file per process.
   QUORARIUM_CONTROL       A port on 127.0.0.1 for `quorarium do`; 0 picks a free port (default: none).
-  QUORARIUM_ETCD_VERSION  The release to simulate (default: that of the data directory, or the newest).
+  QUORARIUM_ETCD_VERSION  The release to simulate (default: that of the data directory, or the newest 3.6).
 ";
 
 /// The values of the variables. An empty variable counts as unset.
@@ -27,7 +28,6 @@ pub(super) struct Variables {
     pub(super) scenario: Option<PathBuf>,
     pub(super) control_port: Option<u16>,
     pub(super) version: Option<Version>,
-    record: Option<PathBuf>,
 }
 
 impl Variables {
@@ -38,21 +38,37 @@ impl Variables {
             scenario: path("QUORARIUM_SCENARIO"),
             control_port: control_port()?,
             version: version()?,
-            record: path("QUORARIUM_RECORD"),
         })
     }
+}
 
-    /// Returns the file to record in. In a directory, the name is unique to this process.
-    pub(super) fn recording(&self) -> Result<Option<PathBuf>, String> {
-        let Some(path) = &self.record else { return Ok(None) };
-        if !path.is_dir() && !path.to_string_lossy().ends_with(std::path::is_separator) {
-            return Ok(Some(path.clone()));
-        }
-        ::serve::private_file::create_dir_all(path)
-            .map_err(|error| format!("QUORARIUM_RECORD={}: {error}", path.display()))?;
-        let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-        Ok(Some(path.join(format!("etcd-{now_ms}-{}.scn", std::process::id()))))
+/// Returns the file to record in. In a directory, the name is unique to this process.
+pub(super) fn recording() -> Result<Option<PathBuf>, String> {
+    let Some(path) = path("QUORARIUM_RECORD") else { return Ok(None) };
+    if !path.is_dir() && !path.to_string_lossy().ends_with(std::path::is_separator) {
+        return Ok(Some(path));
     }
+    ::serve::private_file::create_dir_all(&path)
+        .map_err(|error| format!("QUORARIUM_RECORD={}: {error}", path.display()))?;
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+    Ok(Some(path.join(format!("etcd-{now_ms}-{}.scn", std::process::id()))))
+}
+
+/// Writes the error that ends the process next to the recordings, because some harnesses discard the log.
+pub(super) fn record_error(message: &str) {
+    let Ok(Some(path)) = recording() else { return };
+    let file =
+        ::serve::private_file::options().create_new(true).open(path.with_added_extension("error"));
+    // The message is on standard error too, and a second error would only hide it.
+    let _ = file.and_then(|mut file| writeln!(file, "{message}"));
+}
+
+/// Returns the names of the `QUORARIUM_…` variables that are set and are not in [`HELP`].
+pub(super) fn unknown() -> impl Iterator<Item = String> {
+    let is_known =
+        |name: &str| HELP.lines().any(|line| line.split_whitespace().next() == Some(name));
+    let names = env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
+    names.filter(move |name| name.starts_with("QUORARIUM_") && !is_known(name))
 }
 
 /// Returns the port in `QUORARIUM_CONTROL`.
@@ -61,7 +77,21 @@ pub(crate) fn control_port() -> Result<Option<u16>, String> {
 }
 
 pub(super) fn version() -> Result<Option<Version>, String> {
-    parsed("QUORARIUM_ETCD_VERSION")
+    Ok(parsed("QUORARIUM_ETCD_VERSION")?.map(|Release(version)| version))
+}
+
+/// A release as build scripts name it: `3.5.30`, `v3.5.30`, or `3.5` for its newest patch.
+struct Release(Version);
+
+impl FromStr for Release {
+    type Err = <Version as FromStr>::Err;
+
+    fn from_str(text: &str) -> Result<Release, Self::Err> {
+        let text = text.strip_prefix('v').unwrap_or(text);
+        let newest =
+            text.strip_prefix("3.").and_then(|minor| Version::last_of(minor.parse().ok()?));
+        newest.map_or_else(|| text.parse(), Ok).map(Release)
+    }
 }
 
 fn path(name: &str) -> Option<PathBuf> {

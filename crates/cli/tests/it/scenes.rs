@@ -34,8 +34,11 @@ fn a_handled_scene_passes_the_check_and_its_recording_replays() {
     assert_eq!(serve.run_do(&["scene", "stall", "key=a", "for=1s"]).stdout, b"stall: started\n");
     let live: Value = serde_json::from_slice(&serve.run_do(&["report", "--json"]).stdout).unwrap();
     let findings = ["was active during 1 of 1 stall", "was seen working again after 1 of them"];
+    let times = &live["scenes"][0]["fault_times"];
+    assert!(times[0]["start"].as_str().unwrap() < times[0]["end"].as_str().unwrap(), "{times}");
     let scene = json!({
         "name": "stall", "key": "a", "verdict": "handled", "faults": 1, "findings": findings, "reason": null,
+        "fault_times": [times[0]], "requests": [], "more_requests": 0,
     });
     assert_eq!(live, json!({ "verdict": "handled", "scenes": [scene] }));
     let ended = serve.end(Signal::TERM);

@@ -128,6 +128,11 @@ impl Driver {
         self.unless_ended(|simulation| simulation.close(client));
     }
 
+    /// Reports that a client has closed a connection that no server had accepted.
+    pub(crate) fn abandon_connection(&self) {
+        self.unless_ended(Simulation::abandon_connection);
+    }
+
     /// Runs a command and waits for its result.
     pub(crate) async fn execute(&self, command: ControlCommand) -> Result<Answer, RunEnded> {
         let is_end = matches!(command, ControlCommand::End);

@@ -11,6 +11,7 @@ mod exits;
 mod handle;
 mod pending;
 mod record;
+mod report_file;
 mod runner;
 mod scene;
 mod server_state;
@@ -26,7 +27,10 @@ pub(crate) use handle::{Driver, StreamEvent, start};
 pub(crate) use pending::refused;
 pub(crate) use record::{Recorder, readable};
 pub(crate) use runner::RunEnded;
-pub use scene::{SCENES, Scene, SceneError, SceneReport, SceneResult, SceneSpec, Verdict};
+pub use scene::{
+    FaultTime, HitOutcome, HitRequest, Hits, SCENES, Scene, SceneError, SceneReport, SceneResult,
+    SceneSpec, Verdict,
+};
 pub(crate) use server_state::{ListenerState, ServerState};
 pub(crate) use simulation::Setup;
 pub(crate) use startup::ready_world;

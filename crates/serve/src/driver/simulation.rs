@@ -4,6 +4,7 @@
 //! through channels, so no method here waits for a task.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -22,6 +23,7 @@ use super::exits::Exits;
 use super::handle::{RunSummary, StreamEvent};
 use super::pending::{Pending, done, refused, unknown_client};
 use super::record::Recorder;
+use super::report_file::ReportFile;
 use super::scene::{SceneSpec, Scenes};
 use super::server_state::ServerState;
 
@@ -36,6 +38,8 @@ pub(crate) struct Setup {
     pub(crate) client_names: Vec<String>,
     pub(crate) scene: Option<SceneSpec>,
     pub(crate) recorder: Recorder,
+    /// A new file that always has the report of the scenes.
+    pub(crate) report: Option<PathBuf>,
     /// Whether the summary gets a disk with the final data directory.
     pub(crate) keeps_disk: bool,
 }
@@ -66,6 +70,7 @@ pub(super) struct Simulation {
     recorder: Recorder,
     keeps_disk: bool,
     scenes: Scenes,
+    report: ReportFile,
 }
 
 impl Simulation {
@@ -90,6 +95,7 @@ impl Simulation {
             commands: Vec::new(),
             recorder: setup.recorder,
             keeps_disk: setup.keeps_disk,
+            report: ReportFile::new(setup.report),
         }
     }
 
@@ -131,6 +137,7 @@ impl Simulation {
         }
         // Record each request before its response is sent.
         self.recorder.write(&mut self.world);
+        self.report.update(&self.scenes, self.world.now_ns());
         // Update the ports first, so a client of an unreachable server gets silence instead of an error.
         for (state, machine) in self.states.iter().zip(self.world.machines()) {
             let is_draining = self.scenes.draining() == Some(machine.node());
@@ -229,6 +236,11 @@ impl Simulation {
         }
     }
 
+    /// Tells the scene that a client has closed a connection that no server had accepted.
+    pub(super) fn abandon_connection(&mut self) {
+        self.scenes.observe_abandoned(&self.world);
+    }
+
     /// Starts a command. `answer` gets its result.
     pub(super) fn execute(&mut self, command: ControlCommand, answer: oneshot::Sender<Answer>) {
         let pending = match command {
@@ -255,6 +267,7 @@ impl Simulation {
         self.advance();
         self.publish();
         let report = self.scenes.report(self.world.now_ns());
+        self.report.write(report.clone());
         self.world.settle();
         let disk = self.keeps_disk.then(|| stopped_disk(&self.world)).flatten();
         let scenario = self.recorder.end(&mut self.world);

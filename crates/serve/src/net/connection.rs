@@ -138,12 +138,23 @@ impl Route {
 
     /// Waits until a server process accepts the connection, and returns the server's boot count.
     async fn opens(&mut self, stream: &TcpStream) -> Option<u32> {
+        let mut is_abandoned = false;
         loop {
-            match self.now() {
+            // A machine with power completes the TCP handshake, so its server later reads what the client has sent.
+            let is_established = match self.now() {
                 Some(ServerState { listener: ListenerState::Open, boot, .. }) => return Some(boot),
                 Some(ServerState { listener: ListenerState::Closed, .. }) => return None,
-                Some(ServerState { has_power: true, .. }) => self.changed().await?,
-                Some(_) | None => unless_abandoned(stream, self.changed()).await??,
+                state => state.is_some_and(|state| state.has_power),
+            };
+            if is_abandoned {
+                is_established.then_some(())?;
+                self.changed().await?;
+            } else if let Some(changed) = unless_abandoned(stream, self.changed()).await {
+                changed?;
+            } else {
+                self.client.port.driver.abandon_connection();
+                is_abandoned = true;
+                is_established.then_some(())?;
             }
         }
     }

@@ -75,13 +75,14 @@ const ON_ZOOKEEPER: &[Case] = &[
     (Shows, "log DIR", JSON),
 ];
 
-/// Here `DIR` is a scenario file, and `LINK` its link.
+/// Here `DIR` is a scenario file, `LINK` its link, and `PARENT` its directory.
 const ON_SCENARIO: &[Case] = &[
     (Shows, "run DIR", JSON),
     (Shows, "hunt DIR --seeds 14..15", JSON),
     (Shows, "shrink DIR --runs 1", JSON),
     (Shows, "link DIR", &[]),
     (Shows, "open LINK", &[]),
+    (Masks, "reports PARENT", JSON),
     (Masks, "bugs", JSON),
     (Masks, "completions bash", &[]),
     (Masks, "man", &[]),
@@ -119,6 +120,7 @@ fn run(line: &str, input: &Path, intact: &Path) -> (i32, Vec<u8>) {
         "INTACT" => intact.into(),
         "OUT" => out.clone(),
         "KEY" => KEY.into(),
+        "PARENT" => input.parent().unwrap().into(),
         "LINK" => String::from_utf8(run("link DIR", input, intact).1).unwrap().into(),
         other => PathBuf::from(other),
     };

@@ -8,7 +8,7 @@ use etcd::request::{
     CallBody, Operation, OperationReply, Put, Reply, Request, RequestError, Txn, TxnReply,
     WatchRequest, WatchResponse,
 };
-use sim::client::Ended;
+use sim::client::{Ended, Outcome};
 use sim::engine::zookeeper::{Frame, WatchAnswer as ZookeeperAnswer};
 use sim::engine::{self, AnswerBody, ClientError, Command, WatchAnswer};
 use sim::scenario::{ClientCall, ExternalAction, Node};
@@ -16,6 +16,8 @@ use sim::world::Delivery;
 use zookeeper::Code;
 use zookeeper::request::{self as zk, CreateMode, OperationResult, Read, Write};
 use zookeeper::server::{ClientMessage, Message};
+
+use super::hits::HitOutcome;
 
 /// The kind of client action.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -64,6 +66,10 @@ pub(super) struct ClientAction {
     /// The time of the etcd request, if the action is its response.
     pub(super) sent_ns: Option<u64>,
     pub(super) kind: ActionKind,
+    /// The name of the request in a report.
+    pub(super) operation: &'static str,
+    /// The outcome and the error of an etcd request or a connection that failed.
+    pub(super) failure: Option<(HitOutcome, String)>,
     /// The etcd server that got the request, or the ZooKeeper server where a session was resumed.
     pub(super) node: Option<Node>,
     /// The key or path. For a range, `end` is the range end.
@@ -84,6 +90,13 @@ pub(super) struct ClientAction {
 impl ClientAction {
     pub(super) fn of(kind: ActionKind, key: &[u8]) -> ClientAction {
         ClientAction { kind, key: key.to_vec(), ..ClientAction::default() }
+    }
+
+    /// A connection that the client closed before a server accepted it.
+    pub(super) fn abandoned() -> ClientAction {
+        let error = "the client gave up before a server responded".to_owned();
+        let failure = Some((HitOutcome::Failed, error));
+        ClientAction { operation: "connect", failure, ..ClientAction::default() }
     }
 
     /// Classifies an outgoing request. Only watch creation is tracked here, because its response does not include the
@@ -161,7 +174,8 @@ fn digest(request: impl Hash) -> u64 {
 fn etcd_answer(ended: &Ended) -> Option<ClientAction> {
     let Command::Etcd(command) = &*ended.operation.command else { return None };
     let request = engine::etcd::call(command)?;
-    let asked = etcd_request(&request)?;
+    let (operation, asked) = etcd_request(&request)?;
+    let asked_kind = asked.kind;
     let kind = match &ended.answer.body {
         AnswerBody::Etcd(Reply::LeaseKeepAlive(reply)) if reply.ttl <= 0 => ActionKind::Expired,
         AnswerBody::Etcd(Reply::LeaseTimeToLive(reply)) if reply.ttl < 0 => ActionKind::Expired,
@@ -178,27 +192,35 @@ fn etcd_answer(ended: &Ended) -> Option<ClientAction> {
     if matches!(action.kind, ActionKind::Write | ActionKind::Refused) {
         action.digest = digest(command.to_string());
     }
-    Some(action)
+    if let (ActionKind::Failed, AnswerBody::Error(error) | AnswerBody::Unavailable(error)) =
+        (action.kind, &ended.answer.body)
+    {
+        let is_open = asked_kind == ActionKind::Write && ended.outcome == Outcome::Unknown;
+        let outcome = if is_open { HitOutcome::Unknown } else { HitOutcome::Failed };
+        action.failure = Some((outcome, error.to_string()));
+    }
+    Some(ClientAction { operation, ..action })
 }
 
-/// Returns the action that a request is if it succeeds. Health checks and maintenance are not the client's work.
-fn etcd_request(request: &Request) -> Option<ClientAction> {
+/// Returns a request's name, and the action that it is if it succeeds. Health checks and maintenance are not the client's
+/// work.
+fn etcd_request(request: &Request) -> Option<(&'static str, ClientAction)> {
     let other = || ClientAction::of(ActionKind::Other, b"");
     Some(match request {
-        Request::Put(one) => put(one),
-        Request::DeleteRange(delete) => ClientAction::of(ActionKind::Write, &delete.key),
+        Request::Put(one) => ("put", put(one)),
+        Request::DeleteRange(delete) => ("del", ClientAction::of(ActionKind::Write, &delete.key)),
         Request::Range(range) if range.key == "health" && range.range_end.is_empty() => {
             return None;
         }
-        Request::Range(range) => ClientAction {
-            end: range.range_end.to_vec(),
-            ..ClientAction::of(ActionKind::Read, &range.key)
-        },
-        Request::Txn(txn) => txn.success.iter().find_map(write).unwrap_or_else(other),
-        Request::LeaseGrant(_)
-        | Request::LeaseRevoke { .. }
-        | Request::LeaseKeepAlive { .. }
-        | Request::LeaseTimeToLive(_) => other(),
+        Request::Range(range) => {
+            let end = range.range_end.to_vec();
+            ("get", ClientAction { end, ..ClientAction::of(ActionKind::Read, &range.key) })
+        }
+        Request::Txn(txn) => ("txn", txn.success.iter().find_map(write).unwrap_or_else(other)),
+        Request::LeaseGrant(_) => ("lease grant", other()),
+        Request::LeaseRevoke { .. } => ("lease revoke", other()),
+        Request::LeaseKeepAlive { .. } => ("lease keep-alive", other()),
+        Request::LeaseTimeToLive(_) => ("lease timetolive", other()),
         _ => return None,
     })
 }
@@ -286,7 +308,9 @@ fn zookeeper_answer(
             });
         }
         zk::Request::Write(write) => zookeeper_write(write)?,
-        zk::Request::Multi(writes) => writes.iter().find_map(zookeeper_write)?,
+        zk::Request::Multi(writes) => {
+            ClientAction { operation: "multi", ..writes.iter().find_map(zookeeper_write)? }
+        }
         _ => return result.is_ok().then(|| ClientAction::of(ActionKind::Other, b"")),
     };
     Some(match result {
@@ -307,6 +331,7 @@ fn zookeeper_write(write: &Write) -> Option<ClientAction> {
         Write::Create { node, .. } => Some(ClientAction {
             is_held: matches!(node.mode, CreateMode::Ephemeral | CreateMode::EphemeralSequential),
             is_sequential: node.mode.is_sequential(),
+            operation: "create",
             ..ClientAction::of(ActionKind::Write, node.path.as_bytes())
         }),
         Write::Delete { path, .. } | Write::SetData { path, .. } => {

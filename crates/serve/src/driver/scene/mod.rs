@@ -7,6 +7,7 @@
 //! if they observed a correct reaction.
 
 mod action;
+mod hits;
 mod holdings;
 mod recovery;
 mod report;
@@ -20,6 +21,7 @@ mod steps;
 mod tests;
 mod verdict;
 
+pub use hits::{FaultTime, HitOutcome, HitRequest, Hits};
 pub(crate) use sequence::{SceneCommand, Scenes};
 pub use spec::{SceneError, SceneSpec};
 pub use verdict::{SceneReport, SceneResult, Verdict};

@@ -1,9 +1,10 @@
 //! Runs one scene: waits for its delay and its trigger, starts its steps, and observes the client.
 
 use sim::World;
-use sim::scenario::{Node, SECOND_NS};
+use sim::scenario::{MILLISECOND_NS, Node, SECOND_NS};
 
 use super::action::{ActionKind, ClientAction};
+use super::hits::{HitOutcome, Hits};
 use super::holdings::Holdings;
 use super::recovery::Recovery;
 use super::report::{Findings, Observations};
@@ -17,6 +18,8 @@ use crate::terminal::log;
 const ACTION_BYTES_MAX: usize = 64 << 20;
 /// How often a waiting scene checks whether it can start. It is also the shortest pause between two faults.
 const CHECK_NS: u64 = SECOND_NS;
+/// The shortest time between the write that a scene waits for and its fault. The write's response is sent meanwhile.
+const RESPONSE_NS: u64 = 20 * MILLISECOND_NS;
 
 /// The state of a scene.
 pub(super) struct SceneRun {
@@ -25,6 +28,8 @@ pub(super) struct SceneRun {
     starts_ns: u64,
     /// The time of the next check whether the scene can start.
     checks_ns: u64,
+    /// Whether the delay of a scene without a trigger begins at the next write under its prefix.
+    awaits_write: bool,
     /// Whether the scene starts no further fault.
     is_stopped: bool,
     steps: Steps,
@@ -33,15 +38,19 @@ pub(super) struct SceneRun {
     actions: Vec<ClientAction>,
     action_bytes: usize,
     recovery: Recovery,
+    pub(super) hits: Hits,
     failure: Option<String>,
     /// The first `Decline` message, if any.
     declined: Option<String>,
 }
 
 impl SceneRun {
-    pub(super) fn new(spec: SceneSpec, now_ns: u64) -> SceneRun {
+    pub(super) fn new(spec: SceneSpec, now_ns: u64, holdings: &Holdings) -> SceneRun {
         let starts_ns = now_ns + spec.after_ns;
+        let is_aimed = spec.key.is_some() && matches!(spec.scene.play, Play::Timed { .. });
         SceneRun {
+            awaits_write: is_aimed && !is_watching(holdings, &spec),
+            hits: Hits::default(),
             spec,
             starts_ns,
             checks_ns: starts_ns,
@@ -81,7 +90,7 @@ impl SceneRun {
 
     /// Returns the next time at which the scene acts without an event.
     pub(super) fn due_ns(&self, now_ns: u64) -> Option<u64> {
-        let check = self.is_waiting().then_some(self.checks_ns);
+        let check = (self.is_waiting() && !self.awaits_write).then_some(self.checks_ns);
         let times = [check, Some(self.steps.resumes_ns), self.reaction_ends_ns()];
         times.into_iter().flatten().filter(|at_ns| *at_ns > now_ns).min()
     }
@@ -89,8 +98,16 @@ impl SceneRun {
     /// Records a client action. Returns whether its response must be dropped.
     pub(super) fn observe(&mut self, mut action: ClientAction, world: &World) -> bool {
         action.at_ns = world.now_ns();
+        let sent_ns = action.sent_ns.unwrap_or(action.at_ns);
+        if !self.steps.is_empty() || self.finished_ns.is_some_and(|at_ns| sent_ns < at_ns) {
+            self.hits.add_if_failed(&action, self.spec.prefix());
+        }
         if let Play::Timed { .. } = self.spec.scene.play {
             if action.touches(self.spec.prefix()) {
+                if self.awaits_write && action.kind == ActionKind::Write {
+                    self.awaits_write = false;
+                    self.checks_ns = action.at_ns + self.spec.after_ns.max(RESPONSE_NS);
+                }
                 self.recovery.observe(&action);
             }
         } else if self.actions.is_empty() {
@@ -121,6 +138,10 @@ impl SceneRun {
             return false;
         }
         let drops_response = matches!(steps[..], [Step::DropResponse, ..]);
+        self.hits.begin_fault();
+        if drops_response {
+            self.hits.add(&trigger, HitOutcome::ResponseLost, None);
+        }
         (self.steps, self.actions) = (Steps::new(steps), vec![trigger]);
         drops_response
     }
@@ -133,7 +154,8 @@ impl SceneRun {
             let Some(steps) = script(world, self.spec.for_ns) else { return };
             self.steps = Steps::new(steps);
             self.checks_ns = now_ns + self.spec.every_ns.unwrap_or(0);
-            return self.recovery.begin_fault(now_ns, self.is_watching(holdings));
+            self.hits.begin_fault();
+            return self.recovery.begin_fault(now_ns, is_watching(holdings, &self.spec));
         }
         for trigger in holdings.triggers(world, self.spec.prefix()) {
             if self.is_waiting() {
@@ -142,21 +164,18 @@ impl SceneRun {
         }
     }
 
-    fn is_watching(&self, holdings: &Holdings) -> bool {
-        holdings.watches().any(|watch| watch.touches(self.spec.prefix()))
-    }
-
     /// Does what is due. A call that ends a fault does not start the next fault.
     pub(super) fn advance(&mut self, world: &mut World, holdings: &Holdings) {
-        if self.is_waiting() && world.now_ns() >= self.checks_ns {
+        if self.is_waiting() && !self.awaits_write && world.now_ns() >= self.checks_ns {
             self.check(world, holdings);
         }
         let Some(end) = self.steps.advance(world, holdings) else { return };
         let now_ns = world.now_ns();
         self.checks_ns = self.checks_ns.max(now_ns + CHECK_NS);
+        self.hits.end_fault();
         match end {
             End::Finished => {
-                self.recovery.end_fault(now_ns, self.is_watching(holdings));
+                self.recovery.end_fault(now_ns, is_watching(holdings, &self.spec));
                 self.finished_ns = Some(now_ns);
                 self.is_stopped |= self.spec.every_ns.is_none();
                 if self.is_stopped {
@@ -165,7 +184,9 @@ impl SceneRun {
                     );
                 }
             }
-            End::Withdrawn => (self.actions, self.action_bytes) = (Vec::new(), 0),
+            End::Withdrawn => {
+                (self.actions, self.action_bytes, self.hits) = (Vec::new(), 0, Hits::default());
+            }
             End::Aborted(why) => {
                 log(format_args!("scene: aborted: {why}"));
                 (self.failure, self.is_stopped) = (Some(why), true);
@@ -180,8 +201,8 @@ impl SceneRun {
             Err(reason) => (Verdict::NeverExercised, Vec::new(), Some(reason)),
         };
         let faults = self.recovery.faults + u64::from(!self.actions.is_empty());
-        let (name, key) = (self.spec.scene.name, self.spec.key.clone());
-        SceneResult { name, key, verdict, faults, findings, reason }
+        let (name, key) = (self.spec.scene.name.to_owned(), self.spec.key.clone());
+        SceneResult { name, key, verdict, faults, findings, reason, hits: self.hits.clone() }
     }
 
     /// Returns the findings so far, or the reason why there are none.
@@ -216,4 +237,8 @@ impl SceneRun {
         }
         Ok((verdict, lines))
     }
+}
+
+fn is_watching(holdings: &Holdings, spec: &SceneSpec) -> bool {
+    holdings.watches().any(|watch| watch.touches(spec.prefix()))
 }

@@ -40,7 +40,8 @@ pub(crate) struct Scenes {
 
 impl Scenes {
     pub(crate) fn new(first: Option<SceneSpec>, now_ns: u64) -> Scenes {
-        Scenes { current: first.map(|spec| SceneRun::new(spec, now_ns)), ..Scenes::default() }
+        let current = first.map(|spec| SceneRun::new(spec, now_ns, &Holdings::default()));
+        Scenes { current, ..Scenes::default() }
     }
 
     /// Returns the next time at which [`Scenes::advance`] must be called.
@@ -63,6 +64,18 @@ impl Scenes {
                 scene.observe(watch, world);
             }
         }
+    }
+
+    /// Observes that a client has given up on a new connection.
+    pub(crate) fn observe_abandoned(&mut self, world: &World) {
+        if let Some(scene) = &mut self.current {
+            scene.observe(ClientAction::abandoned(), world);
+        }
+    }
+
+    /// A number that changes when a fault begins, ends or hits a request.
+    pub(crate) fn changes(&self) -> usize {
+        self.current.as_ref().map_or(0, |scene| scene.hits.changes())
     }
 
     /// Observes the deliveries, and removes those that the scene drops.
@@ -147,7 +160,7 @@ impl Scenes {
     fn start(&mut self, spec: &SceneSpec, world: &mut World) -> Answer {
         let now_ns = world.now_ns();
         self.earlier.extend(self.current.take().map(|scene| scene.result(now_ns)));
-        let scene = self.current.insert(SceneRun::new(spec.clone(), now_ns));
+        let scene = self.current.insert(SceneRun::new(spec.clone(), now_ns, &self.holdings));
         scene.advance(world, &self.holdings);
         let state = if scene.is_waiting() { spec.waiting() } else { "started".to_owned() };
         done(format!("{}: {state}", spec.scene.name))

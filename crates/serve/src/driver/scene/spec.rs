@@ -108,6 +108,11 @@ impl SceneSpec {
             Play::Triggered { trigger, .. } => {
                 format!("a client {trigger}{}", key.unwrap_or_default())
             }
+            Play::Timed { .. } if key.is_some() => {
+                let delay = delay.map(|delay| format!(", and then {delay}"));
+                let (key, delay) = (key.unwrap_or_default(), delay.unwrap_or_default());
+                return format!("waiting until a client writes{key}{delay}");
+            }
             Play::Timed { needs, .. } => needs.to_owned(),
         };
         match delay {

@@ -2,10 +2,15 @@
 
 use std::fmt;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+
+use super::hits::Hits;
+
+/// The number of requests that the text of a report lists.
+const REQUESTS_SHOWN: usize = 10;
 
 /// How the client reacted to a scene. Verdicts are ordered from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
     /// The fault reached the client, and the servers saw it react correctly.
@@ -17,10 +22,10 @@ pub enum Verdict {
 }
 
 /// The result of one scene.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SceneResult {
     /// The scene's name.
-    pub name: &'static str,
+    pub name: String,
     /// The key prefix that the scene was aimed at.
     pub key: Option<String>,
     /// How the client reacted.
@@ -31,10 +36,13 @@ pub struct SceneResult {
     pub findings: Vec<String>,
     /// Why there are no findings.
     pub reason: Option<String>,
+    /// The times of the faults, and the requests that they hit.
+    #[serde(flatten)]
+    pub hits: Hits,
 }
 
 /// The results of all scenes of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SceneReport {
     /// The worst verdict of any scene.
     pub verdict: Verdict,
@@ -70,6 +78,10 @@ impl fmt::Display for SceneResult {
         match &self.reason {
             Some(reason) => write!(f, "{} {reason}", self.name)?,
             None => write!(f, "{}: the client\n  {}", self.name, self.findings.join("\n  "))?,
+        }
+        if !self.hits.requests.is_empty() {
+            let lines = self.hits.request_lines(REQUESTS_SHOWN);
+            write!(f, "\nrequests that were hit:\n  {}", lines.join("\n  "))?;
         }
         write!(f, "\nverdict: {}", self.verdict)
     }

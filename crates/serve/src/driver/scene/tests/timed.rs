@@ -57,7 +57,34 @@ fn a_fault_that_reaches_no_request_is_never_exercised() {
         run.send("put a 2").reports("had no request and no watch during 1 ").is(NeverExercised);
     }
     let mut run = Run::of("stall key=b");
-    run.send("put a 1").send("get health").finish().send("put b 1").is(NeverExercised);
+    run.send("put b 1").send("timeout=1s put a 1").send("get health").finish();
+    run.send("put b 2").reports("had no request and no watch during 1 ").is(NeverExercised);
+}
+
+#[test]
+fn key_delays_a_timed_scene_until_the_first_write_under_it() {
+    for scene in ["stall", "leader-change"] {
+        let mut run = Run::of(&format!("{scene} key=b/ after=2s"));
+        run.send("put a 1").send("get b/1").wait(10 * SECOND_NS);
+        run.reports("waiting until a client writes (key=b/), and then 2s");
+        assert_eq!(run.send("put b/1 1").wait(SECOND_NS).result().faults, 0);
+        assert_eq!(run.wait(SECOND_NS).result().faults, 1);
+    }
+}
+
+#[test]
+fn report_lists_the_requests_that_fail_during_a_fault_and_prefers_its_keys() {
+    let mut run = Run::of("stall key=b for=60s");
+    run.send("put b 1").send("timeout=50ms put b 2");
+    for _ in 0..120 {
+        run.send("timeout=50ms get a");
+    }
+    run.send("timeout=50ms get b").finish().send("get b --rev=99");
+    let hits = run.result().hits;
+    assert_eq!((hits.requests.len(), hits.more_requests, hits.fault_times.len()), (101, 21, 1));
+    let [first, last] = [0, 100].map(|at| hits.requests[at].to_string());
+    assert!(first.contains("Z put b: has an unknown outcome after 50 ms ("), "{first}");
+    assert!(last.contains("Z get b: failed after 50 ms ("), "{last}");
 }
 
 #[test]

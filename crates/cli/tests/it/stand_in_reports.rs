@@ -1,0 +1,109 @@
+//! Follows a test job from the stand-in's variables to `quorarium reports`.
+
+use std::fs;
+use std::net::TcpStream;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use rustix::process::Signal;
+use serde_json::json;
+
+use crate::directories::quorarium;
+use crate::stand_in::{Etcd, FLAGS, command, folder, outcome, try_post};
+
+fn start(folder: &Path, scene: &str) -> Etcd {
+    let mut command = command(folder, &format!("{FLAGS} QUORARIUM_RECORD=runs/ QUORARIUM_NODES=1"));
+    Etcd::spawn(command.env("QUORARIUM_SCENE", scene))
+}
+
+fn reports(folder: &Path) -> (i32, String) {
+    let output = quorarium(&["reports", folder.join("runs").to_str().unwrap()]);
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    (output.status.code().unwrap(), text)
+}
+
+fn wait_for(folder: &Path, wanted: &str) {
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while !reports(folder).1.contains(wanted) {
+        assert!(Instant::now() < deadline, "{}", reports(folder).1);
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+#[test]
+fn reports_name_a_lost_response_after_sigkill() {
+    let folder = folder("reports-killed");
+    let mut etcd = start(&folder, "unknown-outcome key=a");
+    let stream = TcpStream::connect(etcd.address()).unwrap();
+    assert_eq!(try_post(stream, "kv/put", &json!({ "key": "YQ==", "value": "c2VjcmV0" })), None);
+    etcd.stop(Signal::KILL);
+    let (code, text) = reports(&folder);
+    assert!(text.contains("Z put a: took effect, but its response was lost\n"), "{text}");
+    assert!(code == 1 && text.contains("failed: no fault was exercised"), "{text}");
+    assert!(!text.contains("secret"), "{text}");
+}
+
+#[test]
+fn reports_count_a_client_that_gives_up_during_a_stall() {
+    let folder = folder("reports-stall");
+    let mut etcd = start(&folder, "stall for=2s");
+    wait_for(&folder, "fault from");
+    drop(TcpStream::connect(etcd.address()).unwrap());
+    wait_for(&folder, "Z connect: failed (the client gave up");
+    wait_for(&folder, "Z to 2");
+    etcd.put("after");
+    etcd.stop(Signal::TERM);
+    let (code, text) = reports(&folder);
+    assert!(code == 0 && text.ends_with("never exercised: 0\npassed\n"), "{text}");
+}
+
+#[test]
+fn reports_fail_after_a_startup_error_or_without_a_scene() {
+    let folder = folder("reports-startup");
+    let flags = format!("{FLAGS} QUORARIUM_RECORD=runs/");
+    let typo = format!("{flags} QUORARIUM_SCENES=stall QUORARIUM_ETCD_VERSION=v3.5");
+    let mut etcd = Etcd::start(&folder, &typo);
+    etcd.logged("unrecognized environment variable QUORARIUM_SCENES", "msg");
+    assert_eq!(etcd.post("maintenance/status", &json!({}))["version"], "3.5.33");
+    etcd.stop(Signal::TERM);
+    let (code, text) = reports(&folder);
+    assert!(code == 1 && text.contains("failed: there is no report"), "{text}");
+    assert_eq!(outcome(&folder, &format!("{flags} QUORARIUM_SCENE=stal")).0, 1);
+    assert_eq!(outcome(&folder, &format!("{flags} --no-such-flag")).0, 2);
+    let (code, text) = reports(&folder);
+    assert!(code == 1 && text.contains("unknown scene `stal`"), "{text}");
+    assert!(text.contains("no-such-flag"), "{text}");
+}
+
+#[test]
+fn reports_read_the_released_format_and_refuse_other_json() {
+    let folder = folder("reports-formats");
+    fs::create_dir(folder.join("runs")).unwrap();
+    let write = |name: &str, verdict: &str| {
+        let scene = json!({
+            "name": "stall", "key": null, "verdict": verdict, "faults": 1, "findings": ["a\u{1b}[2J"], "reason": null,
+        });
+        let report = json!({ "verdict": verdict, "scenes": [scene] });
+        fs::write(folder.join("runs").join(name), report.to_string()).unwrap();
+        reports(&folder)
+    };
+    assert_eq!(write("1.json", "never_exercised").0, 1);
+    let (code, text) = write("2.json", "handled");
+    assert!(code == 0 && !text.contains('\u{1b}'), "{text}");
+    assert!(write("3.json", "not_handled").1.ends_with("failed: a fault was not handled\n"));
+    let (code, text) = write("4.json", "other");
+    assert!(code == 2 && text.contains("4.json: not the report of a scene"), "{text}");
+}
+
+#[test]
+fn reports_never_replace_a_file_that_existed() {
+    let folder = folder("reports-existing");
+    fs::write(folder.join("run.scn.json"), "mine").unwrap();
+    let variables = "QUORARIUM_RECORD=run.scn QUORARIUM_NODES=1 QUORARIUM_SCENE=stall";
+    let mut etcd = Etcd::start(&folder, &format!("{FLAGS} {variables}"));
+    etcd.stop(Signal::TERM);
+    etcd.logged("cannot write run.scn.json", "msg");
+    assert_eq!(fs::read_to_string(folder.join("run.scn.json")).unwrap(), "mine");
+    let names = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
+    assert_eq!(names.filter(|path| path.extension().is_some_and(|it| it == "new")).count(), 0);
+}
