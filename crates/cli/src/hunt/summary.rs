@@ -235,6 +235,6 @@ mod tests {
         };
         let of_etcd = never(&["R1", "W1"]);
         assert!(of_etcd.contains(&"R2") && !of_etcd.contains(&"R1") && !of_etcd.contains(&"Z1"));
-        assert_eq!(never(&["W1", "Z1"]), ["fatal", "Z2", "Z3", "Z4", "Z5", "Z9"]);
+        assert_eq!(never(&["W1", "Z1"]), ["replay", "fatal", "Z2", "Z3", "Z4", "Z5", "Z9"]);
     }
 }

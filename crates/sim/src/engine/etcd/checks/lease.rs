@@ -134,7 +134,11 @@ impl Check for Leases {
             Some((leader, of_term, since_ns)) if (leader, of_term) == (node, term) => {
                 if results.now_ns >= since_ns + alone.patience_ns {
                     self.alone = Some((node, term, results.now_ns));
-                    self.all_end(facts.replay.model.leases(), node, alone.patience_ns, results);
+                    // A lease starts when the leader applies its grant.
+                    let mut open = facts.replay.model.leases().clone();
+                    let unapplied = self.granted.range(facts.shadows.of(node).now.applied + 1..);
+                    unapplied.for_each(|(_, lease)| _ = open.remove(lease));
+                    self.all_end(&open, node, alone.patience_ns, results);
                 }
             }
             _ => self.alone = Some((node, term, results.now_ns)),

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 
 use etcd::proto::rpc::AlarmType;
 use etcd::release::Rule;
-use etcd::request::{Alarm, AlarmAction, AlarmKind, LeaseTimeToLiveReply, Reply, Request};
+use etcd::request::{Alarm, AlarmKind, LeaseTimeToLiveReply, Reply, Request};
 use ordered::Set;
 use phrase::say;
 
@@ -43,8 +43,9 @@ impl Check for Listings {
                         .iter()
                         .eq(metadata.at(index).keys().filter(|row| matches!(row, Row::Lease(_))))
                 }
+                // `alarm disarm` also starts with this request, but responds with the alarms that it has cleared.
                 (Request::Alarm(change), Reply::Alarm(reply))
-                    if (change.action, change.alarm) == (AlarmAction::Get, AlarmKind::None) =>
+                    if answered.is_read && change.alarm == AlarmKind::None =>
                 {
                     are_alarms_right(facts, &reply.alarms, index)
                 }

@@ -32,6 +32,8 @@ pub(crate) struct StoredMetadata {
     exact_from: Map<Node, u64>,
     /// Whether some server did not store lease checkpoints.
     lacks_checkpoints: bool,
+    /// Whether a server has loaded a store from before the run. Another release may have written its users and members.
+    is_imported: bool,
     /// Whether a CORRUPT alarm was active before this step.
     was_corrupt: bool,
 }
@@ -47,7 +49,7 @@ impl Check for StoredMetadata {
         let mut is_due = false;
         for event in step.events() {
             if let EtcdEvent::StoreRestored { .. } = event {
-                self.loaded(facts, step.machine);
+                self.loaded(facts, step.machine, changes.committed_before);
             }
             is_due |= matches!(
                 event,
@@ -71,8 +73,10 @@ impl Check for StoredMetadata {
 }
 
 impl StoredMetadata {
-    fn loaded(&mut self, facts: &Facts, machine: &Machine) {
-        let Some(config) = view(machine).map(View::config) else { return };
+    fn loaded(&mut self, facts: &Facts, machine: &Machine, committed: u64) {
+        let Some(view) = view(machine) else { return };
+        let config = view.config();
+        self.is_imported |= view.store().is_some_and(|store| store.consistent_index() > committed);
         self.lacks_checkpoints |= !config.persists_lease_checkpoints;
         if !config.version.has(Rule::SAVES_RAFT_STATE) {
             self.exact_from.insert(machine.node(), facts.replay.last_index());
@@ -90,11 +94,11 @@ impl StoredMetadata {
             return;
         }
         let (users, expected_users) = (Users::of_store(store), model.users_at(index));
+        let differing_user = || (users != *expected_users).then(|| users.difference(expected_users));
         let wrong = self
             .differing_row(view, &rows_of(store), &model.metadata.at(index))
-            .or_else(|| (users != *expected_users).then(|| users.difference(expected_users)))
             .or_else(|| differing_attachment(facts, view, store))
-            .or_else(|| differing_member(facts, view, store));
+            .or_else(|| differing_user().or_else(|| differing_member(facts, view, store)).filter(|_| !self.is_imported));
         results.check(Invariant::M9, wrong.is_none(), &[node], index, || {
             say!(
                 "after entry {index}, the store of {node} contradicts the log in {}",
@@ -164,10 +168,18 @@ fn differing_member(facts: &Facts, view: View<'_>, store: &Store<DiskBackend>) -
         let is_learner = String::from_utf8_lossy(row).contains(r#""isLearner":true"#);
         let listed = cluster.map(|cluster| cluster.member(*id).map(join_context));
         (is_learner == conf.learners.contains(id) || !version.has(Rule::KEEPS_LEARNERS))
-            && listed.is_none_or(|listed| listed.is_some_and(|listed| listed == *row))
+            && listed.is_none_or(|listed| listed.is_some_and(|listed| is_same_member(&listed, row)))
     };
     let member = members().find(|id| !is_right(id)).map(|id| format!("members/{id:x}"));
     member.or_else(|| differing_raft_state(facts, store))
+}
+
+/// Until a member has published its URLs, its name is only in the database, so a server that has loaded a snapshot lists
+/// the member without it.
+fn is_same_member(listed: &[u8], row: &[u8]) -> bool {
+    let rest = listed.strip_suffix(b"}").and_then(|start| row.strip_prefix(start));
+    let rest = String::from_utf8_lossy(rest.unwrap_or_default());
+    rest == "}" || rest.starts_with(r#","name":"#) && !rest.contains("clientURLs")
 }
 
 /// Compares the term and the configuration with the consistent index that was committed with them.
