@@ -48,8 +48,9 @@ impl Check for StoredMetadata {
     ) {
         let mut is_due = false;
         for event in step.events() {
-            if let EtcdEvent::StoreRestored { .. } = event {
-                self.loaded(facts, step.machine, changes.committed_before);
+            if let EtcdEvent::StoreRestored { consistent_index, .. } = event {
+                self.is_imported |= *consistent_index > changes.committed_before;
+                self.loaded(facts, step.machine);
             }
             is_due |= matches!(
                 event,
@@ -73,10 +74,8 @@ impl Check for StoredMetadata {
 }
 
 impl StoredMetadata {
-    fn loaded(&mut self, facts: &Facts, machine: &Machine, committed: u64) {
-        let Some(view) = view(machine) else { return };
-        let config = view.config();
-        self.is_imported |= view.store().is_some_and(|store| store.consistent_index() > committed);
+    fn loaded(&mut self, facts: &Facts, machine: &Machine) {
+        let Some(config) = view(machine).map(View::config) else { return };
         self.lacks_checkpoints |= !config.persists_lease_checkpoints;
         if !config.version.has(Rule::SAVES_RAFT_STATE) {
             self.exact_from.insert(machine.node(), facts.replay.last_index());
@@ -94,11 +93,16 @@ impl StoredMetadata {
             return;
         }
         let (users, expected_users) = (Users::of_store(store), model.users_at(index));
-        let differing_user = || (users != *expected_users).then(|| users.difference(expected_users));
+        let differing_user =
+            || (users != *expected_users).then(|| users.difference(expected_users));
         let wrong = self
             .differing_row(view, &rows_of(store), &model.metadata.at(index))
             .or_else(|| differing_attachment(facts, view, store))
-            .or_else(|| differing_user().or_else(|| differing_member(facts, view, store)).filter(|_| !self.is_imported));
+            .or_else(|| {
+                differing_user()
+                    .or_else(|| differing_member(facts, view, store))
+                    .filter(|_| !self.is_imported)
+            });
         results.check(Invariant::M9, wrong.is_none(), &[node], index, || {
             say!(
                 "after entry {index}, the store of {node} contradicts the log in {}",
@@ -168,7 +172,9 @@ fn differing_member(facts: &Facts, view: View<'_>, store: &Store<DiskBackend>) -
         let is_learner = String::from_utf8_lossy(row).contains(r#""isLearner":true"#);
         let listed = cluster.map(|cluster| cluster.member(*id).map(join_context));
         (is_learner == conf.learners.contains(id) || !version.has(Rule::KEEPS_LEARNERS))
-            && listed.is_none_or(|listed| listed.is_some_and(|listed| is_same_member(&listed, row)))
+            && listed.is_none_or(|listed| {
+                listed.is_some_and(|listed| is_same_member(listed.as_bytes(), row))
+            })
     };
     let member = members().find(|id| !is_right(id)).map(|id| format!("members/{id:x}"));
     member.or_else(|| differing_raft_state(facts, store))
