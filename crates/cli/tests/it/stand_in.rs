@@ -31,6 +31,12 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 /// Builds a command from flags and `NAME=VALUE` variables.
 pub(crate) fn command(folder: &Path, words: &str) -> Command {
     let mut command = Command::new(folder.join("etcd"));
+    // The stand-in would warn about the variables of the test suite.
+    for (name, _) in std::env::vars_os() {
+        if name.to_string_lossy().starts_with("QUORARIUM_") {
+            command.env_remove(name);
+        }
+    }
     for word in words.split_whitespace() {
         match word.split_once('=').filter(|_| word.starts_with(char::is_uppercase)) {
             Some((name, value)) => command.env(name, value),
