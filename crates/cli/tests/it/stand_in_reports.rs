@@ -46,7 +46,8 @@ fn reports_name_a_lost_response_after_sigkill() {
 #[test]
 fn reports_count_a_client_that_gives_up_during_a_stall() {
     let folder = folder("reports-stall");
-    let mut etcd = start(&folder, "stall for=2s");
+    let mut etcd = start(&folder, "stall key=a for=2s");
+    etcd.put("a");
     wait_for(&folder, "fault from");
     drop(TcpStream::connect(etcd.address()).unwrap());
     wait_for(&folder, "Z connect: failed (the client gave up");

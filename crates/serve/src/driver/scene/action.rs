@@ -19,6 +19,9 @@ use zookeeper::server::{ClientMessage, Message};
 
 use super::hits::HitOutcome;
 
+/// The operation of a connection that has carried no request.
+pub(super) const CONNECT: &str = "connect";
+
 /// The kind of client action.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum ActionKind {
@@ -96,7 +99,7 @@ impl ClientAction {
     pub(super) fn abandoned() -> ClientAction {
         let error = "the client gave up before a server responded".to_owned();
         let failure = Some((HitOutcome::Failed, error));
-        ClientAction { operation: "connect", failure, ..ClientAction::default() }
+        ClientAction { operation: CONNECT, failure, ..ClientAction::default() }
     }
 
     /// Classifies an outgoing request. Only watch creation is tracked here, because its response does not include the

@@ -42,7 +42,7 @@ pub struct HitRequest {
     pub time: String,
     /// Such as `put`, or `connect` for a connection that carried no request yet.
     pub operation: String,
-    /// The key or path, escaped and shortened. For a transaction, that of its first write.
+    /// The key or path, escaped and shortened. For a transaction, the key of its first write.
     pub key: Option<String>,
     /// What became of the request.
     pub outcome: HitOutcome,

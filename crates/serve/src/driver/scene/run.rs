@@ -3,7 +3,7 @@
 use sim::World;
 use sim::scenario::{MILLISECOND_NS, Node, SECOND_NS};
 
-use super::action::{ActionKind, ClientAction};
+use super::action::{ActionKind, CONNECT, ClientAction};
 use super::hits::{HitOutcome, Hits};
 use super::holdings::Holdings;
 use super::recovery::Recovery;
@@ -103,7 +103,8 @@ impl SceneRun {
             self.hits.add_if_failed(&action, self.spec.prefix());
         }
         if let Play::Timed { .. } = self.spec.scene.play {
-            if action.touches(self.spec.prefix()) {
+            // The keys that an abandoned connection was for are unknown.
+            if action.touches(self.spec.prefix()) || action.operation == CONNECT {
                 if self.awaits_write && action.kind == ActionKind::Write {
                     self.awaits_write = false;
                     self.checks_ns = action.at_ns + self.spec.after_ns.max(RESPONSE_NS);

@@ -66,7 +66,7 @@ impl Scenes {
         }
     }
 
-    /// Observes that a client has given up on a new connection.
+    /// Observes that a client has abandoned a new connection.
     pub(crate) fn observe_abandoned(&mut self, world: &World) {
         if let Some(scene) = &mut self.current {
             scene.observe(ClientAction::abandoned(), world);
