@@ -62,8 +62,8 @@ fn etcd_3_6_violates_no_invariant_under_random_faults() {
 #[test]
 fn whole_api_violates_no_invariant_also_with_a_short_memory() {
     let mut exercised = BTreeSet::new();
-    // A member that never published its name, and a lease that the leader had not applied yet.
-    let once_wrong = reference::by_tier(&[][..], &[101_768, 115_215][..]);
+    // A member that never published its name, a lease that the leader had not applied yet, and a read without values.
+    let once_wrong = reference::by_tier(&[][..], &[101_768, 115_215, 210_539][..]);
     for seed in seeds(reference::by_tier(1..4, 1..61)).chain(once_wrong.iter().copied()) {
         let mut scenario = scenario(WHOLE_API);
         scenario.cluster.seed = seed;

@@ -81,7 +81,10 @@ impl Names {
     fn learn_kvs(&mut self, kvs: &[KeyValue]) {
         for kv in kvs {
             let (key, value) = (self.key(&kv.key), self.value(&kv.value));
-            self.revisions.insert((key, kv.mod_revision), value);
+            // A read with `keys_only` returns an empty value for every revision.
+            if !kv.value.is_empty() {
+                self.revisions.insert((key, kv.mod_revision), value);
+            }
         }
     }
 
