@@ -10,18 +10,21 @@ use etcd::proto::etcdserverpb::InternalRaftRequest;
 use etcd::proto::rpc::{AlarmAction, AlarmType};
 use etcd::release::Rule;
 
+use super::doubted_grants::DoubtedGrants;
 use super::replay::{LOOKAHEAD, Remaining};
-use super::users::{Passwords, Users};
 use crate::Release;
 use crate::read::request::v3_request;
 
 /// What the entries so far show about the release that applied them.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct ByRelease {
     /// The release that the latest cluster version stands for.
     release: Option<Release>,
-    /// Whether the files did not show the outcome of a request that grants a permission.
-    pub(crate) has_guessed_grant: bool,
+    pub(super) doubted: DoubtedGrants,
+    /// Whether a request after the last doubted grant had a user.
+    has_later_user: bool,
+    /// Whether a doubted grant was applied without proof.
+    is_assumed: bool,
 }
 
 impl ByRelease {
@@ -37,17 +40,27 @@ impl ByRelease {
     }
 
     /// Whether every release that can run this cluster has a rule.
-    pub(crate) fn all_have(self, rule: Rule) -> bool {
+    pub(crate) fn all_have(&self, rule: Rule) -> bool {
         self.release.is_some_and(|release| release.first_patch().has(rule))
     }
 
-    /// Whether the server rejected a request that etcd 3.4.23 applies. Call it for each request, in order.
+    /// Whether the files did not show the outcome of a request that grants a permission.
+    pub(crate) fn has_guessed_grant(&self) -> bool {
+        self.is_assumed || !self.doubted.is_empty()
+    }
+
+    /// Whether to skip a request that etcd 3.4.23 applies. Call it for each request, in order.
     pub(crate) fn rejects(
         &mut self,
-        users: &Users<'_>,
+        log: &mut Applier<FileBackend>,
         request: &InternalRaftRequest,
         later: &mut Remaining<'_>,
     ) -> bool {
+        let revision = auth_revision(request);
+        if revision > 0 && !self.doubted.is_empty() {
+            self.doubted.apply_until(log, revision);
+            self.has_later_user = true;
+        }
         if let Some(set) = &request.cluster_version_set {
             self.read_version(&String::from_utf8_lossy(&set.ver));
         }
@@ -64,32 +77,48 @@ impl ByRelease {
         if self.all_have(Rule::CHECKS_PERMISSION_RANGE) {
             return true;
         }
-        let (is_granted, is_proven) = match was_granted(users, later) {
-            Some(is_granted) => (is_granted, is_granted),
-            // Most releases of 3.5 reject it. For 3.4, assume the release that distributions ship.
-            None => (self.release.is_none_or(|it| !it.has(Rule::CHECKS_PERMISSION_RANGE)), false),
-        };
-        self.has_guessed_grant |= !is_proven;
-        !is_granted
+        let author = request.header.clone().unwrap_or_default();
+        if !log.passes_users() && AuthStore(log).check_admin(&author).is_err() {
+            return true;
+        }
+        if self.doubted.is_empty() && is_proven_soon(log, later) {
+            return false;
+        }
+        self.doubted.hold(log, request.clone());
+        self.has_later_user = false;
+        true
+    }
+
+    /// Ends the replay. Most releases of 3.5 reject a doubted grant. For 3.4, assume the release that distributions
+    /// ship, unless a later request suggests otherwise.
+    pub(crate) fn finish(&mut self, log: &mut Applier<FileBackend>) {
+        let may_grant = self.release.is_none_or(|it| !it.has(Rule::CHECKS_PERMISSION_RANGE));
+        if may_grant && !self.has_later_user && !self.doubted.is_empty() {
+            self.doubted.apply_until(log, u64::MAX);
+            self.is_assumed = true;
+        }
     }
 }
 
-/// Whether later requests have an auth revision that counts the grant. Returns `None` if none has a user.
+/// The revision at which the server accepted the request's token or issued its JWT, or 0 without a user.
+fn auth_revision(request: &InternalRaftRequest) -> u64 {
+    request.header.as_ref().map_or(0, |header| header.auth_revision)
+}
+
+/// Whether one of the next requests has an auth revision that counts the grant.
 ///
-/// A header has the revision at which the server accepted a token or issued a JWT. So a high revision proves the grant,
-/// and a low revision only suggests that it was rejected.
-fn was_granted(users: &Users<'_>, later: &mut Remaining<'_>) -> Option<bool> {
-    let mut without = Users { log: &mut users.log.clone(), passwords: &mut Passwords::default() };
-    let mut shown = None;
+/// The grant makes older tokens stale, so the requests between it and its proof depend on it too.
+fn is_proven_soon(log: &Applier<FileBackend>, later: &mut Remaining<'_>) -> bool {
+    let mut without = log.clone();
     for place in 0..LOOKAHEAD {
         let Some(entry) = later.peek(place) else { break };
         let Some(request) = v3_request(entry) else { continue };
-        match request.header.as_ref().map_or(0, |header| header.auth_revision) {
-            0 => {}
-            revision if revision > AuthStore(without.log).revision() => return Some(true),
-            _ => shown = Some(false),
+        let mut store = AuthStore(&mut without);
+        if auth_revision(&request) > store.revision() {
+            return true;
         }
-        without.take_over(request);
+        // A change that the server denied only makes the proof harder.
+        _ = store.change(*request);
     }
-    shown
+    false
 }

@@ -14,6 +14,7 @@ pub(crate) mod alignment;
 mod by_release;
 pub(crate) mod compacted;
 pub(crate) mod divergence;
+mod doubted_grants;
 pub(crate) mod history;
 pub(crate) mod listing;
 pub(crate) mod loss;
@@ -198,6 +199,7 @@ impl State {
             state.apply(&entry, Some(witness), &mut entries)?;
             state = state.compacted();
         }
+        state.by_release.finish(&mut state.applier);
         Ok(state)
     }
 
@@ -230,6 +232,7 @@ impl State {
         while let Some(entry) = entries.pop() {
             self.apply(&entry, witness, &mut entries)?;
         }
+        self.by_release.finish(&mut self.applier);
         Ok(self)
     }
 
@@ -262,8 +265,11 @@ impl State {
         later: &mut Remaining<'_>,
     ) -> Result<(), ApplyError> {
         let State { applier: log, passwords, booting, disputed, by_release, .. } = self;
-        let (users, request) = (&mut Users { log, passwords }, v3_request(entry));
-        if request.as_ref().is_some_and(|request| by_release.rejects(users, request, later)) {
+        let (users, request) = (&mut Users { log, passwords, by_release }, v3_request(entry));
+        if request
+            .as_ref()
+            .is_some_and(|request| users.by_release.rejects(users.log, request, later))
+        {
             return replay::apply(users, entry, None, false);
         }
         let takes_effect = match witness {
@@ -314,7 +320,7 @@ impl State {
 
     /// Whether the roles depend on the server's patch release, which the files do not show.
     pub(crate) fn has_guessed_grant(&self) -> bool {
-        self.by_release.has_guessed_grant
+        self.by_release.has_guessed_grant()
     }
 
     /// Warnings if keys or roles depend on the server's patch release, which the files do not show.

@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 
-use super::users::{Checks, Passwords, Users};
+use super::users::{Checks, Trial, Users};
 use crate::Release;
 use crate::read::request::v3_request;
 use etcd::apply::{Applier, ApplyError};
@@ -103,9 +103,10 @@ pub(crate) fn when_witnessed(
     if is_certain {
         return when_awaited;
     }
-    let (mut applied, mut refused) = (users.log.clone(), users.log.clone());
+    let mut applied = Trial::new(users.log.clone(), users.by_release.clone());
+    let mut refused = applied.clone();
     let mut lead = score(&mut applied, entry, true, witness);
-    if applied.store().revision() == refused.store().revision() {
+    if applied.log.store().revision() == refused.log.store().revision() {
         return when_awaited;
     }
     score(&mut refused, entry, false, witness);
@@ -146,11 +147,16 @@ fn when_awaited(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
 }
 
 /// Scores a later entry. If its outcome is uncertain too, its own row decides.
-fn continued(log: &mut Applier<FileBackend>, entry: &raft::Entry, witness: &Witness<'_>) -> i32 {
-    let (when_awaited, is_certain) =
-        when_awaited(&mut Users { log, passwords: &mut Passwords::default() }, entry);
-    let own = if is_certain { 0 } else { score(&mut log.clone(), entry, true, witness) };
-    score(log, entry, if own == 0 { when_awaited } else { own > 0 }, witness)
+fn continued(trial: &mut Trial, entry: &raft::Entry, witness: &Witness<'_>) -> i32 {
+    let (mut users, mut none) = (trial.users(), std::iter::empty());
+    let later = &mut Remaining::new(&mut none);
+    if v3_request(entry).is_some_and(|it| users.by_release.rejects(users.log, &it, later)) {
+        _ = apply(&mut users, entry, None, false);
+        return 0;
+    }
+    let (when_awaited, is_certain) = when_awaited(&mut users, entry);
+    let own = if is_certain { 0 } else { score(&mut trial.clone(), entry, true, witness) };
+    score(trial, entry, if own == 0 { when_awaited } else { own > 0 }, witness)
 }
 
 /// Whether a client's transaction is rejected because it reads an unavailable revision.
@@ -181,20 +187,15 @@ pub(crate) fn reads_the_past(entry: &raft::Entry) -> bool {
 }
 
 /// Applies an entry. Returns 1 if the database has its first row, -1 if it has a different row there, and otherwise 0.
-fn score(
-    log: &mut Applier<FileBackend>,
-    entry: &raft::Entry,
-    takes_effect: bool,
-    witness: &Witness<'_>,
-) -> i32 {
-    let next = Revision::new(log.store().revision() + 1, 0);
-    let mut users = Users { log, passwords: &mut Passwords::default() };
+fn score(trial: &mut Trial, entry: &raft::Entry, takes_effect: bool, witness: &Witness<'_>) -> i32 {
+    let next = Revision::new(trial.log.store().revision() + 1, 0);
+    let mut users = trial.users();
     // The replay itself reports an entry that cannot be applied.
     if apply(&mut users, entry, v3_request(entry), takes_effect).is_err() {
         _ = apply(&mut users, entry, None, false);
     }
     let mut score = 0;
-    log.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
+    trial.log.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
         let forms = [next.to_bytes().to_vec(), next.to_tombstone_bytes().to_vec()];
         if let Some((form, there)) = forms.iter().find_map(|form| Some((form, witness(form)?))) {
             score = if form == key && there == value { 1 } else { -1 };
@@ -208,12 +209,15 @@ fn score(
 mod tests {
     use super::*;
     use crate::State;
+    use etcd::auth::{AuthStore, is_valid_range};
     use etcd::mvcc::{Rules, Store};
     use etcd::proto::authpb::{Permission, PermissionType, Role};
     use etcd::proto::etcdserverpb::RequestHeader;
     use etcd::proto::membership::ClusterVersionSetRequest;
     use etcd::proto::rpc;
     use prost::Message as _;
+    use rand_chacha::ChaCha8Rng;
+    use rand_core::{Rng as _, SeedableRng as _};
 
     fn entries(requests: Vec<InternalRaftRequest>) -> Vec<raft::Entry> {
         let entry = |(index, request): (u64, InternalRaftRequest)| raft::Entry {
@@ -399,6 +403,84 @@ mod tests {
             assert_eq!(state.store().revision() == 2, is_granted && revision.is_some(), "{case}");
             assert_eq!(state.permission_warnings().count() == 1, is_guess, "{case}");
         }
+    }
+
+    fn pick<T: Copy>(rng: &mut ChaCha8Rng, all: &[T]) -> T {
+        all[rng.next_u32() as usize % all.len()]
+    }
+
+    /// A random request of `root`, or a write of `bob`.
+    fn drawn(rng: &mut ChaCha8Rng) -> InternalRaftRequest {
+        let none = InternalRaftRequest::default;
+        let (key, end) = pick(rng, &[("", "\0"), ("", "m"), ("b", "a"), ("a", ""), ("m", "z")]);
+        let role = || "app".into();
+        let change = match rng.next_u32() % 12 {
+            0..3 => grant(key, end, PermissionType::Readwrite),
+            3 => {
+                let (key, range_end) = (key.into(), end.into());
+                let revoke = rpc::AuthRoleRevokePermissionRequest { role: role(), key, range_end };
+                InternalRaftRequest { auth_role_revoke_permission: Some(revoke), ..none() }
+            }
+            4 => enable(),
+            _ => return put("bob", pick(rng, &["a", "c", "n"])),
+        };
+        InternalRaftRequest { header: put("root", "").header, ..change }
+    }
+
+    /// A log with long pauses, and the store of the server that wrote it. From step `upgrade` on, the server rejects
+    /// invalid grants.
+    fn written_by_server(seed: u64, version: &str) -> (Vec<raft::Entry>, Applier<FileBackend>) {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let upgrade = pick(&mut rng, &[0, 5, 12, usize::MAX]);
+        let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        let (mut server, mut log) = (Applier::of_log(empty), Vec::new());
+        let mut requests = vec![cluster_version(version)];
+        requests.extend(users());
+        requests.extend((0..24).map(|_| drawn(&mut rng)));
+        requests.extend([enable(), put("bob", "c"), put("root", "last")]);
+        for (step, mut request) in requests.into_iter().enumerate() {
+            let mut store = AuthStore(&mut server);
+            let header = request.header.take().unwrap_or_else(|| put("root", "").header.unwrap());
+            let header = RequestHeader { auth_revision: store.revision(), ..header };
+            request.header = store.is_on().then_some(header.clone());
+            let permission = request.auth_role_grant_permission.clone().and_then(|it| it.perm);
+            let is_invalid = permission.is_some_and(|it| !is_valid_range(&it.key, &it.range_end));
+            let is_written =
+                request.put.is_some() && store.check_keys(&header, &request, Checks::All).is_ok();
+            if !is_invalid || step < upgrade.saturating_add(6) {
+                _ = store.change(request.clone());
+            }
+            if is_written {
+                let (index, data) = (server.applied().index + 1, request.encode_to_vec());
+                server.apply(&raft::Entry { term: 1, index, ..raft::Entry::normal(data) }).unwrap();
+            }
+            log.push(request);
+            let pause =
+                if is_invalid && pick(&mut rng, &[true, false]) { LOOKAHEAD + 1 } else { 0 };
+            log.extend(std::iter::repeat_n(cluster_version(version), pause));
+        }
+        (entries(log), server)
+    }
+
+    #[test]
+    fn grant_of_an_empty_range_gives_the_keys_and_roles_of_the_server_in_generated_logs() {
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        let mut granted = 0;
+        for seed in 0..120 {
+            let (log, server) = written_by_server(seed, ["3.4.0", "3.5.0"][usize::from(seed > 59)]);
+            let truth = server.store().backend();
+            let witness = |key: &[u8]| truth.get(Bucket::Key, key);
+            let witnessed = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
+            for state in [State::uncompacted(empty(), &log).unwrap(), witnessed] {
+                for bucket in [Bucket::Key, Bucket::Auth, Bucket::AuthRoles] {
+                    let made = state.store().backend().bucket(bucket);
+                    assert_eq!(made, truth.bucket(bucket), "seed {seed}, {bucket:?}");
+                }
+            }
+            let role = Role::decode(truth.get(Bucket::AuthRoles, b"app").unwrap()).unwrap();
+            granted += usize::from(role.key_permission.iter().any(|it| it.key.is_empty()));
+        }
+        assert!((30..90).contains(&granted), "{granted} servers granted an empty key");
     }
 
     #[test]

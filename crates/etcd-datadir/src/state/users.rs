@@ -6,6 +6,7 @@
 use bytes::Bytes;
 use ordered::Map;
 
+use super::by_release::ByRelease;
 use crate::read::request::v3_request;
 use etcd::apply::{Applier, leave_out_ranges};
 pub(crate) use etcd::auth::Checks;
@@ -21,6 +22,26 @@ pub(crate) struct Users<'a> {
     pub(crate) log: &'a mut Applier<FileBackend>,
     /// The cleartext passwords found in the WAL.
     pub(crate) passwords: &'a mut Passwords,
+    pub(crate) by_release: &'a mut ByRelease,
+}
+
+/// A copy of a replay, on which entries are tried.
+#[derive(Clone)]
+pub(crate) struct Trial {
+    pub(crate) log: Applier<FileBackend>,
+    passwords: Passwords,
+    by_release: ByRelease,
+}
+
+impl Trial {
+    pub(crate) fn new(log: Applier<FileBackend>, by_release: ByRelease) -> Trial {
+        Trial { log, passwords: Passwords::default(), by_release }
+    }
+
+    pub(crate) fn users(&mut self) -> Users<'_> {
+        let Trial { log, passwords, by_release } = self;
+        Users { log, passwords, by_release }
+    }
 }
 
 impl Users<'_> {
@@ -42,7 +63,13 @@ impl Users<'_> {
         if !passes && store.check_admin(&request.header.clone().unwrap_or_default()).is_err() {
             return;
         }
-        match store.change(*request) {
+        let doubted = &mut self.by_release.doubted;
+        let copy = (!doubted.is_empty()).then(|| (*request).clone());
+        let changed = store.change(*request);
+        if let Some(change) = copy.filter(|_| !matches!(changed, Ok(Changed::Nothing))) {
+            doubted.follow(change);
+        }
+        match changed {
             Ok(Changed::Password(user, Some(clear))) => _ = self.passwords.insert(user, clear),
             Ok(Changed::Password(user, None)) => _ = self.passwords.remove(&user),
             Ok(_) | Err(_) => {}

@@ -2,7 +2,9 @@
 
 use crate::read::request::v3_request;
 use crate::read::writes::Writes;
-use crate::state::users::{Checks, Passwords, Users};
+use crate::state::by_release::ByRelease;
+use crate::state::doubted_grants::AUTH_BUCKETS;
+use crate::state::users::{Checks, Trial};
 use etcd::apply::{Applier, reads_the_past};
 use etcd::auth::AuthStore;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
@@ -11,7 +13,7 @@ use etcd::proto::rpc::AlarmAction;
 /// What a database and its WAL show about alarms and authentication.
 pub(super) struct Refusals {
     /// The users and roles of the database, without its keys.
-    auth: Applier<FileBackend>,
+    auth: Trial,
     /// An alarm may have been active before this index.
     alarm_until: u64,
     /// The index of the last entry that disabled authentication.
@@ -22,7 +24,7 @@ impl Refusals {
     /// The writes of `log` need not be loaded.
     pub(super) fn of(backend: &FileBackend, log: &[raft::Entry]) -> Option<Refusals> {
         let mut auth = FileBackend::default();
-        for bucket in [Bucket::Auth, Bucket::AuthUsers, Bucket::AuthRoles] {
+        for bucket in AUTH_BUCKETS {
             for (key, value) in backend.bucket(bucket) {
                 auth.put(bucket, &key, value);
             }
@@ -41,22 +43,21 @@ impl Refusals {
             alarm_until = u64::MAX;
         }
         let auth = Applier::of_log(Store::restore(auth, Rules::CURRENT).ok()?);
-        Some(Refusals { auth, alarm_until, auth_until })
+        Some(Refusals { auth: Trial::new(auth, ByRelease::default()), alarm_until, auth_until })
     }
 
     /// Whether every server certainly executed exactly these writes of the entry.
     pub(super) fn is_certain(&mut self, entry: &raft::Entry, writes: &Writes) -> bool {
         let Some(request) = v3_request(entry) else { return false };
-        let store = AuthStore(&mut self.auth);
+        let store = AuthStore(&mut self.auth.log);
         // The permissions at that time are known only if they have not changed since.
         let author = request.header.as_ref().map_or(0, |header| header.auth_revision);
         let is_known = !store.is_on() || author == store.revision();
-        let mut users = Users { log: &mut self.auth, passwords: &mut Passwords::default() };
         entry.index > self.alarm_until.max(self.auth_until)
             && !writes.is_conditional()
             && (writes.has_plain_puts() || writes.puts().next().is_none())
             && !request.txn.as_ref().is_some_and(reads_the_past)
             && is_known
-            && users.let_in(entry, true, Checks::All)
+            && self.auth.users().let_in(entry, true, Checks::All)
     }
 }
