@@ -18,16 +18,19 @@ pub fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
 
 /// The CRC-32 of several pieces, as in ZooKeeper's digests.
 pub fn crc32(pieces: &[&[u8]]) -> u32 {
-    pieces.iter().fold(0, |crc, bytes| {
-        #[cfg(not(target_arch = "wasm32"))]
-        {
-            let mut hasher = crc32fast::Hasher::new_with_initial(crc);
-            hasher.update(bytes);
-            hasher.finalize()
-        }
-        #[cfg(target_arch = "wasm32")]
-        computed::append(&computed::CRC_32, crc, bytes)
-    })
+    pieces.iter().fold(0, |crc, bytes| crc32_append(crc, bytes))
+}
+
+/// Continues a CRC-32 with more bytes.
+pub fn crc32_append(crc: u32, bytes: &[u8]) -> u32 {
+    #[cfg(not(target_arch = "wasm32"))]
+    {
+        let mut hasher = crc32fast::Hasher::new_with_initial(crc);
+        hasher.update(bytes);
+        hasher.finalize()
+    }
+    #[cfg(target_arch = "wasm32")]
+    computed::append(&computed::CRC_32, crc, bytes)
 }
 
 #[cfg(any(target_arch = "wasm32", test))]

@@ -5,10 +5,11 @@
 //! int length, a block of raw snappy     until the end
 //! ```
 
-use std::io::{self, Read};
+use std::io::{self, BufReader, Read};
 
 use files::DataFile;
-use flate2::read::MultiGzDecoder;
+
+use super::gzip::GzipReader;
 
 /// How a snapshot is compressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +63,7 @@ impl Compression {
     pub(super) fn reader(self, file: &DataFile) -> Box<dyn Read + '_> {
         match self {
             Compression::None => Box::new(file.reader()),
-            Compression::Gzip => Box::new(MultiGzDecoder::new(file.reader())),
+            Compression::Gzip => Box::new(GzipReader::new(BufReader::new(file.reader()))),
             Compression::Snappy => Box::new(SnappyReader::new(file.reader())),
         }
     }

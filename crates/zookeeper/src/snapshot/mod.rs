@@ -19,6 +19,7 @@
 
 mod compression;
 mod error;
+mod gzip;
 mod read;
 mod remains;
 mod write;
