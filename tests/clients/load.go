@@ -1,10 +1,13 @@
 // Measures puts, linearizable reads and watch events per second at 127.0.0.1:2379, using etcd's Go client.
+// The argument is the server's process ID, for its processor time on Linux.
 package main
 
 import (
 	"context"
 	"fmt"
 	"log"
+	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -21,11 +24,18 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+// serverTime returns the processor time of the server so far, in user and kernel mode.
+func serverTime() time.Duration {
+	stat := string(must(os.ReadFile("/proc/" + os.Args[1] + "/stat")))
+	fields := strings.Fields(stat[strings.LastIndex(stat, ")"):])
+	return time.Duration(must(strconv.Atoi(fields[12]))+must(strconv.Atoi(fields[13]))) * 10 * time.Millisecond
+}
+
 // measure lets each of some clients do something a number of times, and prints the rate of all together.
 func measure(what string, clients, times int, do func(client, turn int)) {
 	var all sync.WaitGroup
 	all.Add(clients)
-	began := time.Now()
+	began, used := time.Now(), serverTime()
 	for client := 0; client < clients; client++ {
 		go func(client int) {
 			defer all.Done()
@@ -35,7 +45,9 @@ func measure(what string, clients, times int, do func(client, turn int)) {
 		}(client)
 	}
 	all.Wait()
-	fmt.Printf("%8.0f %s/s, %d clients\n", float64(clients*times)/time.Since(began).Seconds(), what, clients)
+	count := float64(clients * times)
+	each := float64((serverTime() - used).Microseconds()) / count
+	fmt.Printf("%8.0f %s/s, %d clients, %.0f µs of the server each\n", count/time.Since(began).Seconds(), what, clients, each)
 }
 
 func main() {

@@ -27,6 +27,11 @@ def simulated(engine, quorarium, nodes=1):
     return running(engine, [Path(quorarium).resolve(), "serve", "settings"], cluster)
 
 
+def stand_in(quorarium, *variables):
+    """The stand-in with envtest's flag, and these `NAME=VALUE` variables."""
+    return running("etcd", ["env", *variables, Path(quorarium).resolve(), "etcd", "--unsafe-no-fsync"], "")
+
+
 @contextlib.contextmanager
 def running(engine, command, settings):
     address = ("127.0.0.1", PORTS[engine])

@@ -21,6 +21,7 @@ import { links } from "./links.mjs";
 import { tabs } from "./tabs.mjs";
 import { reading } from "./reading.mjs";
 import { releases } from "./releases.mjs";
+import { requests } from "./requests.mjs";
 import { keeping } from "./keeping.mjs";
 import { looks } from "./looks.mjs";
 import { messages } from "./messages.mjs";
@@ -44,7 +45,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [firefox, stories, course, exercises, looks, languages, layouts, sources, live, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [firefox, stories, course, exercises, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

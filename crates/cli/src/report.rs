@@ -11,7 +11,7 @@ use sim::scenario::{Question, Remark, Scenario};
 use sim::transcript::{Entry, EntryKind, Transcript, remarks};
 use sim::{World, console};
 
-use crate::run::{Summary, Verdict};
+use crate::run::{Incident, Summary, Verdict};
 use crate::{violation, watches};
 
 /// The result of a run.
@@ -25,6 +25,10 @@ pub(crate) struct Report {
     /// Replaces the responses to external clients in `answers` and `watches`.
     #[serde(skip_serializing_if = "Option::is_none")]
     summary: Option<Summary>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) incidents: Vec<Incident>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) more_incidents: u64,
     exits: Vec<Exit>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<FirstWarning>,
@@ -52,7 +56,13 @@ struct Answer {
     #[serde(skip_serializing_if = "Option::is_none")]
     client: Option<u32>,
     command: String,
+    /// An external client's request in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    request: Option<String>,
     ok: bool,
+    /// Whether the external client did not get the response.
+    #[serde(skip_serializing_if = "is_default")]
+    response_lost: bool,
     /// The result or error, as etcdctl prints it.
     output: String,
 }
@@ -128,6 +138,8 @@ impl Report {
             answers: entries().filter_map(Answer::of).collect(),
             watches: entries().filter_map(response).collect(),
             summary,
+            incidents: Vec::new(),
+            more_incidents: 0,
             exits: entries().filter_map(Exit::of).collect(),
             warnings: entries().filter_map(FirstWarning::of).collect(),
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
@@ -177,10 +189,16 @@ impl Answer {
             at_ns: *at_ns,
             client,
             command,
+            request: client.map(|_| operation.command.in_words()),
             ok,
+            response_lost: entry.is_lost,
             output: error.unwrap_or(output).into_english(),
         })
     }
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 fn response(entry: &Entry) -> Option<watches::Row> {

@@ -79,7 +79,7 @@ fn send(server: &World, commands: impl Iterator<Item = Command>) {
     }
     let mut world = server.clone();
     for command in commands {
-        let does = ClientCall::Ask { on: Node(1), timeout_ns: None, command };
+        let does = ClientCall::ask(Node(1), command);
         let action = Action::External(ExternalAction { client: 1, does });
         let line = action.to_string();
         let read = parse_command(&line, world.spec().context());

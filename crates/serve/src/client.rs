@@ -10,9 +10,11 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use crate::advertised::Advertised;
-use crate::driver::{ConnectionInfo, Driver, Remote, ServerState};
+use crate::backlog::Backlog;
+use crate::driver::{ConnectionInfo, Driver, Remote, ServerState, Shared};
 use crate::http::Guard;
 use crate::notice::{self, Kind};
+use crate::options::Http2;
 
 /// Interval for checking whether the client has closed a waiting connection that has unread bytes.
 const CLOSE_CHECK: Duration = Duration::from_millis(200);
@@ -31,6 +33,9 @@ pub(crate) struct PortContext {
     /// The context for parsing scenario commands.
     pub(crate) context: Context,
     pub(crate) cluster: Arc<ClusterSpec>,
+    pub(crate) http2: Http2,
+    /// Whether the port serves only metrics and health checks.
+    pub(crate) is_for_metrics: bool,
 }
 
 /// The external client on a connection.
@@ -45,6 +50,9 @@ pub(crate) struct Client {
     pub(crate) token: String,
     /// The user that the client's certificate names, under `--client-cert-auth`.
     pub(crate) common_name: Option<String>,
+    pub(crate) backlog: Backlog,
+    /// How long the current call may have waited in the connection. Its first request takes this.
+    pub(crate) held: Shared<Duration>,
     _open: Arc<Open>,
 }
 
@@ -69,12 +77,22 @@ impl Client {
             address,
             token: String::new(),
             common_name: None,
+            backlog: Backlog::default(),
+            held: Shared::default(),
             _open: open,
         }
     }
 
     pub(crate) fn signed(&self, token: String) -> Client {
         Client { token, ..self.clone() }
+    }
+
+    /// Returns the client for the call that the server has just read, if a fault has held that call.
+    pub(crate) fn if_held(&self) -> Option<Client> {
+        let held = self.backlog.held()?;
+        let client = Client { held: Shared::default(), ..self.clone() };
+        *client.held.lock() = held;
+        Some(client)
     }
 
     /// Returns the client after its TLS handshake. Like etcd, the server then accepts any host name, because a browser

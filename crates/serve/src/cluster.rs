@@ -2,13 +2,14 @@
 
 use std::future::Future;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use etcd::release::Rule;
 use sim::engine::Settings;
 use tokio::net::TcpListener;
 
 use crate::control::{self, Control};
-use crate::driver::{self, Driver, Recorder, RunSummary, Setup};
+use crate::driver::{self, Driver, Durability, Recorder, RunSummary, Setup};
 use crate::http::Guard;
 use crate::net::{self, Endpoint, Listener, NetworkThread, Ports, Reserved};
 use crate::options::{Address, Error, Listen, Options, StandIn};
@@ -38,6 +39,8 @@ impl Cluster {
         let network = NetworkThread::start()?;
         let handle = network.runtime.clone();
         let _guard = handle.enter();
+        #[cfg(unix)]
+        signals::survive_file_size_limit()?;
         match &options.listen {
             Listen::StandIn(stand_in) => Cluster::start_stand_in(network, options, stand_in),
             Listen::Ports { address, port } => {
@@ -80,7 +83,11 @@ impl Cluster {
             }
             None => driver::ready_world(&options.scenario),
         };
-        let (driver, states) = driver::start(world, setup(options)?);
+        let mut setup = setup(options)?;
+        let (keeper, peer_urls) =
+            (Arc::clone(&stand_in.keeper), stand_in.advertised.peer_urls.clone());
+        setup.durability = Some(Durability::start(&world, keeper, peer_urls).map_err(Error::Keep)?);
+        let (driver, states) = driver::start(world, setup);
         net::open_front(listeners, &states, &driver, options, stand_in);
         let mut cluster = Cluster::new(network, driver, Ports(Vec::new()));
         cluster.addresses = addresses;
@@ -154,7 +161,7 @@ fn setup(options: &Options) -> Result<Setup, Error> {
         scene: options.scene.clone(),
         recorder: recorder(options)?,
         report: stand_in.and_then(|stand_in| stand_in.report.clone()),
-        keeps_disk: stand_in.is_some(),
+        durability: None,
     })
 }
 

@@ -18,6 +18,7 @@
 #![warn(clippy::print_stderr, clippy::print_stdout)]
 
 mod advertised;
+mod backlog;
 mod client;
 mod cluster;
 mod control;
@@ -33,6 +34,7 @@ pub mod parsers;
 pub mod private_file;
 mod signals;
 pub mod terminal;
+pub mod time_of_day;
 mod tls;
 mod zookeeper;
 
@@ -40,10 +42,10 @@ pub use advertised::Advertised;
 pub use cluster::Cluster;
 pub use control::{CommandResult, Control, send_command, send_to_control_port};
 pub use driver::{
-    FaultTime, HitOutcome, HitRequest, Hits, RestoreError, RunSummary, SCENES, Scene, SceneError,
-    SceneReport, SceneResult, SceneSpec, Verdict,
+    DataKeeper, FaultTime, HitOutcome, HitRequest, Hits, RestoreError, RunSummary, SCENES, Scene,
+    SceneError, SceneReport, SceneResult, SceneSpec, Verdict,
 };
 pub use net::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
-pub use options::{Address, Binding, Error, Listen, Options, StandIn, Transport};
+pub use options::{Address, Binding, Error, Http2, Listen, Options, StandIn, Transport};
 pub use signals::Signal;
 pub use tls::{KeyFiles, Tls, TlsOptions};

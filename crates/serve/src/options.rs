@@ -2,12 +2,14 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use std::{fmt, io};
 
 use sim::scenario::Scenario;
 
 use crate::advertised::Advertised;
-use crate::driver::{RestoreError, SceneError, SceneSpec};
+use crate::driver::{DataKeeper, RestoreError, SceneError, SceneSpec};
 use crate::tls::Tls;
 
 /// The configuration of a served cluster.
@@ -59,6 +61,26 @@ pub struct StandIn {
     pub forces_new_cluster: bool,
     /// A new file that always has the report of the scenes, as JSON.
     pub report: Option<PathBuf>,
+    /// The limits of each connection.
+    pub http2: Http2,
+    /// Keeps the data directory up to date.
+    pub keeper: Arc<Mutex<dyn DataKeeper>>,
+}
+
+/// The limits of an HTTP/2 connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Http2 {
+    /// `--max-concurrent-streams`.
+    pub streams_max: u32,
+    /// `--grpc-keepalive-min-time`.
+    pub ping_interval: Duration,
+}
+
+impl Default for Http2 {
+    /// Real etcd has no limit on streams.
+    fn default() -> Http2 {
+        Http2 { streams_max: 10_000, ping_interval: Duration::from_secs(5) }
+    }
 }
 
 /// One listening socket of a stand-in.
@@ -68,6 +90,8 @@ pub struct Binding {
     pub address: Address,
     /// Whether its connections use TLS.
     pub transport: Transport,
+    /// Whether it serves only metrics and health checks, as one of `--listen-metrics-urls`.
+    pub is_for_metrics: bool,
 }
 
 /// Whether the connections of a socket use TLS.
@@ -130,6 +154,9 @@ pub enum Error {
     /// A server does not start from an existing data directory.
     #[error(transparent)]
     Restore(#[from] RestoreError),
+    /// The data directory cannot be written.
+    #[error("{0}")]
+    Keep(String),
     /// The recording cannot be written.
     #[error("{}: {error}", path.display())]
     Record {

@@ -14,7 +14,8 @@ use crate::etcd::{gateway, grpc};
 /// Feeds a connection to the HTTP/2 filters in chunks of `piece_bytes`. Returns the bytes that reach the HTTP/2
 /// library, or `None` if the filters close the connection.
 pub fn http2(connection: &[u8], piece_bytes: usize) -> Option<Vec<u8>> {
-    let (mut policy, mut filter) = (Policy::new(), Filter::default());
+    let (mut policy, mut filter) =
+        (Policy::new(crate::options::Http2::default().ping_interval), Filter::default());
     for piece in connection.chunks(piece_bytes) {
         policy.received(piece, Instant::now());
         filter.take(piece).ok()?;
@@ -27,7 +28,9 @@ pub fn grpc(body: &[u8], piece_bytes: usize) -> Vec<Bytes> {
     let (mut read, mut messages) = (BytesMut::new(), Vec::new());
     for piece in body.chunks(piece_bytes) {
         read.extend_from_slice(piece);
-        while let Ok(Some(message)) = grpc::take_message(&mut read) {
+        while let Ok(Some(message)) =
+            grpc::take_message(&mut read, etcd::server::Limits::default().message_bytes())
+        {
             messages.push(message);
         }
     }

@@ -14,6 +14,15 @@ pub enum Signal {
     Hangup,
 }
 
+/// Makes a write beyond `ulimit -f` fail, instead of killing the process. Needs a runtime.
+#[cfg(unix)]
+pub(crate) fn survive_file_size_limit() -> io::Result<()> {
+    use tokio::signal::unix::{SignalKind, signal};
+
+    // Tokio never removes a handler.
+    signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw())).map(drop)
+}
+
 /// Installs the handlers now, and returns a future that waits for the first signal. Needs a runtime.
 #[cfg(unix)]
 pub(crate) fn catch() -> io::Result<impl Future<Output = Signal> + use<>> {
@@ -21,8 +30,6 @@ pub(crate) fn catch() -> io::Result<impl Future<Output = Signal> + use<>> {
 
     use tokio::signal::unix::{SignalKind, signal};
 
-    // With a handler, a write beyond `ulimit -f` fails and no longer kills the process. Tokio never removes a handler.
-    drop(signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()))?);
     let mut signals = vec![
         (Signal::Interrupt, signal(SignalKind::interrupt())?),
         (Signal::Terminate, signal(SignalKind::terminate())?),

@@ -120,6 +120,7 @@ impl<'a> Host<'a> {
             match delivery {
                 Delivery::Answer(ended) => self.answers.push(Arc::clone(ended)),
                 Delivery::Watch(..) | Delivery::StreamEnd(..) => self.session.deliver(delivery),
+                Delivery::Lost(..) => {}
             }
         }
     }

@@ -110,6 +110,15 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
     },
+    /// Asks for [`Answer::Requests`](crate::Answer::Requests).
+    Requests {
+        /// Identifies the reply.
+        id: RequestId,
+        /// Text that a request or its error must contain.
+        text: String,
+        /// Whether to list only the requests that failed, waited or lost their response.
+        only_hit: bool,
+    },
     /// Selects the data that the following frames contain.
     Select(Selection),
     /// Asks for [`Answer::Link`](crate::Answer::Link) to the current point in this run.

@@ -86,6 +86,10 @@ pub struct BranchView {
     pub newest_ns: u64,
     /// The number of recorded actions.
     pub actions: usize,
+    /// A number that changes with the list of requests. It is 0 while the list is empty.
+    pub request_changes: u64,
+    /// The time of the last action of an external client that has not run yet.
+    pub last_request_ns: Option<u64>,
 }
 
 /// A description of servers booted from data directories.

@@ -3,7 +3,7 @@
 use files::report::Piece;
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
-use sim_view::timeline::{Difference, Mark};
+use sim_view::timeline::{Difference, Mark, RequestRow};
 use sim_view::{Node, Trail, View};
 use thiserror::Error;
 
@@ -38,6 +38,8 @@ pub enum Answer {
     View(Box<View>),
     /// The run's timeline markers, oldest first.
     Marks(Vec<Mark>),
+    /// The latest matching requests of external clients, newest first, and the number of all matches.
+    Requests(Vec<RequestRow>, usize),
     /// The run as a scenario.
     Text(String),
     /// All stored sessions, most recently used first.

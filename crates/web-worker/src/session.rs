@@ -232,6 +232,9 @@ impl Session {
                 self.reply((id, Ok(Answer::Text(self.run.scenario().to_string()))));
             }
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
+            Command::Requests { id, text, only_hit } => {
+                self.reply((id, Ok(self.run.requests(&text, only_hit))))
+            }
             Command::Record { id } => self.reply((id, Ok(Answer::Record(self.run.record())))),
             Command::Beside { id, other } => self.reply_with(id, |run| run.show_beside(other)),
             Command::Caption { id, link, caption } => self.reply((id, captioned(&link, caption))),
@@ -285,7 +288,13 @@ impl Session {
 
     fn find(&mut self, id: RequestId, text: &str) {
         if !self.run.look_for(Some(id), Wanted::read(text)) {
-            let message = say!("this run has no moment like `{}`", text.trim());
+            let message = match self.run.world().last_external_ns() {
+                Some(_) => say!(
+                    "this run has no moment like `{}` so far. To search all requests, open Requests and run them",
+                    text.trim()
+                ),
+                None => say!("this run has no moment like `{}`", text.trim()),
+            };
             self.reply((id, Err(Refusal::NotPossible { message })));
         }
     }

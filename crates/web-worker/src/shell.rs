@@ -211,6 +211,7 @@ impl Shell {
             | Command::Branch { id, .. }
             | Command::Find { id, .. }
             | Command::Marks { id }
+            | Command::Requests { id, .. }
             | Command::Text { id }
             | Command::Link { id }
             | Command::Share { id, .. }

@@ -2,6 +2,7 @@
 
 mod challenge;
 pub(crate) mod debrief;
+mod incidents;
 mod summary;
 
 use std::path::PathBuf;
@@ -14,6 +15,8 @@ use sim::{Action, World, seed_search};
 use terminal::exercise;
 
 pub(crate) use self::challenge::Verdict;
+pub(crate) use self::incidents::Incident;
+use self::incidents::Incidents;
 pub(crate) use self::summary::Summary;
 use crate::failure::Failure;
 use crate::long_file::LongFile;
@@ -79,17 +82,21 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let mut observer = Observer {
         transcript: Transcript::default(),
         summary: (is_summarized && !arguments.all).then(Summary::default),
+        incidents: Incidents::new(&scenario, arguments.all),
         trace: arguments.trace_file(&scenario)?,
     };
     let world = simulate(&scenario, long.as_ref(), until_ns, &mut observer)?;
-    let Observer { transcript, summary, trace } = observer;
+    let Observer { transcript, summary, incidents, trace } = observer;
     trace.map(TraceFile::finish).transpose().map_err(|error| arguments.trace_failure(error))?;
     if let Some(exported) = exported {
         arguments.node.write(&world, exported)?;
     }
-    let summary_lines = summary.as_ref().map(Summary::lines).unwrap_or_default();
+    let (incidents, more_incidents) = incidents.finish();
+    let mut summary_lines = summary.as_ref().map(Summary::lines).unwrap_or_default();
+    summary_lines.extend(incidents::lines(&incidents, more_incidents));
     let mut report = Report::of(&world, &scenario, &transcript, summary, until_ns);
-    report.challenge = verdict;
+    (report.challenge, report.incidents, report.more_incidents) =
+        (verdict, incidents, more_incidents);
     let mut output = Output::new();
     if arguments.json {
         output.json(&report)?;
@@ -160,6 +167,7 @@ struct Observer {
     transcript: Transcript,
     /// Takes the responses to external clients instead of the transcript.
     summary: Option<Summary>,
+    incidents: Incidents,
     trace: Option<TraceFile>,
 }
 
@@ -168,10 +176,11 @@ impl Observer {
         match &mut self.summary {
             Some(summary) => {
                 self.transcript.take_without_deliveries(world);
-                world.deliveries().iter().for_each(|one| summary.count(one, world.now_ns()));
+                world.deliveries().iter().for_each(|one| summary.count(one, world));
             }
             None => self.transcript.take(world),
         }
+        self.incidents.take(world);
         if let Some(trace) = &mut self.trace {
             world.trace().of_event(world.event()).into_iter().for_each(|one| trace.write(one));
         }

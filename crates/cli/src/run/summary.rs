@@ -2,6 +2,7 @@
 
 use phrase::Phrase;
 use serde::Serialize;
+use sim::World;
 use sim::base::RequestKind;
 use sim::client::{Ended, Outcome};
 use sim::console;
@@ -30,23 +31,26 @@ pub(crate) struct Summary {
 struct ErrorRow {
     at_ns: u64,
     client: u32,
+    /// The request in words.
+    request: String,
     error: String,
     times: u64,
 }
 
 impl Summary {
-    pub(super) fn count(&mut self, delivery: &Delivery, now_ns: u64) {
+    pub(super) fn count(&mut self, delivery: &Delivery, world: &World) {
         let error = match delivery {
             Delivery::Answer(ended) => self.count_response(ended),
             Delivery::Watch(_, answer) => self.count_on_stream(answer),
-            Delivery::StreamEnd(..) => None,
+            Delivery::StreamEnd(..) | Delivery::Lost(..) => None,
         };
         let Some(error) = error else { return };
         if let Some(row) = self.errors.iter_mut().find(|row| row.error == error) {
             row.times += 1;
         } else if self.errors.len() < ERRORS_MAX {
             self.errors.push(ErrorRow {
-                at_ns: now_ns,
+                at_ns: world.now_ns(),
+                request: delivery.row(world).map(|row| row.request).unwrap_or_default(),
                 client: delivery.client(),
                 error,
                 times: 1,
@@ -90,11 +94,11 @@ impl Summary {
                 "    writes: {writes}, reads: {reads}, other: {others}, watch events: {watch_events}"
             ),
         ];
-        for ErrorRow { at_ns, client, error, times } in &self.errors {
+        for ErrorRow { at_ns, client, request, error, times } in &self.errors {
             let time = print_time(at_ns / MILLISECOND_NS * MILLISECOND_NS);
             let count =
                 if *times == 1 { "1 error".to_owned() } else { format!("{times} errors, first") };
-            lines.push(format!("    {count} at {time} for client {client}:"));
+            lines.push(format!("    {count} at {time} for client {client}: {request}"));
             lines.extend(error.lines().map(|line| format!("      {line}")));
         }
         lines.extend((*more_errors > 0).then(|| format!("    other errors: {more_errors}")));

@@ -99,17 +99,31 @@ mod tests {
             ("", "version=3.6."),
             ("--pre-vote=false", "pre-vote=false"),
             ("--unsafe-no-fsync", "sync=1us"),
+            ("--quota-backend-bytes=-1", "quota=none"),
+            ("--quota-backend-bytes=53248", "quota=52KiB"),
+            ("--quota-backend-bytes=17179869184", "quota=16384MiB"),
+            ("--watch-progress-notify-interval=1ms", "watch-progress=100ms"),
+            (
+                "--max-txn-ops=1024 --max-request-bytes=10485760",
+                "max-txn-ops=1024 max-request-bytes=10MiB",
+            ),
+            (
+                "--auth-token-ttl=1 --strict-reconfig-check=false",
+                "auth-token-ttl=1s strict-reconfig-check=false",
+            ),
         ] {
             let line = line(flags).unwrap();
             assert!(line.contains(&format!(" {setting}")), "{line}");
         }
         assert_eq!(line("--quota-backend-bytes 0 --auto-compaction-retention 0"), line(""));
+        assert_eq!(line("--auto-compaction-retention 1000"), line(""));
     }
 
     #[test]
     fn a_value_that_cannot_be_simulated_names_its_flag() {
         for flags in [
-            "--quota-backend-bytes -1",
+            "--max-request-bytes 2000000000",
+            "--max-txn-ops -1",
             "--election-timeout 200",
             "--heartbeat-interval 0",
             "--auto-compaction-retention x",

@@ -81,16 +81,14 @@ pub(super) mod tests {
     fn a_refused_flag_is_accepted_with_its_default_value() {
         let check = |line| check(&parse(line).unwrap());
         assert_eq!(
-            check("--wal-dir= --enable-pprof=0 --grpc-keepalive-min-time 5000ms --max-wals 9"),
+            check("--wal-dir= --enable-distributed-tracing=0 --max-learners 01 --max-wals 9"),
             Ok(Vec::new())
         );
         assert_eq!(
             check("-wal-dir a"),
             Err("--wal-dir is refused: the stand-in does not have this feature".to_owned())
         );
-        assert!(
-            check("ETCD_MAX_TXN_OPS=1024").unwrap_err().starts_with("--max-txn-ops is refused")
-        );
+        assert!(check("ETCD_AUTH_TOKEN=jwt").unwrap_err().starts_with("--auth-token is refused"));
         assert_eq!(
             check("ETCD_VERSION=3.5.17").unwrap(),
             ["unrecognized environment variable ETCD_VERSION"]

@@ -1,7 +1,6 @@
 //! Writes log lines in etcd's JSON format, as `--log-level` and `--log-outputs` select.
 
 use std::io::{self, Write};
-use std::time::SystemTime;
 
 use super::flags::Flags;
 use crate::output::write_json;
@@ -84,8 +83,7 @@ fn line(level: Level, message: &str, fields: &[(&str, String)]) -> String {
         Level::Warn => "warn",
         Level::Fatal => "fatal",
     };
-    let since_epoch = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    let now = jiff::Timestamp::UNIX_EPOCH.checked_add(since_epoch).unwrap_or_default();
+    let now = ::serve::time_of_day::now();
     let head =
         [("level", level.to_owned()), ("ts", format!("{now:.6}")), ("msg", message.to_owned())];
     let pair = |(name, value): &(&str, String)| {

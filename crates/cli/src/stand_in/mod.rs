@@ -9,7 +9,7 @@
 //! | `variables` | the `QUORARIUM_…` variables |
 //! | `urls`, `tls`, `cluster` | turn the flags into listeners and into a simulated cluster |
 //! | `release` | chooses the release to simulate |
-//! | `data_dir` | reads the data directory at startup and writes it at a clean stop |
+//! | `data_dir` | reads the data directory at startup and keeps it up to date |
 //! | `log` | etcd's JSON log lines |
 
 mod cluster;
@@ -25,15 +25,16 @@ use std::cell::Cell;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
-use ::serve::{Cluster, Listen, Options, RunSummary, Signal, StandIn, Transport};
+use ::serve::{Cluster, Http2, Listen, Options, RunSummary, Signal, StandIn, Transport};
 use disk::Disk;
 use etcd::release::Version;
 use sim::scenario::Scenario;
 
 use crate::output::{self, print_raw};
-use data_dir::{HostDirectory, Limits};
+use data_dir::{HostDirectory, Keeper, Limits};
 use flags::{FlagError, Flags};
 use log::{Level, Log};
 use variables::Variables;
@@ -132,7 +133,9 @@ fn serve(flags: Flags) -> Result<(), FlagError> {
     }
     cluster::set_release(&mut scenario, release.version)?;
     cluster::apply_flags(&mut scenario, flags)?;
-    let mut options = options(flags, &variables, scenario, stored.map(|stored| stored.disk))?;
+    let keeper = directory.keeper(scenario.cluster.nodes, Limits::of(flags), Arc::clone(&log));
+    let (keeper, disk) = (Arc::new(Mutex::new(keeper)), stored.map(|stored| stored.disk));
+    let mut options = options(flags, &variables, scenario, disk, Arc::clone(&keeper))?;
     if is_new {
         urls::check_new_cluster(flags)?;
     } else if options.record.take().is_some() {
@@ -143,7 +146,6 @@ fn serve(flags: Flags) -> Result<(), FlagError> {
         );
     }
     let cluster = Cluster::start(&options).map_err(|error| error.to_string())?;
-    directory.keep_broken_files(&log)?;
     if let Some(warning) = &release.warning {
         log.write(Level::Warn, warning, &[]);
     }
@@ -151,7 +153,7 @@ fn serve(flags: Flags) -> Result<(), FlagError> {
     let signals = cluster.catch_signals().map_err(|error| error.to_string())?;
     announce(&log, &cluster, &options);
     let (disk, signal) = run_until(signals, cluster, &log)?;
-    directory.write(&disk, options.scenario.cluster.nodes, Limits::of(flags))?;
+    keeper.lock().unwrap_or_else(PoisonError::into_inner).close(&disk)?;
     log.write(Level::Info, "closed etcd server", &[]);
     Ok(signal.map_or(Ok(()), die_by)?)
 }
@@ -164,10 +166,12 @@ fn run_until(
 ) -> Result<(Disk, Option<Signal>), String> {
     let signal = Cell::new(None);
     let summary = cluster.run_until(async { signal.set(Some(signals.await)) });
-    let summary = summary.ok_or("the simulation panicked; the data directory is unchanged")?;
+    let summary =
+        summary.ok_or("the simulation panicked; the data directory is as after SIGKILL")?;
     log_summary(log, &summary);
-    let disk =
-        summary.disk.ok_or("the servers cannot elect a leader; the data directory is unchanged")?;
+    let disk = summary
+        .disk
+        .ok_or("the servers cannot elect a leader; the data directory is as after SIGKILL")?;
     Ok((disk, signal.get()))
 }
 
@@ -176,6 +180,7 @@ fn options(
     variables: &Variables,
     scenario: Scenario,
     disk: Option<Disk>,
+    keeper: Arc<Mutex<Keeper>>,
 ) -> Result<Options, String> {
     let record = variables::recording()?;
     let stand_in = StandIn {
@@ -185,6 +190,8 @@ fn options(
         disk,
         forces_new_cluster: flags.is_true("force-new-cluster"),
         report: record.as_ref().map(|path| path.with_added_extension("json")),
+        http2: http2(flags)?,
+        keeper,
     };
     Ok(Options {
         scenario,
@@ -194,6 +201,18 @@ fn options(
         scene: variables.scene.clone(),
         speed: 1.0,
         record,
+    })
+}
+
+/// With 0, gRPC sets no limit on streams, and allows a ping every five minutes.
+fn http2(flags: &Flags) -> Result<Http2, String> {
+    let streams = flags.nonzero("max-concurrent-streams").map(u32::try_from).transpose();
+    let streams =
+        streams.map_err(|_| format!("--max-concurrent-streams: expected 0 to {}", u32::MAX))?;
+    let interval_ns = flags.nonzero("grpc-keepalive-min-time").and_then(|ns| ns.try_into().ok());
+    Ok(Http2 {
+        streams_max: streams.unwrap_or(u32::MAX).min(Http2::default().streams_max),
+        ping_interval: interval_ns.map_or(Duration::from_mins(5), Duration::from_nanos),
     })
 }
 
@@ -211,6 +230,10 @@ fn announce(log: &Log, cluster: &Cluster, options: &Options) {
     if let Listen::StandIn(stand_in) = &options.listen {
         for (address, binding) in cluster.addresses().iter().zip(&stand_in.listeners) {
             let fields = [("address", address.to_string())];
+            if binding.is_for_metrics {
+                log.write(Level::Info, "serving metrics", &fields);
+                continue;
+            }
             if !matches!(binding.transport, Transport::Tls(_)) {
                 log.write(Level::Info, "serving client traffic insecurely", &fields);
             }

@@ -7,7 +7,8 @@ use ::serve::{Address, Advertised, Binding, Tls, Transport};
 use etcd::flags::{Flags, Url};
 
 /// The flags with the URLs to listen on.
-const LISTEN: [&str; 2] = ["listen-client-urls", "listen-client-http-urls"];
+const LISTEN: [&str; 3] = ["listen-client-urls", "listen-client-http-urls", METRICS];
+const METRICS: &str = "listen-metrics-urls";
 
 fn address(url: &Url<'_>) -> Result<Address, String> {
     let Url { scheme, rest } = url;
@@ -40,9 +41,13 @@ pub(super) fn listeners(flags: &Flags, tls: Option<&Tls>) -> Result<Vec<Binding>
             let address = address(&url).map_err(|error| format!("--{name}: {error}"))?;
             let transport =
                 tls.filter(|_| url.has_tls()).cloned().map_or(Transport::Plain, Transport::Tls);
-            match listeners.iter_mut().find(|other| other.address == address) {
+            let is_for_metrics = name == METRICS;
+            let is_same = |other: &&mut Binding| {
+                other.address == address && other.is_for_metrics == is_for_metrics
+            };
+            match listeners.iter_mut().find(is_same) {
                 Some(other) => other.transport = combined(other.transport.clone(), transport),
-                None => listeners.push(Binding { address, transport }),
+                None => listeners.push(Binding { address, transport, is_for_metrics }),
             }
         }
     }

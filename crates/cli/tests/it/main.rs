@@ -46,6 +46,8 @@ mod stand_in;
 #[cfg(unix)]
 mod stand_in_directory;
 #[cfg(unix)]
+mod stand_in_flags;
+#[cfg(unix)]
 mod stand_in_reports;
 #[cfg(unix)]
 mod stand_in_tls;

@@ -38,7 +38,7 @@ fn a_handled_scene_passes_the_check_and_its_recording_replays() {
     assert!(times[0]["start"].as_str().unwrap() < times[0]["end"].as_str().unwrap(), "{times}");
     let scene = json!({
         "name": "stall", "key": "a", "verdict": "handled", "faults": 1, "findings": findings, "reason": null,
-        "fault_times": [times[0]], "requests": [], "more_requests": 0,
+        "fault_times": [times[0]], "requests": [], "more_requests": 0, "more_held": 0,
     });
     assert_eq!(live, json!({ "verdict": "handled", "scenes": [scene] }));
     let ended = serve.end(Signal::TERM);

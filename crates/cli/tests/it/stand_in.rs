@@ -133,6 +133,14 @@ impl Etcd {
         assert_eq!(replay["fingerprint"], self.logged("recorded the run", "fingerprint"));
     }
 
+    /// Makes writes beyond a file offset fail from now on, as on a full disk.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn limit_file_size(&self, kib: u64) {
+        use rustix::process::{Resource, Rlimit, prlimit};
+        let limit = Rlimit { current: Some(kib << 10), maximum: Some(kib << 10) };
+        prlimit(Some(Pid::from_child(&self.process)), Resource::Fsize, limit).unwrap();
+    }
+
     pub(crate) fn stop(&mut self, signal: Signal) -> ExitStatus {
         kill_process(Pid::from_child(&self.process), signal).unwrap();
         while self.read_line() {}
@@ -191,7 +199,7 @@ fn version_help_and_errors_have_the_form_and_exit_codes_of_etcd() {
 }
 
 #[test]
-fn a_clean_stop_keeps_the_data_and_sigkill_loses_the_writes_since_startup() {
+fn data_is_kept_by_a_clean_stop_and_by_sigkill() {
     let folder = folder("restart");
     let mut etcd = Etcd::start(&folder, FLAGS);
     let first = etcd.put("kept")["header"].clone();
@@ -199,7 +207,7 @@ fn a_clean_stop_keeps_the_data_and_sigkill_loses_the_writes_since_startup() {
     assert_verified(&folder);
 
     let mut etcd = Etcd::start(&folder, &format!("{FLAGS} QUORARIUM_RECORD=run.scn"));
-    let second = etcd.put("lost")["header"].clone();
+    let second = etcd.put("killed")["header"].clone();
     assert_eq!((&second["member_id"], &second["revision"]), (&first["member_id"], &json!("3")));
     assert_eq!(etcd.logged("not recording", "level"), "warn");
     etcd.stop(Signal::KILL);
@@ -210,7 +218,7 @@ fn a_clean_stop_keeps_the_data_and_sigkill_loses_the_writes_since_startup() {
     fs::create_dir_all(data.join("quorarium-new")).unwrap();
     fs::rename(data.join("member"), data.join("quorarium-new/member")).unwrap();
     let mut etcd = Etcd::start(&folder, FLAGS);
-    assert_eq!(etcd.keys(), ["kept"]);
+    assert_eq!(etcd.keys(), ["kept", "killed"]);
     etcd.stop(Signal::TERM);
     assert_eq!(fs::read_dir(&data).unwrap().count(), 1, "only `member` is left");
 }

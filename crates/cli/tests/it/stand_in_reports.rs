@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::directories::quorarium;
 use crate::stand_in::{Etcd, FLAGS, command, folder, outcome, try_post};
@@ -20,6 +20,14 @@ fn reports(folder: &Path) -> (i32, String) {
     let output = quorarium(&["reports", folder.join("runs").to_str().unwrap()]);
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     (output.status.code().unwrap(), text)
+}
+
+/// Replays the only recording.
+fn replay(folder: &Path, options: &[&str]) -> String {
+    let mut paths = fs::read_dir(folder.join("runs")).unwrap().map(|entry| entry.unwrap().path());
+    let path = paths.find(|path| path.extension().is_some_and(|it| it == "scn")).unwrap();
+    String::from_utf8(quorarium(&[&["run", path.to_str().unwrap()], options].concat()).stdout)
+        .unwrap()
 }
 
 fn wait_for(folder: &Path, wanted: &str) {
@@ -41,6 +49,49 @@ fn reports_name_a_lost_response_after_sigkill() {
     assert!(text.contains("Z put a: took effect, but its response was lost\n"), "{text}");
     assert!(code == 1 && text.contains("failed: no fault was exercised"), "{text}");
     assert!(!text.contains("secret"), "{text}");
+
+    let replayed = replay(&folder, &[]);
+    assert!(
+        replayed.contains("put a secret\n            OK\n            ✗ the client did not get"),
+        "{replayed}"
+    );
+    let json: Value = serde_json::from_str(&replay(&folder, &["--json"])).unwrap();
+    assert_eq!(json["answers"][0]["response_lost"], true);
+    let lost = &json["incidents"][0];
+    assert_eq!((&lost["kind"], &lost["text"]), (&json!("response_lost"), &json!("put a secret")));
+    // The report has the host's time, and the replay computes it.
+    let minute = &lost["time"].as_str().unwrap()[..13];
+    assert!(text.contains(minute), "{minute}: {text}");
+    assert_eq!(json["incidents"][1]["text"], "kill n1");
+}
+
+#[test]
+fn reports_and_the_replay_name_a_request_that_a_stall_has_held() {
+    let folder = folder("reports-held");
+    let mut etcd = start(&folder, "stall key=a for=2s");
+    let (open_before, idle) =
+        (TcpStream::connect(etcd.address()).unwrap(), TcpStream::connect(etcd.address()).unwrap());
+    etcd.put("a");
+    wait_for(&folder, "fault from");
+    let binary = json!({ "key": "YTE=", "value": "azhzAP8=" });
+    std::thread::scope(|scope| {
+        scope.spawn(|| try_post(open_before, "kv/put", &binary).unwrap());
+        etcd.put("a2");
+    });
+    wait_for(&folder, "Z to 2");
+    try_post(idle, "kv/put", &json!({ "key": "YTM=" })).unwrap();
+    etcd.stop(Signal::TERM);
+    etcd.assert_replays(&folder);
+    let (text, replayed) = (reports(&folder).1, replay(&folder, &[]));
+    for (reported, listed) in [("put a1", "put a1 (5 bytes)"), ("put a2", "put a2 ''")] {
+        assert!(text.contains(&format!("Z {reported}: succeeded after up to ")), "{text}");
+        assert!(replayed.contains(&format!(" {listed}: succeeded after up to ")), "{replayed}");
+    }
+    assert!(
+        !text.contains("a3") && replayed.matches("a fault held").count() == 2,
+        "{text}{replayed}"
+    );
+    assert!(!replayed.contains("call KV/Put"), "{replayed}");
 }
 
 #[test]

@@ -1,15 +1,13 @@
 //! Simple auth tokens. A token consists of letters, a dot and the index of the log entry that issued it.
 //!
-//! Each server keeps a token in memory from the time it applies that entry until the token has been unused for five
-//! minutes. Tokens therefore do not survive a restart and are not part of a snapshot. A token can be valid on one
+//! Each server keeps a token in memory from the time it applies that entry until the token has been unused for
+//! `--auth-token-ttl`. Tokens therefore do not survive a restart and are not part of a snapshot. A token can be valid on one
 //! server and expired on another.
 
 use bytes::Bytes;
 use ordered::Map;
 use sha2::{Digest as _, Sha256};
 
-/// `--auth-token-ttl`.
-const TTL_NS: u64 = 300_000_000_000;
 const LETTERS: usize = 16;
 /// The Common Name of a client certificate travels in place of a token, after this mark. gRPC metadata cannot contain
 /// the mark, so a client cannot claim a name.
@@ -33,20 +31,27 @@ impl Tokens {
         token.split_once('.').and_then(|(_, index)| index.parse().ok()).unwrap_or(0)
     }
 
-    pub(crate) fn issue(&mut self, now_ns: u64, prefix: &[u8], index: u64, user: Bytes) -> Bytes {
+    pub(crate) fn issue(
+        &mut self,
+        now_ns: u64,
+        ttl_ns: u64,
+        prefix: &[u8],
+        index: u64,
+        user: Bytes,
+    ) -> Bytes {
         let token = Bytes::from([prefix, format!(".{index}").as_bytes()].concat());
         self.0.retain(|_, (_, expires_ns)| now_ns < *expires_ns);
-        self.0.insert(token.clone(), (user, now_ns + TTL_NS));
+        self.0.insert(token.clone(), (user, now_ns + ttl_ns));
         token
     }
 
     /// Returns the token's user and renews the token.
-    pub(crate) fn user(&mut self, now_ns: u64, token: &str) -> Option<Bytes> {
+    pub(crate) fn user(&mut self, now_ns: u64, ttl_ns: u64, token: &str) -> Option<Bytes> {
         if let Some(name) = token.strip_prefix(COMMON_NAME) {
             return Some(Bytes::copy_from_slice(name.as_bytes()));
         }
         let (user, expires_ns) = self.0.get_mut(token.as_bytes()).filter(|(_, ns)| now_ns < *ns)?;
-        *expires_ns = now_ns + TTL_NS;
+        *expires_ns = now_ns + ttl_ns;
         Some(user.clone())
     }
 

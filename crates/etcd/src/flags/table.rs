@@ -58,12 +58,14 @@ const GROUPS: &[(Effect, &str)] = &[
          compact-hash-check-enabled*:b=false compact-hash-check-time*:d=1m cert-file key-file trusted-ca-file
          client-cert-auth:b=false client-crl-file client-cert-allowed-hostname auto-tls:b=false
          self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version
-         max-snapshots:n=5 max-wals:n=5 feature-gates",
+         max-snapshots:n=5 max-wals:n=5 feature-gates max-txn-ops:n=128 max-request-bytes:n=1572864
+         strict-reconfig-check:b=true auth-token-ttl:n=300 grpc-keepalive-min-time:d=5s max-concurrent-streams:n
+         listen-metrics-urls:u",
     ),
     (
         Effect::None,
         "listen-peer-urls:u=http://localhost:2380 initial-cluster-token=etcd-cluster initial-election-tick-advance:b=true
-         backend-bbolt-freelist-type*=map backend-batch-limit:n=0 max-concurrent-streams:n
+         backend-bbolt-freelist-type*=map backend-batch-limit:n=0 enable-pprof:b=false
          enable-grpc-gateway:b=true grpc-keepalive-interval:d=2h grpc-keepalive-timeout:d=20s socket-reuse-port:b=false
          socket-reuse-address:b=false raft-read-timeout:d=5s raft-write-timeout:d=5s discovery-fallback=proxy
          enable-v2:b=false v2-deprecation bcrypt-cost:n=10 metrics=basic logger=zap log-format=json debug:b=false
@@ -85,13 +87,11 @@ const GROUPS: &[(Effect, &str)] = &[
     ),
     (
         Effect::Refused("the simulated servers support only the default"),
-        "max-txn-ops:n=128 max-request-bytes:n=1572864 max-learners*:n=1 strict-reconfig-check:b=true auth-token=simple
-         auth-token-ttl:n=300 grpc-keepalive-min-time:d=5s cors=*",
+        "max-learners*:n=1 auth-token=simple cors=*",
     ),
     (
         Effect::Refused("the stand-in does not have this feature"),
-        "config-file wal-dir listen-metrics-urls:u enable-pprof:b=false enable-v2v3*
-         enable-distributed-tracing*:b=false stop-grpc-service-on-defrag*:b=false",
+        "config-file wal-dir enable-v2v3* enable-distributed-tracing*:b=false stop-grpc-service-on-defrag*:b=false",
     ),
 ];
 

@@ -53,6 +53,8 @@ pub struct Store<B = MemoryBackend> {
     /// Memory for new rows.
     arena: Arena,
     failed_read: FailedRead,
+    /// The number of puts since the store was opened.
+    pub(super) puts: u64,
 }
 
 /// Set when a read finds a revision in the index but not in the backend. It is atomic because reads take `&self`.
@@ -80,6 +82,7 @@ impl<B: Backend> Store<B> {
             attached: Vec::new(),
             arena: Arena::default(),
             failed_read: FailedRead::default(),
+            puts: 0,
         }
     }
 
@@ -212,6 +215,11 @@ impl<B: Backend> Store<B> {
     /// The backend, for the caller that drives its commits.
     pub fn backend_mut(&mut self) -> &mut B {
         &mut self.backend
+    }
+
+    /// The number of puts since the store was opened.
+    pub fn puts(&self) -> u64 {
+        self.puts
     }
 
     pub(super) fn put_compact_revision(&mut self, name: &[u8], revision: i64) {

@@ -57,6 +57,7 @@ impl<B: Backend> WriteTxn<'_, B> {
             lease,
         };
         self.change(&revision.to_bytes(), kv);
+        self.store.puts += 1;
         revision.main
     }
 

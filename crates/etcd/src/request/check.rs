@@ -9,14 +9,14 @@ use super::{DeleteRange, Put, Range, Request, RequestError};
 
 impl Request {
     /// Rejects a request that is invalid on every server.
-    pub(crate) fn check(&self) -> Result<(), RequestError> {
+    pub(crate) fn check(&self, txn_ops_max: usize) -> Result<(), RequestError> {
         match self {
             Self::Put(put) => put.check(),
             Self::Range(range) => range.check(),
             Self::DeleteRange(delete) => delete.check(),
-            Self::Txn(txn) => txn.check(),
+            Self::Txn(txn) => txn.check(txn_ops_max),
             Self::MemberAdd(add) => check_urls(&add.peer_urls),
-            Self::Signed(_, request) => request.check(),
+            Self::Signed(_, request) => request.check(txn_ops_max),
             Self::Compact(_)
             | Self::Auth(_)
             | Self::MemberList

@@ -131,8 +131,8 @@ impl Txn {
 
     /// The checks that etcd's gRPC layer makes (`v3rpc/key.go`). Keys must not be empty, and lists must be within the
     /// limit. No execution path may put a key twice, or both put and delete it.
-    pub(super) fn check(&self) -> Result<(), RequestError> {
-        self.check_operations(TXN_OPS_MAX)?;
+    pub(super) fn check(&self, operations_max: usize) -> Result<(), RequestError> {
+        self.check_operations(operations_max)?;
         let _success = Touched::of(&self.success)?;
         let _failure = Touched::of(&self.failure)?;
         Ok(())
@@ -227,7 +227,7 @@ mod tests {
     }
 
     fn check(success: Vec<Operation>) -> Result<(), RequestError> {
-        Txn { success, ..Txn::default() }.check()
+        Txn { success, ..Txn::default() }.check(TXN_OPS_MAX)
     }
 
     #[test]

@@ -86,6 +86,37 @@ pub struct ServerConfig {
     /// `--auth-token=simple`. Without it the server has no Auth service, and ignores the users in its backend.
     #[serde(skip)]
     pub has_auth: bool,
+    /// The limits on requests and tokens.
+    #[serde(skip)]
+    pub limits: Limits,
+}
+
+/// The limits that a client can reach.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Limits {
+    /// `--max-txn-ops`.
+    pub txn_ops: usize,
+    /// `--max-request-bytes`.
+    pub request_bytes: usize,
+    /// `--auth-token-ttl`.
+    pub token_ttl_ns: u64,
+}
+
+impl Limits {
+    /// The size of the largest gRPC message, which includes an allowance for overhead.
+    pub fn message_bytes(self) -> usize {
+        self.request_bytes + 512 * 1024
+    }
+}
+
+impl Default for Limits {
+    fn default() -> Limits {
+        Limits {
+            txn_ops: crate::request::TXN_OPS_MAX,
+            request_bytes: super::REQUEST_BYTES_MAX,
+            token_ttl_ns: 300 * NANOS_PER_SECOND,
+        }
+    }
 }
 
 /// One entry of `--initial-cluster`.
@@ -142,6 +173,7 @@ impl ServerConfig {
             data_dir: "/var/lib/etcd".to_owned(),
             version: Version::default(),
             strict_reconfig_check: true,
+            limits: Limits::default(),
             quota_backend_bytes: QUOTA_BACKEND_BYTES,
             watch_progress_ns: PROGRESS_NS,
             lease_checkpoint_ns: None,

@@ -72,7 +72,7 @@ mod warnings;
 mod tests;
 
 pub use autocompact::Retention;
-pub use config::{Peer, QUOTA_BACKEND_BYTES, ServerConfig};
+pub use config::{Limits, Peer, QUOTA_BACKEND_BYTES, ServerConfig};
 pub use corruption::{HashBody, HashMessage};
 pub use event::{MemberChange, MemberChangeKind, ServerEvent};
 pub use log_work::{Dropped, DroppedBy};

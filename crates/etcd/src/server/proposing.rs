@@ -49,7 +49,7 @@ impl Running {
         let author = self.config.has_auth.then(|| super::auth::author(self, proposer));
         request.header = Some(RequestHeader { id: proposal_id, ..author.unwrap_or_default() });
         let data = Bytes::from(request.encode_to_vec());
-        if data.len() > REQUEST_BYTES_MAX {
+        if data.len() > self.config.limits.request_bytes {
             return Err(RequestError::TooLarge);
         }
         self.proposals.push(proposal_id, Proposal::Normal(data), proposer, now_ns);

@@ -82,7 +82,7 @@ impl Running {
         id: RequestId,
         request: Request,
     ) -> Result<Option<Reply>, RequestError> {
-        let form = request.check();
+        let form = request.check(self.config.limits.txn_ops);
         let is_put = matches!(&request, Request::Put(_));
         let may_put = matches!(&request, Request::Txn(txn) if !txn.is_read_only());
         if !is_put && !may_put {

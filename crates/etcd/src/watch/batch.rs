@@ -8,8 +8,6 @@ use crate::request::{Event, EventKind, KeyValue, ResponseHeader, WatchResponse};
 
 use super::REVISIONS_PER_BATCH;
 
-/// The size at which a response is fragmented, if the watch allows it: the maximum request size plus 512 KiB.
-const FRAGMENT_BYTES: usize = crate::server::REQUEST_BYTES_MAX + 512 * 1024;
 /// A response's size without its events: the header's IDs, revision and term, and the fragment flag.
 const HEAD_BYTES: usize = 32;
 
@@ -67,13 +65,13 @@ pub(super) fn at(revision: i64) -> ResponseHeader {
 }
 
 /// Splits a response that is too large for one message, at event boundaries.
-pub(super) fn fragments(mut whole: WatchResponse) -> Vec<WatchResponse> {
+pub(super) fn fragments(mut whole: WatchResponse, message_bytes: usize) -> Vec<WatchResponse> {
     let events = std::mem::take(&mut whole.events);
     let mut fragments = Vec::new();
     let (mut current, mut bytes) = (whole.clone(), HEAD_BYTES);
     for event in events {
         let event_bytes = event_bytes(&event);
-        if !current.events.is_empty() && bytes + event_bytes >= FRAGMENT_BYTES {
+        if !current.events.is_empty() && bytes + event_bytes >= message_bytes {
             let full = std::mem::replace(&mut current, whole.clone());
             fragments.push(WatchResponse { fragment: true, ..full });
             bytes = HEAD_BYTES;

@@ -70,6 +70,8 @@ pub struct Watches {
     cursor: Option<WatcherId>,
     next_sync_ns: u64,
     progress_ns: u64,
+    /// The size at which a response is fragmented.
+    message_bytes: usize,
     out: Vec<(WatchStreamId, WatchResponse)>,
     faults: WatchFaults,
     /// Injected bug: a watcher that is below the compact revision and has a full stream skips to the current revision
@@ -123,6 +125,7 @@ impl Default for Watches {
             cursor: None,
             next_sync_ns: 0,
             progress_ns: PROGRESS_NS,
+            message_bytes: crate::server::Limits::default().message_bytes(),
             out: Vec::new(),
             faults: WatchFaults::default(),
             skips_compacted: false,
@@ -134,6 +137,11 @@ impl Watches {
     /// Sets the interval between progress notifications.
     pub fn set_progress_interval(&mut self, progress_ns: u64) {
         self.progress_ns = progress_ns;
+    }
+
+    /// Sets the size at which a response is fragmented.
+    pub(crate) fn set_message_bytes(&mut self, message_bytes: usize) {
+        self.message_bytes = message_bytes;
     }
 
     /// Sets the watch bugs of the simulated release.
@@ -356,7 +364,11 @@ impl Watches {
         let events = watcher.with_previous(store, events);
         let header = batch::at(batch.revision);
         let whole = WatchResponse { header, watch_id: id.1, events, ..WatchResponse::default() };
-        let responses = if watcher.fragment { batch::fragments(whole) } else { vec![whole] };
+        let responses = if watcher.fragment {
+            batch::fragments(whole, self.message_bytes)
+        } else {
+            vec![whole]
+        };
         if let Some(watcher) = self.watcher_mut(id) {
             watcher.wants_progress = false;
         }

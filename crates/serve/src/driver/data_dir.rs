@@ -3,6 +3,7 @@
 //! Both happen in virtual time, so they take only as long as the computation.
 
 use disk::Disk;
+use etcd::server::View;
 use sim::World;
 use sim::head::{Head, head_of_disks};
 use sim::machine::DISK_BYTES;
@@ -10,7 +11,7 @@ use sim::scenario::{ClusterSpec, Count, Node, SECOND_NS, Scenario, Statement};
 
 use super::exits;
 use super::pending::Pending;
-use super::server_state::is_serving;
+use super::server_state::{etcd_view, is_serving};
 
 /// Virtual time to wait for one step.
 const STEP_NS: u64 = 60 * SECOND_NS;
@@ -66,11 +67,14 @@ pub(crate) fn restored_world(
     Ok(world)
 }
 
-/// Returns the disk of a cleanly stopped server that has every acknowledged write. Returns `None` if the servers
-/// cannot elect a leader. Works on a copy of the world.
-pub(super) fn stopped_disk(world: &World) -> Option<Disk> {
+/// Returns the disk of a cleanly stopped server that has every acknowledged write, and its revision. Returns `None` if
+/// the servers cannot elect a leader. Works on a copy of the world.
+///
+/// If that server has a peer URL of the simulator, it gets `peer_urls` instead.
+pub(super) fn stopped_disk(world: &World, peer_urls: &[String]) -> Option<(Disk, i64)> {
     let mut world = world.clone();
-    for line in ["heal", "resume all", "restart all"] {
+    world.cancel_actions();
+    for line in ["load stop", "heal", "resume all", "restart all"] {
         // A server that cannot start does not matter while the others have a quorum.
         let _ = execute(&mut world, line);
     }
@@ -79,9 +83,23 @@ pub(super) fn stopped_disk(world: &World) -> Option<Disk> {
         let _ = execute(&mut world, "move-leader n1");
     }
     let leader = wait_for_leader(&mut world).ok()?;
+    if has_simulated_url(&world, leader) {
+        // This fails while authentication is enabled, which leaves the old URL.
+        let _ = execute(
+            &mut world,
+            &format!("member update {leader} --peer-urls={}", peer_urls.join(",")),
+        );
+    }
+    let revision = world.status(leader)?.revision;
     execute(&mut world, &format!("stop {leader}")).ok()?;
     world.run_while(world.now_ns() + STEP_NS, |world| world.machine(leader).is_up());
-    Some(world.machine(leader).disk.clone())
+    Some((world.machine(leader).disk.clone(), revision))
+}
+
+fn has_simulated_url(world: &World, node: Node) -> bool {
+    let cluster = etcd_view(world, node).and_then(View::cluster);
+    let member = cluster.and_then(|cluster| cluster.member(world.machine(node).member_id()));
+    member.is_some_and(|member| member.peer_urls == [format!("http://{node}:2380")])
 }
 
 /// Runs a command that starts n1, until the server serves or exits. A member of a larger cluster does neither.
@@ -97,8 +115,7 @@ fn start_first_server(world: &mut World, line: &str) -> Result<(), RestoreError>
 }
 
 fn member_count(world: &World) -> usize {
-    let server = world.machine(Node(1)).server();
-    let cluster = server.and_then(|server| server.etcd().server().view().cluster());
+    let cluster = etcd_view(world, Node(1)).and_then(View::cluster);
     cluster.map_or(0, |cluster| cluster.members().count())
 }
 
@@ -114,17 +131,18 @@ fn add_member(world: &mut World, node: Node) -> Result<(), RestoreError> {
     execute(world, &format!("restart {node} existing"))
 }
 
-/// Runs until a leader with the highest term has applied its whole log.
+/// Returns the leader, if it has the highest term and has applied its whole log.
+pub(super) fn settled_leader(world: &World) -> Option<Node> {
+    let leader = world.leader()?;
+    let status = world.status(leader)?;
+    let mut others = world.up().filter_map(|node| world.status(node));
+    let is_latest = others.all(|other| other.term <= status.term);
+    (is_latest && status.applied == status.last_index).then_some(leader)
+}
+
 fn wait_for_leader(world: &mut World) -> Result<Node, RestoreError> {
-    let settled = |world: &World| {
-        let leader = world.leader()?;
-        let status = world.status(leader)?;
-        let mut others = world.up().filter_map(|node| world.status(node));
-        let is_latest = others.all(|other| other.term <= status.term);
-        (is_latest && status.applied == status.last_index).then_some(leader)
-    };
-    world.run_while(world.now_ns() + STEP_NS, |world| settled(world).is_none());
-    settled(world).ok_or_else(|| RestoreError::Failed("no leader was elected".to_owned()))
+    world.run_while(world.now_ns() + STEP_NS, |world| settled_leader(world).is_none());
+    settled_leader(world).ok_or_else(|| RestoreError::Failed("no leader was elected".to_owned()))
 }
 
 /// Runs a command to its end.

@@ -88,16 +88,18 @@ impl Driver {
         &self,
         client: u32,
         on: Node,
-        timeout_ns: Option<u64>,
+        (timeout_ns, held): (Option<u64>, Duration),
         command: Command,
     ) -> Result<Arc<Ended>, RunEnded> {
         // Client timeouts are in real time.
         let timeout_ns = timeout_ns.map(|ns| virtual_ns(ns, self.speed));
-        let call = ExternalAction { client, does: ClientCall::Ask { on, timeout_ns, command } };
+        let held_ns = virtual_ns(u64::try_from(held.as_nanos()).unwrap_or(u64::MAX), self.speed);
+        let call =
+            ExternalAction { client, does: ClientCall::Ask { on, timeout_ns, held_ns, command } };
         let (answer, ended) = oneshot::channel();
         let action = self.runner.run(|simulation| simulation.request(call, answer))?;
-        let mut guard = CancelOnDrop { action, driver: Some(self) };
-        let ended = ended.await.map_err(|_| RunEnded)?;
+        let mut guard = CancelOnDrop { action, ended, driver: Some(self) };
+        let ended = (&mut guard.ended).await.map_err(|_| RunEnded)?;
         guard.driver = None;
         if ended.outcome != Outcome::Acknowledged {
             // If the request has just ended its server, the connection must close before the error is sent.
@@ -119,7 +121,7 @@ impl Driver {
 
     /// Sends a message on the client's stream.
     pub(crate) fn send_on_stream(&self, client: u32, on: Node, command: Command) {
-        let does = ClientCall::Ask { on, timeout_ns: None, command };
+        let does = ClientCall::ask(on, command);
         self.unless_ended(|simulation| simulation.send_on_stream(ExternalAction { client, does }));
     }
 
@@ -165,16 +167,20 @@ impl Driver {
     }
 }
 
-/// Cancels a pending request on drop.
+/// On drop, cancels a pending request, or notes that its response was not taken.
 struct CancelOnDrop<'a> {
     action: u64,
+    ended: oneshot::Receiver<Arc<Ended>>,
     driver: Option<&'a Driver>,
 }
 
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
         if let Some(driver) = self.driver {
-            driver.unless_ended(|simulation| simulation.cancel(self.action));
+            driver.unless_ended(|simulation| match self.ended.try_recv() {
+                Ok(ended) => simulation.abandon_response(ended),
+                Err(_) => simulation.cancel(self.action),
+            });
         }
     }
 }

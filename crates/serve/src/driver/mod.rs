@@ -7,6 +7,7 @@ mod clock;
 mod command;
 mod connections;
 mod data_dir;
+mod durability;
 mod exits;
 mod handle;
 mod pending;
@@ -22,6 +23,8 @@ pub(crate) use command::ControlCommand;
 pub(crate) use connections::{ConnectionInfo, Remote, Shared};
 pub use data_dir::RestoreError;
 pub(crate) use data_dir::restored_world;
+pub use durability::DataKeeper;
+pub(crate) use durability::Durability;
 pub use handle::RunSummary;
 pub(crate) use handle::{Driver, StreamEvent, start};
 pub(crate) use pending::refused;
@@ -31,6 +34,6 @@ pub use scene::{
     FaultTime, HitOutcome, HitRequest, Hits, SCENES, Scene, SceneError, SceneReport, SceneResult,
     SceneSpec, Verdict,
 };
-pub(crate) use server_state::{ListenerState, ServerState};
+pub(crate) use server_state::{ListenerState, ServerState, etcd_view};
 pub(crate) use simulation::Setup;
 pub(crate) use startup::ready_world;

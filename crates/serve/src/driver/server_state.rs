@@ -73,3 +73,9 @@ fn is_listening(server: &Server) -> bool {
         matches!(server, Server::Zookeeper(own) if own.server().view().phase() == Phase::Joining);
     joins || is_serving(server)
 }
+
+/// Returns the state of a running etcd server.
+pub(crate) fn etcd_view(world: &sim::World, node: sim::Node) -> Option<etcd::server::View<'_>> {
+    let Server::Etcd(own) = world.machine(node).server()? else { return None };
+    Some(own.server().view())
+}

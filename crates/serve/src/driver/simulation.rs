@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sim::client::{ClientCuts, Ended};
+use sim::client::{ClientCuts, Ended, Outcome};
 use sim::console::Answer;
 use sim::scenario::{ClientCall, ExternalAction};
 use sim::world::Delivery;
@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::clock::Clock;
 use super::command::{ControlCommand, HELP};
 use super::connections::Connections;
-use super::data_dir::stopped_disk;
+use super::durability::Durability;
 use super::exits::Exits;
 use super::handle::{RunSummary, StreamEvent};
 use super::pending::{Pending, done, refused, unknown_client};
@@ -40,8 +40,8 @@ pub(crate) struct Setup {
     pub(crate) recorder: Recorder,
     /// A new file that always has the report of the scenes.
     pub(crate) report: Option<PathBuf>,
-    /// Whether the summary gets a disk with the final data directory.
-    pub(crate) keeps_disk: bool,
+    /// Keeps the data directory of a stand-in.
+    pub(crate) durability: Option<Durability>,
 }
 
 /// The result of [`Simulation::advance`].
@@ -68,14 +68,15 @@ pub(super) struct Simulation {
     clients: BTreeSet<u32>,
     commands: Vec<(Pending, oneshot::Sender<Answer>)>,
     recorder: Recorder,
-    keeps_disk: bool,
+    durability: Option<Durability>,
     scenes: Scenes,
     report: ReportFile,
 }
 
 impl Simulation {
     /// Takes a world whose servers are up.
-    pub(super) fn new(mut world: World, setup: Setup) -> Simulation {
+    pub(super) fn new(mut world: World, mut setup: Setup) -> Simulation {
+        setup.recorder.start(world.now_ns(), setup.speed);
         world.keep_deliveries();
         // Nothing displays the records, and they would keep large requests in memory.
         world.forget_trace();
@@ -94,7 +95,7 @@ impl Simulation {
             clients: BTreeSet::new(),
             commands: Vec::new(),
             recorder: setup.recorder,
-            keeps_disk: setup.keeps_disk,
+            durability: setup.durability,
             report: ReportFile::new(setup.report),
         }
     }
@@ -112,6 +113,9 @@ impl Simulation {
         let (begun, mut lags) = (Instant::now(), false);
         while !lags && self.world.next_event_ns().is_some_and(|next_ns| next_ns <= now_ns) {
             self.world.step();
+            if let Some(durability) = &mut self.durability {
+                durability.follow(&self.world);
+            }
             lags = begun.elapsed() > TURN;
         }
         if lags {
@@ -131,7 +135,12 @@ impl Simulation {
     /// Sends state changes and responses to the network tasks.
     pub(super) fn publish(&mut self) {
         let mut deliveries = self.world.take_deliveries();
-        self.scenes.filter(&mut deliveries, &self.world);
+        if let Some(durability) = &mut self.durability {
+            durability.write(&self.world);
+        }
+        for dropped in self.scenes.filter(&mut deliveries, &self.world) {
+            self.lose(&dropped);
+        }
         for (answer, caller) in self.scenes.advance(&mut self.world) {
             self.commands.push((Pending::Done(answer), caller));
         }
@@ -174,6 +183,24 @@ impl Simulation {
                 self.send_to_client(client, StreamEvent::End(why));
                 self.streams.remove(&client);
             }
+            Delivery::Lost(..) => {}
+        }
+    }
+
+    /// Records that a client does not get a response.
+    fn lose(&mut self, delivery: &Delivery) {
+        if matches!(delivery, Delivery::Answer(_) | Delivery::Watch(..)) {
+            let does = ClientCall::Lost(delivery.request());
+            self.perform(ExternalAction { client: delivery.client(), does });
+        }
+    }
+
+    /// Notes that a client has left before it got the response to a request that succeeded.
+    pub(super) fn abandon_response(&mut self, ended: Arc<Ended>) {
+        if ended.outcome == Outcome::Acknowledged {
+            let delivery = Delivery::Answer(ended);
+            self.scenes.observe_lost(&delivery, &self.world);
+            self.lose(&delivery);
         }
     }
 
@@ -269,7 +296,7 @@ impl Simulation {
         let report = self.scenes.report(self.world.now_ns());
         self.report.write(report.clone());
         self.world.settle();
-        let disk = self.keeps_disk.then(|| stopped_disk(&self.world)).flatten();
+        let disk = self.durability.as_ref().and_then(|kept| kept.final_disk(&self.world));
         let scenario = self.recorder.end(&mut self.world);
         let (event, fingerprint) = (self.world.event(), self.world.fingerprint());
         RunSummary { scenario, recording: self.recorder.path(), event, fingerprint, report, disk }

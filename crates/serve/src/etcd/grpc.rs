@@ -9,6 +9,7 @@
 //! Like etcd 3.4, the servers reject compressed messages.
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
+use etcd::server::Limits;
 use http_body_util::BodyExt as _;
 use hyper::body::{Frame, Incoming};
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
@@ -18,8 +19,6 @@ use tokio::sync::mpsc;
 use crate::http::Body;
 use crate::memory::{self, Reservation};
 
-/// The largest message that a server accepts: 1.5 MiB for the request plus 512 KiB of overhead.
-const MESSAGE_BYTES_MAX: usize = 2 << 20;
 const PREFIX_BYTES: usize = 5;
 /// Number of frames buffered per response while the client is not reading.
 const FRAMES_MAX: usize = 16;
@@ -63,20 +62,27 @@ pub(crate) struct Messages {
     /// `None` if all messages are already in `read`.
     body: Option<Incoming>,
     read: BytesMut,
+    /// The size of the largest message that the server accepts.
+    bytes_max: usize,
     /// Memory reserved for the current message, released when the next message is requested.
     reservation: Option<Reservation>,
 }
 
 impl Messages {
-    pub(crate) fn new(body: Incoming) -> Messages {
-        Messages { body: Some(body), read: BytesMut::new(), reservation: None }
+    pub(crate) fn new(body: Incoming, limits: Limits) -> Messages {
+        Messages {
+            body: Some(body),
+            read: BytesMut::new(),
+            bytes_max: limits.message_bytes(),
+            reservation: None,
+        }
     }
 
     /// Wraps messages that are already complete, such as those from the JSON gateway.
-    pub(crate) fn of(messages: &[Bytes]) -> Messages {
+    pub(crate) fn of(messages: &[Bytes], limits: Limits) -> Messages {
         let mut read = BytesMut::new();
         read.extend(messages.iter().map(framed));
-        Messages { body: None, read, reservation: None }
+        Messages { body: None, read, bytes_max: limits.message_bytes(), reservation: None }
     }
 
     /// Returns the next message, or `None` when the client has finished sending.
@@ -84,7 +90,7 @@ impl Messages {
         self.reservation = None;
         loop {
             self.reserve_memory()?;
-            if let Some(message) = take_message(&mut self.read)? {
+            if let Some(message) = take_message(&mut self.read, self.bytes_max)? {
                 return Ok(Some(message));
             }
             let Some(body) = &mut self.body else { return self.end() };
@@ -102,7 +108,8 @@ impl Messages {
     }
 
     fn reserve_memory(&mut self) -> Result<(), Status> {
-        if let Some((_, bytes @ ..=MESSAGE_BYTES_MAX)) = announced(&self.read)
+        if let Some((_, bytes)) = announced(&self.read)
+            && bytes <= self.bytes_max
             && self.reservation.is_none()
         {
             self.reservation = Some(reserve_memory(bytes)?);
@@ -131,7 +138,7 @@ fn announced(read: &[u8]) -> Option<(u8, usize)> {
 }
 
 /// Removes the first message from the buffer if it is complete.
-pub(crate) fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status> {
+pub(crate) fn take_message(read: &mut BytesMut, bytes_max: usize) -> Result<Option<Bytes>, Status> {
     let Some((format, bytes)) = announced(read) else { return Ok(None) };
     if format != 0 {
         let text = match format {
@@ -140,9 +147,9 @@ pub(crate) fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status>
         };
         return Err(Status::new(Code::Internal, text));
     }
-    if bytes > MESSAGE_BYTES_MAX {
+    if bytes > bytes_max {
         let text = "grpc: received message larger than max";
-        let text = format!("{text} ({bytes} vs. {MESSAGE_BYTES_MAX})");
+        let text = format!("{text} ({bytes} vs. {bytes_max})");
         return Err(Status::new(Code::ResourceExhausted, text));
     }
     if read.len() < PREFIX_BYTES + bytes {
@@ -251,7 +258,7 @@ mod tests {
 
     fn taken(bytes: &[u8]) -> (Result<Option<Bytes>, Status>, usize) {
         let mut read = BytesMut::from(bytes);
-        let taken = take_message(&mut read);
+        let taken = take_message(&mut read, Limits::default().message_bytes());
         (taken, read.len())
     }
 

@@ -1,11 +1,14 @@
 //! Serves `/version` and `/metrics`. The metrics are the few that scripts and dashboards use most.
 
+use std::fmt::Display;
+
 use etcd::request::StatusReply;
 use hyper::{Response, StatusCode};
 
 use super::own_status;
 use super::releases::storage_version;
 use crate::client::Client;
+use crate::driver::etcd_view;
 use crate::http::{self, Body};
 
 pub(crate) async fn version(client: &Client) -> Response<Body> {
@@ -26,15 +29,32 @@ pub(crate) async fn metrics(client: &Client) -> Response<Body> {
         ("etcd_server_is_learner", u64::from(status.is_learner)),
         ("etcd_server_proposals_committed_total", status.raft_index),
         ("etcd_server_proposals_applied_total", status.raft_applied_index),
-        ("etcd_server_quota_backend_bytes", super::settings(client).quota_bytes),
         ("etcd_mvcc_db_total_size_in_bytes", status.db_size_bytes),
         ("etcd_mvcc_db_total_size_in_use_in_bytes", status.db_size_in_use_bytes),
         ("etcd_debugging_mvcc_current_revision", status.header.revision.unsigned_abs()),
     ];
     let memory = resident_bytes().map(|bytes| ("process_resident_memory_bytes", bytes));
-    let line = |(name, value): (&str, u64)| format!("# TYPE {name} gauge\n{name} {value}\n");
-    let lines: String = figures.into_iter().chain(memory).map(line).collect();
+    let gauges =
+        figures.into_iter().chain(memory).map(|(name, value)| metric("gauge", name, "", value));
+    let version = format!(r#"{{server_version="{}"}}"#, status.version);
+    let quota = super::settings(client).quota_bytes.cast_signed();
+    let others = [
+        metric("gauge", "etcd_server_quota_backend_bytes", "", quota),
+        metric("gauge", "etcd_server_version", &version, 1),
+        metric("counter", "etcd_mvcc_put_total", "", puts(client)),
+    ];
+    let lines: String = gauges.chain(others).collect();
     http::typed(StatusCode::OK, "text/plain; version=0.0.4; charset=utf-8", lines)
+}
+
+fn metric(kind: &str, name: &str, labels: &str, value: impl Display) -> String {
+    format!("# TYPE {name} {kind}\n{name}{labels} {value}\n")
+}
+
+/// Counts the puts that the client's server has applied since its start.
+fn puts(client: &Client) -> u64 {
+    let read = |world: &sim::World| Some(etcd_view(world, client.node)?.store()?.puts());
+    client.port.driver.inspect(read).ok().flatten().unwrap_or(0)
 }
 
 /// Returns the resident memory of this process, which runs all servers. Needs Linux's `/proc`, as etcd 3.4 does.

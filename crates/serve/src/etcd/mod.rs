@@ -37,8 +37,8 @@ use sim::engine::{self, AnswerBody, ClientError};
 use sim::scenario::SECOND_NS;
 
 use crate::client::Client;
-use crate::driver::RunEnded;
 use crate::driver::readable::{self, internal_call};
+use crate::driver::{RunEnded, etcd_view};
 use crate::etcd::grpc::{Answer, Code, Messages, Sender, Status};
 
 /// Handles a gRPC call.
@@ -57,7 +57,8 @@ pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> An
         let text = format!("grpc: Decompressor is not installed for grpc-encoding \"{encoding}\"");
         return Answer::One(Err(Status::new(Code::Unimplemented, text)));
     }
-    dispatch(client, &path, Messages::new(request.into_body()), context).await
+    let messages = Messages::new(request.into_body(), settings(client).limits);
+    dispatch(client, &path, messages, context).await
 }
 
 /// Handles a call to `SERVICE/METHOD` from gRPC or the JSON gateway.
@@ -265,7 +266,8 @@ async fn request(
 ) -> Result<Result<Reply, ClientError>, RunEnded> {
     let call = credentials::sign(client, call);
     let command = readable::command(call, client.port.context).into();
-    let ended = client.port.driver.request(client.number, client.node, timeout_ns, command).await?;
+    let times = (timeout_ns, std::mem::take(&mut *client.held.lock()));
+    let ended = client.port.driver.request(client.number, client.node, times, command).await?;
     Ok(match &ended.answer.body {
         AnswerBody::Etcd(reply) => Ok(reply.clone()),
         AnswerBody::Error(error) | AnswerBody::Unavailable(error) => Err(error.clone()),
@@ -288,11 +290,7 @@ async fn own_status(client: &Client) -> Result<StatusReply, Status> {
 
 /// Reads the status of the client's server without sending it a request.
 fn current_status(client: &Client) -> Result<StatusReply, Status> {
-    let node = client.node;
-    let read = move |world: &sim::World| match world.machine(node).server()? {
-        engine::Server::Etcd(own) => own.server().view().status_reply(),
-        engine::Server::Zookeeper(_) => None,
-    };
+    let read = |world: &sim::World| etcd_view(world, client.node)?.status_reply();
     client.port.driver.inspect(read)?.ok_or_else(|| RequestError::Stopped.into())
 }
 

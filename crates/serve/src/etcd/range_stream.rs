@@ -8,7 +8,6 @@
 use bytes::Bytes;
 use etcd::proto::rpc::{RangeRequest, SortOrder, SortTarget};
 use etcd::request::{Call, Reply, RequestError};
-use etcd::server::REQUEST_BYTES_MAX;
 use prost::Message as _;
 use sim::engine::ClientError;
 
@@ -59,7 +58,9 @@ pub(super) async fn serve(
             count += range(client, context, &request).await?.count;
             return send(RangeResponse { header, count, ..chunk }).await;
         }
-        request.limit = next_limit(request.limit, chunk.encoded_len()).min(most - count);
+        let request_bytes = super::settings(client).limits.request_bytes;
+        request.limit =
+            next_limit(request.limit, chunk.encoded_len(), request_bytes).min(most - count);
         send(RangeResponse { kvs: chunk.kvs, ..RangeResponse::default() }).await?;
         chunk = range(client, context, &request).await?;
     }
@@ -89,10 +90,10 @@ fn check(request: &RangeRequest) -> Result<(), Status> {
 }
 
 /// Keeps a chunk between half and twice the size of the largest request.
-fn next_limit(limit: i64, chunk_bytes: usize) -> i64 {
-    if chunk_bytes < REQUEST_BYTES_MAX / 2 {
+fn next_limit(limit: i64, chunk_bytes: usize, request_bytes: usize) -> i64 {
+    if chunk_bytes < request_bytes / 2 {
         limit.saturating_mul(2)
-    } else if chunk_bytes > REQUEST_BYTES_MAX * 2 {
+    } else if chunk_bytes > request_bytes * 2 {
         (limit / 2).max(1)
     } else {
         limit

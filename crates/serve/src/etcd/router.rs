@@ -22,9 +22,8 @@ use crate::etcd::http2::pings::Enforced;
 use crate::etcd::{credentials, health, metrics};
 use crate::http::{self, Body};
 use crate::notice::{self, Kind};
+use crate::options::Http2;
 
-/// Maximum concurrent calls per connection. Real etcd has no limit.
-const CALLS_MAX: u32 = 10_000;
 /// Timeout for reading HTTP/1 request headers.
 const HEADERS: Duration = Duration::from_secs(30);
 
@@ -36,16 +35,19 @@ pub(crate) async fn serve(
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADERS);
     let header_bytes = u32::try_from(FIELDS_BYTES_MAX).unwrap_or(u32::MAX);
-    builder.http2().max_concurrent_streams(CALLS_MAX).max_header_list_size(header_bytes);
+    let Http2 { streams_max, ping_interval } = client.port.http2;
+    builder.http2().max_concurrent_streams(streams_max).max_header_list_size(header_bytes);
     let Client { node, address, .. } = **client;
-    let stream = Enforced::new(stream, move || {
+    let stream = Enforced::new(stream, ping_interval, move || {
         let text = format!(
-            "{node} closed the connection from {address} with too_many_pings; etcd allows a keepalive ping every 5 s, and only during a call"
+            "{node} closed the connection from {address} with too_many_pings; etcd allows a keepalive ping every {} s, and only during a call",
+            ping_interval.as_secs_f64()
         );
         notice::print_limited(Kind::Pings, &text);
     });
     let service = service_fn(|request| {
         let client = signed(client, &request);
+        let client = client.if_held().map_or(client, Arc::new);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
     });
     let connection =
@@ -86,13 +88,14 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Bo
     let kind = request.headers().get(CONTENT_TYPE);
     let is_grpc = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"));
     // A web page can send this content type too, but only over HTTP/1.
-    if is_grpc && request.version() == Version::HTTP_2 {
+    let has_api = !client.port.is_for_metrics;
+    if has_api && is_grpc && request.version() == Version::HTTP_2 {
         return grpc::respond(crate::etcd::call(client, request).await);
     }
     if let Err(refusal) = client.port.guard.check(&request) {
         return refusal;
     }
-    let is_gateway = gateway::path_in(request.uri().path()).is_some();
+    let is_gateway = has_api && gateway::path_in(request.uri().path()).is_some();
     if is_gateway && let Some(refusal) = credentials::gateway_refusal(client) {
         return refusal;
     }
@@ -109,7 +112,7 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Bo
             refusal
         }
         ("/health", _) => health::summary(client, query).await,
-        ("/version", _) => metrics::version(client).await,
+        ("/version", _) if has_api => metrics::version(client).await,
         (_, Some(checks)) => health::probe(client, checks, query).await,
         (_, None) => http::text(StatusCode::NOT_FOUND, "404 page not found\n"),
     }

@@ -6,7 +6,7 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use sim::client::ClientCuts;
 use sim::scenario::Node;
@@ -104,7 +104,11 @@ async fn run(client: Client, protocol: Protocol, stream: TcpStream) {
     let client = Arc::new(client);
     let (server, cuts) = (client.server.clone(), client.port.driver.cuts.clone());
     let mut route = Route { client: Arc::clone(&client), server, cuts };
+    let (arrived, is_held) = (Instant::now(), !is_open(route.now()));
     let Some(boot) = route.opens(&stream).await else { return };
+    if is_held {
+        client.backlog.begin(arrived.elapsed(), true);
+    }
     let resets = Arc::new(AtomicBool::new(false));
     let mut socket = Socket { stream, resets: Arc::clone(&resets) };
     let talk = async move {
@@ -116,6 +120,10 @@ async fn run(client: Client, protocol: Protocol, stream: TcpStream) {
         }
     };
     route.carry(boot, &resets, talk).await;
+}
+
+fn is_open(server: Option<ServerState>) -> bool {
+    server.is_some_and(|server| server.listener == ListenerState::Open)
 }
 
 impl Route {
@@ -161,8 +169,13 @@ impl Route {
 
     /// Polls `talk` whenever the server is reachable and responsive.
     async fn carry(&mut self, boot: u32, resets: &AtomicBool, talk: impl Future<Output = ()>) {
-        let mut talk = std::pin::pin!(talk);
-        let mut was_reachable = true;
+        let (mut talk, backlog) = (std::pin::pin!(talk), self.client.backlog.clone());
+        let mut talk = std::future::poll_fn(|context| {
+            let polled = talk.as_mut().poll(context);
+            backlog.end_read();
+            polled
+        });
+        let (mut was_reachable, mut silent_since) = (true, None);
         loop {
             let now = self.now();
             if now.is_some_and(|now| now.listener == ListenerState::Closed || now.boot != boot) {
@@ -170,10 +183,15 @@ impl Route {
                 return resets.store(!was_reachable, Ordering::Relaxed);
             }
             was_reachable = now.is_some_and(|now| now.has_power);
+            if !is_open(now) {
+                silent_since.get_or_insert_with(Instant::now);
+            } else if let Some(since) = silent_since.take() {
+                backlog.begin(since.elapsed(), false);
+            }
             tokio::select! {
                 biased;
                 changed = self.changed() => if changed.is_none() { return },
-                () = &mut talk, if now.is_some_and(|now| now.listener == ListenerState::Open) => return,
+                () = &mut talk, if is_open(now) => return,
             }
         }
     }

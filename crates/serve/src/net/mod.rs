@@ -25,7 +25,7 @@ use crate::client::PortContext;
 use crate::driver::{Driver, ServerState, Shared};
 use crate::http::Guard;
 use crate::limit::Limit;
-use crate::options::{Options, StandIn, Transport};
+use crate::options::{Http2, Options, StandIn, Transport};
 use connection::{Acceptor, Protocol};
 use front::Balancer;
 use ports::{Port, PortState};
@@ -64,10 +64,12 @@ pub(crate) fn open_front(
     let mut acceptor = acceptor(driver, options, listeners.len());
     acceptor.context.guard.flag = "--host-whitelist";
     acceptor.context.advertised = Some(Arc::new(stand_in.advertised.clone()));
+    acceptor.context.http2 = stand_in.http2;
     let balancer = Balancer { servers: states.into(), next: Arc::default(), acceptor };
     for (listener, binding) in listeners.into_iter().zip(&stand_in.listeners) {
         let mut balancer = balancer.clone();
         balancer.acceptor.protocol = Protocol::Etcd(binding.transport.clone());
+        balancer.acceptor.context.is_for_metrics = binding.is_for_metrics;
         tokio::spawn(balancer.run(listener));
     }
 }
@@ -86,6 +88,8 @@ fn acceptor(driver: &Driver, options: &Options, listeners: usize) -> Acceptor {
         advertised: None,
         context: cluster.context(),
         cluster,
+        http2: Http2::default(),
+        is_for_metrics: false,
     };
     Acceptor { protocol, limit: Limit::new(listeners), context }
 }

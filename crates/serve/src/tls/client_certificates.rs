@@ -16,11 +16,13 @@ use rustls::{
 
 use super::files::File;
 
-/// The verifier of rustls, with two rules of etcd: a trusted CA's own certificate is a valid client certificate, and
-/// `--client-cert-allowed-hostname` restricts the names.
+/// The verifier of rustls, with three rules of etcd: a trusted CA's own certificate is a valid client certificate,
+/// `anyExtendedKeyUsage` includes client authentication, and `--client-cert-allowed-hostname` restricts the names.
 #[derive(Debug)]
 pub(super) struct Verifier {
     chains: Arc<dyn ClientCertVerifier>,
+    roots: Arc<RootCertStore>,
+    provider: Arc<CryptoProvider>,
     trusted: Vec<CertificateDer<'static>>,
     allowed_names: Vec<ServerName<'static>>,
 }
@@ -37,8 +39,9 @@ impl Verifier {
         for certificate in &trusted {
             roots.add(certificate.clone()).map_err(|_| file.error("malformed certificate"))?;
         }
+        let (roots, provider) = (Arc::new(roots), Arc::clone(provider));
         let chains =
-            WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(provider));
+            WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
         let name = |name: &String| {
             ServerName::try_from(name.clone()).map_err(|_| {
                 format!("--client-cert-allowed-hostname {name}: expected a host name or IP address")
@@ -46,9 +49,39 @@ impl Verifier {
         };
         Ok(Verifier {
             chains: chains.build().map_err(|error| file.error(error))?,
+            roots,
+            provider,
             trusted,
             allowed_names: hostnames.iter().map(name).collect::<Result<_, _>>()?,
         })
+    }
+
+    /// Whether a chain is valid if `anyExtendedKeyUsage` counts.
+    fn allows_any_usage(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> bool {
+        let (algorithms, roots) =
+            (self.provider.signature_verification_algorithms.all, &self.roots.roots);
+        webpki::EndEntityCert::try_from(leaf).is_ok_and(|leaf| {
+            leaf.verify_for_usage(algorithms, roots, intermediates, now, ClientOrAny, None, None)
+                .is_ok()
+        })
+    }
+}
+
+/// Accepts a certificate that has no extended key usage, `clientAuth` or `anyExtendedKeyUsage`.
+struct ClientOrAny;
+
+impl webpki::ExtendedKeyUsageValidator for ClientOrAny {
+    fn validate(&self, usages: webpki::KeyPurposeIdIter<'_, '_>) -> Result<(), webpki::Error> {
+        let accepted =
+            [&[0x2b, 6, 1, 5, 5, 7, 3, 2][..], &[0x55, 29, 37, 0]].map(webpki::KeyPurposeId::new);
+        let usages: Vec<_> = usages.collect::<Result<_, _>>()?;
+        let is_accepted = usages.is_empty() || usages.iter().any(|usage| accepted.contains(usage));
+        is_accepted.then_some(()).ok_or(webpki::Error::ExtensionValueInvalid)
     }
 }
 
@@ -70,6 +103,7 @@ impl ClientCertVerifier for Verifier {
         };
         if let Err(error) = self.chains.verify_client_cert(leaf, intermediates, now)
             && !is_trusted_ca(&error)
+            && !self.allows_any_usage(leaf, intermediates, now)
         {
             return Err(error);
         }

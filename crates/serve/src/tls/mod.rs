@@ -138,6 +138,18 @@ fn explain(error: &io::Error) -> String {
         Some(error) if client_certificates::is(error, &webpki::Error::CaUsedAsEndEntity) => {
             "the client's certificate is a CA that is not in --trusted-ca-file"
         }
+        Some(InvalidCertificate(
+            CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+            | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. },
+        )) => {
+            "the stand-in cannot verify the signature on the client's certificate; sign it with SHA-256 or SHA-384"
+        }
+        Some(error)
+            if client_certificates::is(error, &webpki::Error::UnsupportedCriticalExtension) =>
+        {
+            "the client's certificate has a critical extension that the stand-in cannot check, such as \
+             certificatePolicies; issue it without `critical`"
+        }
         Some(AlertReceived(AlertDescription::UnknownCA | AlertDescription::BadCertificate)) => {
             "the client does not accept the certificate in --cert-file"
         }

@@ -9,9 +9,10 @@ const LAYERS: &[&[&str]] = &[
     &["control"],
     &["net"],
     &["etcd", "zookeeper"],
-    &["client", "options"],
+    &["client"],
+    &["backlog", "options"],
     &["driver", "http", "tls"],
-    &["advertised", "limit", "memory", "notice", "private_file", "signals"],
+    &["advertised", "limit", "memory", "notice", "private_file", "signals", "time_of_day"],
     &["terminal"],
 ];
 

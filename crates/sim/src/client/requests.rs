@@ -48,11 +48,19 @@ impl Clients {
             node,
             command,
             started_ns: now_ns,
+            held_ns: 0,
             progress,
             timeout: None,
             session: None,
         };
         self.pending.get_or_insert_with(request, || operation)
+    }
+
+    /// Notes how long the latest request may have waited before it was sent.
+    pub(crate) fn was_held(&mut self, held_ns: u64) {
+        if let Some(operation) = self.pending.get_mut(&(self.next_request - 1)) {
+            operation.held_ns = held_ns;
+        }
     }
 
     /// Returns the number of a client's operations that have no response yet.

@@ -45,6 +45,11 @@ pub trait Request: fmt::Display {
     /// Returns the form that a tile shows.
     fn label(&self) -> Label;
 
+    /// Describes the command on one short line, also if its text has an encoded message.
+    fn in_words(&self) -> String {
+        self.to_string()
+    }
+
     /// Returns the key or path that the command reads or writes; the first, if there are several.
     fn key(&self) -> Option<&str>;
 

@@ -327,3 +327,21 @@ optional! {
     /// A client's session.
     Session: SessionState { Zookeeper = zookeeper, }
 }
+
+impl AnswerBody {
+    /// Makes each value fit on one line, if the engine's values can be binary.
+    pub(crate) fn shorten_values(&mut self) {
+        if let AnswerBody::Etcd(reply) = self {
+            etcd::in_words::shorten_values(reply);
+        }
+    }
+}
+
+impl WatchAnswer {
+    /// See [`AnswerBody::shorten_values`].
+    pub(crate) fn shorten_values(&mut self) {
+        if let WatchAnswer::Etcd(response) = self {
+            etcd::in_words::shorten_events(response);
+        }
+    }
+}

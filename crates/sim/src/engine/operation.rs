@@ -25,6 +25,8 @@ pub struct Operation {
     pub command: Arc<Command>,
     /// When the client sent the request.
     pub started_ns: u64,
+    /// How long an external client's request may have waited in its connection before that.
+    pub held_ns: u64,
     /// How far the operation has progressed.
     pub progress: Progress,
     pub(crate) timeout: Option<Key>,

@@ -34,6 +34,9 @@ pub enum ClientCall {
         on: Node,
         /// The request timeout, or `None` to wait indefinitely.
         timeout_ns: Option<u64>,
+        /// How long a fault may have held the request in its connection. It does not affect the run.
+        #[serde(skip)]
+        held_ns: u64,
         /// The command to execute.
         command: Command,
     },
@@ -41,12 +44,21 @@ pub enum ClientCall {
     Cancel(u64),
     /// Closes the connection or stream.
     Close,
+    /// Notes that the client did not get the response to the request with this ID, or the last message on its stream.
+    Lost(Option<u64>),
+}
+
+impl ClientCall {
+    /// A request without a timeout, or a message on a stream.
+    pub fn ask(on: Node, command: Command) -> ClientCall {
+        ClientCall::Ask { on, timeout_ns: None, held_ns: 0, command }
+    }
 }
 
 pub(super) const VERBS: &[Verb] = &[Verb {
     name: "client",
     group: Group::Client,
-    usage: "client N on SERVER [timeout=T] COMMAND · client N cancel REQUEST · client N close",
+    usage: "client N on SERVER [timeout=T] [held=T] COMMAND · client N cancel REQUEST · client N lost [REQUEST] · client N close",
     help: text!("replays an external client's action recorded by `quorarium serve`"),
     example: "client 3 on n1 timeout=5s get /greeting",
     parse,
@@ -60,31 +72,41 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
         text!("expected" => "a number"),
     )?;
     let client = super::small(client);
-    let verb = words.one_of(&["on", "cancel", "close"], text!("unknown client action"))?;
+    let verb = words.one_of(&["on", "cancel", "lost", "close"], text!("unknown client action"))?;
     let does = match verb.as_str() {
-        "cancel" => {
-            ClientCall::Cancel(words.expect(text!("a request ID"))?.number(text!("a request ID"))?)
-        }
+        "cancel" => ClientCall::Cancel(request_id(words)?),
+        "lost" if words.peek().is_none() => ClientCall::Lost(None),
+        "lost" => ClientCall::Lost(Some(request_id(words)?)),
         "close" => ClientCall::Close,
         _ => ask(words, context)?,
     };
     Ok(Action::External(ExternalAction { client, does }))
 }
 
+fn request_id(words: &mut Words) -> Result<u64, Problem> {
+    words.expect(text!("a request ID"))?.number(text!("a request ID"))
+}
+
+/// Reads the next word if it is a time after this prefix.
+fn time(words: &mut Words, prefix: &str) -> Result<Option<u64>, Problem> {
+    if !words.peek().is_some_and(|word| word.starts_with(prefix)) {
+        return Ok(None);
+    }
+    let word = words.expect(text!("expected" => "a time"))?;
+    word.key_value("`timeout=5s`")?.1.time().map(Some)
+}
+
 fn ask(words: &mut Words, context: Context) -> Result<ClientCall, Problem> {
     let on = words.node(context)?;
-    let mut timeout_ns = None;
-    if words.peek().is_some_and(|word| word.starts_with("timeout=")) {
-        let word = words.expect(text!("expected" => "a time"))?;
-        timeout_ns = Some(word.key_value("`timeout=5s`")?.1.time()?);
-    }
+    let timeout_ns = time(words, "timeout=")?;
+    let held_ns = time(words, "held=")?.unwrap_or(0);
     let column = words.column();
     if let Action::Client(ClientAction { on: None, command }) =
         super::client::command(words, context)?
         && command.subscription().is_none()
         && !command.ends_watches()
     {
-        return Ok(ClientCall::Ask { on, timeout_ns, command });
+        return Ok(ClientCall::Ask { on, timeout_ns, held_ns, command });
     }
     Err(Problem::new(
         column,
@@ -97,14 +119,19 @@ impl fmt::Display for ExternalAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "client {} ", self.client)?;
         match &self.does {
-            ClientCall::Ask { on, timeout_ns, command } => {
+            ClientCall::Ask { on, timeout_ns, held_ns, command } => {
                 write!(f, "on {} ", Target::Node(*on))?;
                 if let Some(timeout_ns) = timeout_ns {
                     write!(f, "timeout={} ", print_time(*timeout_ns))?;
                 }
+                if *held_ns > 0 {
+                    write!(f, "held={} ", print_time(*held_ns))?;
+                }
                 command.fmt(f)
             }
             ClientCall::Cancel(request) => write!(f, "cancel {request}"),
+            ClientCall::Lost(Some(request)) => write!(f, "lost {request}"),
+            ClientCall::Lost(None) => f.write_str("lost"),
             ClientCall::Close => f.write_str("close"),
         }
     }

@@ -16,7 +16,7 @@ pub enum Wanted {
     Index(u64),
     /// A step of the story, counted from 1.
     Stop(usize),
-    /// The next event whose mark contains this text, which must be in lower case.
+    /// The next event whose mark or request contains this text, which must be in lower case.
     Words(String),
 }
 

@@ -1,4 +1,5 @@
-//! The history of one run: periodic checkpoints of the world, and marks for notable events.
+//! The history of one run: periodic checkpoints of the world, marks for notable events, and the requests of external
+//! clients.
 //!
 //! A world shares most of its memory with its clones, so checkpoints are cheap. Any other point in time is replayed
 //! from the nearest earlier checkpoint. Checkpoints get sparser with age.
@@ -10,7 +11,8 @@ use phrase::say;
 use crate::base::MarkKind;
 use crate::invariant::Violation;
 use crate::trace::Mark;
-use crate::world::World;
+use crate::view::timeline::RequestRow;
+use crate::world::{Delivery, World};
 
 /// The number of events between checkpoints, which a browser replays in about 0.1 s.
 const SPACING: u64 = 2_048;
@@ -23,6 +25,8 @@ const MOMENTS_MIN: u64 = 12;
 const DISK_BYTES_MAX: u64 = 1 << 30;
 /// The maximum number of marks. Plain actions are dropped first, since each external request is one.
 const MARKS_MAX: usize = 2_000;
+/// The maximum number of requests. A scenario has no more lines, but a live cluster can go on.
+const REQUESTS_MAX: usize = 100_000;
 
 /// The checkpoints and marks of one run.
 #[derive(Clone)]
@@ -31,6 +35,10 @@ pub struct History {
     moments: Vec<Arc<World>>,
     /// In event order.
     marks: Vec<Arc<Mark>>,
+    /// The requests of external clients, in event order.
+    requests: Vec<Arc<RequestRow>>,
+    /// The number of changes to `requests`.
+    request_changes: u64,
     /// The number of violations that already have a mark.
     violations: usize,
     /// The event at which the run was resumed, if it was.
@@ -41,11 +49,26 @@ impl History {
     /// Starts a history with this world. The run may have been resumed at a later event.
     pub(super) fn new(first: &World, resumed: u64) -> History {
         let moments = vec![Arc::new(first.clone())];
-        History { moments, marks: Vec::new(), violations: 0, resumed }
+        History {
+            moments,
+            marks: Vec::new(),
+            requests: Vec::new(),
+            request_changes: 0,
+            violations: 0,
+            resumed,
+        }
     }
 
     pub(super) fn marks(&self) -> &[Arc<Mark>] {
         &self.marks
+    }
+
+    pub(super) fn requests(&self) -> &[Arc<RequestRow>] {
+        &self.requests
+    }
+
+    pub(super) fn request_changes(&self) -> u64 {
+        self.request_changes
     }
 
     pub(super) fn first(&self) -> &World {
@@ -61,6 +84,7 @@ impl History {
         let marks = world.take_marks();
         self.insert(marks);
         self.note_violations(world);
+        self.note_requests(world);
         self.keep(world);
     }
 
@@ -68,7 +92,28 @@ impl History {
     pub(super) fn note_recalled(&mut self, world: &mut World) {
         let marks = world.take_marks();
         self.insert(marks);
+        self.note_requests(world);
         self.keep(world);
+    }
+
+    fn note_requests(&mut self, world: &World) {
+        for delivery in world.deliveries() {
+            let end = self.requests.partition_point(|row| row.event <= world.event());
+            if let Some(row) = delivery.row(world) {
+                self.requests.insert(end, Arc::new(row));
+                self.request_changes += 1;
+            } else if let Delivery::Lost(client, id) = *delivery
+                && let Some(row) = self.requests[..end]
+                    .iter_mut()
+                    .rfind(|row| (row.client, row.id, row.is_lost) == (client, id, false))
+            {
+                Arc::make_mut(row).is_lost = true;
+                self.request_changes += 1;
+            }
+        }
+        if self.requests.len() > REQUESTS_MAX {
+            self.requests.drain(..REQUESTS_MAX / 10);
+        }
     }
 
     fn note_violations(&mut self, world: &World) {
@@ -132,6 +177,7 @@ impl History {
     pub(super) fn cut(&mut self, last: &World) {
         self.moments.retain(|moment| moment.event() <= last.event());
         self.marks.retain(|mark| mark.event <= last.event());
+        self.requests.retain(|row| row.event <= last.event());
         self.violations = last.checks().results().violations().len();
     }
 }

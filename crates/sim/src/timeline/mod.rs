@@ -21,7 +21,7 @@ pub use find::Wanted;
 pub use history::{History, MOMENTS_MAX};
 
 use crate::scenario::Scenario;
-pub use crate::view::timeline::{Difference, MAIN, Mark, MarkKind};
+pub use crate::view::timeline::{Difference, MAIN, Mark, MarkKind, RequestRow};
 use crate::world::World;
 
 /// One run in a timeline.
@@ -139,7 +139,7 @@ impl Timeline {
     pub fn look_for(&mut self, wanted: Wanted) -> Option<Wanted> {
         let Branch { newest, history, .. } = &self.branches[self.on];
         let wanted = if let Wanted::Words(words) = &wanted {
-            Wanted::Event(mark_with(history.marks(), words, self.shown().event())?)
+            Wanted::Event(event_with(history, words, self.shown().event())?)
         } else {
             wanted
         };
@@ -280,12 +280,11 @@ impl Timeline {
     }
 }
 
-/// Returns the next event after `event` whose mark contains the text, wrapping around to the start.
-fn mark_with(marks: &[Arc<Mark>], words: &str, event: u64) -> Option<u64> {
-    let has_words = |mark: &&Arc<Mark>| mark.says(words);
-    let mut found = marks.iter().filter(has_words).map(|mark| mark.event);
-    let first = found.next()?;
-    Some(std::iter::once(first).chain(found).find(|found| *found > event).unwrap_or(first))
+/// Returns the next event after `event` whose mark or request contains the text, wrapping around to the start.
+fn event_with(history: &History, words: &str, event: u64) -> Option<u64> {
+    let marks = history.marks().iter().filter(|mark| mark.says(words)).map(|mark| mark.event);
+    let requests = history.requests().iter().filter(|row| row.says(words)).map(|row| row.event);
+    marks.chain(requests).min_by_key(|found| (*found <= event, *found))
 }
 
 impl Branch {
@@ -307,6 +306,16 @@ impl Branch {
     /// Returns the branch's marks, oldest first.
     pub fn marks(&self) -> &[Arc<Mark>] {
         self.history.marks()
+    }
+
+    /// Returns the requests of external clients that have ended, oldest first.
+    pub fn requests(&self) -> &[Arc<RequestRow>] {
+        self.history.requests()
+    }
+
+    /// Returns a number that changes with [`Branch::requests`].
+    pub fn request_changes(&self) -> u64 {
+        self.history.request_changes()
     }
 
     /// Returns the earliest world that can be shown.

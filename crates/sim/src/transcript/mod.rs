@@ -22,8 +22,8 @@ use std::sync::Arc;
 use ordered::Map;
 
 use crate::base::{ClientId, MarkKind, Node, Tone};
-use crate::engine::{Ended, ServerEvent, Subscription, Warning, WatchAnswer};
-use crate::scenario::Action;
+use crate::engine::{Command, Ended, ServerEvent, Subscription, Warning, WatchAnswer};
+use crate::scenario::{Action, ClientCall, ExternalAction};
 use crate::trace::{Record, TraceEvent, describe_record};
 use crate::world::{Delivery, World};
 
@@ -53,6 +53,8 @@ pub struct Entry {
     pub what: EntryKind,
     /// The number of occurrences, if this entry counts later repetitions.
     pub times: u64,
+    /// Whether this is a response that the external client did not get.
+    pub is_lost: bool,
 }
 
 /// What happened.
@@ -91,6 +93,7 @@ impl Transcript {
     /// Records the world's last event.
     pub fn take(&mut self, world: &World) {
         self.take_without_deliveries(world);
+        world.trace().of_event(world.event()).into_iter().for_each(|record| self.take_sent(record));
         self.take_deliveries(world);
     }
 
@@ -115,8 +118,36 @@ impl Transcript {
                         (format!("client {client} {request}"), Arc::clone(answer));
                     self.push(world.now_ns(), EntryKind::Received { command, answer });
                 }
+                Delivery::Lost(client, request) => self.lose(*client, *request),
                 Delivery::Watch(..) | Delivery::StreamEnd(..) => {}
             }
+        }
+    }
+
+    /// Marks the response to a request, or else the last message on a client's stream.
+    fn lose(&mut self, client: u32, request: Option<u64>) {
+        let prefix = format!("client {client} ");
+        let is_it = |entry: &&mut Entry| match (&entry.what, request) {
+            (EntryKind::Answered(ended), Some(request)) => ended.operation.request == request,
+            (EntryKind::Received { command, .. }, None) => {
+                !entry.is_lost && command.starts_with(&prefix)
+            }
+            _ => false,
+        };
+        if let Some(entry) = self.entries.iter_mut().rfind(is_it) {
+            entry.is_lost = true;
+        }
+    }
+
+    /// Records a message that an external client sends on a stream, unless its response will name it.
+    fn take_sent(&mut self, record: &Record) {
+        if let TraceEvent::Acted(action) = &record.what
+            && let Action::External(ExternalAction { client, does }) = &**action
+            && let ClientCall::Ask { command: command @ Command::Etcd(_), .. } = does
+            && command.is_on_stream()
+        {
+            let text = format!("client {client} {}", command.in_words());
+            self.push(record.at_ns, EntryKind::Happened { node: None, text, counted: None });
         }
     }
 
@@ -153,7 +184,7 @@ impl Transcript {
     }
 
     fn push(&mut self, at_ns: u64, what: EntryKind) {
-        self.entries.push(Entry { at_ns, what, times: 1 });
+        self.entries.push(Entry { at_ns, what, times: 1, is_lost: false });
     }
 
     fn receive(&mut self, at_ns: u64, stream: u64, answer: &Arc<WatchAnswer>) {

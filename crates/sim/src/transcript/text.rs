@@ -1,5 +1,7 @@
 //! Formats a transcript as lines of text.
 
+use std::sync::Arc;
+
 use ordered::sort_by_key;
 use phrase::Phrase;
 
@@ -52,9 +54,12 @@ impl Transcript {
     /// Formats one entry. A repeated exit with the same message gives no lines, because a server may be in a crash
     /// loop.
     fn entry(&self, place: usize, entry: &Entry) -> Vec<String> {
+        let lost = entry.is_lost.then(|| "✗ the client did not get this response".to_owned());
         match &entry.what {
-            EntryKind::Answered(ended) => answered(ended),
-            EntryKind::Received { command, answer } => received(command, answer),
+            EntryKind::Answered(ended) => answered(ended).into_iter().chain(lost).collect(),
+            EntryKind::Received { command, answer } => {
+                received(command, answer).into_iter().chain(lost).collect()
+            }
             EntryKind::Exited(node, reason) => {
                 let is_same = |other: &&Entry| matches!(&other.what, EntryKind::Exited(by, why) if by == node && why == reason);
                 if self.entries[..place].iter().any(|other| is_same(&other)) {
@@ -157,13 +162,25 @@ fn reasons(world: &World) -> Vec<String> {
     groups.iter().map(|(ids, why)| format!("    inconclusive {ids}: {why}")).collect()
 }
 
+/// An external client's request is shown in words, and its values are shortened.
 fn answered(ended: &Ended) -> Vec<String> {
-    let console::Answer { output, error, .. } = console::answer_of(ended);
-    let output = error.unwrap_or(output);
-    let Operation { client, command, node, .. } = &ended.operation;
-    let external = client.external().map_or_else(String::new, |client| format!("client {client} "));
+    let Operation { client, command, node, held_ns, .. } = &ended.operation;
     let server = if command.is_about_server() { format!("on {node} ") } else { String::new() };
-    exchange(&format!("{external}{server}{command}"), &output)
+    let mut ended = ended.clone();
+    let request = match client.external() {
+        Some(client) => {
+            Arc::make_mut(&mut ended.answer).body.shorten_values();
+            format!("client {client} {server}{}", command.in_words())
+        }
+        None => format!("{server}{command}"),
+    };
+    let console::Answer { output, error, .. } = console::answer_of(&ended);
+    let mut lines = exchange(&request, &error.unwrap_or(output));
+    if *held_ns >= MILLISECOND_NS {
+        let time = print_time(held_ns / MILLISECOND_NS * MILLISECOND_NS);
+        lines.push(format!("! a fault held this request for up to {time}"));
+    }
+    lines
 }
 
 /// Returns a command and the lines of its output, with binary data shortened.
@@ -205,6 +222,10 @@ fn shortened(data: &str) -> String {
 }
 
 fn received(command: &str, answer: &WatchAnswer) -> Vec<String> {
+    let mut answer = answer.clone();
+    if command.starts_with("client ") {
+        answer.shorten_values();
+    }
     let output = answer.print().unwrap_or_else(|error| error);
     let mut lines = exchange(command, &output);
     if let Some(revision) = answer.compacted() {

@@ -9,11 +9,12 @@ use std::sync::Arc;
 use super::{RequestOptions, World};
 use crate::base::{ClientId, MILLISECOND_NS, Node, SECOND_NS, TIME_MAX_NS};
 use crate::engine::ClientError;
-use crate::engine::{Command, Ended, Operation, WatchAnswer};
+use crate::engine::{AnswerBody, Command, Ended, Operation, WatchAnswer};
 use crate::machine::{Answer, Certainty, Input, StreamInput};
 use crate::queue::Due;
-use crate::scenario::{ClientCall, ExternalAction};
+use crate::scenario::{Action, ClientCall, ExternalAction};
 use crate::trace::TraceEvent;
+use crate::view::timeline::RequestRow;
 
 /// A message for an external client.
 #[derive(Clone, Debug)]
@@ -24,6 +25,8 @@ pub enum Delivery {
     Watch(u32, Arc<WatchAnswer>),
     /// The end of a client's watch stream, with the server's reason if it gave one.
     StreamEnd(u32, Option<ClientError>),
+    /// Not a message: the client did not get the response to this request, or the last message on its stream.
+    Lost(u32, Option<u64>),
 }
 
 impl Delivery {
@@ -33,8 +36,40 @@ impl Delivery {
             Delivery::Answer(ended) => {
                 ended.operation.client.external().expect("only external clients get deliveries")
             }
-            Delivery::Watch(client, _) | Delivery::StreamEnd(client, _) => *client,
+            Delivery::Watch(client, _)
+            | Delivery::StreamEnd(client, _)
+            | Delivery::Lost(client, _) => *client,
         }
+    }
+
+    /// Returns the ID of the request that this delivery ends, unless it is on a stream.
+    pub fn request(&self) -> Option<u64> {
+        if let Delivery::Answer(ended) = self { Some(ended.operation.request) } else { None }
+    }
+
+    /// Describes the request that this delivery of the world's last event ends, or a watch that the server has ended.
+    pub fn row(&self, world: &World) -> Option<RequestRow> {
+        let (request, error, waited_ns) = match self {
+            Delivery::Answer(ended) => {
+                let Operation { command, started_ns, held_ns, .. } = &ended.operation;
+                let error = match &ended.answer.body {
+                    AnswerBody::Error(error) | AnswerBody::Unavailable(error) => {
+                        Some(error.to_string())
+                    }
+                    AnswerBody::Etcd(_) | AnswerBody::Zookeeper(_) => None,
+                };
+                (command.in_words(), error, ended.at_ns - started_ns + held_ns)
+            }
+            Delivery::Watch(_, answer) => match answer.ended_operation() {
+                Some((_, true)) => (answer.request()?, None, 0),
+                Some((_, false)) => (answer.request()?, answer.print().err(), 0),
+                None => ("watch".to_owned(), Some(answer.end_reason()?.into_english()), 0),
+            },
+            Delivery::StreamEnd(_, why) => ("watch".to_owned(), Some(why.as_ref()?.to_string()), 0),
+            Delivery::Lost(..) => return None,
+        };
+        let (event, at_ns, client, id) = (world.event, world.now_ns, self.client(), self.request());
+        Some(RequestRow { event, at_ns, client, id, request, error, waited_ns, is_lost: false })
     }
 }
 
@@ -59,6 +94,13 @@ impl World {
         &self.deliveries
     }
 
+    /// Returns the time of the last action of an external client that is still scheduled.
+    pub fn last_external_ns(&self) -> Option<u64> {
+        let external =
+            self.queue.actions().filter(|(_, one)| matches!(one.action, Action::External(_)));
+        external.last().map(|(at_ns, _)| at_ns)
+    }
+
     pub(super) fn forget_deliveries(&mut self) {
         if !self.keeps_deliveries {
             self.deliveries.clear();
@@ -71,7 +113,7 @@ impl World {
             ClientCall::Ask { on, command, .. } if command.is_on_stream() => {
                 self.send_on_stream(client, on, command);
             }
-            ClientCall::Ask { on, timeout_ns, command } => {
+            ClientCall::Ask { on, timeout_ns, held_ns, command } => {
                 let patience_ns = timeout_ns.unwrap_or(TIME_MAX_NS);
                 self.ask_of(
                     RequestOptions { client, action, retry_of: None, patience_ns },
@@ -79,11 +121,15 @@ impl World {
                     true,
                     command,
                 );
+                self.clients.was_held(held_ns);
             }
             ClientCall::Cancel(request) => {
                 if self.clients.pending(request).is_some_and(|one| one.client == client) {
                     self.stop_waiting(request, &ClientError::Canceled);
                 }
+            }
+            ClientCall::Lost(request) => {
+                self.deliver(client, |client| Delivery::Lost(client, request))
             }
             ClientCall::Close => self.external_closes(client),
         }

@@ -112,6 +112,11 @@ impl World {
         self.next_event_ns().is_none_or(|next_ns| next_ns > self.now_ns)
     }
 
+    /// Cancels the actions that are scheduled.
+    pub fn cancel_actions(&mut self) {
+        self.queue.forget_actions();
+    }
+
     /// Returns the next nanosecond at which no action is scheduled.
     pub(crate) fn free_ns(&self) -> u64 {
         let mut at_ns = self.now_ns + 1;

@@ -309,7 +309,7 @@ impl<'a, 'h> Client<'a, 'h> {
         }
         Action::External(ExternalAction {
             client: TIMED_CLIENT,
-            does: ClientCall::Ask { on, timeout_ns: Some(left_ns), command },
+            does: ClientCall::Ask { on, timeout_ns: Some(left_ns), held_ns: 0, command },
         })
     }
 }

@@ -109,14 +109,7 @@ impl Host<'_> {
                 let request =
                     WatchRequest { request: Some(OnStream::Create(watch.request.clone())) };
                 due.extend(server.map(|(_, on)| {
-                    (
-                        *id,
-                        ClientCall::Ask {
-                            on,
-                            timeout_ns: None,
-                            command: call("Watch/Watch", &request, true).into(),
-                        },
-                    )
+                    (*id, ClientCall::ask(on, call("Watch/Watch", &request, true).into()))
                 }));
             }
         }
@@ -165,7 +158,7 @@ impl Session {
             {
                 Some(error.to_string())
             }
-            Delivery::StreamEnd(..) | Delivery::Answer(_) => {
+            Delivery::StreamEnd(..) | Delivery::Answer(_) | Delivery::Lost(..) => {
                 watch.connects_ns = Some(0);
                 None
             }

@@ -1,6 +1,7 @@
 //! The Events drawer, newest first.
 //!
-//! It lists the recent events, followed by older timeline markers, which also survive a reload.
+//! It lists the recent events, followed by older timeline markers, which also survive a reload. A run with external
+//! clients also has their [`Requests`].
 
 use std::rc::Rc;
 
@@ -13,9 +14,11 @@ use crate::actions::{self, Actions, use_actions};
 use crate::model::timeline::Timeline;
 use crate::panels::text::ToHtml as _;
 use crate::words;
+use web_protocol::BranchView;
 use web_protocol::quantity::time;
 
 use super::position::linked;
+use super::requests::Requests;
 use super::source::{DetailLevel, source};
 
 /// Maximum number of older markers listed.
@@ -41,9 +44,19 @@ pub(crate) fn EventLog(props: &Props) -> Html {
             }
         })
     };
+    let shows_requests = use_state(|| false);
+    let has_requests =
+        |branch: &&BranchView| branch.request_changes > 0 || branch.last_request_ns.is_some();
+    let heading = match props.timeline.branch().filter(has_requests) {
+        Some(branch) if *shows_requests => {
+            return html! { <Requests branch={branch.clone()} tabs={tabs(&shows_requests)} /> };
+        }
+        Some(_) => tabs(&shows_requests),
+        None => html! { <h2>{ words::LOG.html() }</h2> },
+    };
     html! {
         <div class="log">
-            <div class="panel-head"><h2>{ words::LOG.html() }</h2>
+            <div class="panel-head">{ heading }
                 <input type="search" placeholder={words::FIND.spoken()} aria-label={words::FIND_TITLE.spoken()} title={words::FIND_TITLE.spoken()} onkeydown={find} />
             </div>
             if props.log.is_empty() { <p class="empty">{ words::LOG_EMPTY.html() }</p> }
@@ -53,6 +66,16 @@ pub(crate) fn EventLog(props: &Props) -> Html {
             </ol>
         </div>
     }
+}
+
+/// Draws the buttons that switch between events and requests.
+fn tabs(shows_requests: &UseStateHandle<bool>) -> Html {
+    let tab = |(is_requests, word): (bool, phrase::Text)| {
+        let chosen = shows_requests.setter();
+        let choose = Callback::from(move |_| chosen.set(is_requests));
+        html! { <button class="plain" aria-pressed={(**shows_requests == is_requests).to_string()} onclick={choose}>{ word.html() }</button> }
+    };
+    html! { <div class="sides">{ for [(false, words::LOG), (true, words::REQUESTS)].map(tab) }</div> }
 }
 
 /// Marks older than the events, newest first.
@@ -76,7 +99,7 @@ fn tone(kind: MarkKind) -> Tone {
     }
 }
 
-fn line(actions: &Actions, line: &LogLine) -> Html {
+pub(super) fn line(actions: &Actions, line: &LogLine) -> Html {
     let (kind, mark) = match line.tone {
         Tone::Plain => ("plain", "·"),
         Tone::Agreed => ("agreed", "◆"),

@@ -16,6 +16,7 @@ mod messages;
 mod narration;
 mod notices;
 mod position;
+mod requests;
 mod scenarios;
 mod scroll;
 mod search;

@@ -79,6 +79,11 @@ pub(crate) const GO_TO_FIRST: Text = text!("Go to its first append");
 pub(crate) const FIND: Text = text!("Search: revision 12, elected, 4.2 s");
 pub(crate) const FIND_TITLE: Text =
     text!("Search by revision, index, event number, time or text. Enter goes to the next match.");
+pub(crate) const REQUESTS: Text = text!("Requests");
+pub(crate) const FIND_REQUEST: Text = text!("Filter by key or error");
+pub(crate) const ONLY_HIT: Text = text!("Failed or slow");
+pub(crate) const RUN_REQUESTS: Text = text!("Run the remaining requests");
+pub(crate) const RESPONSE_LOST: Text = text!("took effect, but its response was lost");
 pub(crate) const BRANCHES: Text = text!("Branches");
 pub(crate) const BRANCHES_TITLE: Text = text!("All branches of this run");
 pub(crate) const BRANCHES_TEXT: Text =
@@ -258,6 +263,21 @@ pub(crate) const FIND_BY: [(Text, &str); 3] = [
     (text!("to find" => "event"), "event"),
     (text!("to find" => "entry"), "index"),
 ];
+
+pub(crate) fn requests_found(listed: usize, all: usize) -> String {
+    if listed < all {
+        said!("Matching requests: {}. The last {listed} are listed.", count(all as u64))
+    } else {
+        said!("Matching requests: {all}.")
+    }
+}
+
+pub(crate) fn request(client: u32, request: &str, outcome: &str, waited: Option<String>) -> String {
+    match waited {
+        Some(time) => said!("client {client}: {request} → {outcome}, after up to {time}"),
+        None => said!("client {client}: {request} → {outcome}"),
+    }
+}
 
 /// Summarizes a branch.
 pub(crate) fn branch(branch: &BranchView) -> String {

@@ -16,6 +16,7 @@ pub(super) struct TimelineVersion {
     branches: usize,
     marks: usize,
     last_mark: Option<u64>,
+    request_changes: u64,
 }
 
 impl Run {
@@ -115,6 +116,8 @@ impl Run {
                 newest,
                 newest_ns,
                 actions: branch.actions(),
+                request_changes: branch.request_changes(),
+                last_request_ns: branch.newest().last_external_ns(),
             }
         });
         Some(Event::Timeline { branches: branches.collect(), on: on.id, marks: self.marks() })
@@ -132,7 +135,20 @@ impl Run {
             branches: self.timeline.branches().len(),
             marks: on.marks().len(),
             last_mark: on.marks().last().map(|mark| mark.event),
+            request_changes: on.request_changes(),
         }
+    }
+
+    /// Lists the latest requests of external clients that contain a text.
+    pub fn requests(&self, text: &str, only_hit: bool) -> Answer {
+        const LISTED_MAX: usize = 200;
+        let words = text.trim().to_ascii_lowercase();
+        let all = self.timeline.branch().requests().iter().rev();
+        let mut found =
+            all.filter(|row| (!only_hit || row.is_hit()) && (words.is_empty() || row.says(&words)));
+        let rows: Vec<_> = found.by_ref().take(LISTED_MAX).map(|row| (**row).clone()).collect();
+        let count = rows.len() + found.count();
+        Answer::Requests(rows, count)
     }
 
     /// Returns the run's timeline markers, oldest first.

@@ -54,7 +54,7 @@ pub(super) fn write(member: &Member, files: &[DataFile], removed: &[&str]) -> io
     if let Err(error) = prepare(member, files, removed) {
         // The next startup deletes the journal if this fails too.
         let _ = discard(member);
-        return Err(io::Error::other(format!("{error}; the directory has its data from startup")));
+        return Err(io::Error::other(format!("{error}; the directory keeps its earlier data")));
     }
     commit(member).and_then(|()| apply(member)).map_err(|error| {
         io::Error::other(format!("{error}; start the stand-in again to complete the write"))

@@ -1,7 +1,8 @@
-//! The data directory on the host. It is read at startup, and updated at a clean stop.
+//! The data directory on the host. It is read at startup, and written once the servers are up and at a clean stop.
 //!
-//! While the stand-in runs, its data is only in memory. If it fails to start or is killed, the directory has the data
-//! that it had at startup. Only the database, the WAL segments and the snapshots are ever changed or removed.
+//! In between, the servers' data is in memory, and each applied entry is appended to the directory's WAL. If the servers
+//! fail to start, the directory is unchanged. Only the database, the WAL segments and the snapshots are ever changed or
+//! removed.
 //!
 //! | module | contents |
 //! |---|---|
@@ -9,6 +10,7 @@
 //! | `broken` | keeps a copy of each file from which startup drops damaged data |
 //! | `purge` | selects the files that the update removes |
 //! | `journal`, `patch` | update the files in place, so that the next startup can complete an interrupted update |
+//! | `tail` | appends to the WAL |
 //! | `owner` | creates files that belong to the directory's owner |
 //! | `file_io` | operations on open files and folders |
 
@@ -20,12 +22,17 @@ mod member;
 mod owner;
 mod patch;
 mod purge;
+mod tail;
 
+use std::error::Error;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::{fs, io};
 
+use ::serve::DataKeeper;
 use ::serve::terminal::warn;
+use bytes::Bytes;
 use disk::Disk;
 use etcd_datadir::{DamageKind, DataDir, DataFile, ExportAs, disk_with};
 use sim::engine::etcd::DATA_DIR;
@@ -36,6 +43,7 @@ use broken::Broken;
 use member::{Member, Role};
 pub(super) use owner::Owner;
 pub(super) use purge::Limits;
+use tail::Tail;
 
 /// A data directory that no other server uses.
 pub(super) struct HostDirectory {
@@ -91,8 +99,8 @@ impl HostDirectory {
             check_several_servers(&directory, has_v2_keys)
                 .map_err(|reason| fails(&format!("{reason}; set QUORARIUM_NODES=1")))?;
             warn(
-                "with several servers, a clean stop replaces the directory's WAL with a snapshot, and its peer URL \
-                 with http://n1:2380",
+                "with several servers, a snapshot replaces the directory's WAL, and its member gets the peer URLs of \
+                 the flags",
             );
         } else if has_v2_keys {
             warn(
@@ -102,25 +110,66 @@ impl HostDirectory {
         Ok(Some(Stored { disk, versions: inspection.versions }))
     }
 
-    /// Copies the files from which startup has dropped damaged data, and logs each copy.
-    pub(super) fn keep_broken_files(&mut self, log: &Log) -> Result<(), String> {
-        let kept = self.broken.drain(..).try_for_each(|broken| broken.keep(&self.member, log));
-        kept.map_err(|error| failure(&self.path, &error))
-    }
-
-    /// Writes the data and releases the locks. The data of several servers is written as a single-member cluster.
-    pub(super) fn write(self, disk: &Disk, nodes: u32, limits: Limits) -> Result<(), String> {
-        let files = files_of(disk, nodes).map_err(|error| failure(&self.path, &error))?;
+    /// Prepares to write the data of a cluster of `nodes` servers.
+    pub(super) fn keeper(self, nodes: u32, limits: Limits, log: Arc<Log>) -> Keeper {
         let limits = if nodes == 1 { limits } else { Limits::default() };
-        let removed = purge::removed(&self.member.paths(), &files, limits);
-        match journal::write(&self.member, &files, &removed) {
+        Keeper { directory: self, nodes, limits, log, tail: None }
+    }
+}
+
+/// Writes a directory while the servers run. The data of several servers is written as a single-member cluster.
+pub(super) struct Keeper {
+    directory: HostDirectory,
+    nodes: u32,
+    limits: Limits,
+    log: Arc<Log>,
+    /// `None` unless the last write has succeeded.
+    tail: Option<Tail>,
+}
+
+impl Keeper {
+    /// Writes the final data.
+    pub(super) fn close(&mut self, disk: &Disk) -> Result<(), String> {
+        match self.write(disk) {
             // Some harnesses delete the directory while the server stops.
-            Err(_) if !self.member.is_in_place() => {
+            Err(_) if !self.directory.member.is_in_place() => {
                 warn("the data directory was deleted or replaced, so the data was not written");
                 Ok(())
             }
-            result => result.map_err(|error| failure(&self.path, &error)),
+            result => result.map(drop).map_err(|error| failure(&self.directory.path, &error)),
         }
+    }
+
+    /// Returns the files that it has written.
+    fn write(&mut self, disk: &Disk) -> Result<Vec<DataFile>, Box<dyn Error>> {
+        let HostDirectory { member, broken, .. } = &mut self.directory;
+        self.tail = None;
+        broken.drain(..).try_for_each(|broken| broken.keep(member, &self.log))?;
+        let files = files_of(disk, self.nodes)?;
+        journal::write(member, &files, &purge::removed(&member.paths(), &files, self.limits))?;
+        Ok(files)
+    }
+
+    fn write_and_open(&mut self, disk: &Disk) -> Result<(), Box<dyn Error>> {
+        let written = DataDir::from_files(self.write(disk)?)?;
+        self.directory.member.reopen()?;
+        self.tail = Some(Tail::of(written.segments().last().ok_or("the data has no WAL")?)?);
+        Ok(())
+    }
+}
+
+impl DataKeeper for Keeper {
+    fn replace(&mut self, disk: &Disk) -> Result<(), String> {
+        self.write_and_open(disk).map_err(|error| failure(&self.directory.path, &error))
+    }
+
+    fn append(&mut self, entries: &[Bytes]) -> Result<(), String> {
+        let HostDirectory { path, member, .. } = &self.directory;
+        let open = self.tail.take().and_then(|tail| Some((member.file(&tail.path)?, tail)));
+        let (segment, mut tail) = open.ok_or_else(|| failure(path, &"the WAL is not open"))?;
+        tail.append(segment, entries).map_err(|error| failure(path, &error))?;
+        self.tail = Some(tail);
+        Ok(())
     }
 }
 
@@ -129,7 +178,7 @@ fn failure(path: &Path, error: &dyn Display) -> String {
 }
 
 /// Returns etcd's files for the data on a stopped server's disk.
-fn files_of(disk: &Disk, nodes: u32) -> Result<Vec<DataFile>, Box<dyn std::error::Error>> {
+fn files_of(disk: &Disk, nodes: u32) -> Result<Vec<DataFile>, Box<dyn Error>> {
     let directory = DataDir::from_disk(disk, DATA_DIR)?;
     let mut files = if nodes == 1 {
         directory.files().to_vec()

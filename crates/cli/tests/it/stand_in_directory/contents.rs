@@ -52,6 +52,9 @@ fn a_torn_segment_is_copied_once_and_an_earlier_copy_stays() {
     assert_eq!(etcd.keys(), ["a"]);
     assert_eq!(etcd.logged("repaired WAL", "broken-path"), format!("{SEGMENT}.broken"));
     etcd.stop(Signal::KILL);
+    // As if the process had been killed right after the copy.
+    fs::write(folder.join(SEGMENT), &torn).unwrap();
+    fs::remove_file(folder.join(DATABASE)).unwrap();
     let etcd = run(&folder, "", &[&"x".repeat(2000)]);
     assert_eq!(etcd.logged("repaired WAL", "broken-path"), format!("{SEGMENT}.broken"));
     assert_verified(&folder);

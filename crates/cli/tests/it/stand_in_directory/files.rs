@@ -178,20 +178,30 @@ fn a_directory_that_was_replaced_during_the_run_is_not_written() {
 }
 
 #[test]
-fn a_full_disk_at_the_stop_leaves_the_data_from_startup() {
+#[cfg(target_os = "linux")]
+fn full_disk_leaves_the_earlier_data_at_startup_and_at_the_stop() {
     let folder = folder("full");
     let stored = "a".repeat(600_000);
     run(&folder, "", &[&stored]);
     let before = attributes(&folder.join("data"));
     // The first limit is too small for the journal, and the second one for the blocks that it reserves.
     for kib in [16, 512] {
-        let mut etcd = Etcd::spawn(&mut with_size_limit(&folder, kib));
+        let output = with_size_limit(&folder, kib).output().unwrap();
+        let log = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(1) && log.contains("keeps its earlier data"), "{log}");
+        assert_verified(&folder);
+
+        let mut etcd = Etcd::start(&folder, FLAGS);
+        etcd.limit_file_size(kib.into());
         etcd.put(&"x".repeat(20_000));
         assert_eq!(etcd.stop(Signal::TERM).code(), Some(1), "{kib} KiB");
         assert!(
-            etcd.logged("--data-dir", "msg").ends_with("has its data from startup"),
+            etcd.logged("--data-dir", "msg").ends_with("kept only by a clean stop"),
             "{:?}",
             etcd.log
+        );
+        assert!(
+            etcd.log.last().unwrap()["msg"].as_str().unwrap().ends_with("keeps its earlier data")
         );
         assert_eq!(attributes(&folder.join("data")), before);
         assert_verified(&folder);

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `contents` | damaged files, the release and the member |
 //! | `files` | links, owners, permissions, locks and interrupted writes |
+//! | `killed` | the directory after SIGKILL |
 //! | `real` | the same directories with real etcd |
 
 mod contents;
 mod files;
+mod killed;
 #[cfg(target_os = "linux")]
 mod real;
 

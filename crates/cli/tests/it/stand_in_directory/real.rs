@@ -5,7 +5,10 @@ use std::path::Path;
 
 use reference::Etcd as Real;
 use rustix::process::Signal;
+use serde_json::Value;
+use sim::rng::{Consumer, Stream};
 
+use super::killed::{everything, write_randomly};
 use super::{DATABASE, SEGMENT, contents, edit, keys, position, run, stop, with_size_limit};
 use crate::real::{Server, has_programs};
 use crate::stand_in::{Etcd, FLAGS, assert_verified, folder, outcome};
@@ -71,24 +74,40 @@ fn a_real_etcd_that_waits_for_the_lock_continues_with_the_written_files() {
     });
 }
 
-/// etcd looks for a WAL before it waits, so it tries to create a new cluster afterwards.
 #[test]
 #[ignore = "long tier: needs a real etcd"]
-fn a_real_etcd_that_waits_in_a_new_directory_exits_and_starts_the_next_time() {
-    with_each_release("real-waits-new", |real, folder| {
-        let flags = format!("{FLAGS} QUORARIUM_ETCD_VERSION={}", real.version);
-        let mut etcd = Etcd::start(folder, &flags);
-        let waiting = launch(real, folder);
-        waiting.wait_until_open(&folder.join(DATABASE));
-        etcd.put("a");
-        stop(&mut etcd);
-        let log = waiting.failure();
-        assert!(log.contains("file already exists"), "{log}");
-        assert_count(&start(real, folder), 1);
-
-        fs::remove_dir_all(folder.join("data")).unwrap();
-        Etcd::start(folder, &flags).stop(Signal::KILL);
-        start(real, folder).ctl(&["put", "a", "1"]);
+fn real_etcd_that_waits_in_a_new_directory_continues_after_sigkill() {
+    with_each_release("real-killed", |real, folder| {
+        for nodes in [1, 3] {
+            let _ = fs::remove_dir_all(folder.join("data"));
+            let flags =
+                format!("{FLAGS} QUORARIUM_ETCD_VERSION={} QUORARIUM_NODES={nodes}", real.version);
+            let mut etcd = Etcd::start(folder, &flags);
+            let mut waiting = launch(real, folder);
+            waiting.wait_until_open(&folder.join(DATABASE));
+            write_randomly(&etcd, &mut Stream::new(nodes, Consumer::Release), 100);
+            // The entries do not fit into the segment's 8 MB.
+            for _ in 0..9 {
+                etcd.put(&"x".repeat(1_000_000));
+            }
+            let (revision, pairs) = everything(&etcd);
+            etcd.stop(Signal::KILL);
+            waiting.wait();
+            let read = waiting.ctl(&["get", "", "--prefix"]);
+            assert_eq!(read["header"]["revision"].to_string(), revision.as_str().unwrap());
+            let values = |pairs: &Value| -> Vec<_> {
+                pairs
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .map(|pair| (pair["key"].clone(), pair["value"].clone()))
+                    .collect()
+            };
+            assert!(values(&read["kvs"]) == values(&pairs));
+            waiting.ctl(&["put", "later", "1"]);
+            waiting.stop();
+            assert_verified(folder);
+        }
     });
 }
 
@@ -124,19 +143,14 @@ fn a_real_etcd_refuses_a_half_written_directory_and_the_stand_in_completes_it() 
     with_each_release("real-interrupted", |real, folder| {
         create(real, folder);
         edit(&folder.join(SEGMENT), |bytes| bytes.truncate(1 << 16));
-        let mut etcd = Etcd::spawn(with_size_limit(folder, 1024).env("QUORARIUM_NODES", "3"));
-        etcd.put("b");
-        assert_eq!(etcd.stop(Signal::TERM).code(), Some(1));
-        assert!(
-            etcd.logged("--data-dir", "msg").ends_with("to complete the write"),
-            "{:?}",
-            etcd.log
-        );
+        let output = with_size_limit(folder, 1024).env("QUORARIUM_NODES", "3").output().unwrap();
+        let log = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(1) && log.contains("to complete the write"), "{log}");
         let before = contents(folder);
         let log = launch(real, folder).failure();
         assert!(log.contains("invalid database"), "{log}");
         assert!(contents(folder) == before);
-        assert_eq!(keys(folder), ["a", "b"]);
-        assert_count(&start(real, folder), 2);
+        assert_eq!(keys(folder), ["a"]);
+        assert_count(&start(real, folder), 1);
     });
 }

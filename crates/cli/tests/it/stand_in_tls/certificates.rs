@@ -4,13 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use rcgen::{
-    BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, IsCa, Issuer,
-    KeyIdMethod, KeyPair, RevokedCertParams, date_time_ymd,
+    BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType,
+    ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair, RevokedCertParams, date_time_ymd,
 };
 
 /// Returns a folder for the stand-in, with these certificates:
 ///
 /// - `ca`, and `server`, `root`, `alice`, `host.999`, `nameless`, `expired` and `revoked`, which it signed;
+/// - `any-usage` and `server-usage`, which it signed with that extended key usage;
 /// - `chained`, signed by an intermediate CA that follows it in the file;
 /// - `stranger` and `expired-ca`, two other CAs.
 ///
@@ -32,6 +33,14 @@ pub(crate) fn folder(name: &str) -> PathBuf {
     expired.not_after = date_time_ymd(2000, 1, 1);
     revoked.serial_number = Some(200.into());
     for (name, params) in [("nameless", nameless), ("expired", expired), ("revoked", revoked)] {
+        write(&folder, name, params, Some(&ca));
+    }
+    for (name, usage) in [
+        ("any-usage", ExtendedKeyUsagePurpose::Any),
+        ("server-usage", ExtendedKeyUsagePurpose::ServerAuth),
+    ] {
+        let mut params = params(name, &[]);
+        params.extended_key_usages.push(usage);
         write(&folder, name, params, Some(&ca));
     }
     let middle = write(&folder, "middle", ca_params("middle"), Some(&ca));

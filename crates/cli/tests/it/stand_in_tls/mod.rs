@@ -103,10 +103,10 @@ fn a_trusted_ca_requires_a_valid_client_certificate() {
         &folder,
         &format!("{HTTPS} --trusted-ca-file bundle.pem --client-crl-file crl.pem"),
     );
-    for name in ["", "middle", "stranger", "expired", "expired-ca", "revoked"] {
+    for name in ["", "middle", "stranger", "expired", "expired-ca", "revoked", "server-usage"] {
         assert!(!Client::new(&folder, name).is_served(etcd.address()), "{name}");
     }
-    for name in ["chained", "ca"] {
+    for name in ["chained", "ca", "any-usage"] {
         assert!(Client::new(&folder, name).is_served(etcd.address()), "{name}");
     }
     assert_eq!(

@@ -36,7 +36,9 @@ pub(in crate::server) fn request(
         _ => false,
     };
     let (client, since_ns) = (signed.id, signed.since_ns);
-    if (is_linearizable || is_ahead(server, &signed.token)) && signed.request.check().is_ok() {
+    if (is_linearizable || is_ahead(server, &signed.token))
+        && signed.request.check(server.config.limits.txn_ops).is_ok()
+    {
         server.reads.push(Read { client, ask: ReadKind::TokenRequest(Box::new(signed)), since_ns });
     } else {
         let answer = serve(server, since_ns, signed);
@@ -77,7 +79,11 @@ fn author(server: &mut Running, now_ns: u64, token: &str) -> Result<RequestHeade
     if token.is_empty() || !AuthStore(&mut server.applier).is_on() {
         return Ok(RequestHeader::default());
     }
-    let user = server.auth.tokens.user(now_ns, token).ok_or(AuthError::InvalidToken)?;
+    let user = server
+        .auth
+        .tokens
+        .user(now_ns, server.config.limits.token_ttl_ns, token)
+        .ok_or(AuthError::InvalidToken)?;
     Ok(header(server, user))
 }
 
@@ -151,11 +157,11 @@ fn permit(
             store.check_user(&author?)?;
         }
         Request::Range(range) => {
-            request.check()?;
+            request.check(config.limits.txn_ops)?;
             store.check_read(&author?, &range.key, &range.range_end)?;
         }
         Request::Txn(txn) if txn.is_read_only() => {
-            request.check()?;
+            request.check(config.limits.txn_ops)?;
             let txn = Some(txn.clone().into());
             store.check_keys(
                 &author?,
@@ -164,7 +170,7 @@ fn permit(
             )?;
         }
         Request::MemberAdd(_) => {
-            request.check()?;
+            request.check(config.limits.txn_ops)?;
             store.check_admin(&author?)?;
         }
         Request::Defragment

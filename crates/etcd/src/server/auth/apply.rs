@@ -74,7 +74,8 @@ fn carry_out(
     if let Some(login) = request.authenticate {
         AuthError::NotEnabled.unless(store.is_on())?;
         AuthError::Failed.unless(store.user(&login.name).is_ok())?;
-        return Ok(vec![tokens.issue(now_ns, &login.simple_token, index, login.name)]);
+        let ttl_ns = server.config.limits.token_ttl_ns;
+        return Ok(vec![tokens.issue(now_ns, ttl_ns, &login.simple_token, index, login.name)]);
     }
     if let Some(items) = store.list(author, &request)? {
         return Ok(items);

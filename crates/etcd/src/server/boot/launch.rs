@@ -124,6 +124,7 @@ fn configure(applier: &mut Applier<DiskBackend>, config: &ServerConfig) {
     applier.set_lease_rules(config.lease_rules());
     applier.set_quota(config.quota_backend_bytes);
     applier.watches_mut().set_progress_interval(config.watch_progress_ns);
+    applier.watches_mut().set_message_bytes(config.limits.message_bytes());
     applier.watches_mut().set_faults(config.watch_faults());
     if config.bugs.has(Bug::SlowWatcherSkips) {
         applier.watches_mut().skip_compacted();

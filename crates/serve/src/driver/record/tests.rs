@@ -116,7 +116,7 @@ fn an_action_that_the_parser_would_reject_ends_the_recording() {
             ignore_value: false,
             ignore_lease: false,
         }));
-        ClientCall::Ask { on: sim::scenario::Node(1), timeout_ns: None, command }
+        ClientCall::ask(sim::scenario::Node(1), command)
     };
     for (name, value) in [("long", "v".repeat(LINE_BYTES_MAX)), ("break", "a\n9s kill n1".into())] {
         let file = Scratch::new(name);
@@ -190,5 +190,6 @@ fn a_panic_of_the_simulation_ends_the_recording_and_the_run() {
     let looked = control.driver.inspect::<()>(|_| panic!("on purpose"));
     assert!(looked.is_err());
     assert!(cluster.run_until(std::future::pending::<()>()).is_none());
-    assert_eq!(file.commands(), ["pause n1", "end"]);
+    assert!(crate::time_of_day::StartTime::of(&file.read()).is_some());
+    assert_eq!(file.commands()[1..], ["pause n1", "end"]);
 }

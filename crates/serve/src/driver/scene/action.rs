@@ -66,13 +66,13 @@ pub(super) enum Watching {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ClientAction {
     pub(super) at_ns: u64,
-    /// The time of the etcd request, if the action is its response.
+    /// The earliest time at which the client can have sent the etcd request, if the action is its response.
     pub(super) sent_ns: Option<u64>,
     pub(super) kind: ActionKind,
     /// The name of the request in a report.
     pub(super) operation: &'static str,
     /// The outcome and the error of an etcd request or a connection that failed.
-    pub(super) failure: Option<(HitOutcome, String)>,
+    pub(super) failure: Option<(HitOutcome, Option<String>)>,
     /// The etcd server that got the request, or the ZooKeeper server where a session was resumed.
     pub(super) node: Option<Node>,
     /// The key or path. For a range, `end` is the range end.
@@ -98,7 +98,7 @@ impl ClientAction {
     /// A connection that the client closed before a server accepted it.
     pub(super) fn abandoned() -> ClientAction {
         let error = "the client gave up before a server responded".to_owned();
-        let failure = Some((HitOutcome::Failed, error));
+        let failure = Some((HitOutcome::Failed, Some(error)));
         ClientAction { operation: CONNECT, failure, ..ClientAction::default() }
     }
 
@@ -129,7 +129,9 @@ impl ClientAction {
                 let revision = ended.answer.revision.unwrap_or(0);
                 Some(ClientAction {
                     node: Some(ended.operation.node),
-                    sent_ns: Some(ended.operation.started_ns),
+                    sent_ns: Some(
+                        ended.operation.started_ns.saturating_sub(ended.operation.held_ns),
+                    ),
                     revision,
                     ..etcd_answer(ended)?
                 })
@@ -144,6 +146,7 @@ impl ClientAction {
                     if why.is_some() { ActionKind::Failed } else { ActionKind::Disconnected };
                 Some(ClientAction::of(kind, b""))
             }
+            Delivery::Lost(..) => None,
         }
     }
 
@@ -200,7 +203,7 @@ fn etcd_answer(ended: &Ended) -> Option<ClientAction> {
     {
         let is_open = asked_kind == ActionKind::Write && ended.outcome == Outcome::Unknown;
         let outcome = if is_open { HitOutcome::Unknown } else { HitOutcome::Failed };
-        action.failure = Some((outcome, error.to_string()));
+        action.failure = Some((outcome, Some(error.to_string())));
     }
     Some(ClientAction { operation, ..action })
 }

@@ -4,15 +4,17 @@
 //! without end, so both lists have a limit.
 
 use std::fmt;
-use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 use sim::scenario::MILLISECOND_NS;
+use sim::view::timeline::SLOW_NS;
 
 use super::action::ClientAction;
 
 /// The number of faults and of requests that are listed.
 const LISTED_MAX: usize = 200;
+/// The number of held requests that are listed for one fault.
+const HELD_MAX: usize = 5;
 
 /// The faults and requests of one scene.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,10 +22,12 @@ const LISTED_MAX: usize = 200;
 pub struct Hits {
     /// The first faults, in order.
     pub fault_times: Vec<FaultTime>,
-    /// The first requests that got an error or no response during a fault, in order.
+    /// The first requests that a fault failed, held or left without a response, in order.
     pub requests: Vec<HitRequest>,
-    /// The number of such requests that are not listed.
+    /// The number of requests that failed or lost their response, and are not listed.
     pub more_requests: u64,
+    /// The number of held requests that are not listed.
+    pub more_held: u64,
 }
 
 /// When a fault was in effect.
@@ -46,9 +50,9 @@ pub struct HitRequest {
     pub key: Option<String>,
     /// What became of the request.
     pub outcome: HitOutcome,
-    /// The error, unless the response was lost.
+    /// The error, if the request failed.
     pub error: Option<String>,
-    /// The virtual time since the server received the request.
+    /// The longest virtual time that the client can have waited.
     pub waited_ms: Option<u64>,
 }
 
@@ -60,13 +64,14 @@ pub enum HitOutcome {
     Failed,
     /// The client cannot know whether the write took effect.
     Unknown,
-    /// The write took effect, but the scene dropped its response.
+    /// It took effect, but the client did not get the response.
     ResponseLost,
+    /// It succeeded after a wait.
+    Held,
 }
 
 fn time_of_day() -> String {
-    let since_epoch = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    format!("{:.3}", jiff::Timestamp::UNIX_EPOCH.checked_add(since_epoch).unwrap_or_default())
+    format!("{:.3}", crate::time_of_day::now())
 }
 
 impl Hits {
@@ -82,15 +87,32 @@ impl Hits {
         }
     }
 
-    /// Lists the action if it is a request that failed. Half of the list is reserved for the keys under `prefix`.
-    pub(super) fn add_if_failed(&mut self, action: &ClientAction, prefix: &[u8]) {
-        let Some((outcome, error)) = &action.failure else { return };
-        let limit = if action.touches(prefix) { LISTED_MAX } else { LISTED_MAX / 2 };
-        if self.requests.len() < limit {
-            self.add(action, *outcome, Some(error.clone()));
-        } else {
-            self.more_requests += 1;
+    /// Lists the action if it is a request that failed or waited. Half of the list is reserved for the failures under
+    /// `prefix`.
+    pub(super) fn add_if_hit(&mut self, action: &ClientAction, prefix: &[u8]) {
+        let is_aimed = action.touches(prefix);
+        if let Some((outcome, error)) = &action.failure {
+            if self.requests.len() < if is_aimed { LISTED_MAX } else { LISTED_MAX / 2 } {
+                self.add(action, *outcome, error.clone());
+            } else {
+                self.more_requests += 1;
+            }
+        } else if action.sent_ns.is_some_and(|sent_ns| action.at_ns - sent_ns >= SLOW_NS) {
+            if is_aimed
+                && self.requests.len() < LISTED_MAX / 2
+                && self.held_by_last_fault() < HELD_MAX
+            {
+                self.add(action, HitOutcome::Held, None);
+            } else {
+                self.more_held += 1;
+            }
         }
+    }
+
+    fn held_by_last_fault(&self) -> usize {
+        let start = self.fault_times.last().map_or("", |fault| &fault.start);
+        let since = self.requests.iter().rev().take_while(|request| *request.time >= *start);
+        since.filter(|request| request.outcome == HitOutcome::Held).count()
     }
 
     pub(super) fn add(
@@ -115,12 +137,20 @@ impl Hits {
         2 * self.fault_times.len() + usize::from(has_ended) + self.requests.len()
     }
 
-    /// Returns a line for each of the first requests, and a line that counts the others.
+    /// Returns a line for each of the first requests, and lines that count the others. Failures displace held requests.
     pub fn request_lines(&self, most: usize) -> Vec<String> {
-        let more =
-            self.more_requests.saturating_add(self.requests.len().saturating_sub(most) as u64);
-        let more = (more > 0).then(|| format!("and {more} more"));
-        self.requests.iter().take(most).map(HitRequest::to_string).chain(more).collect()
+        let (held, failed): (Vec<_>, Vec<_>) =
+            self.requests.iter().partition(|request| request.outcome == HitOutcome::Held);
+        let mut shown: Vec<_> = failed.iter().chain(&held).take(most).collect();
+        shown.sort_by_key(|request| &request.time);
+        let more = |unlisted: u64, listed: usize, room: usize, verb: &str| {
+            let count = unlisted.saturating_add(listed.saturating_sub(room) as u64);
+            (count > 0).then(|| format!("and {count} more that {verb}"))
+        };
+        let more_failed = more(self.more_requests, failed.len(), most, "failed");
+        let more_held =
+            more(self.more_held, held.len(), most.saturating_sub(failed.len()), "waited");
+        shown.iter().map(ToString::to_string).chain(more_failed).chain(more_held).collect()
     }
 }
 
@@ -134,9 +164,12 @@ impl fmt::Display for HitRequest {
             HitOutcome::Failed => ": failed",
             HitOutcome::Unknown => ": has an unknown outcome",
             HitOutcome::ResponseLost => ": took effect, but its response was lost",
+            HitOutcome::Held => ": succeeded",
         })?;
-        if let (Some(waited_ms @ 1..), Some(_)) = (self.waited_ms, &self.error) {
-            write!(f, " after {waited_ms} ms")?;
+        if let Some(waited_ms @ 1..) =
+            self.waited_ms.filter(|ms| self.error.is_some() || *ms >= SLOW_NS / MILLISECOND_NS)
+        {
+            write!(f, " after up to {waited_ms} ms")?;
         }
         self.error.as_ref().map_or(Ok(()), |error| write!(f, " ({error})"))
     }

@@ -70,7 +70,7 @@ impl Holdings {
                 }
                 WatchAnswer::Zookeeper(_) => {}
             },
-            Delivery::StreamEnd(..) => {}
+            Delivery::StreamEnd(..) | Delivery::Lost(..) => {}
         }
     }
 

@@ -98,9 +98,8 @@ impl SceneRun {
     /// Records a client action. Returns whether its response must be dropped.
     pub(super) fn observe(&mut self, mut action: ClientAction, world: &World) -> bool {
         action.at_ns = world.now_ns();
-        let sent_ns = action.sent_ns.unwrap_or(action.at_ns);
-        if !self.steps.is_empty() || self.finished_ns.is_some_and(|at_ns| sent_ns < at_ns) {
-            self.hits.add_if_failed(&action, self.spec.prefix());
+        if self.is_hit(&action, action.at_ns) {
+            self.hits.add_if_hit(&action, self.spec.prefix());
         }
         if let Play::Timed { .. } = self.spec.scene.play {
             // The keys that an abandoned connection was for are unknown.
@@ -123,6 +122,21 @@ impl SceneRun {
             self.actions.push(action);
         }
         false
+    }
+
+    /// Records that the client left before it got the response to an action.
+    pub(super) fn observe_lost(&mut self, action: ClientAction, now_ns: u64) {
+        if self.is_hit(&action, now_ns) {
+            let failure = Some((HitOutcome::ResponseLost, None));
+            self.hits
+                .add_if_hit(&ClientAction { at_ns: now_ns, failure, ..action }, self.spec.prefix());
+        }
+    }
+
+    /// Whether a fault is in effect, or was while the action's request was open.
+    fn is_hit(&self, action: &ClientAction, now_ns: u64) -> bool {
+        let sent_ns = action.sent_ns.unwrap_or(now_ns);
+        !self.steps.is_empty() || self.finished_ns.is_some_and(|at_ns| sent_ns < at_ns)
     }
 
     /// Starts the steps if the action is the trigger. Returns whether its response must be dropped.

@@ -78,16 +78,29 @@ impl Scenes {
         self.current.as_ref().map_or(0, |scene| scene.hits.changes())
     }
 
-    /// Observes the deliveries, and removes those that the scene drops.
-    pub(crate) fn filter(&mut self, deliveries: &mut Vec<Delivery>, world: &World) {
+    /// Observes that a client left before it got a response.
+    pub(crate) fn observe_lost(&mut self, delivery: &Delivery, world: &World) {
+        if let Some((scene, action)) = self.current.as_mut().zip(ClientAction::delivered(delivery))
+        {
+            scene.observe_lost(action, world.now_ns());
+        }
+    }
+
+    /// Observes the deliveries. Removes those that the scene drops, and returns them.
+    pub(crate) fn filter(
+        &mut self,
+        deliveries: &mut Vec<Delivery>,
+        world: &World,
+    ) -> Vec<Delivery> {
         let mut cut = None;
-        deliveries.retain(|delivery| {
+        let is_dropped = |delivery: &mut Delivery| {
             // Drop the client's later responses too, or its connection would have a gap.
             if cut != Some(delivery.client()) && self.observe_delivery(delivery, world) {
                 cut = Some(delivery.client());
             }
-            cut != Some(delivery.client())
-        });
+            cut == Some(delivery.client())
+        };
+        deliveries.extract_if(.., is_dropped).collect()
     }
 
     /// Returns whether the delivery must be dropped.

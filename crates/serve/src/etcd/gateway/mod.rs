@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use etcd::release::{Rule, Version};
+use etcd::server::Limits;
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Body as _, Frame, Incoming};
 use hyper::header::UPGRADE;
@@ -28,8 +29,6 @@ use crate::etcd::grpc::{self, Answer, Code, Messages, Part, Status};
 use crate::http::{self, Body};
 pub(crate) use routes::Route;
 
-/// Large enough for the largest gRPC message in base64.
-const BODY_BYTES_MAX: usize = 3 << 20;
 const JSON: &str = "application/json";
 
 /// Strips the gateway prefix. Returns `None` for a path outside the gateway.
@@ -56,7 +55,7 @@ pub(crate) async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> 
     if request.method() != Method::POST {
         return not_routed(version, StatusCode::METHOD_NOT_ALLOWED, Code::Unimplemented);
     }
-    let answer = match read(request.into_body(), &route).await {
+    let answer = match read(request.into_body(), &route, super::settings(client).limits).await {
         Ok(messages) => crate::etcd::dispatch(client, route.method, messages, context).await,
         Err(status) => Answer::One(Err(status)),
     };
@@ -93,18 +92,20 @@ fn failure(version: Version, Status { code, message }: Status) -> Response<Body>
     http::typed(http_status(version, code), JSON, error)
 }
 
-async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
+async fn read(body: Incoming, route: &Route, limits: Limits) -> Result<Messages, Status> {
+    // Base64 makes the largest message a third longer.
+    let bytes_max = limits.message_bytes() / 2 * 3;
     let announced = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
-    let _reservation = grpc::reserve_memory(announced.unwrap_or(usize::MAX).min(BODY_BYTES_MAX))?;
-    let body = Limited::new(body, BODY_BYTES_MAX).collect().await.map_err(|error| {
+    let _reservation = grpc::reserve_memory(announced.unwrap_or(usize::MAX).min(bytes_max))?;
+    let body = Limited::new(body, bytes_max).collect().await.map_err(|error| {
         Status::new(
             Code::ResourceExhausted,
-            format!("{error}: the body limit is {BODY_BYTES_MAX} bytes"),
+            format!("{error}: the body limit is {bytes_max} bytes"),
         )
     })?;
     let code = if route.takes_many { Code::Unknown } else { Code::InvalidArgument };
     let messages = from_json(&body.to_bytes(), route).map_err(|error| Status::new(code, error))?;
-    Ok(Messages::of(&messages))
+    Ok(Messages::of(&messages, limits))
 }
 
 /// Converts a body to request messages. A unary call takes the first JSON value, or an empty message if the body has

@@ -1,6 +1,6 @@
 //! gRPC's keepalive enforcement: a client that pings too often gets GOAWAY `too_many_pings` and loses its connection.
 //!
-//! A ping is a strike if it follows the last one within 5 s (etcd's `--grpc-keepalive-min-time`), or within two hours while
+//! A ping is a strike if it follows the last one within etcd's `--grpc-keepalive-min-time`, or within two hours while
 //! no call is open. Headers or data from the server clear the strikes, and the third strike ends the connection.
 //! The HTTP/2 library answers pings internally, so this wrapper follows the frames in both directions.
 //! Source: grpc-go, `internal/transport/http2_server.go`, `handlePing`.
@@ -15,7 +15,6 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::etcd::http2::authority::{END_STREAM, FRAME_HEAD_BYTES, HEADERS, PREFACE};
 
-const INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_INTERVAL: Duration = Duration::from_hours(2);
 const STRIKES_MAX: u8 = 2;
 
@@ -73,11 +72,13 @@ pub(crate) struct Policy {
     last_ping: Option<Instant>,
     has_sent: bool,
     strikes: u8,
+    /// The shortest time between two pings during a call.
+    interval: Duration,
 }
 
 impl Policy {
-    pub(crate) fn new() -> Policy {
-        Policy { preface: Some(0), ..Policy::default() }
+    pub(crate) fn new(interval: Duration) -> Policy {
+        Policy { preface: Some(0), interval, ..Policy::default() }
     }
 
     /// Processes bytes from the client.
@@ -115,7 +116,7 @@ impl Policy {
 
     fn ping(&mut self, now: Instant) {
         let last = self.last_ping.replace(now);
-        let interval = if self.open.is_empty() { IDLE_INTERVAL } else { INTERVAL };
+        let interval = if self.open.is_empty() { IDLE_INTERVAL } else { self.interval };
         if std::mem::take(&mut self.has_sent) {
             self.strikes = 0;
         } else if last.is_some_and(|last| now.duration_since(last) < interval) {
@@ -144,8 +145,8 @@ pub(crate) struct Enforced<S, F> {
 }
 
 impl<S, F: Fn()> Enforced<S, F> {
-    pub(crate) fn new(stream: S, closed: F) -> Enforced<S, F> {
-        Enforced { stream, policy: Policy::new(), closed }
+    pub(crate) fn new(stream: S, interval: Duration, closed: F) -> Enforced<S, F> {
+        Enforced { stream, policy: Policy::new(interval), closed }
     }
 }
 
@@ -197,6 +198,8 @@ impl<S: AsyncWrite + Unpin, F: Unpin> AsyncWrite for Enforced<S, F> {
 mod tests {
     use super::*;
 
+    const INTERVAL: Duration = Duration::from_secs(5);
+
     const A_PING: &[u8] = &[0, 0, 8, PING, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8];
     const CALL: &[u8] = &[0, 0, 1, HEADERS, 4, 0, 0, 0, 1, 0x83];
     const MESSAGE: &[u8] = &[0, 0, 1, DATA, 0, 0, 0, 0, 1, 7];
@@ -205,7 +208,7 @@ mod tests {
     /// Sends ten pings, `seconds` apart, and returns the number of the ping that closes the connection. The server
     /// sends `answer` before each ping.
     fn fatal_ping(begin: &[&[u8]], seconds: u64, answer: &[u8]) -> Option<u64> {
-        let (mut policy, start) = (Policy::new(), Instant::now());
+        let (mut policy, start) = (Policy::new(INTERVAL), Instant::now());
         begin.concat().chunks(5).for_each(|piece| policy.received(piece, start));
         (1..=10).find(|number| {
             answer.chunks(4).for_each(|piece| policy.sent(piece));
@@ -226,7 +229,7 @@ mod tests {
 
     #[test]
     fn a_call_is_open_until_its_trailers() {
-        let mut policy = Policy::new();
+        let mut policy = Policy::new(INTERVAL);
         policy.received(&[PREFACE, CALL].concat(), Instant::now());
         policy.sent(MESSAGE);
         assert_eq!(policy.open.len(), 1);

@@ -29,6 +29,8 @@ fn flags(spec: &ClusterSpec, config: ServerConfig) -> ServerConfig {
     let own = spec.engine.etcd();
     ServerConfig {
         has_auth: own.has_auth,
+        limits: own.limits,
+        strict_reconfig_check: own.strict_reconfig_check,
         election_ticks: spec.election_ticks,
         tick_ns: spec.tick_ns,
         segment_bytes: own.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES),

@@ -3,17 +3,28 @@
 use ::etcd::flags::table::{self, Effect};
 use ::etcd::flags::{Flags, duration_ns};
 
+use super::settings::INTERVAL_NS_MIN;
+use crate::base::TIME_MAX_NS;
 use crate::scenario::ClusterSpec;
 
+const HOUR_NS: u64 = 3_600_000_000_000;
+
 /// Flags whose number or duration is the value of a setting.
-const NUMBERS: [(&str, &str, &str); 7] = [
+const NUMBERS: [(&str, &str, &str); 6] = [
     ("snapshot-count", "snapshot-count", ""),
     ("snapshot-catchup-entries", "catch-up", ""),
     ("compaction-batch-limit", "compaction-batch", ""),
-    ("quota-backend-bytes", "quota", "B"),
     ("backend-batch-interval", "batch-interval", "ns"),
     ("corrupt-check-time", "corrupt-check-time", "ns"),
-    ("watch-progress-notify-interval", "watch-progress", "ns"),
+    ("auth-token-ttl", "auth-token-ttl", "s"),
+];
+
+/// Flags whose value is that of the setting with the same name, also if it is 0. Each has its unit.
+const VERBATIM: [(&str, &str); 4] = [
+    ("pre-vote", ""),
+    ("strict-reconfig-check", ""),
+    ("max-txn-ops", ""),
+    ("max-request-bytes", "B"),
 ];
 
 /// Flags that switch on a setting.
@@ -25,9 +36,9 @@ const SWITCHES: [(&str, &str); 3] = [
 
 /// The flags that a simulated server applies, besides those above.
 const OTHERS: &str = "name data-dir listen-client-urls advertise-client-urls listen-peer-urls initial-advertise-peer-urls
-    initial-cluster initial-cluster-state initial-cluster-token force-new-cluster strict-reconfig-check pre-vote
+    initial-cluster initial-cluster-state initial-cluster-token force-new-cluster quota-backend-bytes
     heartbeat-interval election-timeout auto-compaction-mode auto-compaction-retention compact-hash-check-enabled
-    compact-hash-check-time max-snapshots max-wals";
+    compact-hash-check-time max-snapshots max-wals watch-progress-notify-interval";
 
 /// Returns the cluster's settings with those that the flags ask for. An error names the flag.
 pub fn with_flags(spec: &ClusterSpec, flags: &Flags) -> Result<ClusterSpec, String> {
@@ -39,6 +50,7 @@ pub fn with_flags(spec: &ClusterSpec, flags: &Flags) -> Result<ClusterSpec, Stri
 /// Whether a simulated server applies a flag. Only the whole cluster can do without fsyncs.
 pub fn is_applied(name: &str) -> bool {
     let listed = NUMBERS.iter().map(|row| row.0).chain(SWITCHES.iter().map(|row| row.0));
+    let listed = listed.chain(VERBATIM.iter().map(|row| row.0));
     name != "unsafe-no-fsync" && listed.chain(OTHERS.split_whitespace()).any(|one| one == name)
 }
 
@@ -47,8 +59,7 @@ pub fn is_applied(name: &str) -> bool {
 pub fn unsimulated(flags: &Flags) -> Vec<(&'static str, bool)> {
     let is_harmless = |flag: &table::Flag| {
         // `Flags::for_release` replaces the gates with their switches.
-        let is_refused = matches!(flag.effect, Effect::Refused(_)) || flag.name == "feature-gates";
-        !is_refused || flag.name == "listen-metrics-urls"
+        !matches!(flag.effect, Effect::Refused(_)) && flag.name != "feature-gates"
     };
     let changed = table::flags().filter(|flag| flags.is_changed(*flag) && !is_applied(flag.name));
     changed.map(|flag| (flag.name, is_harmless(&flag))).collect()
@@ -56,11 +67,22 @@ pub fn unsimulated(flags: &Flags) -> Vec<(&'static str, bool)> {
 
 /// Returns the settings that the flags ask for, each with the name of its flag.
 fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
-    let number = |(flag, key, unit)| Some((flag, format!("{key}={}{unit}", flags.nonzero(flag)?)));
+    let given = |flag| flags.given(flag).and(flags.nonzero(flag));
+    let number = |(flag, key, unit)| Some((flag, format!("{key}={}{unit}", given(flag)?)));
+    let verbatim = |(flag, unit)| Some((flag, format!("{flag}={}{unit}", flags.given(flag)?)));
     let switches = SWITCHES.into_iter().filter(|(flag, _)| flags.is_true(flag));
     let mut settings: Vec<_> = NUMBERS.into_iter().filter_map(number).collect();
     settings.extend(switches.map(|(flag, setting)| (flag, setting.to_owned())));
-    settings.extend(flags.given("pre-vote").map(|value| ("pre-vote", format!("pre-vote={value}"))));
+    settings.extend(VERBATIM.into_iter().filter_map(verbatim));
+    if let Some(bytes) = given("quota-backend-bytes") {
+        let quota = if bytes < 0 { "quota=none".to_owned() } else { format!("quota={bytes}B") };
+        settings.push(("quota-backend-bytes", quota));
+    }
+    // etcd ignores a negative interval, and raises a short one.
+    if let Some(Ok(ns)) = given("watch-progress-notify-interval").map(u64::try_from) {
+        let setting = format!("watch-progress={}ns", ns.max(INTERVAL_NS_MIN));
+        settings.push(("watch-progress-notify-interval", setting));
+    }
     settings.extend(
         retention(flags)?
             .map(|kept| ("auto-compaction-retention", format!("auto-compaction={kept}"))),
@@ -86,14 +108,16 @@ fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
     Ok(settings)
 }
 
-/// Returns the history that automatic compaction keeps, in the scenario language.
+/// Returns the history that automatic compaction keeps, in the scenario language. A period beyond the longest run
+/// keeps everything.
 fn retention(flags: &Flags) -> Result<Option<String>, String> {
     let text = flags.text("auto-compaction-retention");
+    let period = |ns: u64| (ns <= TIME_MAX_NS).then(|| format!("{ns}ns"));
     match (flags.text("auto-compaction-mode").as_str(), text.parse::<u64>(), duration_ns(&text)) {
         (_, Ok(0), _) | (_, _, Some(0)) => Ok(None),
         ("revision", Ok(revisions), _) => Ok(Some(revisions.to_string())),
-        ("periodic" | "", Ok(hours), _) => Ok(Some(format!("{hours}h"))),
-        ("periodic" | "", _, Some(ns)) => Ok(Some(format!("{ns}ns"))),
+        ("periodic" | "", Ok(hours), _) => Ok(period(hours.saturating_mul(HOUR_NS))),
+        ("periodic" | "", _, Some(ns @ 1..)) => Ok(period(ns.unsigned_abs())),
         ("periodic" | "revision" | "", ..) => Err(format!(
             "--auto-compaction-retention {text}: expected a number, or a duration in periodic mode"
         )),

@@ -136,7 +136,6 @@ impl Launch {
         let config = ServerConfig {
             name: flags.text("name"),
             client_url: flags.list("advertise-client-urls").into_iter().next().unwrap_or_default(),
-            strict_reconfig_check: flags.is_true("strict-reconfig-check"),
             forces_new_cluster: flags.is_true("force-new-cluster"),
             max_wals: count("max-wals")?,
             max_snapshots: count("max-snapshots")?,

@@ -9,6 +9,7 @@ mod disarm;
 mod event;
 mod flags;
 mod identity;
+pub(super) mod in_words;
 mod launch;
 mod layout;
 mod load;

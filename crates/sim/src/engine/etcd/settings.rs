@@ -6,7 +6,7 @@
 use std::fmt;
 
 use ::etcd::release::Rule;
-use ::etcd::server::{Retention, UnknownVersion, Version};
+use ::etcd::server::{Limits, Retention, UnknownVersion, Version};
 use phrase::text;
 
 use crate::base::{MILLISECOND_NS, SECOND_NS, print_size, print_time};
@@ -18,9 +18,13 @@ use crate::scenario::{small, yes_or_no};
 
 /// The maximum number of entries between two snapshots, or kept before a snapshot.
 const ENTRIES_MAX: u64 = 1_000_000_000;
-/// Even an empty database needs some space. etcd's own upper limit is 8 GiB.
-const QUOTA_BYTES_MIN: u64 = 64 << 10;
-const QUOTA_BYTES_MAX: u64 = 8 << 30;
+/// Like etcd, a server accepts a quota that is larger than its disk.
+const QUOTA_BYTES_MAX: u64 = 1 << 50;
+/// The value of `quota=none`. As a signed number it is etcd's -1.
+const NO_QUOTA: u64 = u64::MAX;
+/// The upper bounds of `max-txn-ops` and `max-request-bytes`. A request is copied several times in memory.
+const TXN_OPS_LIMIT: u64 = u32::MAX as u64;
+const REQUEST_BYTES_LIMIT: u64 = 100 << 20;
 /// The maximum number of revisions in a compaction batch.
 const COMPACTION_BATCH_MAX: u32 = 1_000_000;
 
@@ -28,7 +32,7 @@ const COMPACTION_BATCH_MAX: u32 = 1_000_000;
 const CORRUPT_CHECK_NS_MIN: u64 = 100 * MILLISECOND_NS;
 
 /// The minimum interval for a server's periodic tasks.
-const INTERVAL_NS_MIN: u64 = 100 * MILLISECOND_NS;
+pub(super) const INTERVAL_NS_MIN: u64 = 100 * MILLISECOND_NS;
 
 /// The maximum retention of automatic compaction, in revisions.
 const REVISIONS_MAX: u64 = 1 << 40;
@@ -103,6 +107,10 @@ pub struct Settings {
     pub auto_compaction: Option<Retention>,
     /// Whether the servers have the Auth service: `auth-token=simple`.
     pub has_auth: bool,
+    /// `--max-txn-ops`, `--max-request-bytes` and `--auth-token-ttl`.
+    pub limits: Limits,
+    /// Whether a server rejects a membership change that could cause quorum loss (`--strict-reconfig-check`).
+    pub strict_reconfig_check: bool,
 }
 
 impl Default for Settings {
@@ -125,6 +133,8 @@ impl Default for Settings {
             confirms_leases: None,
             auto_compaction: None,
             has_auth: false,
+            limits: Limits::default(),
+            strict_reconfig_check: true,
         }
     }
 }
@@ -154,14 +164,19 @@ pub(super) const KEYS: &[&str] = &[
     "auto-compaction",
     "auth-token",
     "confirm-leases",
+    "max-txn-ops",
+    "max-request-bytes",
+    "auth-token-ttl",
+    "strict-reconfig-check",
 ];
 
 pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [tick=T] \
                                 [election=TICKS] [pre-vote=true|false|mixed|any] [latency=T..T] [sync=T..T] [segment=SIZE] \
                                 [version=3.N.N|3.N..3.N] [snapshot-count=N] [catch-up=N] \
-                                [batch-interval=T] [compaction-batch=N] [quota=SIZE] \
+                                [batch-interval=T] [compaction-batch=N] [quota=SIZE|none] \
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [compact-hash-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
-                                [auth-token=simple] [confirm-leases=true|false]";
+                                [auth-token=simple] [confirm-leases=true|false] [max-txn-ops=N] [max-request-bytes=SIZE] \
+                                [auth-token-ttl=T] [strict-reconfig-check=true|false]";
 
 impl Settings {
     /// Whether all servers use pre-vote; `None` if each startup draws the flag.
@@ -201,7 +216,17 @@ impl Flags for Settings {
                 self.compaction_batch =
                     small(value.number_in(1, most, text!("a number of revisions"))?);
             }
-            "quota" => self.quota_bytes = value.size_in(QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)?,
+            "quota" if value.text == "none" => self.quota_bytes = NO_QUOTA,
+            "quota" => self.quota_bytes = value.size_in(1, QUOTA_BYTES_MAX)?,
+            "max-txn-ops" => {
+                let most = value.number_in(0, TXN_OPS_LIMIT, text!("expected" => "a number"))?;
+                self.limits.txn_ops = small(most) as usize;
+            }
+            "max-request-bytes" => {
+                self.limits.request_bytes = small(value.size(REQUEST_BYTES_LIMIT)?) as usize;
+            }
+            "auth-token-ttl" => self.limits.token_ttl_ns = value.time_from(SECOND_NS)?,
+            "strict-reconfig-check" => self.strict_reconfig_check = yes_or_no(value)?,
             "initial-corrupt-check" => self.initial_corrupt_check = yes_or_no(value)?,
             "confirm-leases" => self.confirms_leases = Some(yes_or_no(value)?),
             "corrupt-check-time" => {
@@ -248,7 +273,14 @@ impl Flags for Settings {
             ("catch-up", self.catch_up_entries.to_string()),
             ("batch-interval", print_time(self.batch_interval_ns)),
             ("compaction-batch", self.compaction_batch.to_string()),
-            ("quota", print_size(self.quota_bytes)),
+            (
+                "quota",
+                if self.quota_bytes == NO_QUOTA {
+                    "none".to_owned()
+                } else {
+                    print_size(self.quota_bytes)
+                },
+            ),
             ("initial-corrupt-check", self.initial_corrupt_check.to_string()),
             ("corrupt-check-time", time(self.corrupt_check_ns)),
             ("compact-hash-check-time", time(self.compact_hash_check_ns)),
@@ -257,6 +289,10 @@ impl Flags for Settings {
             ("auto-compaction", self.auto_compaction.map(print_retention).unwrap_or_default()),
             ("auth-token", if self.has_auth { "simple" } else { "" }.to_owned()),
             ("confirm-leases", self.confirms_leases.map(|one| one.to_string()).unwrap_or_default()),
+            ("max-txn-ops", self.limits.txn_ops.to_string()),
+            ("max-request-bytes", print_size(self.limits.request_bytes as u64)),
+            ("auth-token-ttl", print_time(self.limits.token_ttl_ns)),
+            ("strict-reconfig-check", self.strict_reconfig_check.to_string()),
         ]
     }
 

@@ -3,6 +3,7 @@
 use sim::scenario::{Node, SECOND_NS};
 
 use super::{Handled, NeverExercised, NotHandled, Run, WATCH};
+use crate::driver::HitOutcome;
 
 /// Returns a cluster in which the client uses the leader.
 fn at_leader(cluster: &str) -> Run {
@@ -83,8 +84,25 @@ fn report_lists_the_requests_that_fail_during_a_fault_and_prefers_its_keys() {
     let hits = run.result().hits;
     assert_eq!((hits.requests.len(), hits.more_requests, hits.fault_times.len()), (101, 21, 1));
     let [first, last] = [0, 100].map(|at| hits.requests[at].to_string());
-    assert!(first.contains("Z put b: has an unknown outcome after 50 ms ("), "{first}");
-    assert!(last.contains("Z get b: failed after 50 ms ("), "{last}");
+    assert!(first.contains("Z put b: has an unknown outcome after up to 50 ms ("), "{first}");
+    assert!(last.contains("Z get b: failed after up to 50 ms ("), "{last}");
+}
+
+#[test]
+fn report_lists_a_few_held_requests_and_shows_failures_first() {
+    let mut run = Run::of("stall for=60s");
+    for _ in 0..7 {
+        run.send("timeout=50ms held=100ms get a");
+    }
+    let mut hits = run.result().hits;
+    assert_eq!(hits.requests.len(), 7);
+    hits.requests[..6].iter_mut().for_each(|request| request.outcome = HitOutcome::Held);
+    let lines = hits.request_lines(2);
+    assert!(
+        lines.iter().any(|line| line.contains("get a: failed after up to 150 ms")),
+        "{lines:?}"
+    );
+    assert_eq!(lines[2..], ["and 5 more that waited"]);
 }
 
 #[test]

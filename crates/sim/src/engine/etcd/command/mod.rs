@@ -144,6 +144,10 @@ impl Request for Command {
         }
     }
 
+    fn in_words(&self) -> String {
+        super::in_words::command(self)
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others name no key")]
     fn key(&self) -> Option<&str> {
         match self {

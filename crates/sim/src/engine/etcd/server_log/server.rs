@@ -31,7 +31,7 @@ impl Writer<'_> {
             "starting an etcd server",
             format_args!(
                 r#""etcd-version":"{version}","name":{name},"data-dir":{path},"force-new-cluster":{forced},"heartbeat-interval":"{tick}","election-timeout":"{election}","quota-backend-bytes":{}"#,
-                config.quota_backend_bytes
+                config.quota_backend_bytes.cast_signed()
             ),
         );
     }

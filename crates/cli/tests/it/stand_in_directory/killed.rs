@@ -1,0 +1,113 @@
+//! Tests that acknowledged writes survive SIGKILL.
+
+use std::path::Path;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+use sim::rng::{Consumer, Stream};
+
+use super::{keys, stop};
+use crate::real::ours;
+use crate::stand_in::{Etcd, FLAGS, assert_verified, folder};
+
+/// Returns the revision, and every key with its revisions, value and lease.
+pub(super) fn everything(etcd: &Etcd) -> (Value, Value) {
+    let reply = etcd.post("kv/range", &json!({ "key": "AA==", "range_end": "AA==" }));
+    assert!(reply["header"].is_object(), "{reply}");
+    (reply["header"]["revision"].clone(), reply["kvs"].clone())
+}
+
+/// Sends random writes. Some of them fail, and are in the log all the same.
+pub(super) fn write_randomly(etcd: &Etcd, random: &mut Stream, count: usize) {
+    for _ in 0..count {
+        let key = BASE64_STANDARD.encode(format!("k{}", random.below(6)));
+        let (lease, value) = (random.below(3), BASE64_STANDARD.encode(random.draw().to_string()));
+        let put = json!({ "key": key, "value": value, "lease": lease });
+        let compare =
+            json!([{ "key": key, "target": "VERSION", "result": "GREATER", "version": 1 }]);
+        let (path, body) = match random.below(10) {
+            0 => ("kv/deleterange", json!({ "key": key })),
+            1 | 2 => ("lease/grant", json!({ "ID": lease + 1, "TTL": 600 })),
+            3 => ("lease/revoke", json!({ "ID": lease })),
+            4 => ("kv/compaction", json!({ "revision": random.below(10) })),
+            5 => ("kv/txn", json!({ "compare": compare, "failure": [{ "request_put": put }] })),
+            _ => ("kv/put", put),
+        };
+        etcd.post(path, &body);
+    }
+}
+
+fn kill_and_compare(folder: &Path, mut etcd: Etcd, case: &str) {
+    let before = everything(&etcd);
+    etcd.stop(Signal::KILL);
+    assert_verified(folder);
+    assert_eq!(everything(&Etcd::start(folder, FLAGS)), before, "{case}");
+}
+
+#[test]
+fn sigkill_keeps_generated_writes_through_snapshots_and_faults() {
+    for seed in 0..reference::by_tier(4, 24) {
+        let mut random = Stream::new(seed, Consumer::Release);
+        let folder = folder(&format!("killed-{seed}"));
+        let (minor, nodes) = (4 + seed % 4, [1, 3][usize::from(seed % 3 == 1)]);
+        let flags = format!(
+            "{FLAGS} QUORARIUM_ETCD_VERSION=3.{minor} QUORARIUM_NODES={nodes} QUORARIUM_CONTROL=0 --snapshot-count=3 \
+             --heartbeat-interval=10 --election-timeout=100"
+        );
+        for round in 0..2 {
+            let etcd = Etcd::start(&folder, &flags);
+            write_randomly(&etcd, &mut random, 20);
+            etcd.inject(
+                ["kill leader", "stop leader", "kill n1"][round + usize::from(seed % 2 == 0)],
+            );
+            etcd.inject("restart all");
+            write_randomly(&etcd, &mut random, 20);
+            kill_and_compare(&folder, etcd, &format!("seed {seed}, round {round}"));
+        }
+    }
+}
+
+#[test]
+fn sigkill_keeps_the_history_that_a_fault_has_left() {
+    let folder = folder("killed-wiped");
+    let etcd = Etcd::start(&folder, &format!("{FLAGS} QUORARIUM_CONTROL=0"));
+    etcd.put("wiped");
+    for line in ["wipe n1", "restart n1"] {
+        etcd.inject(line);
+    }
+    for key in ["a", "b", "c"] {
+        etcd.put(key);
+    }
+    kill_and_compare(&folder, etcd, "after a wipe");
+    assert_eq!(keys(&folder), ["a", "b", "c"]);
+}
+
+#[test]
+fn sigkill_keeps_the_release_the_peer_url_and_a_new_learner() {
+    let folder = folder("killed-members");
+    let flags = format!("{FLAGS} --initial-advertise-peer-urls=http://localhost:7380");
+    let mut etcd = Etcd::start(&folder, &flags);
+    etcd.post(
+        "cluster/member/add",
+        &json!({ "peerURLs": ["http://localhost:8380"], "isLearner": true }),
+    );
+    etcd.put("a");
+    etcd.stop(Signal::KILL);
+    let inspection =
+        ours(&["inspect", "--json", folder.join("data").to_str().unwrap()]).to_string();
+    assert!(
+        inspection.contains("http://localhost:7380")
+            && inspection.contains("http://localhost:8380")
+    );
+    assert!(!inspection.contains("http://n1:2380"), "{inspection}");
+    let mut etcd = Etcd::start(&folder, &format!("{flags} --force-new-cluster"));
+    assert!(
+        etcd.post("maintenance/status", &json!({}))["version"]
+            .as_str()
+            .unwrap()
+            .starts_with("3.6.")
+    );
+    assert_eq!(etcd.keys(), ["a"]);
+    stop(&mut etcd);
+}

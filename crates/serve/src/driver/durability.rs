@@ -1,0 +1,188 @@
+//! Keeps a stand-in's data directory up to date, so that acknowledged writes survive SIGKILL.
+//!
+//! At startup the directory gets a *base*: the files of a cleanly stopped server. Each entry that any server applies
+//! afterwards is appended to the base's WAL before its response is sent. The directory so remains that of one member,
+//! however many servers run and whichever of them are down.
+//!
+//! A new base replaces the old one after a membership change, after a fault has replaced the cluster's history, and when
+//! the WAL has grown long. A base must contain exactly the applied entries, so it waits until no write is in progress.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use disk::Disk;
+use etcd::proto::etcdserverpb::InternalRaftRequest;
+use etcd::server::View;
+use prost::Message as _;
+use sim::World;
+use sim::scenario::{Node, SECOND_NS};
+
+use super::data_dir::{settled_leader, stopped_disk};
+use super::server_state::etcd_view;
+use crate::terminal::warn;
+
+/// The growth of the WAL at which a new base is due. Real etcd keeps about as much.
+const APPENDED_BYTES_MAX: usize = 256 << 20;
+/// Virtual time between two attempts at a base.
+const RETRY_NS: u64 = SECOND_NS;
+
+/// The data directory of a stand-in.
+pub trait DataKeeper: Send {
+    /// Replaces the data with that on the disk of a stopped server.
+    fn replace(&mut self, disk: &Disk) -> Result<(), String>;
+
+    /// Appends the data of committed entries to the WAL.
+    fn append(&mut self, entries: &[Bytes]) -> Result<(), String>;
+}
+
+/// The last entry that the directory has, as the simulated servers number it.
+#[derive(Clone, Copy)]
+struct Position {
+    cluster_id: u64,
+    index: u64,
+    term: u64,
+}
+
+impl Position {
+    fn last_of(view: View<'_>) -> Option<Position> {
+        let index = view.log().last_index;
+        Some(Position { cluster_id: view.cluster_id(), index, term: view.term_at(index)? })
+    }
+
+    fn is_in(self, view: View<'_>) -> bool {
+        view.cluster_id() == self.cluster_id && view.term_at(self.index) == Some(self.term)
+    }
+}
+
+/// Follows the applied entries of a world.
+pub(crate) struct Durability {
+    keeper: Arc<Mutex<dyn DataKeeper>>,
+    /// The URLs that the directory's member gets.
+    peer_urls: Vec<String>,
+    /// `None` while the directory does not have the cluster's history.
+    position: Option<Position>,
+    unwritten: Vec<Bytes>,
+    appended_bytes: usize,
+    /// The time from which a new base is wanted.
+    base_due_ns: Option<u64>,
+}
+
+impl Durability {
+    /// Writes the first base. No client has connected yet.
+    pub(crate) fn start(
+        world: &World,
+        keeper: Arc<Mutex<dyn DataKeeper>>,
+        peer_urls: Vec<String>,
+    ) -> Result<Durability, String> {
+        let (position, unwritten, base_due_ns) = (None, Vec::new(), Some(0));
+        let mut durability =
+            Durability { keeper, peer_urls, position, unwritten, appended_bytes: 0, base_due_ns };
+        if let Some((leader, (disk, _))) =
+            world.leader().zip(stopped_disk(world, &durability.peer_urls))
+        {
+            durability.set_base(world, leader, &disk)?;
+        }
+        Ok(durability)
+    }
+
+    /// Returns the disk with the final data directory, unless the servers cannot elect a leader.
+    pub(super) fn final_disk(&self, world: &World) -> Option<Disk> {
+        stopped_disk(world, &self.peer_urls).map(|(disk, _)| disk)
+    }
+
+    /// Collects the entries that were applied. Call it after each event, because a server may soon compact its log.
+    pub(super) fn follow(&mut self, world: &World) {
+        for node in world.up() {
+            let Some((position, view)) = self.position.zip(etcd_view(world, node)) else {
+                continue;
+            };
+            let applied = view.log().applied;
+            if position.is_in(view) {
+                self.take(view, position, applied);
+            } else if is_true_leader(world, node) {
+                (self.position, self.base_due_ns) = (None, Some(0));
+            }
+        }
+    }
+
+    fn take(&mut self, view: View<'_>, position: Position, applied: u64) {
+        if applied <= position.index {
+            return;
+        }
+        for entry in view.entries(position.index + 1..applied + 1) {
+            self.position = Some(Position { index: entry.index, term: entry.term, ..position });
+            if entry.entry_type != raft::EntryType::Normal {
+                self.base_due_ns.get_or_insert(0);
+            } else if is_for_any_member(&entry.data) {
+                self.unwritten.push(entry.data);
+            }
+        }
+    }
+
+    /// Writes what [`Durability::follow`] has collected. Call it before responses are sent.
+    pub(super) fn write(&mut self, world: &World) {
+        self.follow(world);
+        if let Err(error) = self.append().and_then(|()| self.renew_base(world)) {
+            warn(format_args!("{error}; later writes are kept only by a clean stop"));
+            (self.position, self.base_due_ns) = (None, None);
+        }
+    }
+
+    fn append(&mut self) -> Result<(), String> {
+        if self.unwritten.is_empty() {
+            return Ok(());
+        }
+        let entries = std::mem::take(&mut self.unwritten);
+        self.appended_bytes += entries.iter().map(Bytes::len).sum::<usize>();
+        if self.appended_bytes > APPENDED_BYTES_MAX {
+            self.base_due_ns.get_or_insert(0);
+        }
+        self.keeper().append(&entries)
+    }
+
+    fn renew_base(&mut self, world: &World) -> Result<(), String> {
+        if self.base_due_ns.is_none_or(|due_ns| world.now_ns() < due_ns)
+            || world.clients().all_pending().any(|operation| !operation.command.is_read())
+        {
+            return Ok(());
+        }
+        let Some(leader) = settled_leader(world).filter(|leader| world.reaches_majority(*leader))
+        else {
+            return Ok(());
+        };
+        self.base_due_ns = Some(world.now_ns() + RETRY_NS);
+        // A lease can expire while the copy of the cluster stops.
+        let revision = world.status(leader).map(|status| status.revision);
+        let exact =
+            stopped_disk(world, &self.peer_urls).filter(|stopped| Some(stopped.1) == revision);
+        exact.map_or(Ok(()), |(disk, _)| self.set_base(world, leader, &disk))
+    }
+
+    fn set_base(&mut self, world: &World, leader: Node, disk: &Disk) -> Result<(), String> {
+        self.keeper().replace(disk)?;
+        self.position = etcd_view(world, leader).and_then(Position::last_of);
+        (self.appended_bytes, self.base_due_ns) = (0, None);
+        Ok(())
+    }
+
+    fn keeper(&self) -> MutexGuard<'_, dyn DataKeeper + 'static> {
+        self.keeper.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether a server leads a majority and has not been deposed. Such a server has every committed entry.
+fn is_true_leader(world: &World, node: Node) -> bool {
+    let term = |node| world.status(node).map(|status| status.term);
+    world.leader() == Some(node)
+        && world.reaches_majority(node)
+        && world.up().all(|other| term(other) <= term(node))
+}
+
+/// Whether an entry has data that does not describe one of the simulated members.
+fn is_for_any_member(data: &Bytes) -> bool {
+    match InternalRaftRequest::decode(data.clone()) {
+        Ok(request) if request.header.is_some() => request.cluster_member_attr_set.is_none(),
+        // Before 3.5, a member publishes its attributes with a v2 request.
+        _ => !data.is_empty() && !data.windows(11).any(|window| window == b"/attributes"),
+    }
+}
