@@ -62,8 +62,15 @@ fn etcd_3_6_violates_no_invariant_under_random_faults() {
 #[test]
 fn whole_api_violates_no_invariant_also_with_a_short_memory() {
     let mut exercised = BTreeSet::new();
-    // A member that never published its name, a lease that the leader had not applied yet, and a read without values.
-    let once_wrong = reference::by_tier(&[][..], &[101_768, 115_215, 210_539][..]);
+    let once_wrong = [
+        101_768, // A member never published its name.
+        115_215, // The leader had not applied a lease yet.
+        210_539, // A read returned no values.
+        304_689, // A change of roles denied an expiry.
+        306_732, // A removed member's clock stood still.
+        317_677, // A server used a proposal ID again.
+    ];
+    let once_wrong = reference::by_tier(&[][..], &once_wrong[..]);
     for seed in seeds(reference::by_tier(1..4, 1..61)).chain(once_wrong.iter().copied()) {
         let mut scenario = scenario(WHOLE_API);
         scenario.cluster.seed = seed;

@@ -219,6 +219,10 @@ impl Leases {
             self.ttls.insert(lease, ttl);
         }
         let own = self.own.remove(&effect.proposal);
+        if own.is_some() && effect.is_denied {
+            // An expiry runs as root, and fails if users or roles change meanwhile. The leader then waits to retry.
+            self.alone = None;
+        }
         let Some(lease) = effect.revoked else { return };
         self.ended_at.insert(lease, index);
         if effect.modified {

@@ -108,12 +108,14 @@ impl Check for Liveness {
     }
 
     /// Any response counts, including an error. A lost or dropped request has no response.
-    fn ended(&mut self, _: &Facts, ended: &Ended<'_>, results: &mut CheckResults) {
+    fn ended(&mut self, facts: &Facts, ended: &Ended<'_>, results: &mut CheckResults) {
         let writes =
             matches!(ended.command, Command::Put(_) | Command::Delete(_) | Command::Txn(_));
         let is_late = ended.started_ns >= self.serves_since_ns;
         let is_asked = self.quorum.contains(&ended.node) && self.serving.contains(&ended.node);
-        if !writes || !is_late || !is_asked {
+        // A removed member serves until a delay has passed on its clock, which can stand still.
+        let is_removed = || facts.configurations.is_removed(facts.shadows.of(ended.node).member_id);
+        if !writes || !is_late || !is_asked || is_removed() {
             return;
         }
         let is_dropped = matches!(

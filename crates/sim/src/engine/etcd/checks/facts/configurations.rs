@@ -56,6 +56,11 @@ impl Configurations {
         self.in_force.values().next_back().is_some_and(|conf| is_member(conf, id))
     }
 
+    /// Whether a configuration is known, and the newest one lacks this member.
+    pub(in crate::engine::etcd::checks) fn is_removed(&self, id: u64) -> bool {
+        !self.in_force.is_empty() && !self.has_member(id)
+    }
+
     /// Whether the servers that match `is` form a quorum that could commit the entry at `index`.
     ///
     /// Only one membership change is pending at a time. So the quorum can come from the configuration at `index`, the

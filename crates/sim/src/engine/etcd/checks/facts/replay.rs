@@ -147,6 +147,8 @@ impl Replay {
     }
 
     pub(in crate::engine::etcd::checks) fn link(&mut self, request: u64, proposal: u64) {
+        // IDs derive from the clock at startup, so a server whose clock was set back can use one again.
+        self.effects.remove(&proposal);
         self.proposals.insert(request, proposal);
         self.by_proposal.insert(proposal, request);
     }
