@@ -2,7 +2,8 @@
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 
-export const RECORDING = `cluster etcd nodes=1
+const RECORDING = `# Recording: 312ms is 2026-09-21T09:14:07.102Z at speed 1
+cluster etcd nodes=1
 1s client 1 on n1 call KV/Put ChIvcmVnaXN0cnkvcG9kcy9hL2ISBWs4cwD/
 2s client 1 on n1 put /jobs/17 lost
 2.1s client 1 lost 2

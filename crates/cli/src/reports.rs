@@ -57,8 +57,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         output.json(&job)?;
     } else {
         job.lines().iter().try_for_each(|line| output.line(line))?;
-        output
-            .line(&problem.map_or_else(|| "passed".to_owned(), |why| format!("failed: {why}")))?;
+        output.line(&problem.map_or_else(
+            || {
+                "passed: the servers saw no wrong reaction; your tests may still have failed"
+                    .to_owned()
+            },
+            |why| format!("failed: {why}"),
+        ))?;
     }
     output.finish()?;
     Ok(if job.passed { ExitCode::SUCCESS } else { ExitCode::from(1) })
@@ -91,9 +96,12 @@ impl Job {
         Ok(())
     }
 
+    fn scenes(&self) -> impl Iterator<Item = &SceneResult> {
+        self.reports.iter().flat_map(|row| &row.report.scenes)
+    }
+
     fn count(&self, verdict: Verdict) -> usize {
-        let scenes = self.reports.iter().flat_map(|row| &row.report.scenes);
-        scenes.filter(|scene| scene.verdict == verdict).count()
+        self.scenes().filter(|scene| scene.verdict == verdict).count()
     }
 
     /// Why the job fails. A suite that ends before its first fault is no failure while another suite meets one.
@@ -106,10 +114,12 @@ impl Job {
             )
         } else if self.count(Verdict::NotHandled) > 0 {
             Some("a fault was not handled")
-        } else if self.count(Verdict::Handled) == 0 {
-            Some("no fault was exercised; aim the scene at the keys of your tests with key=")
-        } else {
+        } else if self.count(Verdict::Handled) > 0 {
             None
+        } else if self.scenes().any(|scene| !scene.hits.requests.is_empty()) {
+            Some("a fault hit a request, but no client was seen working afterwards")
+        } else {
+            Some("no fault was exercised; aim the scene at the keys of your tests with key=")
         }
     }
 
@@ -118,7 +128,8 @@ impl Job {
             self.errors.iter().map(|row| format!("{}: {}", row.file, row.error)).collect();
         for ReportRow { file, report } in &self.reports {
             for scene in &report.scenes {
-                lines.push(format!("{file}: {}: {}", scene.name, scene.verdict));
+                let key = scene.key.as_ref().map_or_else(String::new, |key| format!(" key={key}"));
+                lines.push(format!("{file}: {}{key}: {}", scene.name, scene.verdict));
                 lines.extend(details(scene).map(|line| format!("  {line}")));
             }
         }

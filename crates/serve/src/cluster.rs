@@ -9,11 +9,12 @@ use sim::engine::Settings;
 use tokio::net::TcpListener;
 
 use crate::control::{self, Control};
-use crate::driver::{self, Driver, Durability, Recorder, RunSummary, Setup};
+use crate::driver::{self, Clock, Driver, Durability, Recorder, RunSummary, Setup};
 use crate::http::Guard;
 use crate::net::{self, Endpoint, Listener, NetworkThread, Ports, Reserved};
 use crate::options::{Address, Error, Listen, Options, StandIn};
 use crate::signals::{self, Signal};
+use crate::time_of_day::StartTime;
 
 /// A server keeps five old WAL segments, and its disk is in memory. With etcd's 64 MB, they would take 320 MB.
 const SEGMENT_BYTES: u64 = 8_000_000;
@@ -57,8 +58,9 @@ impl Cluster {
         port: Option<u16>,
     ) -> Result<Cluster, Error> {
         let Reserved { control: listener, servers } = net::reserve_all(options, address, port)?;
-        let (driver, states) =
-            driver::start(driver::ready_world(&options.scenario), setup(options)?);
+        let world = driver::ready_world(&options.scenario);
+        let setup = setup(options, world.now_ns())?;
+        let (driver, states) = driver::start(world, setup);
         let endpoints: Vec<Endpoint> = servers.iter().map(|(one, _)| one.reached()).collect();
         let ports = net::open(servers, &endpoints, &states, &driver, options);
         network.runtime.block_on(ports.settle());
@@ -83,7 +85,7 @@ impl Cluster {
             }
             None => driver::ready_world(&options.scenario),
         };
-        let mut setup = setup(options)?;
+        let mut setup = setup(options, world.now_ns())?;
         let (keeper, peer_urls) =
             (Arc::clone(&stand_in.keeper), stand_in.advertised.peer_urls.clone());
         setup.durability = Some(Durability::start(&world, keeper, peer_urls).map_err(Error::Keep)?);
@@ -152,21 +154,25 @@ impl Cluster {
     }
 }
 
-fn setup(options: &Options) -> Result<Setup, Error> {
+/// Starts the clock at `now_ns`.
+fn setup(options: &Options, now_ns: u64) -> Result<Setup, Error> {
     let stand_in =
         if let Listen::StandIn(stand_in) = &options.listen { Some(stand_in) } else { None };
     Ok(Setup {
-        speed: options.speed,
+        clock: Clock::new(now_ns, options.speed),
         client_names: options.clients.clone(),
         scene: options.scene.clone(),
-        recorder: recorder(options)?,
+        recorder: recorder(options, now_ns)?,
         report: stand_in.and_then(|stand_in| stand_in.report.clone()),
         durability: None,
     })
 }
 
-fn recorder(options: &Options) -> Result<Recorder, Error> {
-    Recorder::new(options.record.as_deref(), &options.scenario)
+/// The start time goes into the heading, because a later comment would turn the recording into a story.
+fn recorder(options: &Options, now_ns: u64) -> Result<Recorder, Error> {
+    let mut scenario = options.scenario.clone();
+    scenario.heading.push(StartTime::now(now_ns, options.speed).to_string());
+    Recorder::new(options.record.as_deref(), &scenario)
         .map_err(|error| Error::Record { path: options.record.clone().unwrap_or_default(), error })
 }
 

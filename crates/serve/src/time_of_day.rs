@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::{Duration, SystemTime};
 
 use jiff::Timestamp;
-use sim::scenario::{Scenario, Statement, parse_time, print_time};
+use sim::scenario::{Scenario, parse_time, print_time};
 
 /// Returns the current time.
 pub fn now() -> Timestamp {
@@ -12,7 +12,8 @@ pub fn now() -> Timestamp {
     Timestamp::UNIX_EPOCH.checked_add(since_epoch).unwrap_or_default()
 }
 
-/// The time of day at one virtual time. A recording has it as a comment: `312ms is 2026-09-21T09:14:07.102Z at speed 1`.
+/// The time of day at one virtual time. A recording has it in its heading:
+/// `Recording: 312ms is 2026-09-21T09:14:07.102Z at speed 1`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct StartTime {
     at_ns: u64,
@@ -27,9 +28,8 @@ impl StartTime {
 
     /// Finds the comment in a recording.
     pub fn of(scenario: &Scenario) -> Option<StartTime> {
-        scenario.lines.iter().find_map(|line| {
-            let Statement::Comment(text) = &line.statement else { return None };
-            let (at, rest) = text.trim_start_matches(['#', ' ']).split_once(" is ")?;
+        scenario.heading.iter().rev().find_map(|text| {
+            let (at, rest) = text.strip_prefix("Recording: ")?.split_once(" is ")?;
             let (time, speed) = rest.split_once(" at speed ")?;
             Some(StartTime {
                 at_ns: parse_time(at)?,
@@ -54,7 +54,13 @@ impl StartTime {
 
 impl fmt::Display for StartTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is {:.3} at speed {}", print_time(self.at_ns), self.time, self.speed)
+        write!(
+            f,
+            "Recording: {} is {:.3} at speed {}",
+            print_time(self.at_ns),
+            self.time,
+            self.speed
+        )
     }
 }
 
@@ -66,14 +72,14 @@ mod tests {
     fn start_time_gives_the_time_of_day_at_any_speed() {
         let at = |comment: &str, at_ns| {
             let scenario =
-                Scenario::parse(&format!("cluster etcd\n# a note\n# {comment}\n")).unwrap();
+                Scenario::parse(&format!("# A title\n# {comment}\ncluster etcd\n")).unwrap();
             StartTime::of(&scenario)?.time_at(at_ns)
         };
-        let comment = "1s is 2026-09-21T23:59:59.500Z at speed 2";
+        let comment = "Recording: 1s is 2026-09-21T23:59:59.500Z at speed 2";
         assert_eq!(at(comment, 3_000_000_000).unwrap(), "2026-09-22T00:00:00.500Z");
         assert_eq!(at(comment, 0).unwrap(), "2026-09-21T23:59:59.000Z");
-        assert_eq!(at("1s is 2026-09-21T23:59:59.500Z at speed 0", 0), None);
-        assert_eq!(at("this is fine", 0), None);
+        assert_eq!(at("Recording: 1s is 2026-09-21T23:59:59.500Z at speed 0", 0), None);
+        assert_eq!(at("Recording: this is fine", 0), None);
         assert!(at(&StartTime::now(5, 0.5).to_string(), 0).is_some());
     }
 }

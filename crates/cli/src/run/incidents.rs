@@ -20,6 +20,8 @@ const RECENT_MAX: usize = 1024;
 const LISTED_MAX: usize = 100;
 /// The number of slow requests that are listed after each fault.
 const SLOW_MAX: usize = 5;
+/// The number of events between two looks at the writes with an unknown outcome.
+const DECISION_EVENTS: u64 = 10_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -44,6 +46,8 @@ pub(crate) struct Incident {
     text: String,
     error: Option<String>,
     waited_ns: u64,
+    /// Whether the replay shows that a write with an unknown outcome has changed keys.
+    took_effect: bool,
 }
 
 /// Collects the incidents of a run.
@@ -58,6 +62,8 @@ pub(super) struct Incidents {
     counts: [usize; 5],
     slow_since_fault: usize,
     unlisted: u64,
+    /// The listed writes with an unknown outcome that may still take effect: their place and their request ID.
+    undecided: Vec<(usize, u64)>,
 }
 
 impl Incidents {
@@ -75,6 +81,17 @@ impl Incidents {
         for delivery in world.deliveries() {
             self.take_delivery(delivery, world);
         }
+        // The checks forget old entries, so this cannot wait for the end of the run.
+        if world.event().is_multiple_of(DECISION_EVENTS) {
+            self.decide(world);
+        }
+    }
+
+    fn decide(&mut self, world: &World) {
+        self.undecided.retain(|(place, request)| {
+            self.listed[*place].took_effect = world.checks().took_effect(*request);
+            !self.listed[*place].took_effect
+        });
     }
 
     fn take_action(&mut self, action: &Action, at_ns: u64) {
@@ -90,6 +107,7 @@ impl Incidents {
                 text,
                 error: None,
                 waited_ns: 0,
+                took_effect: false,
             });
         }
     }
@@ -126,7 +144,8 @@ impl Incidents {
     }
 
     fn add_request(&mut self, kind: Kind, row: RequestRow) {
-        let RequestRow { at_ns, client, request: text, error, waited_ns, .. } = row;
+        let RequestRow { at_ns, client, id, request: text, error, waited_ns, .. } = row;
+        let place = self.listed.len();
         self.slow_since_fault += usize::from(kind == Kind::Held);
         self.add(Incident {
             at_ns,
@@ -136,7 +155,11 @@ impl Incidents {
             text,
             error,
             waited_ns,
+            took_effect: false,
         });
+        self.undecided.extend(
+            id.filter(|_| kind == Kind::Unknown && self.listed.len() > place).map(|id| (place, id)),
+        );
     }
 
     fn add(&mut self, incident: Incident) {
@@ -153,7 +176,8 @@ impl Incidents {
     }
 
     /// Returns the incidents and the number of those that are not listed. A run without external clients has none.
-    pub(super) fn finish(self) -> (Vec<Incident>, u64) {
+    pub(super) fn finish(mut self, world: &World) -> (Vec<Incident>, u64) {
+        self.decide(world);
         if self.has_clients || self.start.is_some() {
             (self.listed, self.unlisted)
         } else {
@@ -178,6 +202,7 @@ impl Incident {
         let outcome = match self.kind {
             Kind::Fault => "",
             Kind::Failed => ": failed",
+            Kind::Unknown if self.took_effect => ": failed for the client, but took effect",
             Kind::Unknown => ": has an unknown outcome",
             Kind::ResponseLost => ": took effect, but its response was lost",
             Kind::Held => ": succeeded",

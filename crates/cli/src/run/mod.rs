@@ -91,7 +91,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     if let Some(exported) = exported {
         arguments.node.write(&world, exported)?;
     }
-    let (incidents, more_incidents) = incidents.finish();
+    let (incidents, more_incidents) = incidents.finish(&world);
     let mut summary_lines = summary.as_ref().map(Summary::lines).unwrap_or_default();
     summary_lines.extend(incidents::lines(&incidents, more_incidents));
     let mut report = Report::of(&world, &scenario, &transcript, summary, until_ns);

@@ -47,7 +47,7 @@ fn reports_name_a_lost_response_after_sigkill() {
     etcd.stop(Signal::KILL);
     let (code, text) = reports(&folder);
     assert!(text.contains("Z put a: took effect, but its response was lost\n"), "{text}");
-    assert!(code == 1 && text.contains("failed: no fault was exercised"), "{text}");
+    assert!(code == 1 && text.contains("failed: a fault hit a request, but no client"), "{text}");
     assert!(!text.contains("secret"), "{text}");
 
     let replayed = replay(&folder, &[]);
@@ -95,6 +95,17 @@ fn reports_and_the_replay_name_a_request_that_a_stall_has_held() {
 }
 
 #[test]
+fn replay_tells_whether_a_write_with_an_unknown_outcome_took_effect() {
+    let folder = folder("reports-unknown");
+    fs::create_dir(folder.join("runs")).unwrap();
+    let lines = "1s client 1 on n1 timeout=4ms put a 1\n2s pause all\n3s client 1 on n1 timeout=1s put b 1\n";
+    fs::write(folder.join("runs/a.scn"), format!("cluster etcd nodes=3\n{lines}")).unwrap();
+    let text = replay(&folder, &[]);
+    assert!(text.contains("put a 1: failed for the client, but took effect ("), "{text}");
+    assert!(text.contains("put b 1: has an unknown outcome after up to 1s ("), "{text}");
+}
+
+#[test]
 fn reports_count_a_client_that_gives_up_during_a_stall() {
     let folder = folder("reports-stall");
     let mut etcd = start(&folder, "stall key=a for=2s");
@@ -106,7 +117,7 @@ fn reports_count_a_client_that_gives_up_during_a_stall() {
     etcd.put("after");
     etcd.stop(Signal::TERM);
     let (code, text) = reports(&folder);
-    assert!(code == 0 && text.ends_with("never exercised: 0\npassed\n"), "{text}");
+    assert!(code == 0 && text.contains("never exercised: 0\npassed: "), "{text}");
 }
 
 #[test]
@@ -139,7 +150,8 @@ fn reports_read_the_released_format_and_refuse_other_json() {
         fs::write(folder.join("runs").join(name), report.to_string()).unwrap();
         reports(&folder)
     };
-    assert_eq!(write("1.json", "never_exercised").0, 1);
+    let (code, text) = write("1.json", "never_exercised");
+    assert!(code == 1 && text.contains("failed: no fault was exercised"), "{text}");
     let (code, text) = write("2.json", "handled");
     assert!(code == 0 && !text.contains('\u{1b}'), "{text}");
     assert!(write("3.json", "not_handled").1.ends_with("failed: a fault was not handled\n"));

@@ -12,7 +12,8 @@ const LAG_MAX: Duration = Duration::from_secs(1);
 pub(crate) struct Clock {
     since: Instant,
     since_ns: u64,
-    speed: f64,
+    /// The ratio of virtual time to real time.
+    pub(super) speed: f64,
 }
 
 impl Clock {

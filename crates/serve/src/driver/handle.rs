@@ -59,7 +59,7 @@ pub(crate) struct Driver {
 
 /// Runs a world whose servers are up in real time. Returns a handle to it and each server's state.
 pub(crate) fn start(world: World, setup: Setup) -> (Driver, Vec<watch::Receiver<ServerState>>) {
-    let speed = setup.speed;
+    let speed = setup.clock.speed;
     let simulation = Simulation::new(world, setup);
     let states = simulation.states.iter().map(watch::Sender::subscribe).collect();
     let driver = Driver {

@@ -19,6 +19,7 @@ mod server_state;
 mod simulation;
 mod startup;
 
+pub(crate) use clock::Clock;
 pub(crate) use command::ControlCommand;
 pub(crate) use connections::{ConnectionInfo, Remote, Shared};
 pub use data_dir::RestoreError;

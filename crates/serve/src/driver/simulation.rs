@@ -32,8 +32,7 @@ const TURN: Duration = Duration::from_millis(20);
 
 /// What the simulation needs besides its world.
 pub(crate) struct Setup {
-    /// The ratio of virtual time to real time.
-    pub(crate) speed: f64,
+    pub(crate) clock: Clock,
     /// The names of the clients that have their own ports.
     pub(crate) client_names: Vec<String>,
     pub(crate) scene: Option<SceneSpec>,
@@ -75,18 +74,17 @@ pub(super) struct Simulation {
 
 impl Simulation {
     /// Takes a world whose servers are up.
-    pub(super) fn new(mut world: World, mut setup: Setup) -> Simulation {
-        setup.recorder.start(world.now_ns(), setup.speed);
+    pub(super) fn new(mut world: World, setup: Setup) -> Simulation {
         world.keep_deliveries();
         // Nothing displays the records, and they would keep large requests in memory.
         world.forget_trace();
         let state = |machine| watch::Sender::new(ServerState::of(machine));
         Simulation {
-            clock: Clock::new(world.now_ns(), setup.speed),
+            clock: setup.clock,
             states: world.machines().iter().map(state).collect(),
             exits: Exits::new(&world),
             cuts: watch::Sender::new(world.clients().cuts().clone()),
-            scenes: Scenes::new(setup.scene, world.now_ns()),
+            scenes: Scenes::new(setup.scene, setup.clock.now_ns()),
             world,
             names: setup.client_names,
             connections: Connections::default(),

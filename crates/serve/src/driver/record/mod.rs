@@ -28,7 +28,6 @@ use sim::scenario::{
 };
 
 use crate::terminal::warn;
-use crate::time_of_day::StartTime;
 use file::RecordFile;
 
 /// Why a recording cannot hold more of the run.
@@ -88,15 +87,6 @@ impl Recorder {
             recorder.file = Some(RecordFile::create(path, &head)?);
         }
         Ok(recorder)
-    }
-
-    /// Notes the time of day at which the run starts.
-    pub(crate) fn start(&mut self, now_ns: u64, speed: f64) {
-        if self.file.is_some() {
-            let comment = format!("# {}\n", StartTime::now(now_ns, speed));
-            (self.lines, self.bytes) = (self.lines + 1, self.bytes + comment.len());
-            self.change_file(now_ns, |file| file.append(&comment));
-        }
     }
 
     /// Returns the file, if it has the whole run.

@@ -191,5 +191,5 @@ fn a_panic_of_the_simulation_ends_the_recording_and_the_run() {
     assert!(looked.is_err());
     assert!(cluster.run_until(std::future::pending::<()>()).is_none());
     assert!(crate::time_of_day::StartTime::of(&file.read()).is_some());
-    assert_eq!(file.commands()[1..], ["pause n1", "end"]);
+    assert_eq!(file.commands(), ["pause n1", "end"]);
 }
