@@ -11,8 +11,10 @@ use super::flags::Flags;
 use super::variables::Variables;
 use crate::scenario_file::read_scenario;
 
-/// Servers that share one machine.
-const DEFAULT_CLUSTER: &str = "cluster etcd nodes=1 latency=100us..300us";
+/// A single server has only the real network in front of it.
+const DEFAULT_CLUSTER: &str = "cluster etcd nodes=1 latency=0s";
+/// The latency between servers that share one machine.
+const LATENCY: &str = "latency=100us..300us";
 
 /// Adds the flags' settings. Call it after [`set_release`], because the release decides their defaults and limits.
 pub(super) fn apply_flags(scenario: &mut Scenario, flags: &Flags) -> Result<(), String> {
@@ -43,6 +45,9 @@ pub(super) fn base(variables: &Variables) -> Result<Scenario, String> {
         (Some(nodes), None) => {
             set(&mut scenario, &format!("nodes={nodes}"))
                 .map_err(|error| format!("QUORARIUM_NODES: {error}"))?;
+            if nodes > 1 {
+                set(&mut scenario, LATENCY)?;
+            }
         }
         _ => {}
     }

@@ -7,6 +7,9 @@ use sim::scenario::TIME_MAX_NS;
 /// How far the simulation may lag before the clock is set back.
 const LAG_MAX: Duration = Duration::from_secs(1);
 
+/// How far an event may run ahead of its time. Waking a thread for each simulated message costs more than the message.
+const LEAD_MAX: Duration = Duration::from_millis(1);
+
 /// A virtual clock that showed `since_ns` at the instant `since`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clock {
@@ -25,6 +28,11 @@ impl Clock {
     /// Returns the current virtual time.
     pub(crate) fn now_ns(&self) -> u64 {
         self.since_ns + nanoseconds(self.since.elapsed().mul_f64(self.speed))
+    }
+
+    /// Returns the virtual time up to which events may run at `now_ns`.
+    pub(crate) fn horizon_ns(&self, now_ns: u64) -> u64 {
+        now_ns + nanoseconds(LEAD_MAX.mul_f64(self.speed))
     }
 
     /// Returns the instant of the virtual time `at_ns`, or the instant after `longest` if that is earlier.

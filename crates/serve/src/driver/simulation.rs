@@ -109,7 +109,8 @@ impl Simulation {
     pub(super) fn advance(&mut self) -> Advanced {
         let (now_ns, first) = (self.clock.now_ns(), self.world.event());
         let (begun, mut lags) = (Instant::now(), false);
-        while !lags && self.world.next_event_ns().is_some_and(|next_ns| next_ns <= now_ns) {
+        let horizon_ns = self.clock.horizon_ns(now_ns);
+        while !lags && self.world.next_event_ns().is_some_and(|next_ns| next_ns <= horizon_ns) {
             self.world.step();
             if let Some(durability) = &mut self.durability {
                 durability.follow(&self.world);

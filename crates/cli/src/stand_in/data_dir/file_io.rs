@@ -1,7 +1,7 @@
 //! Operations on open files and folders that the standard library lacks on some systems.
 
 use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -35,9 +35,15 @@ pub(super) fn read_at(mut file: &File, offset: u64, into: &mut [u8]) -> io::Resu
     file.read_exact(data)
 }
 
+#[cfg(unix)]
+pub(super) fn write_at(file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    std::os::unix::fs::FileExt::write_all_at(file, bytes, offset)
+}
+
+#[cfg(not(unix))]
 pub(super) fn write_at(mut file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
     file.seek(SeekFrom::Start(offset))?;
-    file.write_all(bytes)
+    io::Write::write_all(&mut file, bytes)
 }
 
 /// Removes a file if it exists.
