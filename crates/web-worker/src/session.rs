@@ -233,7 +233,7 @@ impl Session {
             }
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
             Command::Requests { id, text, only_hit } => {
-                self.reply((id, Ok(self.run.requests(&text, only_hit))))
+                self.reply((id, Ok(self.run.requests(&text, only_hit))));
             }
             Command::Record { id } => self.reply((id, Ok(Answer::Record(self.run.record())))),
             Command::Beside { id, other } => self.reply_with(id, |run| run.show_beside(other)),

@@ -137,7 +137,7 @@ impl Incidents {
         match delivery.row(world).filter(RequestRow::is_hit) {
             Some(row) if row.error.is_none() => self.add_request(Kind::Held, row),
             Some(row) => {
-                self.add_request(if is_unknown { Kind::Unknown } else { Kind::Failed }, row)
+                self.add_request(if is_unknown { Kind::Unknown } else { Kind::Failed }, row);
             }
             None => {}
         }

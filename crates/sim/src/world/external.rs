@@ -129,7 +129,7 @@ impl World {
                 }
             }
             ClientCall::Lost(request) => {
-                self.deliver(client, |client| Delivery::Lost(client, request))
+                self.deliver(client, |client| Delivery::Lost(client, request));
             }
             ClientCall::Close => self.external_closes(client),
         }

@@ -40,7 +40,7 @@ pub(crate) fn Requests(props: &Props) -> Html {
             });
             // The worker refuses only while no run is open.
             wasm_bindgen_futures::spawn_local(async move {
-                found.set(reply.await.unwrap_or(Answer::Done))
+                found.set(reply.await.unwrap_or(Answer::Done));
             });
         }
     });

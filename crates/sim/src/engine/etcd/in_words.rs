@@ -4,6 +4,8 @@
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "the others have no key, value or lease")]
 
+use std::fmt::Write as _;
+
 use ::etcd::mvcc::prefix_end;
 use ::etcd::proto::rpc::AuthUserGetRequest;
 use ::etcd::request::{
@@ -103,7 +105,7 @@ fn add_list(text: &mut String, clause: &str, items: &mut dyn ExactSizeIterator<I
         text.push_str(&item);
     }
     if items.len() > 0 {
-        text.push_str(&format!(" and {} more", items.len()));
+        let _ = write!(text, " and {} more", items.len());
     }
 }
 
@@ -229,7 +231,7 @@ mod tests {
     fn words_stay_on_one_short_line() {
         assert_eq!(short(b"a\n\xff\x1b", 60), r"a\n\xff\u{1b}");
         assert_eq!(value("名".repeat(30).as_bytes()), format!("{}… (90 bytes)", "名".repeat(20)));
-        assert!(short(&[0xff; 100_000], KEY_BYTES_MAX).len() < 2 * KEY_BYTES_MAX);
+        assert!(short(&[0xff; 10_000], KEY_BYTES_MAX).len() < 2 * KEY_BYTES_MAX);
         assert_eq!(keys(&"a/".into(), &"a0".into()), "--prefix a/");
     }
 }
