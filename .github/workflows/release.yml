@@ -1,5 +1,5 @@
 # Creates a release for a pushed vVERSION tag. It attaches the site archive, and the CLI with the web app built in for
-# Linux, macOS and Windows.
+# Linux, macOS and Windows, both as an archive and as a Python wheel.
 name: Release
 
 on:
@@ -58,11 +58,11 @@ jobs:
       SITE: quorarium-${{ needs.site.outputs.version }}-site.tar.gz
       NAME: quorarium-${{ needs.site.outputs.version }}-${{ matrix.system }}
     steps:
-      - name: Install a C compiler and rustup in the container
+      - name: Install a C compiler, pipx and rustup in the container
         if: matrix.container
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends build-essential ca-certificates curl
+          apt-get install --yes --no-install-recommends build-essential ca-certificates curl pipx
           curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs |
             sh -s -- -y --no-modify-path --default-toolchain none
           echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
@@ -72,15 +72,23 @@ jobs:
           name: site
           path: target/dist
       - run: rustup toolchain install
-      - name: Build the CLI with the web app built in
+      - name: Build the CLI with the web app built in, and its wheel
         run: |
           export QUORARIUM_SITE="$GITHUB_WORKSPACE/target/dist/$SITE"
-          cargo build --release --locked --package quorarium
+          pipx run --spec maturin==1.17.1 maturin build --release --out .
           target/release/quorarium --help
       - name: Create the archive
         run: |
           mkdir "$NAME"
           cp README.md LICENSE "$NAME"
+          generate() {
+            mkdir -p "$(dirname "$NAME/share/$1")"
+            target/release/quorarium "${@:2}" > "$NAME/share/$1"
+          }
+          generate man/man1/quorarium.1 man
+          generate bash-completion/completions/quorarium completions bash
+          generate zsh/site-functions/_quorarium completions zsh
+          generate fish/vendor_completions.d/quorarium.fish completions fish
           if [ "$RUNNER_OS" = Windows ]; then
             cp target/release/quorarium.exe "$NAME"
             7z a "$NAME.zip" "$NAME"
@@ -91,7 +99,9 @@ jobs:
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.system }}
-          path: ${{ env.NAME }}.*
+          path: |
+            ${{ env.NAME }}.*
+            quorarium-*.whl
           if-no-files-found: error
 
   publish:

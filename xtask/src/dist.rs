@@ -3,6 +3,7 @@
 //! - `dist/`: the static site, for any web server and any path;
 //! - `target/dist/quorarium-VERSION-site.tar.gz`: the site as an archive, in a folder named `quorarium`;
 //! - `target/dist/quorarium`: the CLI with the web app built in (`quorarium lab`);
+//! - `target/dist/quorarium-VERSION-….whl`: that executable as a Python wheel;
 //! - `target/dist/share/`: the man page and shell completions, laid out for `/usr/local/share`.
 //!
 //! `dist site` skips the CLI. `--url ADDRESS` enables link previews, which need an absolute URL for the image.
@@ -15,10 +16,11 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use crate::site::Build;
+use crate::tools::Tool;
 use crate::{Failure, download_size, tools};
 
 const SITE: &str = "dist";
-const FOLDER: &str = "target/dist";
+pub(crate) const FOLDER: &str = "target/dist";
 
 /// Builds everything, or only the site.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
@@ -35,6 +37,9 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     };
     let address = address.map(site_address).transpose()?;
     tools::ensure(Build::Release.tools())?;
+    if with_command {
+        tools::ensure(&[Tool::Maturin])?;
+    }
     Build::Release.site(SITE)?;
     download_size::check(SITE)?;
     if let Some(address) = address {
@@ -57,7 +62,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     println!("{name}: the site as an archive");
     if with_command {
         let program = build_command(&archive)?;
-        println!("{}: the CLI with the web app built in", program.display());
+        println!(
+            "{}: the CLI with the web app built in, and next to it its wheel",
+            program.display()
+        );
         write_shared_files(&program)?;
         println!("{FOLDER}/share/: the man page and shell completions");
     }
@@ -102,12 +110,17 @@ pub(crate) fn pack(site: &Path, path: &Path) -> Result<PathBuf, Failure> {
     Ok(path.canonicalize()?)
 }
 
-/// Builds the CLI with the site embedded (crates/cli/build.rs).
+/// Builds the CLI with the site embedded (crates/cli/build.rs), and its wheel.
 fn build_command(site: &Path) -> Result<PathBuf, Failure> {
-    let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--release", "--package", "quorarium"]);
-    cargo.env("QUORARIUM_SITE", site);
-    if !cargo.status()?.success() {
+    for entry in std::fs::read_dir(FOLDER)? {
+        let path = entry?.path();
+        if path.extension().is_some_and(|extension| extension == "whl") {
+            std::fs::remove_file(path)?;
+        }
+    }
+    let mut maturin = Command::new("maturin");
+    maturin.args(["build", "--release", "--out", FOLDER]).env("QUORARIUM_SITE", site);
+    if !maturin.status()?.success() {
         return Err("failed to build the CLI".into());
     }
     let program = format!("quorarium{EXE_SUFFIX}");

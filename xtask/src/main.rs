@@ -36,14 +36,14 @@ const USAGE: &str = "\
 usage: cargo xtask COMMAND
 
   serve [TRUNK ARGS]    serve the web app on http://127.0.0.1:8080; --release serves the optimized build
-  test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm or page;
-                        `page WORD…` runs the browser tests whose name contains a WORD
+  test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm, page, checks
+                        or install; `page WORD…` runs the browser tests whose name contains a WORD
   install [CARGO ARGS]  install the CLI with the web app built in
   setup [--long]        install the tools for `serve` and for the short or long test tier
   lint                  check formatting, scripts and workflows, and run clippy
   fmt [--check]         format every Rust file; --check only reports differences
   dist [site] [--url ADDRESS]
-                        build the site into dist/, and its archive and the CLI into target/dist/;
+                        build the site into dist/, and its archive, the CLI and its wheel into target/dist/;
                         `site` skips the CLI, and --url enables link previews
   words [TAG]           update the translation files; a new TAG such as de-DE adds a language
   proto                 generate the code for etcd's messages from crates/etcd/proto
@@ -78,6 +78,7 @@ fn run() -> Result<ExitCode, Failure> {
         "lint" => lint::run(),
         "dist" => dist::run(&rest),
         "install" => install::run(&rest),
+        "site-archive" => install::run_for_build_script(&rest),
         "finish-site" => site::finish(),
         "words" => words::run(&rest),
         "kubernetes-schema" => kubernetes::run(&rest),

@@ -2,8 +2,8 @@
 //! `N passed, N failed`.
 //!
 //! A tier has three parts: `native` (libtest and doc tests), `page` (end-to-end tests of the built site) and `wasm`
-//! (determinism and storage in a web worker). A failed part does not stop the run. The long tier also checks rustdoc
-//! and the instruction counts. See docs/internals/testing.md.
+//! (determinism and storage in a web worker). A failed part does not stop the run. The long tier also checks rustdoc,
+//! the instruction counts and the ways to `install`. See docs/internals/testing.md.
 
 use std::process::{Command, ExitCode};
 
@@ -11,7 +11,7 @@ use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
 use crate::tools::{self, Browser, Tool};
-use crate::{Failure, bench, download_size, process, proto};
+use crate::{Failure, bench, dist, download_size, process, proto};
 
 /// Where the site under test is built. `dist/` belongs to the user.
 pub(crate) const SITE_UNDER_TEST: &str = "target/page-under-test";
@@ -25,8 +25,10 @@ enum Part {
     Native,
     Page,
     Wasm,
-    /// rustdoc and the instruction counts. Runs only in the full long tier.
+    /// rustdoc and the instruction counts. They are too slow for the short tier.
     Checks,
+    /// Installs the CLI as a user does. It is too slow for the short tier.
+    Install,
 }
 
 /// The tests that the command line selects.
@@ -56,6 +58,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
             Part::Page => page(&plan, &mut report)?,
             Part::Wasm => wasm(&plan, &mut report)?,
             Part::Checks => checks(&mut report)?,
+            Part::Install => install(&mut report)?,
         }
     }
     let Report { tally, times } = report;
@@ -71,20 +74,27 @@ pub(crate) fn tools_of_tier(is_long: bool) -> Vec<Tool> {
 impl Plan {
     fn whole(is_long: bool) -> Plan {
         let parts = [Part::Native, Part::Page, Part::Wasm].into_iter();
-        let parts = parts.chain(is_long.then_some(Part::Checks)).collect();
+        let parts =
+            parts.chain([Part::Checks, Part::Install].into_iter().filter(|_| is_long)).collect();
         Plan { is_long, parts, words: Vec::new() }
     }
 
     fn parse(arguments: &[String]) -> Result<Plan, Failure> {
         let (long, rest): (Vec<&str>, Vec<&str>) =
             arguments.iter().map(String::as_str).partition(|argument| *argument == "--long");
-        let parts = match rest[..] {
-            [] => return Ok(Plan::whole(!long.is_empty())),
-            ["native"] => vec![Part::Native],
-            ["wasm"] => vec![Part::Wasm],
-            ["page", ..] => vec![Part::Page],
-            _ => return Err("usage: cargo xtask test [--long] [native|wasm|page [WORD…]]".into()),
-        };
+        let parts =
+            match rest[..] {
+                [] => return Ok(Plan::whole(!long.is_empty())),
+                ["native"] => vec![Part::Native],
+                ["wasm"] => vec![Part::Wasm],
+                ["checks"] => vec![Part::Checks],
+                ["install"] => vec![Part::Install],
+                ["page", ..] => vec![Part::Page],
+                _ => return Err(
+                    "usage: cargo xtask test [--long] [native|wasm|checks|install|page [WORD…]]"
+                        .into(),
+                ),
+            };
         let words = rest.iter().skip(1).map(|word| (*word).to_owned()).collect();
         Ok(Plan { is_long: !long.is_empty(), parts, words })
     }
@@ -107,6 +117,10 @@ impl Plan {
                     Tool::Patroni,
                     Tool::Pifpaf,
                 ]
+            }
+            (Part::Install, _) => {
+                let others = [Tool::Maturin, Tool::Node, Tool::NpmPackages, Tool::Chromium];
+                [Build::Release.tools(), &others].concat()
             }
             (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
             (Part::Page, is_long) => {
@@ -175,6 +189,15 @@ fn wasm(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
         .env("CHROMEDRIVER", Browser::installed()?.driver)
         .env("WASM_BINDGEN_TEST_TIMEOUT", "300");
     report.step("wasm tests", &mut cargo)?;
+    Ok(())
+}
+
+fn install(report: &mut Report) -> Result<(), Failure> {
+    if report.attempt("build the wheel", || dist::run(&[]).map(drop)) {
+        let mut node = Command::new("node");
+        node.args(["tests/e2e/install.mjs", dist::FOLDER]);
+        report.step("install tests", node.env("CHROMIUM", Browser::installed()?.program))?;
+    }
     Ok(())
 }
 

@@ -40,6 +40,8 @@ const KAZOO: &str = "/usr/lib/python3/dist-packages/kazoo";
 /// The Debian packages for Patroni, its etcd client and Postgres.
 const PATRONI: &[&str] = &["patroni", "python3-etcd", "postgresql"];
 const PIFPAF: &str = "pifpaf==3.4.0";
+/// Must match .github/workflows/release.yml.
+const MATURIN: &str = "maturin==1.17.1";
 /// The oldest supported Node.js, which is the version in Debian 12.
 const NODE_MAJOR_MIN: u32 = 18;
 /// On Windows, npm is a script and needs its file extension.
@@ -66,6 +68,7 @@ pub(crate) enum Tool {
     Patroni,
     Pifpaf,
     Gungraun,
+    Maturin,
 }
 
 /// Lists the missing tools, then installs them in order.
@@ -121,6 +124,7 @@ impl Tool {
             Tool::Kazoo => "kazoo, a Python client for ZooKeeper".to_owned(),
             Tool::Kubernetes => format!("kube-apiserver, its controllers and kubectl {KUBERNETES}"),
             Tool::Pifpaf => "pifpaf, a test harness".to_owned(),
+            Tool::Maturin => "maturin, which builds Python wheels".to_owned(),
             Tool::Patroni => "Patroni and PostgreSQL".to_owned(),
             Tool::EtcdSource => "Go and etcd's source".to_owned(),
             Tool::Gungraun => format!("gungraun-runner {GUNGRAUN}"),
@@ -135,6 +139,7 @@ impl Tool {
             | Tool::WasmOpt
             | Tool::Kazoo
             | Tool::Pifpaf
+            | Tool::Maturin
             | Tool::NewerEtcd => "seconds",
             Tool::Gungraun => "about 3 minutes, compiled",
             Tool::WasmBindgen => "seconds; 2 minutes if it must be compiled",
@@ -208,6 +213,7 @@ impl Tool {
                     || KUBERNETES_PROGRAMS.iter().all(|name| kubernetes_bin().join(name).is_file())
             }
             Tool::Pifpaf => on_path("apt-get").is_none() || pifpaf_bin().join("pifpaf").is_file(),
+            Tool::Maturin => on_path("maturin").is_some(),
             Tool::Patroni => on_path("apt-get").is_none() || on_path("patroni").is_some(),
             Tool::EtcdSource => {
                 on_path("go").is_some()
@@ -248,7 +254,11 @@ impl Tool {
             Tool::Kazoo => install_packages(&["python3-kazoo"]),
             Tool::Kubernetes => install_kubernetes(),
             Tool::EtcdSource => install_packages(ETCD_SOURCE),
-            Tool::Pifpaf => install_pifpaf(),
+            Tool::Pifpaf => install_from_pypi("pifpaf", PIFPAF).map(drop),
+            Tool::Maturin => {
+                let program = install_from_pypi("maturin", MATURIN)?.join("maturin");
+                Ok(std::fs::copy(program, cargo_bin().join("maturin")).map(drop)?)
+            }
             Tool::Patroni => install_packages(PATRONI),
             Tool::ZooKeeper => install_packages(&["zookeeper", "default-jdk-headless"]),
         }
@@ -355,6 +365,7 @@ impl Tool {
                 let bin = pifpaf_bin();
                 format!("python3 -m venv {0}/.. && {0}/pip install {PIFPAF}", bin.display())
             }
+            Tool::Maturin => format!("pipx install {MATURIN}"),
             Tool::Patroni => {
                 format!("sudo apt-get update && sudo apt-get install -y {}", PATRONI.join(" "))
             }
@@ -400,13 +411,16 @@ fn pifpaf_bin() -> PathBuf {
     cargo_home().join("pifpaf/bin")
 }
 
-/// Installs pifpaf into a Python environment of its own.
-fn install_pifpaf() -> Result<(), Failure> {
+/// Installs a package into a Python environment of its own, and returns the folder of its programs.
+fn install_from_pypi(name: &str, package: &str) -> Result<PathBuf, Failure> {
     if process::output_of("python3", &["-m", "ensurepip", "--version"]).is_none() {
         install_packages(&["python3-venv"])?;
     }
-    process::run("python3", &["-m", "venv", &cargo_home().join("pifpaf").to_string_lossy()])?;
-    process::run(&pifpaf_bin().join("pip").to_string_lossy(), &["install", "--quiet", PIFPAF])
+    let environment = cargo_home().join(name);
+    process::run("python3", &["-m", "venv", &environment.to_string_lossy()])?;
+    let bin = environment.join("bin");
+    process::run(&bin.join("pip").to_string_lossy(), &["install", "--quiet", package])?;
+    Ok(bin)
 }
 
 /// Returns `PATH` for the native tests, which starts with the folders of kube-apiserver, kubectl and etcd 3.5.
@@ -469,6 +483,7 @@ mod tests {
         assert!(cargo.contains(&format!("wasm-bindgen = \"={WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_bindgen = \"{WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_opt = \"version_{BINARYEN}\"")));
+        assert!(read(".github/workflows/release.yml").contains(MATURIN));
         let bench = read("crates/bench/Cargo.toml");
         assert!(bench.contains(&format!("gungraun = {{ version = \"={GUNGRAUN}\"")));
     }

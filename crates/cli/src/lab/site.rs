@@ -31,8 +31,8 @@ impl Site {
     pub(super) fn built_in() -> Result<Site, Failure> {
         if BUILT_IN.is_empty() {
             return Err(Failure::Usage(
-                "this binary was built without the web app. Use a release binary, run \
-                 `cargo xtask install` in a checkout, or pass a site archive with --site ARCHIVE"
+                "this binary was built without the web app. Use a release binary, install \
+                 with `--features web-app`, or pass a site archive with --site ARCHIVE"
                     .to_owned(),
             ));
         }

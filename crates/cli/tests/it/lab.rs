@@ -142,7 +142,7 @@ fn a_command_without_the_page_says_how_to_get_it() {
     let refused = quorarium(&["lab"]);
     let said = String::from_utf8(refused.stderr).unwrap();
     assert_eq!(refused.status.code(), Some(2), "{said}");
-    assert!(said.contains("cargo xtask install") && said.contains("--site ARCHIVE"), "{said}");
+    assert!(said.contains("--features web-app") && said.contains("--site ARCHIVE"), "{said}");
 }
 
 #[test]

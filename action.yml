@@ -1,0 +1,23 @@
+name: Install Quorarium
+description: Installs a release of Quorarium, and links it as etcd
+
+inputs:
+  version:
+    description: The release's tag, such as v0.6.0. The default is the tag of this action.
+    required: false
+
+outputs:
+  etcd:
+    description: The path of the link named etcd
+    value: ${{ steps.install.outputs.etcd }}
+
+runs:
+  using: composite
+  steps:
+    - id: install
+      shell: bash
+      env:
+        GH_REPO: ${{ github.action_repository }}
+        GH_TOKEN: ${{ github.token }}
+        TAG: ${{ inputs.version || github.action_ref }}
+      run: bash "$GITHUB_ACTION_PATH/.github/install-release.sh"

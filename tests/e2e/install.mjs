@@ -1,0 +1,99 @@
+// node tests/e2e/install.mjs FOLDER: installs the CLI in each documented way, outside the checkout, and uses its web app.
+//
+// FOLDER has the output of `cargo xtask dist`. The install from a git URL builds the last commit. The output has the form
+// that `xtask/src/tally.rs` counts.
+
+import { execFileSync, spawn } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { Visitor, check, closeBrowser, inWindow, same, until } from "./harness.mjs";
+
+const [built, checkout] = [resolve(process.argv[2]), resolve(".")];
+
+function run(folder, command, variables = {}) {
+  const env = { ...process.env, QUORARIUM_SITE: "", ...variables };
+  return execFileSync(command[0], command.slice(1), { cwd: folder, env, encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 26 });
+}
+
+function fromGit(folder) {
+  // The folder has no toolchain file, and the machine may have no default toolchain.
+  const [RUSTUP_TOOLCHAIN] = run(checkout, ["rustup", "show", "active-toolchain"]).split(" ");
+  const install = ["cargo", "install", "--locked", "--git", pathToFileURL(checkout).href, "--features", "web-app", "quorarium"];
+  run(folder, [...install, "--root", folder], { RUSTUP_TOOLCHAIN });
+  return join(folder, "bin/quorarium");
+}
+
+function fromWheel(folder) {
+  const wheel = readdirSync(built).find((name) => name.endsWith(".whl"));
+  run(folder, ["python3", "-m", "venv", "."]);
+  run(folder, ["bin/pip", "install", "--no-index", join(built, wheel)]);
+  return join(folder, "bin/quorarium");
+}
+
+/** Runs the action's script. A mock of `gh` copies a release from a folder. */
+function fromAction(folder) {
+  const [RUNNER_ARCH, system] = process.arch === "x64" ? ["X64", "linux-x86_64"] : ["ARM64", "linux-arm64"];
+  const [release, name] = [join(folder, "release"), `quorarium-1.2.3-${system}`];
+  mkdirSync(release);
+  cpSync(join(built, "quorarium"), join(folder, name, "quorarium"));
+  run(release, ["sh", "-c", `tar -czf ${name}.tar.gz -C .. ${name} && shasum -a 256 *.gz > SHA256SUMS`]);
+  writeFileSync(join(folder, "gh"), `#!/bin/sh\ncp "${release}/$5" "${release}/$7" .\n`, { mode: 0o755 });
+  const files = Object.fromEntries(["GITHUB_PATH", "GITHUB_OUTPUT", "GITHUB_ENV"].map((file) => [file, join(folder, file)]));
+  const variables = { ...files, PATH: `${folder}:${process.env.PATH}`, RUNNER_OS: "Linux", RUNNER_ARCH, RUNNER_TEMP: folder, TAG: "v1.2.3" };
+  const install = () => run(folder, ["bash", join(checkout, ".github/install-release.sh")], variables);
+  install();
+  const bin = readFileSync(files.GITHUB_PATH, "utf8").trim();
+  same(readFileSync(files.GITHUB_ENV, "utf8"), `TEST_ASSET_ETCD=${bin}/etcd\n`, "envtest's variable");
+  check(run(folder, [join(bin, "etcd"), "--version"]).startsWith("etcd Version: 3."), "the link is the stand-in");
+  writeFileSync(join(release, `${name}.tar.gz`), "damaged");
+  check(failure(install)?.stdout.includes("FAILED"), "a damaged archive is refused");
+  return join(bin, "quorarium");
+}
+
+function failure(work) {
+  try {
+    work();
+  } catch (error) {
+    return error;
+  }
+}
+
+async function useLab(program, folder) {
+  const lab = spawn(program, ["lab", "--port", "0"], { cwd: folder, stdio: ["pipe", "pipe", "inherit"] });
+  let printed = "";
+  lab.stdout.on("data", (text) => (printed += text));
+  try {
+    const [address] = await until("the address", () => printed.match(/http:\S+(?=\s)/));
+    await inWindow(async (context) => {
+      const visitor = await Visitor.arrive(context, address);
+      await visitor.hurry();
+      await visitor.output("put greeting hello");
+      const first = await visitor.leader();
+      await visitor.output("crash leader");
+      await until("another leader", async () => (await visitor.leader()) !== first);
+      same(await visitor.output("get greeting"), "greeting\nhello", "the key");
+    });
+  } finally {
+    lab.kill();
+  }
+}
+
+const ways = { "a wheel": fromWheel, "a release, by the GitHub Action": fromAction, "a git URL": fromGit };
+let failed = 0;
+for (const [source, install] of Object.entries(ways)) {
+  const [folder, began] = [mkdtempSync(join(tmpdir(), "quorarium-install-")), Date.now()];
+  const claim = `install: the CLI from ${source} serves a web app that survives a leader's crash`;
+  try {
+    await useLab(install(folder), folder);
+    console.log(`ok      ${claim} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
+  } catch (error) {
+    failed += 1;
+    console.log(`FAILED  ${claim}\n${error.stack}`);
+  }
+  rmSync(folder, { recursive: true });
+}
+await closeBrowser();
+console.log(`result: ${Object.keys(ways).length - failed} passed; ${failed} failed; 0 skipped; 0 ignored`);
+process.exit(failed === 0 ? 0 : 1);
