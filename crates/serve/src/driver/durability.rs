@@ -146,7 +146,7 @@ impl Durability {
         {
             return Ok(());
         }
-        let Some(leader) = settled_leader(world).filter(|leader| world.reaches_majority(*leader))
+        let Some(leader) = settled_leader(world).filter(|leader| is_true_leader(world, *leader))
         else {
             return Ok(());
         };
@@ -170,12 +170,14 @@ impl Durability {
     }
 }
 
-/// Whether a server leads a majority and has not been deposed. Such a server has every committed entry.
+/// Whether a server leads a majority and has not been deposed. Such a server has every committed entry. A server that
+/// is starting may yet read a later term.
 fn is_true_leader(world: &World, node: Node) -> bool {
-    let term = |node| world.status(node).map(|status| status.term);
+    let term =
+        |node| world.status(node).filter(|status| !status.is_booting).map(|status| status.term);
     world.leader() == Some(node)
         && world.reaches_majority(node)
-        && world.up().all(|other| term(other) <= term(node))
+        && world.up().all(|other| term(other).is_some() && term(other) <= term(node))
 }
 
 /// Whether an entry has data that does not describe one of the simulated members.

@@ -143,7 +143,10 @@ impl Keeper {
     /// Returns the files that it has written.
     fn write(&mut self, disk: &Disk) -> Result<Vec<DataFile>, Box<dyn Error>> {
         let HostDirectory { member, broken, .. } = &mut self.directory;
-        self.tail = None;
+        // A write that failed can have left a committed journal, which a new one must not replace.
+        if self.tail.take().is_none() && member.is_in_place() && journal::recover(member)? {
+            member.reopen()?;
+        }
         broken.drain(..).try_for_each(|broken| broken.keep(member, &self.log))?;
         let files = files_of(disk, self.nodes)?;
         journal::write(member, &files, &purge::removed(&member.paths(), &files, self.limits))?;

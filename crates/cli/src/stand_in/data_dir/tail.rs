@@ -24,7 +24,7 @@ pub(super) struct Tail {
     offset: u64,
     len: u64,
     encoder: Encoder,
-    /// Its commit index is that of the last entry.
+    /// Its commit index is the last entry's index.
     state: raft::HardState,
 }
 

@@ -18,7 +18,7 @@ pub(super) fn everything(etcd: &Etcd) -> (Value, Value) {
     (reply["header"]["revision"].clone(), reply["kvs"].clone())
 }
 
-/// Sends random writes. Some of them fail, and are in the log all the same.
+/// Sends random writes. Some of them fail, and are in the log anyway.
 pub(super) fn write_randomly(etcd: &Etcd, random: &mut Stream, count: usize) {
     for _ in 0..count {
         let key = BASE64_STANDARD.encode(format!("k{}", random.below(6)));
@@ -110,4 +110,25 @@ fn sigkill_keeps_the_release_the_peer_url_and_a_new_learner() {
     );
     assert_eq!(etcd.keys(), ["a"]);
     stop(&mut etcd);
+}
+
+/// The limit stops the write that follows a wipe after its commit, when it extends the segment.
+#[test]
+#[cfg(target_os = "linux")]
+fn stop_after_a_half_written_update_leaves_a_directory_that_starts() {
+    let folder = folder("killed-half-written");
+    let mut etcd = Etcd::start(&folder, &format!("{FLAGS} QUORARIUM_CONTROL=0"));
+    etcd.put("wiped");
+    let segment = std::fs::File::options().write(true).open(folder.join(super::SEGMENT)).unwrap();
+    segment.set_len(1 << 16).unwrap();
+    drop(segment);
+    etcd.limit_file_size(1024);
+    for line in ["wipe n1", "restart n1"] {
+        etcd.inject(line);
+    }
+    etcd.put("in-memory");
+    assert_eq!(etcd.stop(Signal::TERM).code(), Some(1));
+    assert!(etcd.logged("--data-dir", "msg").contains("to complete the write"), "{:?}", etcd.log);
+    assert_eq!(keys(&folder), [""; 0]);
+    assert_verified(&folder);
 }

@@ -19,7 +19,7 @@ const NUMBERS: [(&str, &str, &str); 6] = [
     ("auth-token-ttl", "auth-token-ttl", "s"),
 ];
 
-/// Flags whose value is that of the setting with the same name, also if it is 0. Each has its unit.
+/// Flags that set the setting of the same name, also to 0. Each has its unit.
 const VERBATIM: [(&str, &str); 4] = [
     ("pre-vote", ""),
     ("strict-reconfig-check", ""),
