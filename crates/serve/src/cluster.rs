@@ -171,7 +171,8 @@ fn setup(options: &Options, now_ns: u64) -> Result<Setup, Error> {
 /// The start time goes into the heading, because a later comment would turn the recording into a story.
 fn recorder(options: &Options, now_ns: u64) -> Result<Recorder, Error> {
     let mut scenario = options.scenario.clone();
-    scenario.heading.push(StartTime::now(now_ns, options.speed).to_string());
+    let start = options.record.as_ref().map(|_| StartTime::now(now_ns, options.speed));
+    scenario.heading.extend(start.map(|start| start.to_string()));
     Recorder::new(options.record.as_deref(), &scenario)
         .map_err(|error| Error::Record { path: options.record.clone().unwrap_or_default(), error })
 }

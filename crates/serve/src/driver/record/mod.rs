@@ -51,6 +51,8 @@ enum Limit {
 pub(crate) struct Recorder {
     /// `None` also after the recording has ended early.
     file: Option<RecordFile>,
+    /// The heading of the file, which the world lacks.
+    heading: Vec<String>,
     /// How many of the actions in the world's memory are recorded.
     taken: usize,
     /// Size of the scenario so far, including the lines that its end needs.
@@ -72,6 +74,7 @@ impl Recorder {
         let tail: String = scenario.lines.iter().filter(|line| is_final(line)).map(text).collect();
         let mut recorder = Recorder {
             file: None,
+            heading: scenario.heading.clone(),
             taken: 0,
             lines: head.lines().count() + 1 + tail.lines().count(),
             bytes: head.len() + END_BYTES + tail.len(),
@@ -188,7 +191,7 @@ impl Recorder {
     pub(crate) fn end(&mut self, world: &mut World) -> Option<Scenario> {
         self.write(world);
         let now_ns = world.now_ns();
-        let mut scenario = world.recorded();
+        let mut scenario = Scenario { heading: self.heading.clone(), ..world.recorded() };
         let is_over = |line: &Line| match line.statement {
             Statement::At(at_ns, _) | Statement::Say(at_ns, ..) => at_ns <= now_ns,
             Statement::Comment(_) | Statement::AtEnd(_) => true,
