@@ -69,6 +69,8 @@ fn whole_api_violates_no_invariant_also_with_a_short_memory() {
         304_689, // A change of roles denied an expiry.
         306_732, // A removed member's clock stood still.
         317_677, // A server used a proposal ID again.
+        400_337, // Only a learner knew that a removal was committed.
+        401_218, // A dropped membership change restarted the leases.
     ];
     let once_wrong = reference::by_tier(&[][..], &once_wrong[..]);
     for seed in seeds(reference::by_tier(1..4, 1..61)).chain(once_wrong.iter().copied()) {

@@ -103,7 +103,9 @@ impl Cluster {
     pub(super) fn check_liveness(&mut self, alone: FaultFreeServers, results: &mut CheckResults) {
         let FaultFreeServers { quorum, .. } = &alone;
         let Facts { shadows, configurations, .. } = &self.facts;
-        let best = quorum.iter().max_by_key(|node| shadows.of(**node).now.applied);
+        // A learner cannot campaign, and cannot tell the voters about a later configuration.
+        let voters = quorum.iter().filter(|node| !self.is_learner(shadows.of(**node)));
+        let best = voters.max_by_key(|node| shadows.of(**node).now.applied);
         let conf = best.and_then(|node| configurations.of(*node));
         let is_in = |shadow: &Shadow| quorum.contains(&shadow.node);
         let is_quorum = conf.is_some_and(|conf| has_quorum(shadows, conf, is_in));
@@ -112,7 +114,15 @@ impl Cluster {
         self.check(results, |every, facts, results| every.fault_free(facts, &alone, results));
     }
 
-    /// Whether no leader can be elected any more, because all running members need the vote of a removed member. They
+    /// Whether a server is a learner in its own configuration.
+    fn is_learner(&self, shadow: &Shadow) -> bool {
+        self.facts
+            .configurations
+            .of(shadow.node)
+            .is_some_and(|conf| conf.learners.contains(&shadow.member_id))
+    }
+
+    /// Whether no leader can be elected any more, because all running voters need the vote of a removed member. They
     /// never learned that the removal was committed. Real clusters get stuck in the same way.
     pub(super) fn needs_removed_member(&self) -> bool {
         let Facts { shadows, configurations, .. } = &self.facts;
@@ -121,7 +131,9 @@ impl Cluster {
             let conf = configurations.of(shadow.node);
             conf.is_some_and(|conf| !has_quorum(shadows, conf, is_member))
         };
-        let mut members = shadows.iter().filter(|shadow| shadow.is_up && is_member(shadow));
+        let mut members = shadows
+            .iter()
+            .filter(|shadow| shadow.is_up && is_member(shadow) && !self.is_learner(shadow));
         let first = members.next();
         first.is_some_and(needs_others) && members.all(needs_others)
     }

@@ -29,6 +29,9 @@ struct Clock {
     boots: u32,
     /// When the server became leader.
     leads_since_ns: u64,
+    /// When the leader last applied an empty entry, which restarts all leases. Raft also puts one in place of a
+    /// membership change that it drops.
+    promoted_ns: u64,
     /// The time of each lease's last grant or renewal since then.
     started_ns: SharedMap<i64, u64>,
     /// The lease checkpoints when the server became leader.
@@ -270,7 +273,9 @@ impl Leases {
         let late = open.iter().find_map(|lease| {
             let ttl_s = self.ttls.get(lease)?.unsigned_abs();
             let started_ns = clock.started_ns.get(lease).copied();
-            let since_ns = started_ns.unwrap_or(clock.leads_since_ns + self.extension_ns);
+            let restarted_ns = clock.leads_since_ns.max(clock.promoted_ns) + self.extension_ns;
+            let since_ns =
+                started_ns.filter(|at_ns| *at_ns > clock.promoted_ns).unwrap_or(restarted_ns);
             // The minimum TTL is 1.5 times `extension_ns`.
             let ends_ns = since_ns + (ttl_s * SECOND_NS).max(2 * self.extension_ns);
             (ends_ns + patience_ns < clock.now_ns).then_some((*lease, ttl_s, ends_ns))
@@ -304,6 +309,12 @@ impl Leases {
                 && let Some(clock) = self.clocks.get_mut(&step.node)
             {
                 clock.started_ns.insert(*lease, clock.now_ns);
+            }
+            if shadow.now.leads()
+                && is_empty(step, *index)
+                && let Some(clock) = self.clocks.get_mut(&step.node)
+            {
+                clock.promoted_ns = clock.now_ns;
             }
             let ended = self.ended.get(index).copied();
             if let Some(ended) = ended.filter(|ended| ended.revision == *revision)
@@ -377,6 +388,12 @@ impl Leases {
         let counts = facts.shadows.of(node).now.leads() && is_last && kept_before && !is_renewed;
         counts.then_some(had.last_s)
     }
+}
+
+fn is_empty(step: &Step<'_>, index: u64) -> bool {
+    view(step.machine).is_some_and(|view| {
+        view.entries(index..index + 1).iter().any(|entry| entry.data.is_empty())
+    })
 }
 
 /// Checks L3: none of the `keys` that a revoked lease had is left.
