@@ -3,6 +3,7 @@
 //! Clones share all blocks. A modification copies the affected block and the block list, and only if they are shared.
 
 use std::borrow::Borrow;
+use std::cmp::Ordering;
 use std::fmt;
 use std::iter::FusedIterator;
 use std::ops::RangeBounds;
@@ -75,13 +76,38 @@ impl<K, V> SharedMap<K, V> {
     }
 }
 
+/// Returns the position of `key` in sorted `rows`, or its insertion point as an error.
+///
+/// The standard library's search has no branches, so each step waits for the key of the step before. For keys on the
+/// heap a branch is faster, because the processor already loads the next key.
+fn search<T, K: Borrow<Q>, Q: Ord + ?Sized>(
+    rows: &[T],
+    key_of: impl Fn(&T) -> &K,
+    key: &Q,
+) -> Result<usize, usize> {
+    let compare = |row: &T| key_of(row).borrow().cmp(key);
+    if !std::mem::needs_drop::<K>() {
+        return rows.binary_search_by(compare);
+    }
+    let (mut low, mut high) = (0, rows.len());
+    while low < high {
+        let middle = low.midpoint(high);
+        match compare(&rows[middle]) {
+            Ordering::Less => low = middle + 1,
+            Ordering::Greater => high = middle,
+            Ordering::Equal => return Ok(middle),
+        }
+    }
+    Err(low)
+}
+
 impl<K: Ord, V> SharedMap<K, V> {
     /// Returns the block that contains or would contain `key`, or 0 if the map is empty.
     fn block_of<Q: Ord + ?Sized>(&self, key: &Q) -> usize
     where
         K: Borrow<Q>,
     {
-        self.firsts.partition_point(|first| first.borrow() <= key).saturating_sub(1)
+        search(&self.firsts, |first| first, key).unwrap_or_else(|next| next.saturating_sub(1))
     }
 
     /// Returns the block and row of `key`, or its insertion point as an error.
@@ -91,7 +117,7 @@ impl<K: Ord, V> SharedMap<K, V> {
     {
         let block = self.block_of(key);
         let Some(rows) = self.blocks.get(block) else { return Err((block, 0)) };
-        match rows.binary_search_by(|row| row.0.borrow().cmp(key)) {
+        match search(rows, |row| &row.0, key) {
             Ok(row) => Ok((block, row)),
             Err(row) => Err((block, row)),
         }
@@ -476,6 +502,16 @@ mod tests {
                 prop_assert!(ours.range(from..=to).rev().eq(theirs.range(from..=to).rev()));
                 prop_assert!(ours.range(..=from).next_back().map(|(k, _)| *k)
                     == theirs.range(..=from).next_back().map(|(k, _)| *k));
+            }
+        }
+    }
+
+    #[test]
+    fn search_of_keys_on_the_heap_agrees_with_the_standard_library() {
+        for len in 0..20 {
+            let rows: Vec<Box<u8>> = (0..len).map(|row| Box::new(2 * row + 1)).collect();
+            for key in (0..=2 * len).map(Box::new) {
+                assert_eq!(search(&rows, |row| row, &key), rows.binary_search(&key));
             }
         }
     }
