@@ -1,6 +1,7 @@
 // The requests of a recording: listed, filtered, and a click goes to their moment.
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
+import { accessible, onEveryScreen, picture } from "./looks.mjs";
 
 const RECORDING = `# Recording: 312ms is 2026-09-21T09:14:07.102Z at speed 1
 cluster etcd nodes=1
@@ -12,14 +13,19 @@ cluster etcd nodes=1
 5s client 2 close
 `;
 
-async function findRequests(context, address) {
-  const visitor = await Visitor.arrive(context, address);
+async function openRequests(visitor) {
   const { page } = visitor;
   await visitor.call("load", RECORDING);
   await visitor.call("pause");
   await visitor.drawer("events");
   await page.locator("#drawer").getByRole("button", { name: "Requests" }).click();
   await page.getByRole("button", { name: "Run the remaining requests" }).click();
+}
+
+async function findRequests(context, address) {
+  const visitor = await Visitor.arrive(context, address);
+  const { page } = visitor;
+  await openRequests(visitor);
   const rows = page.locator(".requests li");
   const listed = async (count) => {
     await until(`${count} requests`, async () => (await rows.count()) === count);
@@ -40,4 +46,10 @@ async function findRequests(context, address) {
 
 export const requests = [
   { claim: "requests: a recording's requests are listed and filtered, and a click goes to their moment", journey: true, test: ({ address }) => inWindow((context) => findRequests(context, address)) },
+  ...onEveryScreen("requests: the list fits the screen and breaks no accessibility rule", async (visitor, screen) => {
+    await openRequests(visitor);
+    await visitor.page.locator(".requests li").nth(3).waitFor();
+    await picture(visitor, screen, "requests");
+    await accessible(visitor, "the requests");
+  }),
 ];
