@@ -33,7 +33,7 @@ async function findRequests(context, address) {
   };
   const [failed, held, lost, binary] = await listed(4);
   check(failed.includes("future revision") && held.includes("OK, after up to 2"), `the error and the wait: ${failed} ${held}`);
-  check(lost.includes("put /jobs/17 lost → took effect, but its response was lost"), lost);
+  check(lost.includes("put /jobs/17 lost → succeeded, but its response was lost"), lost);
   check(binary.includes("put /registry/pods/a/b (5 bytes)"), binary);
   await page.getByLabel("Failed or slow").check();
   await listed(3);

@@ -9,6 +9,7 @@ use ordered::Map;
 
 use crate::base::{ClientId, Node, Role};
 use crate::engine::{Ballot, Command, Ended};
+use crate::scenario::{Action, ClientCall, ExternalAction};
 use crate::trace::{Record, TraceEvent};
 use crate::view::Client;
 
@@ -70,6 +71,8 @@ pub(crate) struct Requests {
     pub(crate) has_one_key: bool,
     /// The request that ended last.
     pub(crate) ended: Option<Arc<Ended>>,
+    /// Whether the client did not get the response to the latest request.
+    pub(crate) is_lost: bool,
 }
 
 fn push<T>(list: &mut VecDeque<T>, item: T) {
@@ -96,7 +99,7 @@ impl Activity {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the pictures need only these")]
     pub(crate) fn observe(&mut self, record: &Record) {
         match &record.what {
-            TraceEvent::Acted(_) => self.has_acted = true,
+            TraceEvent::Acted(action) => self.acted(action),
             TraceEvent::Booted(node, _) => {
                 self.take_role(record.at_ns, *node, Some((Role::Follower, 0)));
             }
@@ -127,6 +130,16 @@ impl Activity {
                 }
             }
             _ => {}
+        }
+    }
+
+    fn acted(&mut self, action: &Action) {
+        self.has_acted = true;
+        if let Action::External(ExternalAction { client, does: ClientCall::Lost(request) }) = action
+            && let Some(requests) =
+                self.clients.iter_mut().find(|one| one.client == Client::External(*client))
+        {
+            requests.is_lost |= *request == Some(requests.request);
         }
     }
 
@@ -173,6 +186,7 @@ impl Activity {
                 .as_ref()
                 .is_none_or(|known| known.has_one_key && known.command.key() == command.key()),
             ended: known.and_then(|known| known.ended),
+            is_lost: false,
         };
         push(&mut self.clients, requests);
     }

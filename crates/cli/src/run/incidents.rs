@@ -204,7 +204,8 @@ impl Incident {
             Kind::Failed => ": failed",
             Kind::Unknown if self.took_effect => ": failed for the client, but took effect",
             Kind::Unknown => ": has an unknown outcome",
-            Kind::ResponseLost => ": took effect, but its response was lost",
+            Kind::ResponseLost if self.error.is_some() => ": failed, and its response was lost",
+            Kind::ResponseLost => ": succeeded, but its response was lost",
             Kind::Held => ": succeeded",
         };
         let waited = (self.waited_ns >= SLOW_NS)

@@ -46,7 +46,7 @@ fn reports_name_a_lost_response_after_sigkill() {
     assert_eq!(try_post(stream, "kv/put", &json!({ "key": "YQ==", "value": "c2VjcmV0" })), None);
     etcd.stop(Signal::KILL);
     let (code, text) = reports(&folder);
-    assert!(text.contains("Z put a: took effect, but its response was lost\n"), "{text}");
+    assert!(text.contains("Z put a: succeeded, but its response was lost\n"), "{text}");
     assert!(code == 1 && text.contains("failed: a fault hit a request, but no client"), "{text}");
     assert!(!text.contains("secret"), "{text}");
 
@@ -63,6 +63,18 @@ fn reports_name_a_lost_response_after_sigkill() {
     let minute = &lost["time"].as_str().unwrap()[..13];
     assert!(text.contains(minute), "{minute}: {text}");
     assert_eq!(json["incidents"][1]["text"], "kill n1");
+}
+
+#[test]
+fn reports_of_a_replay_do_not_claim_an_effect_for_a_lost_read_or_error() {
+    let folder = folder("reports-lost-read");
+    let recording = "cluster etcd nodes=1\n1s client 1 on n1 get a\n1.1s client 1 lost 1\n\
+        2s client 1 on n1 get a --rev=99\n2.1s client 1 lost 2\n";
+    fs::create_dir(folder.join("runs")).unwrap();
+    fs::write(folder.join("runs/lost.scn"), recording).unwrap();
+    let replayed = replay(&folder, &[]);
+    assert!(replayed.contains("get a: succeeded, but its response was lost\n"), "{replayed}");
+    assert!(replayed.contains("99 a: failed, and its response was lost ("), "{replayed}");
 }
 
 #[test]
@@ -106,6 +118,7 @@ fn replay_tells_whether_a_write_with_an_unknown_outcome_took_effect() {
 }
 
 #[test]
+#[ignore = "long tier: waits 2 s"]
 fn reports_count_a_client_that_gives_up_during_a_stall() {
     let folder = folder("reports-stall");
     let mut etcd = start(&folder, "stall key=a for=2s");

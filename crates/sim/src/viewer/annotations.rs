@@ -101,6 +101,7 @@ fn client(world: &World, requests: &Requests, writes: &[Followed]) -> ClientView
     };
     let reply = match requests.ended.as_deref().filter(is_current).map(|ended| reply(ended, writes))
     {
+        Some(_) if requests.is_lost => Reply::Lost,
         Some(Reply::Read(_)) if is_busy => Reply::Ok,
         reply => reply.unwrap_or(Reply::Waiting),
     };

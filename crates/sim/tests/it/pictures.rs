@@ -47,6 +47,18 @@ fn pictures_show_each_servers_value_and_what_the_client_knows() {
 }
 
 #[test]
+fn pictures_show_no_reply_for_a_client_whose_response_was_lost() {
+    let lines = "1s client 1 on n1 put a 1\n1.1s client 1 lost 1\n2s client 1 on n1 put a 2\n2.1s client 1 lost 1\n";
+    let mut world = watched(&format!("cluster etcd nodes=1\n{lines}"));
+    assert_eq!(client(&view_at(&mut world, 1_500)).1, &Reply::Lost);
+    assert_eq!(
+        client(&view_at(&mut world, 2_500)).1,
+        &Reply::Ok,
+        "only an earlier response was lost"
+    );
+}
+
+#[test]
 fn pictures_draw_a_workload_as_one_client() {
     let mut world = watched(&format!("{CLUSTER}2s load put key=k rate=100/s\n"));
     let view = view_at(&mut world, 3_000);

@@ -64,7 +64,7 @@ pub enum HitOutcome {
     Failed,
     /// The client cannot know whether the write took effect.
     Unknown,
-    /// It took effect, but the client did not get the response.
+    /// It succeeded, but the client did not get the response.
     ResponseLost,
     /// It succeeded after a wait.
     Held,
@@ -163,7 +163,7 @@ impl fmt::Display for HitRequest {
         f.write_str(match self.outcome {
             HitOutcome::Failed => ": failed",
             HitOutcome::Unknown => ": has an unknown outcome",
-            HitOutcome::ResponseLost => ": took effect, but its response was lost",
+            HitOutcome::ResponseLost => ": succeeded, but its response was lost",
             HitOutcome::Held => ": succeeded",
         })?;
         if let Some(waited_ms @ 1..) =
