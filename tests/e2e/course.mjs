@@ -207,7 +207,7 @@ async function looks(visitor, screen) {
 export const course = [
   { claim: "course: every challenge is solved with clicks", test: (place) => visit(place, everyChallenge, LAPTOP) },
   { claim: "course: the first lesson takes a click and an answer, and its tick survives a reload", journey: true, test: (place) => visit(place, firstLesson, LAPTOP) },
-  { claim: "course: a challenge has Undo, hints, a run without the bug, and a link that the CLI judges", journey: true, test: (place) => visit(place, oneChallenge, LAPTOP) },
+  { claim: "course: a challenge has Undo, hints, a run without the bug, and a link that the CLI judges", test: (place) => visit(place, oneChallenge, LAPTOP) },
   ...Object.entries({ en: ["sentinel", "tombstone", "keyIndex", "MVCC", "boltdb", "HardState", "raftexample", "FileTxnLog"], "zh-CN": ["哨兵", "墓碑", "sentinel", "MVCC"] }).map(([locale, terms]) => ({
     claim: `course: the search knows the terms of the source (${locale})`,
     test: (place) => at(place, "#stories/all", (visitor) => search(visitor, terms), { locale }),

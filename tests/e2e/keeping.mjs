@@ -62,7 +62,6 @@ const rows = (page) => page.locator(".sessions-card li").count();
 export const keeping = [
   {
     claim: "another engine begins a session beside the one that is there, and each can be opened",
-    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         await visitor.hurry();

@@ -272,7 +272,6 @@ export const reading = [
   },
   {
     claim: "a directory of ZooKeeper shows its nodes after any transaction, and its log",
-    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;

@@ -1,6 +1,6 @@
 // node tests/e2e/run.mjs DIST_DIR [--long] [WORD…]: tests the built site end to end in a headless browser.
 //
-// By default it runs the short tier: the cases marked `journey`, one for each user journey. `--long` runs every case.
+// By default it runs the short tier: the cases marked `journey`, the main user journeys. `--long` runs every case.
 // With words it runs the cases of either tier whose claim contains one of them. JOBS cases run at a time, each with its
 // own storage. The output has the form that `xtask/src/tally.rs` counts.
 

@@ -172,7 +172,6 @@ export const stories = [
   ),
   {
     claim: "in Chinese a story is told by the sentences of its file",
-    journey: true,
     test: (place) => inLanguage(place, CHINESE, async (visitor) => same(await played(visitor, "figure-7", CHINESE, true), [], "faults")),
   },
 ];

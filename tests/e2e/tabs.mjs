@@ -7,7 +7,6 @@ import { visit } from "./session.mjs";
 export const tabs = [
   {
     claim: "a second tab says that the session is open in another, and can take it over",
-    journey: true,
     test: (place) =>
       visit(place, async (first, context) => {
         await first.leader();

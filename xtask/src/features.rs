@@ -32,6 +32,7 @@ fn assert_reused(part: &[&str], whole: &BTreeSet<String>) {
 }
 
 #[test]
+#[ignore = "long tier: runs Cargo for every package"]
 fn each_native_build_has_the_features_of_the_workspace() {
     let edges = "--edges=normal,build,dev";
     let workspace = crates(&["--workspace", edges]);

@@ -165,6 +165,7 @@ fn directories_that_do_not_belong_together_are_refused() {
 
 /// Simulated servers must fail to start on exactly those real directories, intact or damaged, that `verify` rejects.
 #[test]
+#[ignore = "long tier: slow"]
 fn servers_on_the_stage_boot_what_real_ones_boot() {
     let Some(folder) = reference::data("corpus/etcd") else { return };
     let mut archives: Vec<PathBuf> =

@@ -37,6 +37,7 @@ fn http(address: &str, head: &str, body: &str) -> String {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn flags_set_the_limits_of_requests_and_the_recording_replays() {
     let folder = folder("flags-limits");
     let limits =
@@ -62,6 +63,7 @@ fn flags_allow_a_tiny_quota_and_an_unsafe_member() {
 }
 
 #[test]
+#[ignore = "long tier: waits 2 s"]
 fn flags_shorten_the_life_of_a_token() {
     let etcd = Etcd::start(&folder("flags-token"), &format!("{FLAGS} --auth-token-ttl=2"));
     let root = json!({ "name": "root", "password": "p" });

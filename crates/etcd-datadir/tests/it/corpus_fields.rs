@@ -39,6 +39,7 @@ fn files_with_fields(directory: &DataDir) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn fields_cover_every_record_page_and_snapshot_of_undamaged_files() {
     let Some(folder) = corpus::folder() else { return };
     let mut checksums = 0;

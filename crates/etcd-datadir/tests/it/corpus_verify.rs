@@ -106,6 +106,7 @@ fn place_in(description: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn every_damaged_place_is_named() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::json(&folder, "E_verdicts.json");
@@ -287,6 +288,7 @@ fn changed(files: &[DataFile], name: &str, change: impl FnOnce(&mut Vec<u8>)) ->
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn a_bucket_that_became_an_ordinary_pair_stops_the_server() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
@@ -302,6 +304,7 @@ fn a_bucket_that_became_an_ordinary_pair_stops_the_server() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn damaged_users_and_roles_get_the_real_verdict_and_are_made_again() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");

@@ -152,11 +152,13 @@ fn check_ours(settings: &str, release: Release) {
 }
 
 #[test]
+#[ignore = "long tier: waits 4 s"]
 fn a_leader_that_is_cut_off_answers_as_etcd_3_4_23() {
     check_ours("version=3.4.23", V3_4_23);
 }
 
 #[test]
+#[ignore = "long tier: waits 4 s"]
 fn from_3_4_28_on_the_servers_own_deadline_has_its_code() {
     check_ours("", ["4", "504", ""]);
 }

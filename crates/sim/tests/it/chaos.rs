@@ -74,6 +74,7 @@ fn a_run_replays_from_its_actions_without_the_plan() {
 /// In the run of seed 843 a server loses power just before a request for a change of members that has
 /// arrived there: it notices a broken link, and what it sends then is what the crash waits for.
 #[test]
+#[ignore = "long tier: slow"]
 fn restless_runs_break_no_promise_and_replay_without_their_plans() {
     for seed in [2, 843] {
         let mut restless = scenario(include_str!("../../../../www/scenarios/restless.scn"));

@@ -287,6 +287,7 @@ fn a_clock_that_jumps_back_harms_no_running_server() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn every_point_of_a_crash_is_reached_and_recovered_from() {
     for point in sim::fault::POINTS {
         let mut world = world(&format!(

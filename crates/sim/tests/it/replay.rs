@@ -112,6 +112,7 @@ fn reload_both_ways(text: &str, event: u64) -> (World, World) {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn a_reload_is_the_same_whether_the_world_was_put_away_or_not() {
     let busy = [0, 1, 40, 300, 700, 1_500, 2_345, 4_000, 6_001].map(|event| (BUSY, event));
     let given = [0, 30, 500].map(|event| (WITH_LOGS, event));

@@ -402,6 +402,7 @@ fn storage_names_a_write_whose_server_lost_power_while_appending_it() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn storage_reports_compactions_snapshots_and_defragmentation() {
     let text = "cluster etcd nodes=3 seed=1 latency=1ms sync=4ms snapshot-count=300 catch-up=20 segment=4KB\n900ms crash n3\n\
         1s load put key=pet value=100B rate=200/s count=500\n4s restart n3\n5s on n3 compact 480\n7s on n3 defrag\n";

@@ -78,7 +78,7 @@ fn misses(verdict: &Verdict) -> String {
 #[test]
 fn exercises_fail_without_a_repair_and_pass_with_their_solution() {
     for name in NAMES {
-        for seed in [1, 2, 3] {
+        for seed in 1..=reference::by_tier(1, 3) {
             let mut scenario = exercise(name);
             scenario.cluster.seed = seed;
             assert!(!attempt(&scenario, &[]).check().is_passed(), "{name}");

@@ -238,7 +238,7 @@ const LINES: &[&str] = &[
 ];
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(reference::by_tier(150, 3_000)))]
+    #![proptest_config(ProptestConfig::with_cases(reference::by_tier(40, 3_000)))]
 
     /// The servers' keys are the truth that the report of lost writes must match.
     #[test]

@@ -166,6 +166,7 @@ fn transcripts_of_restores_match() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn transcripts_of_a_full_database_match() {
     // The number of writes that fit depends on when pages are freed.
     replay("nospace", &["rev=$("]);

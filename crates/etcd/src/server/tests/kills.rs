@@ -152,6 +152,7 @@ fn survives_a_kill_while_receiving(operation: u32, every: u64) -> bool {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn a_member_killed_while_it_receives_a_snapshot_keeps_what_it_acknowledges_later() {
     let installed = (1..80)
         .flat_map(|at| [(at, 0), (at, 2), (at, 3)])
