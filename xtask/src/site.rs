@@ -90,3 +90,22 @@ fn styles() -> Result<String, Failure> {
     }
     Ok(all)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Chromium restyles such an element whenever anything inside it changes, which triples the work per frame.
+    #[test]
+    fn styles_use_no_has_on_an_element_around_the_whole_layout() {
+        for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../www/css")).unwrap() {
+            let path = entry.unwrap().path();
+            let sheet = fs::read_to_string(&path).unwrap();
+            for word in sheet.split_whitespace().filter(|word| word.contains(":has(")) {
+                let element = word.split([':', '[']).next().unwrap();
+                let is_around = ["html", "body", "#app", ".screen", "main"].contains(&element);
+                assert!(!is_around, "{}: use an attribute instead of {word}", path.display());
+            }
+        }
+    }
+}

@@ -60,7 +60,7 @@ pub(crate) fn App(props: &Props) -> Html {
         <ContextProvider<Actions> context={actions.clone()}>
         <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
         <ContextProvider<Sources> context={Sources(page.sources.clone())}>
-            <div class="screen" data-layout={layout} inert={page.has_dialog()}>{ screen }</div>
+            <div class="screen" data-layout={layout} data-framed={page.is_embedded.to_string()} inert={page.has_dialog()}>{ screen }</div>
             <ReadingCard reading={page.reading.clone()} />
             { cards::over(&actions, &page) }
             <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>

@@ -27,6 +27,7 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             html! { <>{ topbar::of_frame(page) }{ workbench::embedded(actions, page, motion) }</> },
         );
     }
+    let mut task = None;
     let (name, inside) = match page.navigation.layout {
         // The directory draws itself below the top bar.
         _ if page.reading.covers() => ("directory", Html::default()),
@@ -35,9 +36,11 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
         Layout::Workbench => ("workbench", workbench::workbench(actions, page, motion)),
         Layout::Story => match (&page.scene, page.challenge(), page.exercise()) {
             (Some(scene), Some(attempt), _) => {
+                task = Some("challenge");
                 ("story", challenge::challenge(actions, page, (scene, attempt), motion))
             }
             (Some(scene), _, Some(attempt)) => {
+                task = Some("exercise");
                 ("story", exercise::exercise(actions, page, scene, attempt))
             }
             _ => ("story", story::story(actions, page, motion)),
@@ -60,7 +63,7 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
     } else {
         html! { <TopBar key="top" ..topbar::Props::of(page) /> }
     };
-    (name, html! { <>{ top }<main key={name}>{ inside }</main></> })
+    (name, html! { <>{ top }<main key={name} data-task={task}>{ inside }</main></> })
 }
 
 /// Takes the place of the cluster view until there is a frame. A notice says why none will come.
