@@ -177,8 +177,8 @@ fn form(arguments: &Arguments) -> Result<Form, Failure> {
 
 /// Prints the keys page by page. A sorted result is read in one piece.
 fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Failure> {
-    let fails = |error| Failure::keys(arguments.path.display().to_string(), &error);
     let range = range(arguments);
+    let fails = |error| value::failure(directory, &range, arguments, &error);
     let mut listing = directory.list(&range).map_err(fails)?;
     source::warn_of_uncommitted(listing.uncommitted());
     source::warn(listing.permission_warnings());

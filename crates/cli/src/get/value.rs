@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use etcd::mvcc::KeyRange;
 use etcd::request::{KeyValue, Range, RequestError, ResponseHeader};
 use etcd_datadir::{DataDir, Origin, StateError, Version};
 use files::report::excerpt;
@@ -22,7 +23,8 @@ pub(super) fn print(
     arguments: &Arguments,
 ) -> Result<(), Failure> {
     let (name, key) = (arguments.path.display().to_string(), excerpt(&range.key));
-    let version = read(directory, range).map_err(|error| Failure::keys(name.clone(), &error))?;
+    let version =
+        read(directory, range).map_err(|error| failure(directory, range, arguments, &error))?;
     let Some((version, value)) = version.as_ref().and_then(|one| Some((one, one.value.as_ref()?)))
     else {
         return Err(Failure::state(
@@ -68,6 +70,37 @@ fn read(directory: &DataDir, range: &Range) -> Result<Option<Version>, StateErro
         value: Some(kv.value.clone()),
         origin: Origin::Database,
     }))
+}
+
+/// For a compacted revision, the failure names an earlier version that the WAL has.
+pub(super) fn failure(
+    directory: &DataDir,
+    range: &Range,
+    arguments: &Arguments,
+    error: &StateError,
+) -> Failure {
+    let name = arguments.path.display().to_string();
+    let is_compacted = *error == StateError::Request(RequestError::Compacted);
+    let Some((revision, key)) = is_compacted.then(|| earlier_put(directory, range)).flatten()
+    else {
+        return Failure::keys(name, error);
+    };
+    let hint = if range.range_end.is_empty() {
+        format!("the WAL has an earlier version, which --rev {revision} reads")
+    } else {
+        format!(
+            "the WAL has earlier versions, which `get` reads one key at a time, such as {key} with --rev {revision}"
+        )
+    };
+    Failure::state(name, &format!("{error}; {hint}. `history` lists the versions of a key"))
+}
+
+/// The revision and key of the last put in a range that only the WAL has.
+fn earlier_put(directory: &DataDir, range: &Range) -> Option<(i64, String)> {
+    let keys = KeyRange::new(&range.key, &range.range_end);
+    let versions = directory.history().ok()?.only_in_log(&|key| keys.contains(key)).ok()?;
+    let mut puts = versions.iter().rev().filter(|version| version.value.is_some());
+    puts.find_map(|put| Some((put.revision.filter(|at| *at <= range.revision)?, excerpt(&put.key))))
 }
 
 /// Returns whether one key was requested at a compacted revision.
