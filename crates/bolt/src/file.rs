@@ -13,8 +13,8 @@ use super::image::Image;
 use super::meta::META_END;
 use super::page::{HEADER_BYTES, Header, Page};
 use super::{
-    Bucket, Check, Fault, Meta, MetaFault, OpenError, Owner, PAGE_BYTES_MAX, PAGE_BYTES_MIN, Paged,
-    Problem, ReadError, check, owners, salvage,
+    Bucket, Check, Fault, Meta, MetaFault, OpenError, Owner, PAGE_BYTES_MAX, PAGE_BYTES_MIN,
+    PageKind, Paged, Problem, ReadError, check, owners, salvage,
 };
 
 /// An open file.
@@ -101,6 +101,32 @@ impl File {
     /// The meta page in use.
     pub fn meta(&self) -> &Meta {
         &self.meta
+    }
+
+    /// The root page of the previous commit, if the other meta page is valid and has another root. A later commit may
+    /// have overwritten any page of that tree before a crash.
+    pub fn previous_root(&self) -> Option<u64> {
+        let metas = [0, self.page_bytes()].map(|offset| meta_at(&self.image, offset));
+        metas.into_iter().flatten().map(|meta| meta.root).find(|root| *root != self.meta.root)
+    }
+
+    /// The leaves that begin with a bucket, including those in free pages. Each may have been the root of a commit.
+    pub fn root_pages(&self) -> impl Iterator<Item = u64> {
+        // Damaged headers can claim overlapping overflow pages, so the bytes read are limited.
+        let mut left = self.len().saturating_mul(2);
+        let pages = (2..self.pages_in_file()).filter_map(|id| self.page(id).ok());
+        let pages = pages.take_while(move |page| {
+            left = left.saturating_sub(page.bytes().len() as u64);
+            left > 0
+        });
+        let leaves = pages.filter(|page| page.kind == PageKind::Leaf && page.len() > 0);
+        leaves.filter(|page| matches!(page.lent(0), Ok((_, _, true)))).map(|page| page.id)
+    }
+
+    /// Reads the file from another root page.
+    #[must_use]
+    pub fn with_root(&self, root: u64) -> File {
+        File { meta: Meta { root, freelist: None, ..self.meta }, ..self.clone() }
     }
 
     /// The invalid meta pages, each with its page ID and fault.

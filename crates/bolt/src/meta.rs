@@ -103,6 +103,14 @@ impl Meta {
         self.transaction % 2
     }
 
+    /// Encodes the start of a file in which both meta pages have these contents.
+    pub fn to_pages(self) -> Vec<u8> {
+        let mut bytes = self.to_bytes(0).to_vec();
+        bytes.resize(self.page_bytes as usize, 0);
+        bytes.extend(self.to_bytes(1));
+        bytes
+    }
+
     /// Encodes the used part of a meta page. The rest of the page is zero.
     pub(super) fn to_bytes(self, page: u64) -> [u8; META_END] {
         let mut bytes = [0; META_END];

@@ -4,9 +4,13 @@
 //! therefore agrees with the others. If that revision is compacted in one member, only the keys that this member still
 //! has from then are compared.
 
+use std::cmp::Reverse;
+
 use files::report::{Verdict, Verification};
 
+use crate::verify::sequence;
 use crate::{DataDir, History, Release, StateError};
+use etcd::mvcc::FileBackend;
 
 /// What a set of members has in common.
 #[derive(Debug, Clone)]
@@ -15,7 +19,7 @@ pub struct Agreement {
     pub members: Vec<MemberReport>,
     /// Each pair of members with readable keys that does not agree.
     pub conflicts: Vec<Conflict>,
-    /// The position of the best member. `None` if no member's keys can be read.
+    /// The position of the best member. `None` if no member's keys can be read, or if the best members differ.
     pub best: Option<usize>,
 }
 
@@ -26,6 +30,8 @@ pub struct MemberReport {
     pub verification: Verification,
     /// 0 if there is no log.
     pub cluster_id: u64,
+    /// Whether a repair wrote its database, and may have lost keys.
+    pub has_repair_losses: bool,
     /// Its keys, or why they cannot be read.
     pub history: Result<History, StateError>,
 }
@@ -61,6 +67,7 @@ impl Agreement {
         let report = |directory: &DataDir| MemberReport {
             verification: directory.verify(release),
             cluster_id: directory.response_header().cluster_id,
+            has_repair_losses: has_repair_losses(directory),
             history: directory.history(),
         };
         let members: Vec<MemberReport> = directories.iter().map(report).collect();
@@ -108,17 +115,27 @@ fn conflict(one: &MemberReport, other: &MemberReport) -> Result<Option<ConflictK
     })
 }
 
-/// Prefers the member with the fewest conflicts, then one without damage, then the highest revision.
+fn has_repair_losses(directory: &DataDir) -> bool {
+    let rows = directory.backend().ok().and_then(|file| FileBackend::new(file.file().clone()).ok());
+    rows.is_some_and(|rows| sequence::has_repair_losses(&rows))
+}
+
+/// Prefers a member that no repair has lost keys of, then the fewest conflicts, no damage and the highest revision. Among
+/// repairs with losses, the one with the most keys has lost the fewest. Members that differ are never tied by position.
 fn best(members: &[MemberReport], conflicts: &[Conflict]) -> Option<usize> {
     let rank = |(position, member): (usize, &MemberReport)| {
-        let conflicts =
-            conflicts.iter().filter(|conflict| conflict.members.contains(&position)).count();
+        let history = member.history.as_ref().ok()?;
+        let conflicts = conflicts.iter().filter(|one| one.members.contains(&position)).count();
+        let keys = if member.has_repair_losses { history.live_keys(0).ok()?.count() } else { 0 };
+        let is_damaged = !member.verification.is_clean();
         Some((
-            conflicts,
-            !member.verification.is_clean(),
-            -member.history.as_ref().ok()?.revision(),
+            (member.has_repair_losses, conflicts, is_damaged, Reverse((history.revision(), keys))),
             position,
         ))
     };
-    members.iter().enumerate().filter_map(rank).min().map(|(.., position)| position)
+    let ranks: Vec<_> = members.iter().enumerate().filter_map(rank).collect();
+    let &(first, best) = ranks.iter().min()?;
+    let is_tie =
+        |conflict: &Conflict| conflict.members.iter().all(|one| ranks.contains(&(first, *one)));
+    (!conflicts.iter().any(is_tie)).then_some(best)
 }

@@ -60,6 +60,7 @@ use self::read::kind::{self, DetectedInput};
 use self::read::unloaded::Unloaded;
 use self::read::{detached_log, ignored, leftovers, log, v2_keys, whole_history};
 use self::state::{compacted, listing};
+use self::verify::stale::Stale;
 use bolt::PageStore;
 use etcd::request::{Range, ResponseHeader};
 use etcd::wal::{RecordKind, Segment, SegmentName};
@@ -83,6 +84,8 @@ pub struct DataDir {
 struct Cache {
     /// See [`DataDir::chosen_history`].
     chosen: OnceLock<Option<ChosenHistory>>,
+    /// See [`DataDir::stale`].
+    stale: OnceLock<Option<Stale>>,
     /// The WAL's entries without the data of writes.
     outline: OnceLock<(Vec<raft::Entry>, Unloaded)>,
     /// The open database. Its values stay in the file.
@@ -135,7 +138,17 @@ impl DataDir {
 
     /// Which history to read if the database and the WAL have different histories.
     fn chosen_history(&self) -> Option<ChosenHistory> {
-        *self.cache.chosen.get_or_init(|| two_histories::choose(self))
+        // A page with old contents also leaves a last row that the WAL does not explain.
+        let is_explained = || self.stale().is_some_and(|stale| stale != Stale::Undecided);
+        *self.cache.chosen.get_or_init(|| {
+            two_histories::choose(self)
+                .filter(|chosen| *chosen != ChosenHistory::Database || !is_explained())
+        })
+    }
+
+    /// What shows that the database has a page with old contents.
+    fn stale(&self) -> Option<Stale> {
+        *self.cache.stale.get_or_init(|| verify::stale::find(self))
     }
 
     /// The directory without its WAL and `.snap` files.

@@ -39,9 +39,12 @@ pub(super) fn compare(files: &[DataFile]) -> Result<Vec<Element>, Phrase> {
     }
     let advice = match agreement.best {
         Some(best) => say!(
-            "The best member to restore from is {}, by fewest conflicts, no damage and highest revision.",
+            "The best member to restore from is {}, by no losses in a repair, fewest conflicts, no damage and highest revision.",
             name(best)
         ),
+        None if !agreement.conflicts.is_empty() => {
+            say!("The files do not show which member is right. Compare their keys, and choose one.")
+        }
         None => say!("Open each member, repair it, and compare the copies."),
     };
     cells.push(element("p", "", advice));
@@ -97,6 +100,9 @@ fn state(member: &MemberReport) -> Element {
     let (class, state) = match found.verdict {
         Verdict::Refuses => ("broken", say!("does not start")),
         _ if !found.is_clean() => ("broken", say!("starts, but data is damaged or lost")),
+        _ if member.has_repair_losses => {
+            ("undecided", say!("starts, but a repair may have lost keys"))
+        }
         _ if !found.warnings.is_empty() => ("undecided", say!("starts, with warnings")),
         Verdict::Boots | Verdict::Repairs => ("", say!("starts, no damage")),
     };

@@ -24,6 +24,7 @@ struct Report<'a> {
 struct Member<'a> {
     path: &'a str,
     revision: Option<i64>,
+    has_repair_losses: bool,
     #[serde(flatten)]
     verification: &'a Verification,
 }
@@ -68,6 +69,7 @@ impl<'a> Report<'a> {
         let member = |(path, member): (&'a String, &'a MemberReport)| Member {
             path,
             revision: member.history.as_ref().ok().map(etcd_datadir::History::revision),
+            has_repair_losses: member.has_repair_losses,
             verification: &member.verification,
         };
         let pair = |conflict: &Conflict| Pair {
@@ -97,11 +99,16 @@ impl<'a> Report<'a> {
             ));
         }
         let Some(best) = self.best else {
-            lines.push("run `quorarium repair` on each member, and compare the results".into());
+            lines.push(if self.agree {
+                "run `quorarium repair` on each member, and compare the results".into()
+            } else {
+                "the files do not show which member is right: compare their keys, and choose one"
+                    .into()
+            });
             return lines;
         };
         lines.push(format!(
-            "best member to restore from (by fewest conflicts, no damage, highest revision): {best}"
+            "best member to restore from (by no losses in a repair, fewest conflicts, no damage, highest revision): {best}"
         ));
         if self.lacks_quorum {
             lines.push("the members that start are not a quorum; if the others are lost, create a new cluster from that member:".into());
@@ -139,6 +146,9 @@ impl Member<'_> {
         let found = self.verification;
         let state = match found.verdict {
             Verdict::Refuses => format!("does not start: {}", found.reason),
+            Verdict::Boots | Verdict::Repairs if found.is_clean() && self.has_repair_losses => {
+                "starts, but a repair may have lost keys".into()
+            }
             Verdict::Boots | Verdict::Repairs if found.is_clean() => "starts, no damage".into(),
             Verdict::Boots | Verdict::Repairs => "starts, but data is damaged or lost".into(),
         };

@@ -77,3 +77,34 @@ fn repair_records_a_gap_that_real_etcd_keeps_and_verify_accepts() {
         "{text}"
     );
 }
+
+#[test]
+#[ignore = "long tier: needs a real etcd"]
+fn repair_after_a_power_failure_gives_real_etcd_its_keys() {
+    let (Some(folder), Some(etcd)) = (reference::data("reports5"), reference::Etcd::v3_5()) else {
+        return;
+    };
+    for (name, keys, revision, hash) in [
+        ("old-root-page", 96, 635, Some(2_596_361_313_u32)),
+        ("old-root-page-restarted", 96, 635, None),
+        ("old-branch-page", 309, 495, Some(1_617_605_138)),
+        ("old-leaf-page", 309, 475, Some(1_681_174_835)),
+        ("old-pages-complete-wal", 86, 418, Some(2_366_649_332)),
+        ("old-pages-after-restore", 87, 431, None),
+        ("old-root-page-harmless", 309, 485, Some(3_180_692_929)),
+        ("zeroed-page", 309, 471, Some(1_166_838_855)),
+        ("truncated-database", 95, 616, None),
+    ] {
+        let (input, data) = (folder.join(format!("{name}.tar.gz")), scratch(name).join("data"));
+        let report =
+            ours(&["repair", input.to_str().unwrap(), "--out", data.to_str().unwrap(), "--json"]);
+        assert!(report["done"].to_string().contains(&format!("kept {keys} keys")), "{report}");
+        let mut server = Server::launch(etcd.program, &data, "n1", &[]);
+        server.wait();
+        let served = server.ctl(&["get", "", "--from-key"]);
+        assert_eq!(served["kvs"].as_array().unwrap().len(), keys, "{name}");
+        assert_eq!(served["header"]["revision"], revision, "{name}");
+        let theirs = &server.ctl(&["endpoint", "hashkv"])[0]["HashKV"]["hash"];
+        assert!(hash.is_none_or(|hash| *theirs == hash), "{name}: {theirs}");
+    }
+}

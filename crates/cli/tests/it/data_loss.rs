@@ -196,3 +196,26 @@ fn secrets_stay_hidden_if_a_manifest_was_saved_as_a_snapshot() {
         assert!(error.contains("not an etcd database") && !error.contains("aHV"), "{error}");
     }
 }
+
+#[test]
+fn get_of_a_compacted_revision_names_a_revision_that_works() {
+    let Some(folder) = reference::data("reports5") else { return };
+    let file = folder.join("routes-deleted.tar.gz");
+    let get = ["get", file.to_str().unwrap(), "/apisix/routes/3", "--rev"];
+    for options in [&["636"][..], &["636", "--prefix"], &["636", "--raw"]] {
+        let message = refusal(&quorarium(&[&get, options].concat()));
+        assert!(message.contains("compacted") && message.contains("--rev 620"), "{message}");
+    }
+    assert!(stdout(&[&get[..], &["620"]].concat()).contains("/r3"));
+}
+
+#[test]
+fn repair_without_any_key_writes_nothing() {
+    let Some(folder) = reference::data("reports5") else { return };
+    let (file, parent) = (folder.join("database-deleted.tar.gz"), scratch("no-keys"));
+    let out = parent.join("out");
+    let message =
+        refusal(&quorarium(&["repair", file.to_str().unwrap(), "--out", out.to_str().unwrap()]));
+    assert!(message.contains("copy the newest backup"), "{message}");
+    assert_eq!(fs::read_dir(parent).unwrap().count(), 0);
+}

@@ -234,7 +234,8 @@ fn check_omissions(
     let has = |kind| damage.iter().any(|damage| damage.kind == kind);
     let lacks_pages =
         || FileBackend::new(file.file().clone()).is_ok_and(|rows| has_detached_rows(&file, &rows));
-    let omits = (has(DamageKind::CompactRevision) && interrupted_compaction(source).is_some())
+    let omits = has(DamageKind::StalePage)
+        || (has(DamageKind::CompactRevision) && interrupted_compaction(source).is_some())
         || (has(DamageKind::Value) && compacts_flaw)
         || (has(DamageKind::ConsistentIndex) && newest_revision(&file) > Some(revision))
         || (has(DamageKind::MissingRevision) && lacks_pages())

@@ -9,12 +9,10 @@ use bytes::Bytes;
 
 use crate::read::request::v3_request;
 use crate::read::rows::digest;
-use crate::read::writes::{self, Writes};
+use crate::read::writes::{self, Writes, guard};
 use etcd::apply::reads_the_past;
 use etcd::mvcc::KeyRange;
 use etcd::proto::etcdserverpb::InternalRaftRequest;
-use etcd::proto::rpc::compare::TargetUnion;
-use etcd::proto::rpc::{CompareResult, CompareTarget, RequestOp, TxnRequest, request_op};
 
 /// The attempts of a log, in order. Keys are numbered in the order in which they first appear.
 #[derive(Debug, Default)]
@@ -44,6 +42,8 @@ pub(crate) struct Attempt {
     pub(crate) guard: Option<(usize, i64)>,
     /// Whether it puts the key of its guard if that key does not exist. The key then exists in either case.
     creates_key: bool,
+    /// Whether its only write is a put.
+    pub(super) is_single_put: bool,
     pub(crate) outcome: Outcome,
     /// Deletions whose keys the request does not name.
     indirect: Vec<Indirect>,
@@ -203,6 +203,7 @@ impl Log {
             term: entry.term,
             cannot_fail: !may_refuse && requested.always_puts(),
             guard,
+            is_single_put: matches!(requested.all(), [writes::Write::Put(_)]),
             creates_key: creates_key && !may_refuse && requested.is_plain_branch(),
             indirect: indirect.into_iter().collect(),
             ..Attempt::default()
@@ -247,8 +248,8 @@ impl Log {
     /// If two attempts compare with one revision, the second fails too, unless the server may have refused the
     /// first for another reason: an alarm, a permission (`may_refuse`) or an expired lease.
     fn reject_failed_comparisons(&mut self, may_refuse: bool) {
-        // For each key, the lowest revision with which a comparison can still succeed.
-        let mut lowest = vec![0; self.key_count()];
+        // For each key, the lowest revision with which a comparison can still succeed. The first write creates revision 2.
+        let mut lowest = vec![2; self.key_count()];
         for attempt in &mut self.attempts {
             let Some((key, revision)) = attempt.guard.filter(|(_, revision)| *revision > 0) else {
                 continue;
@@ -346,22 +347,4 @@ fn in_range<'a>(
 ) -> impl Iterator<Item = usize> + 'a {
     let (KeyRange::One(first) | KeyRange::From(first) | KeyRange::Until(first, _)) = range;
     ids.range(first.clone()..).take_while(|(key, _)| range.contains(key)).map(|(_, id)| *id)
-}
-
-/// Returns the key and revision if a transaction writes only when `mod_revision(key) == revision`.
-fn guard(txn: &TxnRequest) -> Option<(&Bytes, i64)> {
-    let [compare] = &txn.compare[..] else { return None };
-    let only_reads = |operation: &RequestOp| {
-        matches!(operation.request, None | Some(request_op::Request::RequestRange(_)))
-    };
-    let is_guard = compare.target() == CompareTarget::Mod
-        && compare.result() == CompareResult::Equal
-        && compare.range_end.is_empty()
-        && txn.failure.iter().all(only_reads);
-    let revision = if let Some(TargetUnion::ModRevision(revision)) = compare.target_union {
-        revision
-    } else {
-        0
-    };
-    is_guard.then_some((&compare.key, revision))
 }

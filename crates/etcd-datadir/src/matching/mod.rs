@@ -20,9 +20,11 @@ mod numbering;
 mod puts;
 pub(crate) mod two_histories;
 
+use std::ops::RangeInclusive;
+
 use etcd::mvcc::{Bucket, FileBackend, Revision, Row};
 
-use self::attempts::{Attempt, Log};
+use self::attempts::{Attempt, Log, Outcome};
 use self::numbering::{Anchor, Numbering};
 use self::puts::Record;
 use crate::read::backend::contents::REVISION_END;
@@ -139,8 +141,34 @@ impl Matching {
 
     /// The revision that an entry certainly created.
     pub(crate) fn revision_of(&self, index: u64) -> Option<i64> {
-        let attempts = &self.log.attempts;
-        attempts[attempts.binary_search_by_key(&index, |one| one.index).ok()?].outcome.revision()
+        self.attempt(index)?.outcome.revision()
+    }
+
+    /// Whether an entry certainly created no revision.
+    pub(crate) fn is_rejected(&self, index: u64) -> bool {
+        self.attempt(index).is_some_and(|attempt| attempt.outcome == Outcome::Rejected)
+    }
+
+    pub(crate) fn is_single_put(&self, index: u64) -> bool {
+        self.attempt(index).is_some_and(|attempt| attempt.is_single_put)
+    }
+
+    /// The revisions that counting leaves for an entry, if it created one.
+    pub(crate) fn possible_revisions(&self, index: u64) -> Option<RangeInclusive<i64>> {
+        let position = self.position(index)?;
+        match self.log.attempts[position].outcome {
+            Outcome::Applied(revision) => Some(revision..=revision),
+            Outcome::Undecided => self.numbering.possible(position),
+            Outcome::Rejected => None,
+        }
+    }
+
+    fn position(&self, index: u64) -> Option<usize> {
+        self.log.attempts.binary_search_by_key(&index, |one| one.index).ok()
+    }
+
+    fn attempt(&self, index: u64) -> Option<&Attempt> {
+        Some(&self.log.attempts[self.position(index)?])
     }
 
     /// Whether counting allows the store to be at `revision` after entry `index`, the last entry before a gap or the end.

@@ -5,6 +5,7 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use super::SURE;
 use super::attempts::{Attempt, Log, Outcome};
@@ -47,6 +48,8 @@ pub(super) struct Numbering {
     /// For each position, the least and the most revisions that the earlier attempts created.
     least: Vec<i64>,
     most: Vec<i64>,
+    /// The position and revision of each anchor.
+    in_order: Vec<(usize, i64)>,
     /// The positions of the gaps.
     gaps: Vec<usize>,
 }
@@ -83,6 +86,8 @@ impl Numbering {
         });
         log.add_indirect_deletions();
         numbering.fill_between_anchors(log);
+        numbering.in_order =
+            numbering.anchors.iter().map(|(revision, one)| (one.position, *revision)).collect();
         numbering
     }
 
@@ -100,6 +105,7 @@ impl Numbering {
             is_end_exact,
             has_distinct_row: false,
             has_misplaced_row: false,
+            in_order: Vec::new(),
             least: sums(Attempt::least_revisions),
             most: sums(Attempt::most_revisions),
             gaps: (0..position).filter(|at| log.attempts[*at].is_gap()).collect(),
@@ -264,6 +270,21 @@ impl Numbering {
             self.anchors.insert(revision, Anchor { position, evidence, support: 0 });
             log.attempts[position].outcome = Outcome::Applied(revision);
         }
+    }
+
+    /// The revisions that the attempt at `position` can have created, going by the anchors around it.
+    pub(super) fn possible(&self, position: usize) -> Option<RangeInclusive<i64>> {
+        let (before, after) =
+            self.in_order.split_at(self.in_order.partition_point(|one| one.0 < position));
+        let from_before = before.last().map(|&(at, revision)| {
+            [&self.least, &self.most].map(|sums| revision + 1 + sums[position] - sums[at + 1])
+        });
+        let from_after = after.first().filter(|one| self.is_exact(one.0)).map(|&(at, revision)| {
+            [&self.most, &self.least].map(|sums| revision - 1 - (sums[at] - sums[position + 1]))
+        });
+        let ([first, last], [start, end]) =
+            (from_before.or(from_after)?, from_after.or(from_before)?);
+        Some(first.max(start).max(2)..=last.min(end)).filter(|range| !range.is_empty())
     }
 
     /// Whether the store can be at `revision` before the attempt at `position`, going by the next anchor.

@@ -1,18 +1,30 @@
 //! Reads rows from all leaf pages of a database, whether or not its tree leads to them.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use prost::Message as _;
 
 use super::backend::check_pair;
-use super::rows::{compacted, main_of};
+use super::rows::{compacted, digest, main_of};
 use crate::BackendFile;
 use bolt::Salvaged;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
 use etcd::proto::mvccpb::KeyValue;
 
 /// Visits the pairs of all leaf pages in any order. A `key` bucket that is too small to have a page counts as a leaf.
 pub(crate) fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
     file.file().each_strewn(visit);
+    each_inline_row(file, visit);
+}
+
+/// Like `each_row`, and also visits the small `key` buckets in the root pages of earlier commits.
+pub(crate) fn each_row_of_any_commit(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
+    each_row(file, visit);
+    file.file().root_pages().for_each(|root| each_inline_row(&file.with_root(root), visit));
+}
+
+fn each_inline_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
     let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok().flatten();
     let Some(inline) = bucket.filter(|bucket| bucket.root_page().is_none()) else { return };
     let mut cursor = inline.cursor();
@@ -41,6 +53,34 @@ pub(crate) fn has_detached_rows(file: &BackendFile, backend: &FileBackend) -> bo
             && revision_of(key, value).is_some();
     });
     found
+}
+
+/// Whether pages outside the tree have the previous version of an uncompacted row, before the tree's first row. No
+/// compaction removes such a version.
+pub(crate) fn has_detached_start(file: &BackendFile, backend: &FileBackend) -> bool {
+    let (mut first_versions, compacted) = (BTreeMap::new(), compacted(backend));
+    backend.each(Bucket::Key, &mut |name, row| {
+        let Some(row) = Row::read(row) else { return };
+        let version = (main_of(name) > compacted).then_some((row.create_revision, row.version));
+        first_versions.entry(digest(row.key)).or_insert(version);
+    });
+    let (first, mut found) = (bounds(backend).map_or(0, |(first, _)| first), false);
+    each_row(file, &mut |name, row| {
+        let Some(row) = Row::read(row).filter(|_| (2..first).contains(&main_of(name))) else {
+            return;
+        };
+        let next = Some((row.create_revision, row.version.saturating_add(1)));
+        found |= first_versions.get(&digest(row.key)) == Some(&next);
+    });
+    found
+}
+
+/// Whether the root page belongs to a bucket. etcd's root bucket has only buckets.
+pub(crate) fn has_foreign_root(file: &BackendFile) -> bool {
+    let first = file.file().root().cursor().next().ok().flatten();
+    let is_known = |name: &[u8]| Bucket::ALL.iter().any(|bucket| bucket.name().as_bytes() == name);
+    first.is_some_and(|item| !item.is_bucket && !is_known(&item.key))
+        && file.consistent_index().is_ok_and(|index| index == 0)
 }
 
 /// Whether a page of the `key` bucket has elements that its header does not count.

@@ -29,6 +29,11 @@ pub(crate) fn has_unfinished_write(directory: &DataDir) -> bool {
     database(PATCH_SUFFIX).is_some() && database("").is_some_and(is_marked)
 }
 
+/// Whether a file belongs to the stand-in's journal.
+pub(crate) fn is_of_journal(path: &str) -> bool {
+    path.rsplit_once('.').is_some_and(|(_, suffix)| suffix.starts_with("quorarium-"))
+}
+
 /// The original name of a damaged file that is kept as `NAME.broken` or `NAME.broken.1`.
 pub(crate) fn original_name(name: &str) -> Option<&str> {
     let (original, rest) = name.rsplit_once(".broken")?;

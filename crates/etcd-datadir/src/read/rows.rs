@@ -87,8 +87,13 @@ pub(crate) fn digest(value: &[u8]) -> u128 {
 /// Formats bytes for display, as text if they are printable and otherwise as hex. A value that damage has joined to a
 /// name is masked.
 pub(crate) fn excerpt(bytes: &[u8]) -> String {
+    excerpt_up_to(bytes, 48)
+}
+
+/// Like `excerpt`, with at most `len` bytes.
+pub(crate) fn excerpt_up_to(bytes: &[u8], len: usize) -> String {
     let name = without_value(bytes);
-    let shown = &name[..name.len().min(48)];
+    let shown = &name[..name.len().min(len)];
     let more = match (shown.len() < name.len(), name.len() < bytes.len()) {
         (true, _) => "…",
         (false, true) if name.is_empty() => return HIDDEN.into(),

@@ -7,8 +7,11 @@ use super::request::v3_request;
 use super::rows::excerpt;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange};
 use etcd::proto::etcdserverpb::InternalRaftRequest;
+use etcd::proto::rpc::compare::TargetUnion;
 use etcd::proto::rpc::request_op::Request as Operation;
-use etcd::proto::rpc::{AlarmAction, PutRequest, RequestOp, TxnRequest};
+use etcd::proto::rpc::{
+    AlarmAction, CompareResult, CompareTarget, PutRequest, RequestOp, TxnRequest,
+};
 
 /// Nested transactions multiply the paths; at most this many are listed.
 const PATHS_MAX: usize = 16;
@@ -148,11 +151,31 @@ pub(crate) fn named(keys: &[&Bytes]) -> Phrase {
 pub(crate) fn may_have_refused(backend: &FileBackend, applied: &[raft::Entry]) -> bool {
     let ends_refusals = |entry: &raft::Entry| {
         v3_request(entry).is_some_and(|request| {
-            request.auth_disable.is_some()
+            // Requests have a user only while authentication is on, which a damaged database may not show.
+            request.header.as_ref().is_some_and(|header| !header.username.is_empty())
+                || request.auth_disable.is_some()
                 || request.alarm.is_some_and(|alarm| alarm.action() != AlarmAction::Get)
         })
     };
     backend.get(Bucket::Auth, b"authEnabled").is_some_and(|on| on[..] != [0])
         || !backend.bucket(Bucket::Alarm).is_empty()
         || applied.iter().any(ends_refusals)
+}
+
+/// Returns the key and revision if a transaction writes only when `mod_revision(key) == revision`.
+pub(crate) fn guard(txn: &TxnRequest) -> Option<(&Bytes, i64)> {
+    let [compare] = &txn.compare[..] else { return None };
+    let only_reads = |operation: &RequestOp| {
+        matches!(operation.request, None | Some(Operation::RequestRange(_)))
+    };
+    let is_guard = compare.target() == CompareTarget::Mod
+        && compare.result() == CompareResult::Equal
+        && compare.range_end.is_empty()
+        && txn.failure.iter().all(only_reads);
+    let revision = if let Some(TargetUnion::ModRevision(revision)) = compare.target_union {
+        revision
+    } else {
+        0
+    };
+    is_guard.then_some((&compare.key, revision))
 }

@@ -11,15 +11,7 @@ use crate::{DamageAt, DamageKind, DataDir, DataFile, Release, Verdict};
 /// Copies the files, with the WAL cut at its damage. Returns `None` if readable entries follow the damage, except for etcd 2, whose keys a rebuilt
 /// store would not contain.
 pub(super) fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
-    let mut repaired = Repaired {
-        files: Vec::new(),
-        served: None,
-        done: Vec::new(),
-        discarded: Vec::new(),
-        warnings: Vec::new(),
-        is_one_of_several: false,
-        lacks_entries: false,
-    };
+    let mut repaired = Repaired::default();
     let place = scan.damage.first().map(|damage| (damage.file.clone(), damage.offset));
     let following = scan.damage.iter().find_map(|damage| {
         let follows = damage.follows.as_ref()?;

@@ -7,10 +7,10 @@ use super::{OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_kn
 use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
-use crate::read::leaves::has_detached_rows;
+use crate::read::leaves::{has_detached_rows, has_foreign_root};
 use crate::read::rows::{interrupted, newest_revision};
 use crate::state::loss::Loss;
-use crate::{BackendFile, DataDir, DataFile, ExportAs, Kind, State, StateError};
+use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError};
 use bolt::PageStore;
 use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
 
@@ -49,7 +49,8 @@ fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
 
 /// Salvages the revisions of a database that has lost its `key` bucket. Such a database opens, and looks empty.
 fn hidden_keys(directory: &DataDir) -> Option<(Store<FileBackend>, Vec<Loss>)> {
-    let file = directory.backend().ok().filter(BackendFile::lacks_keys)?;
+    let file =
+        directory.backend().ok().filter(|file| file.lacks_keys() || has_foreign_root(file))?;
     let renamed = salvage(&file, Rules::CURRENT).ok().filter(|(store, _)| store.revision() > 1);
     renamed.or_else(|| scan_leaves(&file, Rules::CURRENT))
 }
@@ -84,7 +85,8 @@ pub(super) fn snapshot(
     let (state, lost) = readable(directory).or_else(longer)?;
     let mut discarded: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
-    let exported = export::export_state(directory, with_known_flaws(state), export, store)?;
+    let exported =
+        export::export_state(directory, with_known_flaws(state, !lost.is_empty()), export, store)?;
     let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
     discarded.extend(exported.discarded);
     let (files, served) = (exported.files, Some(exported.revision));
@@ -94,8 +96,7 @@ pub(super) fn snapshot(
         done,
         discarded,
         warnings: exported.warnings.into_iter().chain(wrong_digest(directory)).collect(),
-        is_one_of_several: false,
-        lacks_entries: false,
+        ..Repaired::default()
     })
 }
 
@@ -118,7 +119,7 @@ pub(super) fn without_log(
     let mut members = 0;
     state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
     let export = Export { bump_revision, ..ExportAs::Directory.into() };
-    let state = with_known_flaws(state);
+    let state = with_known_flaws(state, !lost.is_empty());
     let is_whole = lost.is_empty() && !directory.backend().is_ok_and(|file| file.lacks_keys());
     let exported = if is_whole {
         export::with_findings(directory, state, export, store)?.0
@@ -135,15 +136,7 @@ pub(super) fn without_log(
     let mut warnings = vec![OWN_LOG.into()];
     warnings.extend(unchecked(vec![say!("all revisions: the WAL does not cover them")]));
     warnings.extend((members > 1).then(|| APART.into()));
-    Ok(Repaired {
-        files: exported.files,
-        served: None,
-        done,
-        discarded,
-        warnings,
-        is_one_of_several: false,
-        lacks_entries: false,
-    })
+    Ok(Repaired { files: exported.files, done, discarded, warnings, ..Repaired::default() })
 }
 
 /// Like `without_log`, for a database next to an incomplete WAL with a different history.
@@ -154,6 +147,7 @@ pub(super) fn without_foreign_log(
 ) -> Result<Repaired, RepairError> {
     let mut repaired = without_log(&directory.database_only(), bump_revision, store)?;
     repaired.done = vec![say!("wrote a new database, WAL and snapshot from the database only")];
+    repaired.chosen_history = Some(ChosenHistory::Database);
     repaired.discarded.insert(0, ChosenHistory::Database.other().into());
     Ok(repaired)
 }

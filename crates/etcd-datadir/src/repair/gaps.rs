@@ -5,7 +5,7 @@ use phrase::{Phrase, say};
 
 use super::salvage::SHOWN;
 use crate::BackendFile;
-use crate::read::leaves::{bounds, has_detached_rows};
+use crate::read::leaves::{bounds, has_detached_rows, has_detached_start};
 use crate::read::rows::compacted;
 use crate::state::loss::LostData;
 use etcd::mvcc::{Bucket, FileBackend, Revision};
@@ -15,9 +15,13 @@ pub(super) fn find(
     file: &BackendFile,
     backend: &FileBackend,
     lost: &[(LostData, Phrase)],
+    is_stale: bool,
 ) -> Vec<(LostData, Phrase)> {
     let mut gaps = between_rows(backend, lost);
-    if !gaps.is_empty() && has_detached_rows(file, backend) {
+    if is_stale
+        || (!gaps.is_empty() && has_detached_rows(file, backend))
+        || has_detached_start(file, backend)
+    {
         gaps.extend(outer_ranges(backend));
     }
     gaps
@@ -59,9 +63,12 @@ fn gap(before: Revision, next: Revision) -> Option<LostData> {
 
 /// The ranges before and after all rows. No gap shows that a tree has lost its pages there.
 fn outer_ranges(backend: &FileBackend) -> Vec<(LostData, Phrase)> {
-    let Some((first, last)) = bounds(backend) else { return Vec::new() };
+    let cut_off = |range| (range, say!("their pages may be cut off the tree"));
+    let Some((first, last)) = bounds(backend) else {
+        return vec![cut_off(LostData::Revisions(2, None))];
+    };
     let end = compacted(backend).min(first - 1);
     let before = (end > 1).then_some(LostData::Revisions(2, Some(end)));
     let ranges = before.into_iter().chain([LostData::Revisions(last + 1, None)]);
-    ranges.map(|range| (range, say!("their pages may be cut off the tree"))).collect()
+    ranges.map(cut_off).collect()
 }

@@ -9,21 +9,27 @@
 //!    WAL), the state is rebuilt from the database and the WAL ([`recovered_store`]). It is written like an
 //!    export, but with all members.
 //!
+//! If only the last commits of the database are damaged, the rebuild starts from an earlier commit ([`rollback`]).
+//!
 //! A database without a WAL is exported, because a server that started a new WAL on top of it would ignore its first
 //! writes. A database and a WAL with different histories are never merged ([`two_histories`]).
 //!
-//! New files are read back, and the result is verified before it is returned. All discarded data is listed.
+//! New files are read back and verified. [`audit`] then compares their keys with the input, and can refuse the result.
+//! All discarded data is listed.
 
+mod audit;
 mod compaction_marks;
 mod copy;
 mod database_only;
 mod flipped_bits;
 mod gaps;
+mod lost_keys;
 mod misnamed_rows;
 mod raft_log;
 mod rebuild;
 mod recovered_store;
 mod restored_revisions;
+mod rollback;
 mod salvage;
 mod twin_rows;
 
@@ -35,7 +41,7 @@ use self::copy::{cut, if_clean};
 use self::database_only::{snapshot, without_log};
 use self::rebuild::rebuilt;
 use crate::export::{self, ExportError};
-use crate::matching::two_histories::{self};
+use crate::matching::two_histories::{self, ChosenHistory};
 use crate::read::release::release_of;
 use crate::read::whole_history::older_log;
 use crate::read::{etcd_2, ignored, leftovers};
@@ -59,12 +65,14 @@ const REJOIN: Text = text!(
      member, then add it again with an empty data directory"
 );
 /// The files of a repaired directory.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Repaired {
     /// Paths are relative to the new directory.
     pub files: Vec<DataFile>,
     /// The revision that a server will serve, if it is known.
     pub served: Option<i64>,
+    /// The number of keys that a server will serve.
+    pub keys: usize,
     /// What was done.
     pub done: Vec<Phrase>,
     /// What could not be kept.
@@ -75,11 +83,14 @@ pub struct Repaired {
     pub is_one_of_several: bool,
     /// Whether the member may have lost acknowledged entries.
     pub lacks_entries: bool,
+    /// The history that was used, if the input has two.
+    chosen_history: Option<ChosenHistory>,
 }
 
 impl From<Repaired> for NewFiles {
     fn from(repaired: Repaired) -> NewFiles {
-        let Repaired { files, served, done, discarded, warnings, .. } = repaired;
+        let Repaired { files, served, keys, mut done, discarded, warnings, .. } = repaired;
+        done.push(if keys == 1 { say!("kept 1 key") } else { say!("kept {keys} keys") });
         let (is_snapshot, served) = (export::is_snapshot(&files), served.map(Served::Revision));
         NewFiles { files, is_snapshot, served, done, discarded, warnings }
     }
@@ -92,7 +103,7 @@ pub enum RepairError {
     #[say("only etcd data directories and snapshot files can be repaired")]
     NotEtcd,
     /// Neither the backend nor the log has all of the state.
-    #[say("{backend}; cannot rebuild it from the WAL: {log}")]
+    #[say("{backend}; cannot rebuild it from the WAL: {log}. Instead, {}", verify::USE_BACKUP)]
     NothingLeft {
         /// What is wrong with the backend.
         backend: Phrase,
@@ -114,6 +125,16 @@ pub enum RepairError {
     /// The resulting files do not form a data directory.
     #[say("{0}")]
     Files(#[from] DataDirError),
+    /// The input had keys, and none of them can be recovered.
+    #[say("no key can be recovered, so nothing was written. Instead, {}", verify::USE_BACKUP)]
+    Empty,
+    /// etcd serves more from the input than from the result, which lacks these keys or their newest values.
+    #[say(
+        "the result would be worse than what etcd serves without a repair, so nothing was written. It lacks the \
+         newest values of {0}. Instead, replace the member if its cluster has a quorum. Otherwise start etcd on a \
+         copy of the directory, check its keys, and run `etcdctl snapshot save`"
+    )]
+    Worse(Phrase),
     /// The result fails verification.
     #[say("etcd still refuses to start after the repair: {0}")]
     NotRepaired(Phrase),
@@ -129,7 +150,15 @@ pub(super) fn repair(
     if leftovers::has_unfinished_write(directory) {
         return Err(ExportError::UnfinishedWrite.into());
     }
-    let mut repaired = of_own_files(directory, release, bump_revision, store)?;
+    let (corrected, scan, mut done) = flipped_bits::turned_back(directory);
+    let mut repaired = of_own_files(&corrected, &scan, release, bump_revision, store)?;
+    audit::check(directory, (&corrected, &scan), release, &mut repaired)?;
+    done.append(&mut repaired.done);
+    repaired.done = done;
+    let is_elsewhere = directory.log_folder().is_some() || older_log(directory).is_some();
+    if is_elsewhere {
+        repaired.warnings.insert(0, OWN_LOG.into());
+    }
     repaired.discarded.extend(directory.deltas_warning());
     let mut of_source = verify::cut_off_entries(directory);
     of_source.extend(two_histories::doubt(directory));
@@ -142,11 +171,14 @@ pub(super) fn repair(
 
 fn of_own_files(
     directory: &DataDir,
+    scan: &Scan,
     release: Option<Release>,
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let is_patch_known = release.is_some();
+    let earlier = rollback::to_intact_commit(directory);
+    let directory = earlier.as_ref().map_or(directory, |earlier| &earlier.directory);
     let release = release.unwrap_or_else(|| release_of(directory));
     if is_of_others(directory) {
         return Err(RepairError::NotEtcd);
@@ -157,28 +189,27 @@ fn of_own_files(
     if directory.segments().is_empty() {
         return checked(without_log(directory, bump_revision, store)?, release, is_patch_known);
     }
-    let (corrected, scan, mut done) = flipped_bits::turned_back(directory);
-    let with_database = etcd_2::with_database(&corrected)?;
+    let mut done = Vec::from_iter(earlier.as_ref().map(|earlier| earlier.done.clone()));
+    let with_database = etcd_2::with_database(directory)?;
     done.extend(with_database.is_some().then(|| {
         say!("added an empty database: this is an etcd 2 directory, with its keys in the snapshots and the WAL")
     }));
-    let corrected = with_database.unwrap_or(corrected);
-    let copy = cut(&corrected, &scan).filter(|_| bump_revision == 0);
+    let corrected = with_database.as_ref().unwrap_or(directory);
+    let copy = cut(corrected, scan).filter(|_| bump_revision == 0 && earlier.is_none());
+    let committed = earlier.as_ref().map(|earlier| earlier.committed);
     let repaired = match copy.and_then(|copy| if_clean(copy, release, is_patch_known)) {
         Some(copy) => copy,
-        None => rebuilt(&corrected, &scan, release, is_patch_known, bump_revision, store)?,
+        None => rebuilt(corrected, scan, committed, release, is_patch_known, bump_revision, store)?,
     };
     let mut repaired = checked(repaired, release, is_patch_known)?;
-    if verify::is_cut_short(&corrected, &scan) {
-        repaired.discarded.push(missing_end(&scan));
+    if verify::is_cut_short(corrected, scan) {
+        repaired.discarded.push(missing_end(scan));
         repaired.lacks_entries = true;
     }
-    repaired.warnings.extend(unreadable_end(&scan));
+    repaired.warnings.extend(unreadable_end(scan));
     if repaired.lacks_entries && repaired.is_one_of_several {
         repaired.warnings.push(REJOIN.into());
     }
-    let is_elsewhere = directory.log_folder().is_some() || older_log(directory).is_some();
-    repaired.warnings.extend(is_elsewhere.then(|| OWN_LOG.into()));
     done.append(&mut repaired.done);
     Ok(Repaired { done, ..repaired })
 }
@@ -239,9 +270,10 @@ fn unchecked(not_checked: Vec<Phrase>) -> Vec<Phrase> {
     not_checked.into_iter().map(|what| say!("not checked: {what}")).collect()
 }
 
-/// Records the flaws that remain in the history, so that `verify` does not ask for another repair.
-fn with_known_flaws(mut state: State) -> State {
-    match sequence::known_flaws(state.clone().compacted().store()) {
+/// Records the flaws that remain in the history, so that `verify` does not ask for another repair. With
+/// `has_losses`, it also ranks this member below the others.
+fn with_known_flaws(mut state: State, has_losses: bool) -> State {
+    match sequence::known_flaws(state.clone().compacted().store(), has_losses) {
         Some(flaws) => state.store_mut().backend_mut().put(Bucket::Meta, KNOWN_FLAWS, flaws),
         None => state.store_mut().backend_mut().delete(Bucket::Meta, KNOWN_FLAWS),
     }

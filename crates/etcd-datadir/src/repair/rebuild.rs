@@ -10,6 +10,7 @@ use super::raft_log::{self, RaftLog};
 use super::recovered_store::{Base, base, consecutive};
 use super::{RepairError, Repaired, unchecked, was_record, with_known_flaws};
 use crate::export::{self, Identity, Written, bumped};
+use crate::matching::two_histories::ChosenHistory;
 use crate::read::request::v3_request;
 use crate::read::snap;
 use crate::read::wal::{Contents, until};
@@ -21,24 +22,27 @@ use crate::{DamageAt, DamageKind, DataDir, ExportAs, Release, State};
 use bolt::PageStore;
 use etcd::mvcc::{Backend as _, Bucket, Compaction};
 
-/// Recovers the state, and writes it with all members.
+/// Recovers the state, and writes it with all members. If the database was `rolled_back`, that is the last entry that
+/// it showed to be committed.
 pub(super) fn rebuilt(
     directory: &DataDir,
     scan: &Scan,
+    rolled_back: Option<u64>,
     release: Release,
     is_patch_known: bool,
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let (entries, identity, is_lone) = read_log(directory, scan);
-    let Some(base) = base(directory, &entries, release)? else {
+    let Some(base) = base(directory, &entries, release, rolled_back.is_some())? else {
         return without_foreign_log(directory, bump_revision, store);
     };
     let Base {
         store: base,
         applied: from,
         committed: in_pages,
-        is_incomplete,
+        lacks_rows,
+        unrepaired,
         witness,
         mut done,
         mut discarded,
@@ -54,9 +58,14 @@ pub(super) fn rebuilt(
     let in_database =
         if is_database_foreign { 0 } else { applied_by_database(directory, &entries) };
     // The hard state is not synced when only the commit index changes, so the database may know of more.
-    let end = if is_lone { u64::MAX } else { scan.commit.max(in_database).max(in_pages) };
+    let end = if is_lone {
+        u64::MAX
+    } else {
+        scan.commit.max(in_database).max(in_pages).max(rolled_back.unwrap_or(0))
+    };
     let following: Vec<raft::Entry> = consecutive(&entries, from).cloned().collect();
     let committed = until(&following, end);
+    let is_incomplete = lacks_rows || !unrepaired.is_empty() || !suspect.is_empty();
     let doubtful = doubtful_writes(committed, base.revision()).filter(|_| is_incomplete);
     let state = match witness {
         Some(left) => {
@@ -69,7 +78,7 @@ pub(super) fn rebuilt(
     let applied = state.applied_index();
     discarded.extend(lost_entries(&entries, applied, &following));
     let gone = known_of(directory, scan, applied, is_database_foreign);
-    let mut warnings = unchecked(not_checked);
+    let mut warnings = [unrepaired, unchecked(not_checked)].concat();
     warnings
         .extend(suspect.warning().into_iter().chain(doubtful).chain(state.permission_warnings()));
     let early_end = early_end(&entries, scan, applied);
@@ -99,22 +108,31 @@ pub(super) fn rebuilt(
     };
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
-    let files =
-        export::write(with_known_flaws(state), None, &identity, ExportAs::Directory, range, store)?;
+    let files = export::write(
+        with_known_flaws(state, lacks_rows),
+        None,
+        &identity,
+        ExportAs::Directory,
+        range,
+        store,
+    )?;
     done.push(say!("wrote a new database, WAL and snapshot as of entry {applied}"));
     Ok(Repaired {
         files,
-        served: None,
         done,
         discarded,
         warnings,
-        is_one_of_several: false,
         lacks_entries,
+        chosen_history: is_database_foreign.then_some(ChosenHistory::Log),
+        ..Repaired::default()
     })
 }
 
 /// Returns the entries, the member's identity before them, and whether it is the only voter after them.
-fn read_log(directory: &DataDir, scan: &Scan) -> (RaftLog, Result<Identity, Phrase>, bool) {
+pub(super) fn read_log(
+    directory: &DataDir,
+    scan: &Scan,
+) -> (RaftLog, Result<Identity, Phrase>, bool) {
     let all = raft_log::read(directory, scan, true);
     let identity = Identity::of_member(directory, &Contents::of(directory), &all);
     let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&all));

@@ -27,6 +27,15 @@ pub(super) fn salvage(
     file: &BackendFile,
     rules: Rules,
 ) -> Result<(Store<FileBackend>, Vec<Loss>), BackendError> {
+    salvage_tree(file, rules, false)
+}
+
+/// Like `salvage`. A tree that `is_stale` may lack its first and last rows without a gap that shows it.
+pub(super) fn salvage_tree(
+    file: &BackendFile,
+    rules: Rules,
+    is_stale: bool,
+) -> Result<(Store<FileBackend>, Vec<Loss>), BackendError> {
     // Without the consistent index, the next WAL entry to apply is unknown.
     file.consistent_index()?;
     let (mut backend, mut lost) = (FileBackend::default(), Vec::new());
@@ -61,7 +70,7 @@ pub(super) fn salvage(
     }
     regain(file, &mut backend, &mut lost);
     note_cut_revisions(&backend, &mut lost);
-    let mut gaps = gaps::find(file, &backend, &lost);
+    let mut gaps = gaps::find(file, &backend, &lost, is_stale);
     regain(file, &mut backend, &mut gaps);
     lost.append(&mut gaps);
     lost.extend(impossible(&mut backend).into_iter().map(|revision| {

@@ -38,6 +38,12 @@ impl LostData {
 }
 
 impl Loss {
+    /// The revisions that may lack rows.
+    pub(crate) fn affected_revisions(&self) -> Option<RangeInclusive<i64>> {
+        let is_anywhere = matches!(self.held, LostData::More(_, Bucket::Key) | LostData::Tree);
+        self.held.revisions().or(is_anywhere.then_some(2..=i64::MAX))
+    }
+
     /// Whether only revisions are lost.
     pub(crate) fn is_of_revisions(&self) -> bool {
         matches!(

@@ -4,8 +4,10 @@ use files::report::{Advice, DamageKind, Verdict, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::boot::{Boot, Note};
+use super::stale::Stale;
 use super::{Release, Rule, api_2};
 use crate::read::kind::SNAP_DIRECTORY;
+use crate::read::leaves::{each_row, revision_of};
 use crate::read::release::release_of;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
@@ -53,6 +55,11 @@ const FIRST_DATABASE_BYTES: u64 = 32 << 10;
 
 const EMPTY_DIRECTORY: Text =
     text!("remove the directory and start etcd with an empty one. No write was acknowledged");
+/// For a member whose database has no rows, and whose WAL is incomplete.
+pub(crate) const USE_BACKUP: Text = text!(
+    "replace the member if its cluster has a quorum. Otherwise copy the newest backup to member/snap/db in a copy of \
+     the directory, and run `quorarium repair` on that copy: it adds the later writes, if the WAL reaches back to the backup"
+);
 const REPAIR: Text = text!(
     "`quorarium repair` writes all readable data to a new directory that etcd can start from"
 );
@@ -269,7 +276,9 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
         );
     }
     let first = log_outline(directory).first().map(|first| first.index);
-    let cause = if database == 0 {
+    let cause = if directory.stale() == Some(Stale::Root) {
+        say!("the root page of the database has old contents, so etcd takes the database for empty")
+    } else if database == 0 {
         say!(
             "the database is missing or empty, but etcd needs it for the snapshot at entry {snapshot}"
         )
@@ -286,8 +295,17 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
                 "the WAL still has entry {first} and later: `quorarium repair` applies them to the database"
             ),
         ),
+        None if database == 0 && has_no_rows(directory) => advice(cause, USE_BACKUP),
         None => advice(cause, remedy(directory)),
     }
+}
+
+fn has_no_rows(directory: &DataDir) -> bool {
+    let mut is_empty = true;
+    if let Ok(file) = directory.backend() {
+        each_row(&file, &mut |name, row| is_empty &= revision_of(name, row).is_none());
+    }
+    is_empty
 }
 
 /// The remedy for a damaged member: replace it if it has a cluster, and otherwise repair it.

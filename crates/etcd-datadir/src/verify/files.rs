@@ -8,6 +8,8 @@ use prost::Message as _;
 
 use super::log_damage::{Scan, scan};
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::unloaded::is_write;
+use crate::read::wal::{Contents, unloaded_log, until};
 use crate::read::{etcd_2, leftovers, members, snap};
 use crate::{DataDir, DataFile};
 use etcd::proto::walpb;
@@ -52,7 +54,13 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     found
 }
 
-/// Reports unknown files, and leftovers that a server removes at startup.
+/// Warns about leftovers that a server removes at startup, and about segments that may have been purged.
+pub(super) fn warnings(directory: &DataDir) -> Vec<Phrase> {
+    let leftover = |file: &DataFile| Some(say!("{}: {}", file.path, leftover_message(&file.path)?));
+    directory.files().iter().filter_map(leftover).chain(few_segments(directory)).collect()
+}
+
+/// Reports unknown files.
 fn stray(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files() {
         if let Some(message) = stray_message(&file.path) {
@@ -89,26 +97,67 @@ fn empty_databases(directory: &DataDir, found: &mut Vec<DamageAt>) {
 pub(crate) fn cut_off_entries(directory: &DataDir) -> Vec<Phrase> {
     let warning = |file: &DataFile| {
         let segment = crate::segment(&file.at(leftovers::original_name(&file.path)?.to_owned()))?;
-        let follows = scan(&[segment]).damage.into_iter().filter_map(|damage| damage.follows);
+        let Scan { damage, records, .. } = scan(&[segment]);
+        let follows = damage.into_iter().filter_map(|damage| damage.follows);
         let indexes: Vec<u64> =
             follows.flat_map(|after| [after.first_index, after.last_index]).flatten().collect();
+        let first = *indexes.iter().min()?;
+        let kept =
+            records.iter().filter_map(|good| good.index).take_while(|index| *index < first).last();
+        let step = if kept.is_some_and(|kept| is_unused_after(directory, kept)) {
+            text!(
+                "No key was written since. To recover them, stop etcd, copy the directory, replace the segment in the \
+                 copy with this file, and run `quorarium repair` on the copy"
+            )
+        } else {
+            text!(
+                "To list them, copy the file without its suffix and run `quorarium log` on the copy"
+            )
+        };
         Some(say!(
             "{} has intact entries {} to {}, which a server has cut off the WAL. They may be acknowledged writes. \
-             To list them, copy the file without its suffix and run `quorarium log` on the copy",
+             {}",
             file.path,
-            indexes.iter().min()?,
-            indexes.iter().max()?
+            first,
+            indexes.iter().max()?,
+            step
         ))
     };
     directory.files().iter().filter_map(warning).collect()
 }
 
+/// Whether the member is the only voter, and has no write after entry `index`.
+fn is_unused_after(directory: &DataDir, index: u64) -> bool {
+    let (log, unloaded) = unloaded_log(directory);
+    let (earlier, later) = log.split_at(until(log, index).len());
+    !earlier.is_empty()
+        && !unloaded.load_each(later).any(|entry| is_write(&entry))
+        && Contents::of(directory).is_lone(directory)
+}
+
 /// Whether no server needs the file.
 pub(crate) fn is_stray(file: &DataFile) -> bool {
-    stray_message(&file.path).is_some()
+    stray_message(&file.path).or(leftover_message(&file.path)).is_some()
+}
+
+fn leftover_message(path: &str) -> Option<Text> {
+    let name = path.strip_prefix(SNAP_DIRECTORY).unwrap_or_default();
+    if leftovers::is_of_journal(path) {
+        Some(text!(
+            "left over from an interrupted write of the stand-in, which handles it at its next start"
+        ))
+    } else if name.starts_with("db.tmp") {
+        Some(Text::of("found orphaned defragmentation file; deleting"))
+    } else {
+        name.starts_with("tmp")
+            .then_some(text!("left over from an interrupted snapshot transfer; etcd removes it"))
+    }
 }
 
 fn stray_message(path: &str) -> Option<Text> {
+    if leftover_message(path).is_some() {
+        return None;
+    }
     if let Some(name) = path.strip_prefix(WAL_DIRECTORY) {
         let is_known = SegmentName::parse(name).is_some()
             || matches!(name, "0.tmp" | "1.tmp")
@@ -120,19 +169,13 @@ fn stray_message(path: &str) -> Option<Text> {
         || SnapName::parse(name).is_some()
         || DatabaseName::parse(name).is_some()
         || leftovers::original_name(name).is_some();
-    if name.starts_with("db.tmp") {
-        Some(Text::of("found orphaned defragmentation file; deleting"))
-    } else if name.starts_with("tmp") {
-        Some(text!("left over from an interrupted snapshot transfer; etcd removes it"))
-    } else {
-        (!is_known).then_some(Text::of("found unexpected non-snap file; skipping"))
-    }
+    (!is_known).then_some(Text::of("found unexpected non-snap file; skipping"))
 }
 
-/// Checks that segment numbers are consecutive, and that old segments are missing only if they could have been purged.
+/// Checks that segment numbers are consecutive.
 fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     let segments = directory.segments();
-    let Some(first) = segments.first() else {
+    if segments.is_empty() {
         if directory.files().iter().any(|file| file.path == format!("{SNAP_DIRECTORY}db")) {
             let detail = text!("etcd would start a new WAL; if it ran with --wal-dir, look there");
             let record = text!("part of a directory" => "the WAL");
@@ -145,7 +188,7 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
             ));
         }
         return;
-    };
+    }
     for segment in segments.iter().filter(|segment| segment.used() == 0) {
         let file = format!("{WAL_DIRECTORY}{}", segment.name);
         let detail = text!("no records: a segment must begin with a checksum and metadata");
@@ -159,18 +202,21 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
                 break;
             }
             let detail = say!("missing between {before} and {after}");
-            found.push(missing_segment(sequence, None, detail));
+            found.push(missing_segment(sequence, detail));
         }
     }
-    if first.name.sequence > 0 && segments.len() < KEPT_BY_DEFAULT && !was_purged(directory) {
-        let from = (first.name.sequence == 1).then_some(0);
-        let detail = say!(
+}
+
+fn few_segments(directory: &DataDir) -> Option<Phrase> {
+    let segments = directory.segments();
+    let first = segments.first().filter(|first| first.name.sequence > 0)?;
+    (segments.len() < KEPT_BY_DEFAULT && !was_purged(directory)).then(|| {
+        say!(
             "the WAL begins with {}, but etcd keeps --max-wals segments ({KEPT_BY_DEFAULT} by default) and no \
              snapshot was purged. Ignore this if --max-wals is lower",
             first.name
-        );
-        found.push(missing_segment(first.name.sequence - 1, from, detail));
-    }
+        )
+    })
 }
 
 /// Whether older snapshots were purged, judging by the spacing of the remaining ones.
@@ -185,11 +231,8 @@ fn was_purged(directory: &DataDir) -> bool {
     }
 }
 
-fn missing_segment(sequence: u64, first_index: Option<u64>, detail: Phrase) -> DamageAt {
-    let name = match first_index {
-        Some(first_index) => SegmentName { sequence, first_index }.to_string(),
-        None => format!("{sequence:016x}-*.wal"),
-    };
+fn missing_segment(sequence: u64, detail: Phrase) -> DamageAt {
+    let name = format!("{sequence:016x}-*.wal");
     let record = say!("part of a directory" => "segment {sequence}");
     DamageAt::new(
         &format!("{WAL_DIRECTORY}{name}"),

@@ -28,6 +28,7 @@ mod reading;
 mod replaced;
 mod revisions;
 pub(crate) mod sequence;
+pub(crate) mod stale;
 mod walk;
 
 use advice::Cause;
@@ -40,7 +41,7 @@ use crate::read::whole_history::mix_warning;
 use crate::{DamageAt, DamageKind, DataDir, Kind, Served, State, Verification};
 
 use crate::read::release::{Release, newest_among};
-pub(super) use advice::is_harmful;
+pub(super) use advice::{USE_BACKUP, is_harmful};
 pub(super) use against_log::Coverage;
 pub(super) use bucket_pair::InvalidRow;
 use etcd::release::Rule;
@@ -184,6 +185,7 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
         first_replacing = revisions::check(&path, &contents, &mut found);
         against_log::check(directory, &path, &contents, release, &mut found)
     });
+    stale::check(directory, &path, &mut found);
     let Coverage { ranges, suspect } = covered.unwrap_or_default();
     let suspect = suspect.warning();
     found.lost = lost::lost(directory, &boot, &scan, &ranges, &mut found.not_checked);
@@ -191,6 +193,7 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
     found.warnings.extend(membership::warnings(directory, release));
     found.warnings.extend(log_warning(directory));
     found.warnings.extend(cut_off_entries(directory));
+    found.warnings.extend(files::warnings(directory));
     found.warnings.extend(two_histories::doubt(directory));
     found.warnings.extend(boot.state.as_ref().into_iter().flat_map(State::permission_warnings));
     found.warnings.extend(learner_warning(&boot));
@@ -225,6 +228,12 @@ fn newer(release: Release) -> Option<Phrase> {
     Some(say!("changes in etcd {release}: the rules of {judged_as} were used"))
 }
 
+/// The state that `release` serves from a member's directory, if it starts and can read all its keys.
+pub(super) fn served_state(directory: &DataDir, release: Release) -> Option<State> {
+    let boot = (directory.kind() == Kind::Etcd).then(|| boot::boot(directory, release, None))?;
+    boot.state.filter(|_| boot.died.is_none() && boot.deadly.count == 0)
+}
+
 /// Returns the findings for one backend, and what the WAL covers.
 pub(super) fn backend_damage(
     directory: &DataDir,
@@ -239,6 +248,7 @@ pub(super) fn backend_damage(
         revisions::check(path, &contents, &mut found);
         against_log::check(directory, path, &contents, release, &mut found)
     });
+    stale::check(directory, path, &mut found);
     if covered.is_none() {
         let reason = text!("its pages are damaged");
         found.not_checked.push(say!("whether the database matches the WAL: {reason}"));

@@ -15,11 +15,14 @@ use phrase::{Phrase, say};
 use prost::Message as _;
 
 use etcd::mvcc::revision::StoredRevision;
-use etcd::mvcc::{Bucket, FileBackend, Revision, Store};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 use etcd::proto::mvccpb::KeyValue;
 
 /// Its value is a list of main revisions in decimal, separated by spaces.
 pub(crate) const KNOWN_FLAWS: &[u8] = b"quorariumKnownFlaws";
+
+/// No row has this revision. In [`KNOWN_FLAWS`], it shows that a repair may have lost keys.
+const LOST_KEYS: i64 = 0;
 
 /// Takes the rows in order.
 pub(super) struct Sequence {
@@ -112,8 +115,29 @@ impl Sequence {
 /// The revisions of a store that have a flaw, and the newest revision of each key with a flaw. etcd counts a key's rows to
 /// number its next version, so that version will not follow the newest row either.
 pub(crate) fn flaws(store: &Store<FileBackend>) -> (BTreeSet<i64>, BTreeSet<i64>) {
+    flaws_besides(store, BTreeSet::new())
+}
+
+/// Whether a store has a flaw that no repair has reported.
+pub(super) fn has_new_flaws(store: &Store<FileBackend>) -> bool {
+    !flaws_besides(store, recorded(store.backend())).0.is_empty()
+}
+
+/// Whether a repair that wrote this database, or an earlier one, may have lost keys.
+pub(crate) fn has_repair_losses(backend: &FileBackend) -> bool {
+    recorded(backend).contains(&LOST_KEYS)
+}
+
+fn recorded(backend: &FileBackend) -> BTreeSet<i64> {
+    backend.get(Bucket::Meta, KNOWN_FLAWS).and_then(|value| decode(&value)).unwrap_or_default()
+}
+
+fn flaws_besides(
+    store: &Store<FileBackend>,
+    known: BTreeSet<i64>,
+) -> (BTreeSet<i64>, BTreeSet<i64>) {
     let (backend, compact) = (store.backend(), store.compact_revision());
-    let mut sequence = Sequence::new(compact, BTreeSet::new());
+    let mut sequence = Sequence::new(compact, known);
     let (mut revisions, mut keys) = (BTreeSet::new(), BTreeSet::new());
     backend.each(Bucket::Key, &mut |name, row| {
         let Some(stored) = Revision::from_bytes(name) else { return };
@@ -131,8 +155,9 @@ pub(crate) fn flaws(store: &Store<FileBackend>) -> (BTreeSet<i64>, BTreeSet<i64>
 }
 
 /// The value of [`KNOWN_FLAWS`] for a store, or `None` if it has no flaw.
-pub(crate) fn known_flaws(store: &Store<FileBackend>) -> Option<Bytes> {
-    let (flawed, newest) = flaws(store);
+pub(crate) fn known_flaws(store: &Store<FileBackend>, has_losses: bool) -> Option<Bytes> {
+    let (mut flawed, newest) = flaws(store);
+    flawed.extend((has_losses || has_repair_losses(store.backend())).then_some(LOST_KEYS));
     let numbers: Vec<String> = flawed.union(&newest).map(i64::to_string).collect();
     (!numbers.is_empty()).then(|| numbers.join(" ").into())
 }

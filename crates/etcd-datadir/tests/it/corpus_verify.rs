@@ -16,7 +16,7 @@ use serde_json::Value;
 const FIRST_SEGMENT: &str = "0000000000000000-0000000000000000.wal";
 
 /// Where the damage of each case is: the end of the file's name, a byte that it covers, and the record.
-const PLACES: [(&str, &str, u64, &str); 32] = [
+const PLACES: [(&str, &str, u64, &str); 31] = [
     ("E01_wal_bitflip_mid", FIRST_SEGMENT, 14621, "#199 entry, index 99, term 2"),
     ("E02_wal_trunc_midrecord", FIRST_SEGMENT, 31560, "#392 state"),
     ("E03_wal_zero_sector_tail", FIRST_SEGMENT, 5_590_528, "#353 entry, index 205, term 2"),
@@ -52,7 +52,6 @@ const PLACES: [(&str, &str, u64, &str); 32] = [
     ("E28_wal_last3_records_lost", FIRST_SEGMENT, 31472, "after #389"),
     ("E29_wal_midfile_zero_hole", FIRST_SEGMENT, 2_315_776, "#264 entry, index 142, term 2"),
     ("E30_wal_bitflip_first_segment", FIRST_SEGMENT, 6642, "#110 entry, index 55, term 2"),
-    ("E31_wal_first_segment_removed", FIRST_SEGMENT, 0, "segment 0"),
     ("E32_db_key_order", "db", 20544, "page 5 element 2"),
 ];
 
@@ -85,7 +84,10 @@ fn every_damaged_directory_gets_the_real_verdict() {
         let found = corpus::open(&folder, case).verify(Some(release("3.4.23")));
         assert_eq!(found.verdict, verdict_of(truth), "{case}: {}", found.reason);
         assert_eq!(found.revision(), truth["revision_after"].as_i64(), "{case}");
-        assert!(!found.is_clean(), "{case}: damage is found");
+        // A server with a low --max-wals leaves the same files.
+        let is_purged = case == "E31_wal_first_segment_removed";
+        assert_eq!(found.is_clean(), is_purged, "{case}: damage is found");
+        assert!(!is_purged || found.warnings.concat().contains("--max-wals"));
         if found.verdict == Verdict::Refuses {
             let words = message_of(truth);
             assert!(found.reason.contains(&words), "{case}: {} beside {words}", found.reason);

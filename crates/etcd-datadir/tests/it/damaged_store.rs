@@ -1,6 +1,9 @@
 //! Tests `verify` and `repair` on databases with damaged rows or lost pages.
 
-use crate::fixtures::{DB, after_a_restore, continued_with, leaves_with, listed, with_db_changed};
+use crate::fixtures::{
+    DB, after_a_restore, continued_with, leaves_with, listed, with_db_changed,
+    without_earlier_commits,
+};
 
 use crate::machine::{Machine, changed, directory};
 use etcd::mvcc::Revision;
@@ -128,7 +131,7 @@ fn a_row_under_a_flipped_revision_hides_nothing_and_gets_its_own_back() {
 fn revisions_whose_way_is_lost_are_kept_from_where_they_lie() {
     let mut machine = after_a_restore();
     (0..300).for_each(|number| machine.put(&format!("key-{number:03}"), &"x".repeat(1_000)));
-    let mut files = machine.files();
+    let mut files = without_earlier_commits(machine.files());
     let before = listed(&directory(files.clone()), 0);
     let db = files.iter_mut().find(|file| file.path == DB).unwrap();
     *db = changed(db, |bytes| {
@@ -152,7 +155,7 @@ fn before_and_after_a_loss(keys: &[&[u8]]) -> (Vec<DataFile>, Vec<DataFile>) {
     (0..40).for_each(|number| machine.put(&key(number), &"x".repeat(500)));
     (0..9).for_each(|number| machine.put(&key(number), "again"));
     let before = machine.files();
-    let mut files = before.clone();
+    let mut files = without_earlier_commits(before.clone());
     let db = files.iter_mut().find(|file| file.path == DB).unwrap();
     let pages: Vec<usize> = keys.iter().flat_map(|key| leaves_with(db, key)).collect();
     *db = changed(db, |bytes| pages.iter().for_each(|page| bytes[page * 4096 + 8] = 0));

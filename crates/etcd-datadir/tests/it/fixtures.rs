@@ -130,3 +130,33 @@ pub(crate) fn leaves_with(db: &DataFile, text: &[u8]) -> Vec<usize> {
     let has_it = |page: &[u8]| page[8..10] == leaf && page.windows(text.len()).any(|at| at == text);
     bytes.chunks(4096).enumerate().filter(|(_, page)| has_it(page)).map(|(at, _)| at).collect()
 }
+
+/// The database after a disk has lost page writes: each page that differs from `before`, and for which `is_lost` says so,
+/// keeps its old contents. The first two pages are the meta pages.
+pub(crate) fn with_old_pages(
+    db: &DataFile,
+    before: &DataFile,
+    mut is_lost: impl FnMut(usize) -> bool,
+) -> DataFile {
+    let (mut new, mut old) = (db.kept().unwrap().to_vec(), before.kept().unwrap().to_vec());
+    let len = new.len().max(old.len()).next_multiple_of(4096);
+    new.resize(len, 0);
+    old.resize(len, 0);
+    for (page, (new, old)) in new.chunks_mut(4096).zip(old.chunks(4096)).enumerate() {
+        if new != old && is_lost(page) {
+            new.copy_from_slice(old);
+        }
+    }
+    DataFile::new(DB, new, db.len())
+}
+
+/// Erases the root pages of earlier commits, from which a repair could replay the WAL.
+pub(crate) fn without_earlier_commits(mut files: Vec<DataFile>) -> Vec<DataFile> {
+    let db = files.iter_mut().find(|file| file.path == DB).unwrap();
+    let file = bolt::File::of(db).unwrap();
+    let earlier = file.root_pages().filter(|page| *page != file.meta().root);
+    *db = changed(db, |bytes| {
+        earlier.for_each(|page| bytes[usize::try_from(page).unwrap() * 4096..][..4096].fill(0))
+    });
+    files
+}

@@ -109,7 +109,13 @@ fn every_missing_file_gives_a_verdict() {
             let found = DataDir::from_files(rest).unwrap().verify(None);
             let is_last = gone.path.contains("/wal/") && which + 1 == files.len();
             let is_newest = gone.path.ends_with("db") || gone.path.contains("/wal/");
-            assert!(!is_newest || is_last || !found.is_clean(), "{case} without {}", gone.path);
+            let is_purged = gone.path.ends_with("-0000000000000000.wal")
+                && found.warnings.concat().contains("--max-wals");
+            assert!(
+                !is_newest || is_last || is_purged || !found.is_clean(),
+                "{case} without {}",
+                gone.path
+            );
         }
     }
 }

@@ -7,6 +7,7 @@
     reason = "a test stops where it cannot go on; the comparison is the claim"
 )]
 
+mod audit;
 mod corpus;
 mod corpus_apply;
 mod corpus_backend;
@@ -35,6 +36,7 @@ mod lab;
 mod layers;
 mod machine;
 mod paged;
+mod power_failure;
 mod purged_wal;
 mod read_back;
 mod rejected_requests;

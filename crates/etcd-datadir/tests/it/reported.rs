@@ -196,5 +196,6 @@ fn a_release_that_is_too_old_or_skips_one_is_reported() {
     assert!(!remedy(&verify(&directory, "3.5.30")).contains("--as"));
     assert!(verify(&repaired(&directory).1, "3.5.33").is_clean(), "the advice can be followed");
     assert!(verify(&directory, "3.7.1").warnings.concat().contains("3.7.1 skips 3.6"));
-    assert_eq!(verify(&directory, "3.6.5").warnings, [""; 0]);
+    let warnings = verify(&directory, "3.6.5").warnings;
+    assert!(matches!(&warnings[..], [only] if only.contains("--max-wals")), "{warnings:?}");
 }

@@ -64,7 +64,8 @@ fn a_damaged_value_of_a_restored_store_is_kept_and_listed() {
     // The fifth version of `a` says that it is of revision 7.
     let files = with_db_changed(machine.files(), &[0x10, 2, 0x18, 6, 0x20, 5], |row| row[3] = 7);
     let repaired = directory(files).repair(None, 0, Vec::new()).unwrap();
-    assert!(repaired.discarded[0].contains("revision 6_0 of key a"), "{:?}", repaired.discarded);
+    assert!(repaired.warnings[0].contains("revision 6_0 of key a"), "{:?}", repaired.warnings);
+    assert_eq!(repaired.discarded, [""; 0]);
     let kvs = listed(&directory(repaired.files), 0);
     assert_eq!(kvs.iter().map(|kv| &kv.value[..]).collect::<Vec<_>>(), [&b"later"[..], b"kept"]);
 }

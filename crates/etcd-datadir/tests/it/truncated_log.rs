@@ -48,7 +48,7 @@ fn a_put_that_a_log_only_tells_of_replaces_no_value_a_bit_away() {
     assert_eq!(before.iter().map(|kv| &kv.value[..]).collect::<Vec<_>>()[1], b"1", "{before:?}");
     assert_eq!(directory.verify(None).damage.len(), 1, "a flipped bit, or another put");
     let repaired = directory.repair(None, 0, Vec::new()).unwrap();
-    assert!(repaired.discarded[0].contains("a different value"), "{:?}", repaired.discarded);
+    assert!(repaired.warnings[0].contains("a different value"), "{:?}", repaired.warnings);
     assert_eq!(listed(&DataDir::from_files(repaired.files).unwrap(), 0), before);
 }
 

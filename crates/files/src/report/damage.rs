@@ -176,6 +176,8 @@ kinds! {
     MetaPage = "meta_page",
     /// Any other database page.
     Page = "page",
+    /// A valid page whose contents belong to an earlier commit.
+    StalePage = "stale_page",
     /// An element of a page.
     Element = "element",
     /// Keys out of order.
@@ -240,6 +242,7 @@ impl DamageKind {
             DamageKind::Metadata => text!("damage" => "metadata"),
             DamageKind::MetaPage => text!("damage" => "meta page"),
             DamageKind::Page => text!("damage" => "page"),
+            DamageKind::StalePage => text!("damage" => "stale page"),
             DamageKind::Element => text!("damage" => "element"),
             DamageKind::KeyOrder => text!("damage" => "key order"),
             DamageKind::Digest => text!("damage" => "digest"),

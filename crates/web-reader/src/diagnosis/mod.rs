@@ -256,6 +256,7 @@ impl<'a> Subject<'a> {
             DamageKind::Truncated => say!("{name} is cut short"),
             DamageKind::Order if self.record.is_some() => say!("{name} is out of order"),
             DamageKind::StrayFile => say!("The directory contains a stray file"),
+            DamageKind::StalePage => say!("The database has a page with old contents"),
             DamageKind::OtherStore => say!("The database does not belong to this log"),
             DamageKind::MissingRevision => say!("Revisions are missing from the database"),
             _ => say!("{name} is damaged"),

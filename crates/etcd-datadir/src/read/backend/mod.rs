@@ -70,6 +70,11 @@ impl BackendFile {
         }
     }
 
+    /// Reads the file from the root page of another commit.
+    pub(crate) fn with_root(&self, root: u64) -> BackendFile {
+        BackendFile { path: self.path.clone(), file: self.file.with_root(root) }
+    }
+
     /// Path in the directory.
     pub fn path(&self) -> &str {
         &self.path

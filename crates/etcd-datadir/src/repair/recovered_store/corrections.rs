@@ -18,8 +18,9 @@ use crate::read::request::{compacts_at, v3_request};
 use crate::read::rows::{compacted, excerpt, main_of, scheduled};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
+use crate::read::writes::{may_have_refused, named};
 use crate::repair::restored_revisions::{Correction, correct};
-use crate::repair::{compaction_marks, misnamed_rows};
+use crate::repair::{compaction_marks, lost_keys, misnamed_rows};
 use crate::state::alignment::join;
 use crate::state::divergence::shared;
 use crate::state::loss::Loss;
@@ -66,19 +67,21 @@ impl Sources<'_> {
         }
         let remaining: Vec<&DamageAt> =
             self.damage.iter().filter(|damage| !is_corrected(damage)).collect();
-        base.discarded.extend(remaining.into_iter().map(|damage| {
+        for damage in remaining {
             let is_it =
                 |out: &InvalidRow| out.kind == damage.kind && Some(&out.key) == damage.key.as_ref();
             let is_out = unreadable.iter().any(is_it) || invalid_meta.contains(&damage);
             let what = self.message(damage);
             if is_out {
-                say!("{what} (left out)")
+                base.discarded.push(say!("{what} (left out)"));
             } else if renamed.iter().any(is_it) {
-                say!("{what} (kept under the name in use)")
+                base.discarded.push(say!("{what} (kept under the name in use)"));
+            } else if damage.kind == DamageKind::MissingRevision {
+                base.discarded.push(what);
             } else {
-                say!("{what} (kept unchanged)")
+                base.unrepaired.push(say!("{what} (kept unchanged)"));
             }
-        }));
+        }
         base
     }
 
@@ -171,7 +174,53 @@ impl Sources<'_> {
         let is_covered = |at: i64| covered.iter().any(|revisions| revisions.contains(&at));
         let mut found = matching.mismatches(applied, base.store.backend(), &is_covered);
         found.doubt_after(parted);
-        (self.with_original_values(base, found).without(gone), covered)
+        let mut base = self.with_original_values(base, found);
+        let is_one_history = parted == i64::MAX && base.suspect.is_empty();
+        if is_one_history && !gone.is_empty() && self.entries.contains_key(&base.applied) {
+            self.restore_lost_keys(&mut base, &mut gone, &entries, &matching);
+        }
+        (base.without(gone), covered)
+    }
+
+    /// Restores the last writes of keys among the revisions that are `gone`.
+    fn restore_lost_keys(
+        &self,
+        base: &mut Base,
+        gone: &mut Vec<Loss>,
+        entries: &[raft::Entry],
+        matching: &Matching,
+    ) {
+        let backend = base.store.backend();
+        let restored = lost_keys::restore(
+            backend,
+            gone,
+            entries,
+            matching,
+            may_have_refused(backend, entries),
+        );
+        if restored.revisions.is_empty() {
+            return;
+        }
+        gone.retain(|loss| !restored.covers(loss));
+        for loss in gone {
+            let range = loss.held.revisions();
+            if range.is_some_and(|range| restored.revisions.iter().any(|at| range.contains(at))) {
+                loss.wrong = say!(
+                    "{}; the WAL restored some keys, but other writes may be missing",
+                    loss.wrong
+                );
+            }
+        }
+        let (path, count) = (&self.path, restored.revisions.len());
+        base.done.push(say!("{path}: restored the last write of {count} keys from the WAL"));
+        let estimated: Vec<_> = restored.estimated.iter().collect();
+        base.not_checked.extend((!estimated.is_empty()).then(|| {
+            say!(
+                "the revisions and versions of these restored keys, which are estimates: {}",
+                named(&estimated)
+            )
+        }));
+        base.replace(restored.backend);
     }
 
     /// Restores the values that the matching proves to be damaged, and names those that it only suspects.
@@ -219,7 +268,7 @@ impl Sources<'_> {
     fn right(&self, base: Base, Correction { store, changed, kept, .. }: Correction) -> Base {
         let (path, mut base) = (&self.path, Base { store, ..base });
         base.done.extend(self.restored(&changed));
-        base.discarded.extend(kept.iter().map(|(revision, key)| {
+        base.unrepaired.extend(kept.iter().map(|(revision, key)| {
             say!("{path}: revision {revision} of key {}: the WAL has a different value (kept unchanged)", excerpt(key))
         }));
         base

@@ -10,12 +10,14 @@ use ordered::Map;
 use phrase::{Phrase, Say, say};
 
 use self::corrections::{leave_out_invalid_meta, leave_out_unreadable};
-use super::salvage::{salvage, scan_leaves};
+use super::salvage::{salvage, salvage_tree, scan_leaves};
 use super::{RepairError, misnamed_rows};
 use crate::matching::mismatch::Suspects;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::kind::SNAP_DIRECTORY;
-use crate::read::leaves::{has_detached_rows, has_uncounted_rows};
+use crate::read::leaves::{
+    has_detached_rows, has_detached_start, has_foreign_root, has_uncounted_rows,
+};
 use crate::read::rows::{main_of, rows_at};
 use crate::read::wal::until;
 use crate::read::whole_history;
@@ -42,8 +44,10 @@ pub(super) struct Base {
     pub(super) applied: u64,
     /// The last entry that the remains of the database show to be committed, or 0.
     pub(crate) committed: u64,
-    /// Whether the store lacks revisions, or has damaged revisions, that the WAL could not restore.
-    pub(crate) is_incomplete: bool,
+    /// Whether the store lacks rows that the WAL could not restore.
+    pub(super) lacks_rows: bool,
+    /// The findings whose rows were kept.
+    pub(super) unrepaired: Vec<Phrase>,
     /// The remains of the original database, which show how the entries after `applied` took effect.
     pub(super) witness: Option<FileBackend>,
     /// What was done.
@@ -67,7 +71,8 @@ impl Base {
             store,
             applied,
             committed: 0,
-            is_incomplete: false,
+            lacks_rows: false,
+            unrepaired: Vec::new(),
             witness: None,
             done,
             discarded,
@@ -149,15 +154,19 @@ pub(super) fn base(
     directory: &DataDir,
     entries: &Map<u64, raft::Entry>,
     release: Release,
+    is_rolled_back: bool,
 ) -> Result<Option<Base>, RepairError> {
     let sources = Sources::of(directory, entries, release);
+    if is_rolled_back && let Some(base) = sources.proven() {
+        return Ok(Some(base));
+    }
     let is_complete = sources.log.as_ref().ok() == entries.keys().next_back();
     if sources.is_of_other_store() && !is_complete {
         return Ok(None);
     }
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
-    base.is_incomplete = !base.discarded.is_empty() || !base.suspect.is_empty();
+    base.lacks_rows = !base.discarded.is_empty();
     if sources.path != DB {
         base.done.insert(0, say!("used {} as the database", sources.path));
     }
@@ -183,9 +192,10 @@ impl<'a> Sources<'a> {
         let backend = BackendFile::at(directory, &path);
         let store = backend.as_ref().ok().and_then(|backend| backend.store(rules).ok());
         let mut store = store.filter(has_consistent_index);
-        // One valid meta page is enough.
+        // One valid meta page is enough, and nothing reads the bytes after the last page, such as a backup's digest.
         if store.is_some() {
-            damage.retain(|damage| damage.kind != DamageKind::MetaPage);
+            damage
+                .retain(|damage| !matches!(damage.kind, DamageKind::MetaPage | DamageKind::Length));
         }
         let log = last_from_the_first(directory, entries);
         // The comparison with the WAL is meaningless if a bucket was renamed.
@@ -239,6 +249,26 @@ impl Sources<'_> {
         }
     }
 
+    /// Keeps an earlier commit whose replay gives all later rows. The WAL may correct its values, but must not move its
+    /// end: a WAL that was cut and continued would otherwise renumber those rows.
+    fn proven(&self) -> Option<Base> {
+        let store = self.backend.as_ref().ok()?.store(self.rules).ok()?;
+        let end = (store.revision(), store.consistent_index());
+        let corrected = self.opened().filter(|base| (base.store.revision(), base.applied) == end);
+        let mut base = corrected.unwrap_or_else(|| {
+            let kept =
+                self.damage.iter().map(|damage| say!("{} (kept unchanged)", self.message(damage)));
+            Base {
+                unrepaired: kept.collect(),
+                not_checked: self.not_checked.clone(),
+                ..Base::new(store, end.1)
+            }
+        });
+        base.lacks_rows = !base.discarded.is_empty();
+        self.restore_replaced_keys(&mut base);
+        Some(base)
+    }
+
     /// Keeps a database that opens and hides no rows.
     fn opened(&self) -> Option<Base> {
         let store = self.store.as_ref().filter(|store| !self.hides_rows(store))?;
@@ -262,7 +292,9 @@ impl Sources<'_> {
             });
             is_missed
         };
-        (has(DamageKind::Element) && file.lacks_keys())
+        has(DamageKind::StalePage)
+            || (has(DamageKind::Value) && has_detached_start(file, store.backend()))
+            || (has(DamageKind::Element) && file.lacks_keys())
             || (has(DamageKind::MissingRevision) && has_detached_rows(file, store.backend()))
             || (has(DamageKind::KeyOrder) && misleads())
             || ((has(DamageKind::Page) || has(DamageKind::Element)) && has_uncounted_rows(file))
@@ -303,7 +335,9 @@ impl Sources<'_> {
     /// and the WAL is complete.
     fn salvaged(&self) -> Option<Base> {
         let file = self.backend.as_ref().ok()?;
-        let (mut store, gone) = salvage(file, self.rules).ok()?;
+        let is_stale = self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage);
+        let (mut store, gone) =
+            salvage_tree(file, self.rules, is_stale).ok().filter(|_| !has_foreign_root(file))?;
         let is_index_known = has_consistent_index(&store);
         let not_checked = if is_index_known {
             self.remove_unapplied(&mut store, &gone)
@@ -327,6 +361,7 @@ impl Sources<'_> {
             )
         };
         let are_revisions = !gone.is_empty()
+            && !is_stale
             && gone.iter().all(Loss::is_of_revisions)
             && !self.damage.iter().any(is_other);
         // A complete WAL also rebuilds members, users and leases.
@@ -398,7 +433,8 @@ impl Sources<'_> {
     fn rebuilt(&self, last: u64) -> Base {
         let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
-        let left = file.and_then(|file| salvage(file, self.rules).ok());
+        let is_stale = self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage);
+        let left = file.filter(|_| !is_stale).and_then(|file| salvage(file, self.rules).ok());
         let leaves = file.filter(|_| left.is_none()).and_then(|file| scan_leaves(file, self.rules));
         let rows = left.as_ref().or(leaves.as_ref());
         let committed = rows.and_then(|(store, _)| self.entry_of_last_row(store));
@@ -510,16 +546,23 @@ fn last_from_the_first(
 
 /// The database with the highest consistent index: `db`, or a received `.snap.db` that was not installed.
 fn newest_backend(directory: &DataDir) -> String {
-    let is_database = |file: &&DataFile| {
-        let name = file.path.strip_prefix(SNAP_DIRECTORY);
-        name.is_some_and(|name| name == "db" || name.ends_with(".snap.db"))
+    let index = |file: BackendFile| {
+        Some((file.consistent_index().ok()?, file.path() == DB, file.path().to_owned()))
     };
-    let index = |file: &DataFile| {
-        let index = BackendFile::at(directory, &file.path).and_then(|file| file.consistent_index());
-        Some((index.ok()?, file.path == DB, file.path.clone()))
-    };
-    let found = directory.files().iter().filter(is_database).filter_map(index).max();
+    let found = database_files(directory).filter_map(index).max();
     found.map_or_else(|| DB.to_owned(), |(_, _, path)| path)
+}
+
+/// The databases that open: the directory's own, and those that it has received.
+pub(super) fn database_files(directory: &DataDir) -> impl Iterator<Item = BackendFile> {
+    let is_received = |file: &&DataFile| {
+        file.path.strip_prefix(SNAP_DIRECTORY).is_some_and(|name| name.ends_with(".snap.db"))
+    };
+    let received = directory.files().iter().filter(is_received);
+    received
+        .map(|file| BackendFile::at(directory, &file.path))
+        .chain([directory.backend()])
+        .flatten()
 }
 
 /// Whether a store is empty or has a consistent index. Otherwise the WAL would be applied to it twice.

@@ -14,7 +14,10 @@ use etcd::server::Input;
 use etcd_datadir::{DataDir, DataFile};
 
 use super::Random;
+use crate::fixtures::DB;
 use crate::lab::Lab;
+
+const RECORDED_STEPS: usize = 40;
 
 /// A member's files, and what really happened.
 pub(super) struct Truth {
@@ -24,6 +27,8 @@ pub(super) struct Truth {
     pub(super) rows: BTreeMap<Bytes, Written>,
     /// The revision of the last compaction, or 0.
     pub(super) compacted: i64,
+    /// The database after each of the last steps that changed it, oldest first.
+    pub(super) databases: Vec<DataFile>,
 }
 
 pub(super) struct Written {
@@ -74,6 +79,7 @@ struct Writer {
     revision: i64,
     compacted: i64,
     lease: i64,
+    databases: Vec<DataFile>,
     /// For each key, the revisions that clients have read.
     reads: BTreeMap<Bytes, Vec<i64>>,
 }
@@ -111,9 +117,24 @@ impl Truth {
         });
         let leader = lab.elect();
         let (rows, reads) = (BTreeMap::new(), BTreeMap::new());
-        let mut writer =
-            Writer { random, plan, lab, leader, rows, revision: 1, compacted: 0, lease: 0, reads };
-        (0..plan.steps).for_each(|step| writer.step(step));
+        let mut writer = Writer {
+            random,
+            plan,
+            lab,
+            leader,
+            rows,
+            revision: 1,
+            compacted: 0,
+            lease: 0,
+            reads,
+            databases: Vec::new(),
+        };
+        for step in 0..plan.steps {
+            writer.step(step);
+            if step + RECORDED_STEPS >= plan.steps {
+                writer.record_database();
+            }
+        }
         writer.stop()
     }
 }
@@ -138,6 +159,12 @@ impl Writer {
         }
         let request = self.request(step);
         self.call(request);
+    }
+
+    fn record_database(&mut self) {
+        let directory = DataDir::from_disk(&self.lab.machines[0].disk, "/var/lib/etcd").unwrap();
+        self.databases.extend(directory.files().iter().find(|file| file.path == DB).cloned());
+        self.databases.dedup_by(|one, other| one.kept() == other.kept());
     }
 
     fn put(&mut self, step: usize) -> Put {
@@ -277,8 +304,8 @@ impl Writer {
             self.lab.power_cut(0, self.random.one_in(2));
         }
         let directory = DataDir::from_disk(&self.lab.machines[0].disk, "/var/lib/etcd").unwrap();
-        let Writer { plan, rows, compacted, .. } = self;
-        Truth { plan, files: directory.files().to_vec(), rows, compacted }
+        let Writer { plan, rows, compacted, databases, .. } = self;
+        Truth { plan, files: directory.files().to_vec(), rows, compacted, databases }
     }
 }
 

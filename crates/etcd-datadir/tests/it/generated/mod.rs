@@ -5,6 +5,8 @@
 mod continued;
 mod damage;
 mod history;
+mod lost_pages;
+mod lost_writes;
 mod rules;
 
 use std::fs;
@@ -90,6 +92,34 @@ fn check(seeds: Range<u64>, choose: Choose) {
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
 }
 
+/// Calls `check` with each seed's history, its served revision and a generator. `check` returns `None` if the history has no
+/// such case, which at most half of the seeds may do.
+fn check_histories(
+    seeds: Range<u64>,
+    check: fn(&Truth, i64, &mut Random) -> Option<Result<(), String>>,
+) {
+    let seeds = reference::range("SEEDS", seeds);
+    let (mut failures, mut count) = (Vec::new(), 0);
+    for history in seeds.start / CASES_PER_HISTORY..seeds.end.div_ceil(CASES_PER_HISTORY) {
+        let truth = Truth::new(history);
+        let served =
+            crate::machine::directory(truth.files.clone()).verify(None).revision().unwrap();
+        for seed in seeds.clone().filter(|seed| seed / CASES_PER_HISTORY == history) {
+            let Some(result) = check(&truth, served, &mut Random::new(!seed)) else { continue };
+            count += 1;
+            failures
+                .extend(result.err().map(|it| format!("seed {seed}: {it}\n  {:?}", truth.plan)));
+        }
+    }
+    assert!(
+        failures.is_empty(),
+        "{} of {count} cases failed:\n{}",
+        failures.len(),
+        failures.join("\n")
+    );
+    assert!(2 * count >= seeds.end - seeds.start, "only {count} seeds have a case");
+}
+
 fn check_each(seeds: &[u64], choose: Choose) {
     for &seed in seeds {
         assert_eq!(failures(seed / CASES_PER_HISTORY, &(seed..seed + 1), choose), [""; 0]);
@@ -122,7 +152,7 @@ fn generated_flips_in_the_last_row_lose_and_invent_no_data() {
 #[test]
 fn generated_damage_at_the_start_of_the_wal_loses_and_invents_no_data() {
     check(0..reference::by_tier(50, 1000), damage::in_wal_start);
-    check_each(&[1228], damage::in_wal_start);
+    check_each(&[640, 1228], damage::in_wal_start);
 }
 
 /// Seeds with rare damage: a lost `key` bucket, a truncated database without a WAL, a wrong page number or branch key, a

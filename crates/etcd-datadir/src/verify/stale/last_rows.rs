@@ -1,0 +1,99 @@
+//! Checks that a store's last rows come from the last entries up to its consistent index.
+//!
+//! The entries are read backward. Each one either wrote the next older revision or had no effect, and the search keeps
+//! every revision that is still possible. It needs no replay, so it does not depend on permissions or leases.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+
+use crate::read::request::v3_request;
+use crate::read::rows::rows_at;
+use crate::read::unloaded::Unloaded;
+use crate::read::wal::until;
+use crate::read::writes::{Write, Writes, guard};
+use etcd::apply::reads_the_past;
+use etcd::mvcc::{FileBackend, Revision, Row, Store};
+
+/// Compares up to `count` revisions. With `may_refuse`, an alarm or a permission may have stopped any request.
+pub(super) fn fit(
+    store: &Store<FileBackend>,
+    log: &[raft::Entry],
+    unloaded: &Unloaded,
+    may_refuse: bool,
+    count: i64,
+) -> bool {
+    let (applied, later) = log.split_at(until(log, store.consistent_index()).len());
+    let requests =
+        |entries| unloaded.load_each(entries).filter_map(|entry| Request::of(&entry, may_refuse));
+    let last = store.revision();
+    let floor = (last - count).max(store.compact_revision());
+    let mut possible = BTreeSet::from([last]);
+    for request in requests(applied).rev() {
+        match possible.first() {
+            None => return false,
+            Some(first) if *first <= floor => return true,
+            Some(_) => {}
+        }
+        let unchanged = possible.iter().copied().filter(|at| !request.must_write(store, *at));
+        let written = possible.iter().filter(|at| request.may_have_written(store, **at));
+        possible = unchanged.chain(written.map(|at| at - 1)).collect();
+    }
+    // If no applied entry wrote the last row, it is older than the WAL or newer than the consistent index.
+    let is_ahead = || requests(later).any(|request| request.may_have_written(store, last));
+    possible.first().is_some_and(|first| *first < last || !is_ahead())
+}
+
+struct Request {
+    writes: Writes,
+    guard: Option<(Bytes, i64)>,
+    is_revocation: bool,
+    may_refuse: bool,
+}
+
+impl Request {
+    fn of(entry: &raft::Entry, may_refuse: bool) -> Option<Request> {
+        let request = v3_request(entry)?;
+        let txn = request.txn.as_ref();
+        Some(Request {
+            guard: txn.and_then(guard).map(|(key, revision)| (key.clone(), revision)),
+            is_revocation: request.lease_revoke.is_some(),
+            may_refuse: may_refuse || txn.is_some_and(reads_the_past),
+            writes: Writes::of(*request),
+        })
+    }
+
+    /// Whether the request's guard holds at `revision`, if it has one.
+    fn guard_holds(&self, store: &Store<FileBackend>, revision: i64) -> Option<bool> {
+        let (key, compared) = self.guard.as_ref()?;
+        Some(store.index().get(key, revision).map_or(0, |found| found.modified.main) == *compared)
+    }
+
+    /// Whether the request changes the store as it was at `revision`.
+    fn must_write(&self, store: &Store<FileBackend>, revision: i64) -> bool {
+        let Request { writes, may_refuse, .. } = self;
+        let runs = !writes.is_conditional()
+            || (writes.paths().count() == 2 && self.guard_holds(store, revision) == Some(true));
+        let deletes = matches!(writes.all(), [Write::Delete(range, _)]
+            if store.index().range(range, revision).next().is_some());
+        !may_refuse && (writes.always_puts() || (runs && (writes.has_plain_puts() || deletes)))
+    }
+
+    fn may_have_written(&self, store: &Store<FileBackend>, revision: i64) -> bool {
+        let is_own = |(name, row): &(Bytes, Bytes)| {
+            let (Some(at), Some(row)) = (Revision::from_bytes(name), Row::read(row)) else {
+                return false;
+            };
+            if at.tombstone {
+                return self.is_revocation || self.writes.may_delete(row.key);
+            }
+            self.writes
+                .puts()
+                .any(|put| put.key == row.key && (put.ignore_value || put.value == row.value))
+        };
+        let rows = rows_at(store.backend(), revision);
+        !rows.is_empty()
+            && rows.iter().all(is_own)
+            && self.guard_holds(store, revision - 1) != Some(false)
+    }
+}

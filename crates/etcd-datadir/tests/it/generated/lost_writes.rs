@@ -1,0 +1,122 @@
+//! Lost page writes: any subset of the pages that the last commits wrote keeps its old contents.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use etcd::proto::mvccpb;
+use etcd::request::KeyValue;
+use etcd_datadir::{DataFile, RepairError, Repaired};
+use prost::Message as _;
+
+use super::Random;
+use super::history::Truth;
+use super::rules::{is_tombstone, main_of};
+use crate::fixtures::{DB, listed, with_old_pages};
+use crate::machine::directory;
+
+type Keys = BTreeMap<Bytes, KeyValue>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Loss {
+    /// The meta page was not written either. Every crash can leave this, and it is no damage.
+    Interrupted,
+    OneCommit,
+    SeveralCommits,
+}
+
+fn transaction(db: &DataFile) -> u64 {
+    bolt::File::of(db).unwrap().meta().transaction
+}
+
+pub(super) fn true_keys(truth: &Truth, revision: i64) -> Keys {
+    let mut keys = Keys::new();
+    for (name, written) in truth.rows.iter().take_while(|(name, _)| main_of(name) <= revision) {
+        let mvccpb::KeyValue { key, create_revision, mod_revision, version, value, lease } =
+            mvccpb::KeyValue::decode(written.row.clone()).unwrap();
+        let row = KeyValue { key, create_revision, mod_revision, version, value, lease };
+        _ = if is_tombstone(name) {
+            keys.remove(&row.key)
+        } else {
+            keys.insert(row.key.clone(), row)
+        };
+    }
+    keys
+}
+
+/// Returns `None` if the history has no record of the commit before.
+fn damaged(truth: &Truth, loss: Loss, random: &mut Random) -> Option<Vec<DataFile>> {
+    let mut files = truth.files.clone();
+    let db = files.iter_mut().find(|file| file.path == DB).unwrap();
+    let commits = if loss == Loss::SeveralCommits { random.pick(&[2, 3, 4]) } else { 1 };
+    let before =
+        truth.databases.iter().rfind(|old| transaction(old) + commits == transaction(db))?;
+    *db = with_old_pages(db, before, |page| {
+        if page < 2 { loss == Loss::Interrupted } else { random.one_in(2) }
+    });
+    // A server writes a snapshot only after the commit has returned.
+    let is_possible = loss != Loss::Interrupted || directory(files.clone()).state().is_ok();
+    is_possible.then_some(files)
+}
+
+fn check(truth: &Truth, served: i64, loss: Loss, files: Vec<DataFile>) -> Result<(), String> {
+    super::keep(&files);
+    let input = directory(files);
+    let found = input.verify(None);
+    if loss == Loss::Interrupted && !found.is_clean() {
+        return Err(format!("a false finding: {found:?}"));
+    }
+    let repaired = match input.repair(None, 0, Vec::new()) {
+        Err(RepairError::Empty | RepairError::NothingLeft { .. })
+            if loss == Loss::SeveralCommits =>
+        {
+            return Ok(());
+        }
+        other => other.map_err(|error| format!("refused: {error}"))?,
+    };
+    let Repaired { files, keys, done, discarded, warnings, .. } = repaired;
+    let output = directory(files);
+    let again = output.verify(None);
+    // Only the lost pages may have shown a follower that its last entries are committed. Its WAL keeps them.
+    let is_behind = again.quorum.is_some_and(|quorum| quorum.uncommitted.is_some());
+    let right = true_keys(truth, if is_behind { again.revision().unwrap() } else { served });
+    let kept: Keys = listed(&output, 0).into_iter().map(|row| (row.key.clone(), row)).collect();
+    let said = [discarded.concat(), warnings.concat()].concat();
+    let has_other_value =
+        |key: &&Bytes| kept.get(*key).map(|row| &row.value) != Some(&right[*key].value);
+    let is_unnamed = |key: &&Bytes| !said.contains(str::from_utf8(key).unwrap());
+    let unnamed: Vec<_> = right.keys().filter(has_other_value).filter(is_unnamed).collect();
+    let is_exact = kept == right && discarded.is_empty();
+    let holds = match loss {
+        Loss::Interrupted => is_exact && !said.contains("key/"),
+        Loss::OneCommit => is_exact || (unnamed.is_empty() && said.contains("the WAL fits both")),
+        // No intact commit may be left, and then nothing shows which entries the rows come from.
+        Loss::SeveralCommits => {
+            unnamed.is_empty()
+                || !discarded.is_empty()
+                || said.contains("not checked: the consistent index")
+        }
+    };
+    if holds && again.is_clean() && keys == kept.len() {
+        return Ok(());
+    }
+    let (revision, damage) = (again.revision(), again.damage);
+    Err(format!(
+        "{unnamed:?} at {revision:?} of {served}: {done:?} {discarded:?} {warnings:?} {damage:?}"
+    ))
+}
+
+#[test]
+fn generated_lost_page_writes_are_undone_or_reported() {
+    super::check_histories(0..reference::by_tier(60, 1000), |truth, served, random| {
+        let loss = random.pick(&[
+            Loss::Interrupted,
+            Loss::OneCommit,
+            Loss::OneCommit,
+            Loss::SeveralCommits,
+        ]);
+        let files = damaged(truth, loss, random)?;
+        Some(
+            check(truth, served, loss, files).map_err(|violation| format!("{loss:?}: {violation}")),
+        )
+    });
+}
