@@ -22,7 +22,7 @@ pub fn crc32(pieces: &[&[u8]]) -> u32 {
 }
 
 /// Continues a CRC-32 with more bytes.
-pub fn crc32_append(crc: u32, bytes: &[u8]) -> u32 {
+fn crc32_append(crc: u32, bytes: &[u8]) -> u32 {
     #[cfg(not(target_arch = "wasm32"))]
     {
         let mut hasher = crc32fast::Hasher::new_with_initial(crc);

@@ -8,8 +8,7 @@
 use std::io::{self, BufReader, Read};
 
 use files::DataFile;
-
-use super::gzip::GzipReader;
+use flate2::bufread::MultiGzDecoder;
 
 /// How a snapshot is compressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,6 +23,8 @@ pub enum Compression {
 
 /// The first bytes of a gzip file.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
+const GZIP_FLAGS_OFFSET: usize = 3;
+const GZIP_RESERVED_FLAGS: u8 = 0xe0;
 /// The first bytes of a snappy stream.
 const SNAPPY_MAGIC: [u8; 8] = *b"\x82SNAPPY\0";
 /// Magic and two versions.
@@ -63,9 +64,31 @@ impl Compression {
     pub(super) fn reader(self, file: &DataFile) -> Box<dyn Read + '_> {
         match self {
             Compression::None => Box::new(file.reader()),
-            Compression::Gzip => Box::new(GzipReader::new(BufReader::new(file.reader()))),
+            Compression::Gzip => {
+                let source =
+                    WithoutReservedFlags { source: file.reader(), ahead: Some(GZIP_FLAGS_OFFSET) };
+                Box::new(MultiGzDecoder::new(BufReader::new(source)))
+            }
             Compression::Snappy => Box::new(SnappyReader::new(file.reader())),
         }
+    }
+}
+
+/// Clears the reserved flags in the first header of a gzip file. Java ignores them, and flate2 rejects them.
+struct WithoutReservedFlags<R> {
+    source: R,
+    /// The number of unread bytes before the flags. `None` after the flags.
+    ahead: Option<usize>,
+}
+
+impl<R: Read> Read for WithoutReservedFlags<R> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        let read = self.source.read(into)?;
+        if let Some(flags) = self.ahead.and_then(|at| into[..read].get_mut(at)) {
+            *flags &= !GZIP_RESERVED_FLAGS;
+        }
+        self.ahead = self.ahead.and_then(|ahead| ahead.checked_sub(read));
+        Ok(read)
     }
 }
 

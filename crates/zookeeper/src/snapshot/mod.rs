@@ -19,7 +19,6 @@
 
 mod compression;
 mod error;
-mod gzip;
 mod read;
 mod remains;
 mod write;
