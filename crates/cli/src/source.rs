@@ -144,6 +144,7 @@ impl Source {
             error:
                 DataDirError::NotFound { .. }
                 | DataDirError::Empty { .. }
+                | DataDirError::Encrypted { .. }
                 | DataDirError::NoDatabase { .. },
             ..
         }) = &found
@@ -317,7 +318,11 @@ impl Sources {
         }
         self.out.as_ref().map_or(Ok(()), |out| out.check_outside(&place))?;
         around.push(place);
-        for path in sorted_entries(folder)? {
+        let paths = sorted_entries(folder)?;
+        if paths.is_empty() {
+            self.collector.add_folder(prefix)?;
+        }
+        for path in paths {
             self.collector.count()?;
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             let name = format!("{prefix}{name}");

@@ -65,3 +65,19 @@ fn at_most_16_members_are_compared() {
     let error = refusal(&quorarium(&["verify", folder.to_str().unwrap()]));
     assert!(error.contains("17 data directories found, choose one: m1/"), "{error}");
 }
+
+#[test]
+fn age_is_named_whatever_the_file_is_called() {
+    for head in ["age-encryption.org/v1\n-> X25519 ", "\r\n-----BEGIN AGE ENCRYPTED FILE-----\r\n"]
+    {
+        for name in ["snapshot.db.age", "snapshot.db", "etcd.tar.gz.age", "monday"] {
+            let folder = scratch("age");
+            fs::write(folder.join(name), head).unwrap();
+            fs::write(folder.join("notes.txt"), "notes").unwrap();
+            for path in [folder.join(name), folder] {
+                let error = refusal(&quorarium(&["verify", path.to_str().unwrap()]));
+                assert!(error.contains(&format!("{name} is encrypted with age")), "{error}");
+            }
+        }
+    }
+}

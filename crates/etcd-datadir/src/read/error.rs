@@ -44,6 +44,12 @@ pub enum DataDirError {
         /// Path of the file.
         path: String,
     },
+    /// The file is encrypted with age.
+    #[say("{path} is encrypted with age; run `age --decrypt` first")]
+    Encrypted {
+        /// Path of the file.
+        path: String,
+    },
     /// A Gardener snapshot has a compression that is not supported.
     #[say(
         "{path} is compressed with {format}, and only gzip is supported; decompress the files first"

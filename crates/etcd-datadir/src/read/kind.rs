@@ -124,9 +124,14 @@ fn unreadable_full(file: &DataFile) -> DataDirError {
 
 /// Builds the error for input without a database. It names a failed backup if there is one.
 fn nothing_in(files: &[DataFile]) -> DataDirError {
+    if let Some(file) = files.iter().find(|file| files::archive::is_encrypted(file)) {
+        return DataDirError::Encrypted { path: file.path.clone() };
+    }
     let is_meant = |file: &&DataFile| {
         let name = file.path.rsplit('/').next().unwrap_or_default();
-        files.len() == 1 || [".db", "snapshot", "backup"].iter().any(|part| name.contains(part))
+        // An empty folder has no file name.
+        (files.len() == 1 && !name.is_empty())
+            || [".db", "snapshot", "backup"].iter().any(|part| name.contains(part))
     };
     let empty = |file: &DataFile| {
         let is_packed_zeros = files::archive::packed_head(file).is_some_and(|head| is_zeros(&head));
@@ -210,11 +215,13 @@ fn database_kind(file: &DataFile) -> Kind {
 const MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 const MAGIC_OFFSET: u64 = 16;
 
-/// Whether a file is an etcd backup, including a failed one. `snapshot.db` is also ZooKeeper's name for the snapshot of
-/// transaction 0xdb, so that name does not count in `version-2` or with ZooKeeper's magic number.
+/// Whether a file is an etcd backup, including a failed or encrypted one. `snapshot.db` is also ZooKeeper's name for the
+/// snapshot of transaction 0xdb, so that name does not count in `version-2` or with ZooKeeper's magic number.
 pub fn is_backup(file: &DataFile) -> bool {
     let mut parts = file.path.rsplit('/');
-    let is_named = matches!(parts.next(), Some("snapshot.db" | "snapshot.db.gz"))
+    let name = parts.next().unwrap_or_default();
+    let is_named = (matches!(name, "snapshot.db" | "snapshot.db.gz")
+        || (name.starts_with("snapshot.") && files::archive::is_encrypted(file)))
         && parts.next() != Some("version-2");
     let head = || files::archive::packed_head(file).or_else(|| Some(file.head(4).ok()?.to_vec()));
     has_database(file) || (is_named && !head().is_some_and(|head| head.starts_with(b"ZKSN")))

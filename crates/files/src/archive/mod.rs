@@ -7,6 +7,8 @@
 //! MB WAL segment is mostly preallocated zeros. WAL segments and `.snap` files are read whole, so only their trailing
 //! zeros become holes.
 //!
+//! Folders are dropped, except an empty `version-2`: see [`Collector::add_folder`].
+//!
 //! This module does not access a file system. The CLI adds files with [`Collector::add`], and the web app passes
 //! dropped files to [`read`]. [`write()`] creates an archive.
 
@@ -22,9 +24,10 @@ use std::io::{self, BufReader, Cursor, Read, Seek};
 use flate2::read::MultiGzDecoder;
 use ordered::SharedMap;
 use phrase::{Phrase, Text, say, text};
+use zip::result::ZipError;
 
 pub use error::ArchiveError;
-pub use packed::{PACKED_HEAD_BYTES, is_packed, packed_head, unpack};
+pub use packed::{PACKED_HEAD_BYTES, is_encrypted, is_packed, packed_head, unpack};
 use pax_sparse::Holes;
 use sparse::{Full, Sparse};
 pub use write::write;
@@ -145,6 +148,12 @@ fn is_tar_header(head: &[u8]) -> bool {
     header[257..262] == *b"ustar" || stored == Ok(sum(header) - sum(&header[CHECKSUM]) + spaces)
 }
 
+/// Whether these bytes start a file that age has encrypted, in the binary or the armored format.
+fn is_age(head: &[u8]) -> bool {
+    head.starts_with(b"age-encryption.org/")
+        || head.trim_ascii_start().starts_with(b"-----BEGIN AGE ENCRYPTED FILE-----")
+}
+
 /// The name of the file that a gzip contains.
 fn unpacked_name(name: &str) -> &str {
     let end = name.len().saturating_sub(3);
@@ -163,6 +172,8 @@ pub struct Collector {
     files: Vec<(DataFile, usize)>,
     /// Maps each path to its index in `files`.
     places: SharedMap<String, usize>,
+    /// The `version-2` folders, each with a trailing `/`.
+    version_folders: Vec<String>,
     seen: usize,
     total_bytes: u64,
     kept_bytes: usize,
@@ -184,6 +195,7 @@ impl Collector {
             folder: String::new(),
             files: Vec::new(),
             places: SharedMap::new(),
+            version_folders: Vec::new(),
             seen: 0,
             total_bytes: 0,
             kept_bytes: 0,
@@ -191,9 +203,31 @@ impl Collector {
         }
     }
 
-    /// Returns the files in the order they were added.
+    /// Returns the files in the order they were added, and then the empty `version-2` folders.
     pub fn into_files(self) -> Vec<DataFile> {
-        self.files.into_iter().map(|(file, _)| file).collect()
+        let is_empty = |folder: &String| {
+            let next = self.places.range(folder.clone()..).next();
+            next.is_none_or(|(path, _)| !path.starts_with(folder))
+        };
+        let folders = self.version_folders.into_iter().filter(is_empty);
+        let folders = folders.map(|folder| DataFile::new(folder, Vec::new(), 0));
+        self.files.into_iter().map(|(file, _)| file).chain(folders).collect()
+    }
+
+    /// Records a folder. An empty `version-2` is the only trace of a ZooKeeper `dataDir` that has lost its files, so it
+    /// is returned as an empty file whose path ends with `/`.
+    pub fn add_folder(&mut self, path: &str) -> Result<(), ArchiveError> {
+        let path = path.trim_end_matches('/');
+        if path.rsplit('/').next() != Some("version-2") {
+            return Ok(());
+        }
+        let path = format!("{}{}/", self.folder, self.relative(path)?.trim_start_matches("./"));
+        self.kept_bytes += path.len();
+        if self.kept_bytes > self.limits.kept_bytes {
+            return Err(self.full(Full::Limit));
+        }
+        self.version_folders.push(path);
+        Ok(())
     }
 
     /// Sets a path prefix, such as `n1/`, for files added later.
@@ -219,6 +253,11 @@ impl Collector {
     /// Adds the contents of an archive from a stream that cannot seek.
     pub fn stream(&mut self, mut stream: impl Read) -> Result<(), ArchiveError> {
         let head = self.head(&mut stream)?;
+        if is_age(&head) {
+            return Err(
+                self.refused("", say!("it is encrypted with age; run `age --decrypt` first"))
+            );
+        }
         let (format, is_empty) = (Format::of(&head), head.is_empty());
         self.is_packed = true;
         let mut stream = Cursor::new(head).chain(stream);
@@ -396,6 +435,9 @@ impl Collector {
             let kind = entry.header().entry_type();
             let (is_file, is_link) =
                 (kind.is_file() || kind.is_gnu_sparse(), kind.is_symlink() || kind.is_hard_link());
+            if kind.is_dir() {
+                self.add_folder(&String::from_utf8_lossy(&entry.path_bytes()))?;
+            }
             if !is_file && !is_link {
                 // Volume labels and global headers are not files.
                 continue;
@@ -423,7 +465,7 @@ impl Collector {
     }
 
     fn zip(&mut self, source: impl Read + Seek) -> Result<(), ArchiveError> {
-        let mut archive = zip::ZipArchive::new(source).map_err(|error| self.damaged("", &error))?;
+        let mut archive = zip::ZipArchive::new(source).map_err(|error| self.unlisted(&error))?;
         for number in 0..archive.len() {
             self.count()?;
             let entry = archive.by_index(number);
@@ -437,6 +479,8 @@ impl Collector {
             }
             if entry.is_file() {
                 self.add(path, &mut entry)?;
+            } else {
+                self.add_folder(path)?;
             }
         }
         Ok(())
@@ -452,6 +496,20 @@ impl Collector {
             return Err(self.refused(path, say!("the path points outside the archive")));
         }
         Ok(path)
+    }
+
+    /// Builds the error for a zip whose table of contents cannot be read.
+    fn unlisted(&self, error: &ZipError) -> ArchiveError {
+        let is_short =
+            matches!(error, ZipError::Io(it) if it.kind() == io::ErrorKind::UnexpectedEof);
+        if !is_short && !matches!(error, ZipError::InvalidArchive(_)) {
+            return self.damaged("", error);
+        }
+        let detail = say!(
+            "the zip archive is cut off or damaged: it does not end with a valid table of contents. Copy it again, or \
+             salvage its files with `zip -FF`"
+        );
+        self.refused("", detail)
     }
 
     fn foreign(&self, program: &str) -> ArchiveError {

@@ -5,7 +5,7 @@ use std::io::{BufReader, Read};
 
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
 
-use super::{ArchiveError, Collector, Format};
+use super::{ArchiveError, Collector, Format, is_age};
 use crate::DataFile;
 
 /// The number of compressed bytes that is enough to decode the start of the contents.
@@ -32,6 +32,12 @@ pub fn packed_head(file: &DataFile) -> Option<Vec<u8>> {
 pub fn is_packed(file: &DataFile) -> bool {
     let head = file.head(PACKED_HEAD_BYTES);
     head.is_ok_and(|head| !matches!(Format::of(&head), Format::Other))
+}
+
+/// Whether age has encrypted a file, or the contents of a compressed file.
+pub fn is_encrypted(file: &DataFile) -> bool {
+    file.head(CONTENT_BYTES).is_ok_and(|head| is_age(&head))
+        || packed_head(file).is_some_and(|head| is_age(&head))
 }
 
 /// Unpacks a file within the default archive limits.

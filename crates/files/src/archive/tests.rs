@@ -444,3 +444,43 @@ fn memory_limit_covers_the_copy_that_joins_a_file() {
         assert!(file.range(0, file.len()).unwrap() == data, "within {kept_bytes} bytes");
     }
 }
+
+fn zip_of(folders: &[&str], path: &str) -> Vec<u8> {
+    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    let options = zip::write::SimpleFileOptions::default();
+    for folder in folders {
+        zip.add_directory(*folder, options).unwrap();
+    }
+    zip.start_file(path, options).unwrap();
+    std::io::Write::write_all(&mut zip, b"contents").unwrap();
+    zip.finish().unwrap().into_inner()
+}
+
+#[test]
+fn zip_that_is_cut_off_anywhere_is_named() {
+    let zip = zip_of(&[], "member/snap/db");
+    for len in 4..zip.len() {
+        let streamed = Collector::new("x").stream(&zip[..len]).unwrap_err().to_string();
+        for error in [refusal(&zip[..len]), streamed] {
+            assert!(error.contains("the zip archive is cut off"), "{len}: {error}");
+        }
+    }
+}
+
+#[test]
+fn age_is_named_in_a_stream() {
+    let error = Collector::new("x").stream(&b"age-encryption.org/v1\n"[..]).unwrap_err();
+    assert!(error.to_string().contains("encrypted with age"), "{error}");
+}
+
+#[test]
+fn folder_is_returned_only_if_it_is_an_empty_version_2() {
+    let paths = |bytes: &[u8]| -> Vec<String> {
+        read("x", bytes).unwrap().into_iter().map(|file| file.path).collect()
+    };
+    let zip = zip_of(&["a/version-2", "b/version-2", "c"], "b/version-2/log.1");
+    assert_eq!(paths(&zip), ["b/version-2/log.1", "a/version-2/"]);
+    let folder = |path| tar_of(path, tar::EntryType::Directory, b"");
+    assert_eq!(paths(&folder("./a/version-2/")), ["a/version-2/"]);
+    assert!(refusal(&folder("../version-2/")).contains("outside the archive"));
+}
