@@ -47,6 +47,7 @@ fn damage_is_named_with_its_file_and_offset_and_restored_if_it_is_one_bit() {
     assert_eq!(
         text(&["repair", &path, "--out", out], 0),
         "restored flipped bit 0 of byte 978 in version-2/log.a7\n\
+         kept 95 znodes, besides ZooKeeper's own\n\
          a server will serve transaction 0xb1\n"
     );
 }
@@ -98,4 +99,19 @@ fn an_ephemeral_node_of_server_255_is_printed_with_its_session() {
     assert!(tree.ends_with("ephemeral, session 0xff000009ef8a0000\n"), "{tree}");
     let stat = text(&["get", path, "/brokers/1", "--stat"], 0);
     assert!(stat.contains("ephemeralOwner = 0xff000009ef8a0000"), "{stat}");
+}
+
+#[test]
+fn emptied_data_directory_gets_the_snapshot_from_an_archive_or_a_folder() {
+    let Some(archive) = reference::data("reports5/zookeeper-data-dir-lost.tar.gz") else { return };
+    let folder = scratch("emptied-data-directory");
+    let packed = flate2::read::GzDecoder::new(std::fs::File::open(&archive).unwrap());
+    tar::Archive::new(packed).unpack(&folder).unwrap();
+    for input in [archive, folder] {
+        let out = scratch("emptied-data-directory-repaired");
+        let report = text(&["repair", input.to_str().unwrap(), "--out", out.to_str().unwrap()], 0);
+        assert!(report.contains("kept 174 znodes") && !report.contains("WARNING"), "{report}");
+        assert!(out.join("data/version-2/snapshot.0").is_file());
+        assert!(out.join("datalog/version-2/log.1").is_file());
+    }
 }

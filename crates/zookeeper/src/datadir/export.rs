@@ -96,7 +96,7 @@ impl DataDir {
     /// Returns the result of `repair`, unless it fails or ends before the point that `restored` reaches without a gap.
     fn repaired(&self, restored: &Restored) -> Option<Source> {
         // This release starts across gaps, so `repair` keeps the transactions after them.
-        let Repaired { files, discarded, .. } = self.repair(Some(Release::NEWEST_3_8)).ok()?;
+        let Repaired { files, discarded, .. } = self.salvage(Release::NEWEST_3_8).ok()?;
         let repaired = DataDir::from_files(files).ok()?.state().ok()?;
         let is_further = restored.gaps.first().is_some_and(|(after, _)| repaired.last() > *after);
         // Only a digest shows a gap at the end of an epoch, and not where the gap starts.

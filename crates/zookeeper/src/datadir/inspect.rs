@@ -159,7 +159,8 @@ impl DataDir {
         }
         let Files { snapshots, logs } = &self.database;
         let snapshot = snapshots.last().map(|file| &file.file.path);
-        let beside = snapshot.or(logs.last().map(|log| &log.file.path));
+        let beside =
+            snapshot.or(self.emptied_folder.as_ref()).or(logs.last().map(|log| &log.file.path));
         let folder =
             beside.map_or("version-2/", |path| &path[..path.rfind('/').map_or(0, |at| at + 1)]);
         let name = path.rsplit('/').next().unwrap_or(path);

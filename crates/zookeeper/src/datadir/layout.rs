@@ -27,6 +27,9 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
     let apart = own.as_ref().and_then(|own| newer_log(&files, &logs, own));
     let stray = own.clone().filter(|_| apart.is_some());
     let log = apart.or(own).map_or_else(|| outermost(&logs), |log| Ok(Some(log)))?;
+    let emptied = log.as_ref().filter(|_| data.is_none()).and_then(|log| emptied(&files, log));
+    let data = data.or(emptied.clone());
+    files.retain(|file| !name(&file.path).is_empty());
     let found = [data.as_deref(), log.as_deref()];
     if found == [None, None] {
         return Err(DataDirError::NotFound { files: files.len() });
@@ -58,7 +61,37 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
         .filter_map(|file| Some(below(file, &folder)?.path))
         .collect();
     let files = files.iter().filter_map(|file| below(file, &folder)).collect();
-    Ok(DataDir { files, database, folder, log_folder, misplaced_snapshots, strays: None })
+    let emptied_folder = emptied.and_then(|it| Some(it.strip_prefix(&folder)?.to_owned()));
+    Ok(DataDir {
+        files,
+        database,
+        folder,
+        log_folder,
+        emptied_folder,
+        misplaced_snapshots,
+        strays: None,
+    })
+}
+
+/// Finds the snapshot directory of a server that has only logs: the only other `version-2`, which may be empty, or
+/// missing next to `myid`.
+fn emptied(files: &[DataFile], log: &str) -> Option<String> {
+    let server = log.strip_suffix(VERSION_2).filter(|_| !has_member_files(files, log))?;
+    let home = |file: &DataFile| match parent(&file.path) {
+        folder if name(folder.trim_end_matches('/')) == "version-2" => Some(folder.to_owned()),
+        folder => (name(&file.path) == "myid").then(|| format!("{folder}{VERSION_2}")),
+    };
+    // A folder nested in a server's directory is a backup.
+    let is_apart = |folder: &String| !folder.starts_with(server) && !is_named_for_logs(folder);
+    let homes: Set<String> = files.iter().filter_map(home).filter(is_apart).collect();
+    homes.first().filter(|_| homes.len() == 1).cloned()
+}
+
+/// Whether `myid` or an epoch file shows that a `version-2` is in a `dataDir`.
+fn has_member_files(files: &[DataFile], folder: &str) -> bool {
+    let server = folder.strip_suffix(VERSION_2).unwrap_or(folder);
+    let of_member = [format!("{server}myid"), format!("{folder}currentEpoch")];
+    files.iter().any(|file| of_member.contains(&file.path))
 }
 
 /// Returns the only folder with logs if it is a log directory that contains copies of the other folder's snapshots. A
@@ -73,14 +106,10 @@ fn log_with_snapshots(
         .filter(|log| logs.len() == 1 && snapshots.len() == 2 && snapshots.contains(*log))?;
     let data = snapshots.iter().find(|folder| *folder != log)?;
     let server = log.strip_suffix(VERSION_2)?;
-    let of_member = [format!("{server}myid"), format!("{log}currentEpoch")];
     let [in_data, in_log] = [data, log].map(|folder| extent(files, FileKind::Snapshot, folder));
     let is_copy = in_data > in_log || (in_data.0 == in_log.0 && is_named_for_logs(log));
     // A folder nested in a server's directory is a backup.
-    (is_copy
-        && !data.starts_with(server)
-        && !files.iter().any(|file| of_member.contains(&file.path)))
-    .then(|| log.clone())
+    (is_copy && !data.starts_with(server) && !has_member_files(files, log)).then(|| log.clone())
 }
 
 /// Returns the newest zxid and the number of files of a kind in a folder.

@@ -55,6 +55,8 @@ pub struct DataDir {
     folder: String,
     /// The log directory, if there are log files in the snapshot directory as well.
     log_folder: Option<String>,
+    /// The snapshot directory, if it has no snapshots and the log has its own directory.
+    emptied_folder: Option<String>,
     /// Paths of snapshots in the log directory. They are not read.
     misplaced_snapshots: Vec<String>,
     strays: Option<Box<strays::Strays>>,
@@ -62,7 +64,7 @@ pub struct DataDir {
 
 impl DataDir {
     /// Locates the data directory at any depth in `files`. The log may be in a separate `dataLogDir`. A bare
-    /// `version-2` folder or a single log or snapshot is also accepted.
+    /// `version-2` folder or a single log or snapshot is also accepted. A path that ends with `/` is an empty folder.
     pub fn from_files(files: impl IntoIterator<Item = DataFile>) -> Result<DataDir, DataDirError> {
         let directory = layout::find(files.into_iter().collect())?;
         Ok(DataDir { strays: strays::Strays::of(&directory), ..directory })

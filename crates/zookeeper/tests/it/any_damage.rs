@@ -2,7 +2,7 @@
 //! not exist.
 
 use files::DataFile;
-use zookeeper::datadir::{DataDir, diff};
+use zookeeper::datadir::{DataDir, RepairError, diff};
 
 use crate::corpus;
 
@@ -25,7 +25,13 @@ fn with_log(whole: &DataDir, bytes: Vec<u8>) -> DataDir {
 
 /// Repairs, checks that the tree is one that the undamaged directory had, and counts its transactions.
 fn kept(whole: &DataDir, damaged: &DataDir) -> i64 {
-    let repaired = damaged.repair(None).unwrap();
+    let repaired = damaged.repair(None);
+    if let Err(RepairError::Empty { .. }) = repaired {
+        // The first transaction opens a session, and the second creates the first znode.
+        assert_eq!(damaged.records().filter(|record| record.what.is_ok()).count(), 1);
+        return 1;
+    }
+    let repaired = repaired.unwrap();
     let result = DataDir::from_files(repaired.files).unwrap().state().unwrap().database;
     assert_eq!(result.last_processed, repaired.served);
     let theirs = whole.state_at(repaired.served).unwrap().database;

@@ -8,8 +8,10 @@
 mod any_damage;
 mod corpus;
 mod differential;
+mod gzip;
 mod invariants;
 mod log_on_disk;
+mod lost_files;
 mod ours;
 mod real;
 mod recordings;

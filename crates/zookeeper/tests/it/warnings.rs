@@ -10,7 +10,7 @@ use crate::corpus::{edited, operated};
 
 const SESSION_OF_255: i64 = 0xff00_0009_ef8a_0000_u64.cast_signed();
 
-fn warnings(directory: &DataDir) -> Vec<String> {
+pub(crate) fn warnings(directory: &DataDir) -> Vec<String> {
     let found = directory.verify(None);
     assert!(found.is_clean(), "{found:#?}");
     found.warnings.iter().map(ToString::to_string).collect()
@@ -21,7 +21,7 @@ fn apply(database: &mut Database, session: i64, txn: Txn) {
     database.apply(&Logged { header, txn, digest: None }, &mut |_, _| {});
 }
 
-fn create(path: &str, kind: CreateKind) -> Txn {
+pub(crate) fn create(path: &str, kind: CreateKind) -> Txn {
     let acl = Some(vec![Acl::world(Acl::ALL)]);
     Txn::Create(Create { path: path.into(), data: None, acl, kind, parent_cversion: -1 })
 }

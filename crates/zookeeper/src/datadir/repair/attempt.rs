@@ -179,7 +179,7 @@ impl<'a> Intact<'a> {
         let closed = restored.database.tree.close_without_acl();
         let snapshot = snapshot(self.directory, &restored.database);
         let mut attempt = self.without_log();
-        attempt.discarded = continuous.discarded;
+        (attempt.discarded, attempt.warnings) = (continuous.discarded, continuous.warnings);
         attempt.tree = Some(Summary::of(&restored.database));
         let last = restored.database.last_processed;
         attempt.done.push(say!("wrote the tree as of transaction {last} to {}", snapshot.path));
@@ -244,6 +244,14 @@ impl<'a> Intact<'a> {
         attempt.keep(snapshot(self.directory, &Database::new()));
         let done = text!("added an empty snapshot.0 so that ZooKeeper replays the log");
         attempt.done.push(done.into());
+        let DataDir { database, emptied_folder, .. } = self.directory;
+        if database.snapshots.is_empty() && emptied_folder.is_none() && !self.directory.is_member()
+        {
+            attempt.warnings.push(say!(
+                "the new snapshot is next to the logs. If the server has a separate dataLogDir, move snapshot.* to \
+                 `version-2` in its dataDir"
+            ));
+        }
         Ok(())
     }
 

@@ -9,6 +9,8 @@
 //! produce a tree that never existed. The report lists every loss. A corrupt record counts as a loss because it may
 //! have been acknowledged; a torn tail does not. An exact copy of an earlier record is removed, and any other record
 //! that is out of order is kept with a warning ([`super::order`]).
+//!
+//! A result that has losses and no znode of a client is refused, because it is no better than an empty directory.
 
 mod attempt;
 mod epochs;
@@ -23,10 +25,15 @@ use phrase::{Phrase, Say, say};
 use self::attempt::{Attempt, Intact, lost_record};
 use self::parts::Parts;
 use super::verify::membership::{self, Removed};
-use super::verify::{is_out_of_order, lost, oversized};
+use super::verify::{is_out_of_order, lost, oversized, without_repair};
 use super::{DataDir, Release, StateError, caveats, export, flipped_bits, order};
 use crate::Zxid;
 use crate::database::{Database, Restored};
+use crate::tree::{CONFIG, QUOTA, Tree, ZOOKEEPER};
+
+/// `verify` tries a repair only if the newest readable snapshot has at most this many znodes. A larger tree makes the
+/// trial slow, and hardly ever ends up empty.
+const TRIAL_ZNODES_MAX: usize = 1000;
 
 /// The repair strategies, in the order in which they are tried. A strategy succeeds if its files are undamaged and
 /// ZooKeeper starts from them and reaches their last transaction.
@@ -56,6 +63,8 @@ pub struct Repaired {
     pub files: Vec<DataFile>,
     /// The last transaction that ZooKeeper has after startup.
     pub served: Zxid,
+    /// The number of znodes, without the root and the three that ZooKeeper creates.
+    pub znodes: usize,
     /// What was changed.
     pub done: Vec<Phrase>,
     /// Data that is lost, or may be lost.
@@ -65,7 +74,13 @@ pub struct Repaired {
 }
 
 impl From<Repaired> for NewFiles {
-    fn from(Repaired { files, served, done, discarded, warnings }: Repaired) -> NewFiles {
+    fn from(
+        Repaired { files, served, znodes, mut done, discarded, warnings }: Repaired,
+    ) -> NewFiles {
+        done.push(match znodes {
+            1 => say!("kept 1 znode, besides ZooKeeper's own"),
+            _ => say!("kept {znodes} znodes, besides ZooKeeper's own"),
+        });
         let served = Some(Served::Transaction(served));
         NewFiles { files, is_snapshot: false, served, done, discarded, warnings }
     }
@@ -77,6 +92,14 @@ pub enum RepairError {
     /// No snapshot can be read, and the log does not begin with the first transaction.
     #[say("cannot restore a data tree: {0}")]
     NoTree(Phrase),
+    /// Data is lost, and the rest has no znode of a client.
+    #[say("the repaired tree would be empty. First loss: {loss}. What to do: {remedy}")]
+    Empty {
+        /// The first of the losses.
+        loss: Phrase,
+        /// What the operator must do.
+        remedy: Phrase,
+    },
     /// A compressed file cannot be unpacked, and may have the data that the other files lack.
     #[say("{cause}: {remedy}")]
     Packed {
@@ -104,7 +127,25 @@ pub enum RepairError {
 impl DataDir {
     /// Repairs the directory for `release`, which defaults to the release line that wrote it.
     pub fn repair(&self, release: Option<Release>) -> Result<Repaired, RepairError> {
-        let release = release.unwrap_or_else(|| self.written_by());
+        let repaired = self.salvage(release.unwrap_or_else(|| self.written_by()))?;
+        match repaired.discarded.first().filter(|_| repaired.znodes == 0) {
+            Some(loss) => {
+                Err(RepairError::Empty { loss: loss.clone(), remedy: without_repair(self) })
+            }
+            None => Ok(repaired),
+        }
+    }
+
+    /// Whether a trial shows that `repair` refuses its result as empty.
+    pub(super) fn repairs_to_nothing(&self, release: Release) -> bool {
+        let mut snapshots = self.plain().database.snapshots.iter().rev();
+        let znodes = snapshots.find_map(|file| Some(file.read(i32::MAX).ok()?.tree.len()));
+        znodes <= Some(TRIAL_ZNODES_MAX)
+            && matches!(self.repair(Some(release)), Err(RepairError::Empty { .. }))
+    }
+
+    /// Like [`DataDir::repair`], but also returns an empty tree.
+    pub(super) fn salvage(&self, release: Release) -> Result<Repaired, RepairError> {
         let Some(strays) = &self.strays else { return self.repair_plain(release) };
         let repaired = self.renamed().repair_plain(release);
         let is_whole = repaired.as_ref().is_ok_and(|repaired| repaired.discarded.is_empty());
@@ -201,7 +242,8 @@ impl Attempt {
         self.warnings.extend(removed.map(Removed::warning).as_ref().map(beyond_repair));
         let Attempt { files, done, discarded, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
-        Ok(Repaired { files, served, done, discarded, warnings })
+        let znodes = client_znodes(&restored.database.tree);
+        Ok(Repaired { files, served, znodes, done, discarded, warnings })
     }
 
     /// Writes the tree as a snapshot, as ZooKeeper would at startup, so that recovery no longer meets the listed
@@ -230,6 +272,10 @@ impl Attempt {
         warnings.retain(|warning| !hidden.contains(warning));
         Ok([hidden, warnings].concat())
     }
+}
+
+fn client_znodes(tree: &Tree) -> usize {
+    tree.nodes().filter(|(path, _)| !["", ZOOKEEPER, QUOTA, CONFIG].contains(path)).count()
 }
 
 /// Returns the transactions that only the names of omitted files prove. Intact records are listed where they are

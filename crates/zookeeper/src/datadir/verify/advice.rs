@@ -167,10 +167,14 @@ fn has_tree(directory: &DataDir) -> bool {
 pub(super) fn remedy(directory: &DataDir) -> Phrase {
     match (directory.is_member(), has_tree(directory)) {
         (true, true) => say!("{COPY}. Otherwise {REPAIR}"),
-        (true, false) => say!("{COPY}. Otherwise {BACKUP}"),
         (false, true) => REPAIR.into(),
-        (false, false) => BACKUP.into(),
+        (_, false) => without_repair(directory),
     }
+}
+
+/// Returns the remedy if the files have no znode that can be restored.
+pub(in super::super) fn without_repair(directory: &DataDir) -> Phrase {
+    if directory.is_member() { say!("{COPY}. Otherwise {BACKUP}") } else { BACKUP.into() }
 }
 
 /// Returns advice for log files in the snapshot directory.
@@ -196,7 +200,7 @@ fn without_snapshot(directory: &DataDir) -> Advice {
             remedy: say!("`repair` adds an empty snapshot.0 so that ZooKeeper replays the log"),
         };
     }
-    if directory.is_member() {
+    if directory.is_member() || directory.emptied_folder.is_some() {
         return Advice {
             cause: say!(
                 "all snapshots were deleted, and the log does not go back to the first transaction, so older data \

@@ -15,7 +15,7 @@ mod release;
 mod snapshot_damage;
 mod warnings;
 
-pub(super) use advice::oversized;
+pub(super) use advice::{oversized, without_repair};
 pub(super) use epochs::{ACCEPTED, CURRENT, epoch};
 pub(super) use log_damage::is_out_of_order;
 pub use release::{Release, UnknownRelease};
@@ -94,6 +94,9 @@ impl DataDir {
         let (mut found, restored) = self.plain().examine(release);
         if let Some(strays) = &self.strays {
             copies::add(self, strays, release, &mut found);
+        }
+        if let Some(advice) = found.advice.as_mut().filter(|_| self.repairs_to_nothing(release)) {
+            advice.remedy = without_repair(self);
         }
         found.warnings.extend(membership::missing_id(self));
         let removed = restored.ok().and_then(|restored| membership::removed(self, &restored));

@@ -5,7 +5,7 @@ use phrase::{Phrase, say};
 use super::super::{DataDir, caveats, purge};
 use super::children;
 use crate::Owner;
-use crate::database::Restored;
+use crate::database::{Files, Restored};
 use crate::tree::Tree;
 
 /// The maximum number of transactions in an epoch.
@@ -36,6 +36,7 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
             database.last_processed
         ));
     }
+    warnings.extend(restarted_log(directory));
     warnings.extend(caveats::of_tree(directory, restored));
     let dead =
         database.tree.owners().into_iter().filter(|owner| !database.sessions.contains_key(owner));
@@ -55,6 +56,23 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
         ));
     }
     warnings
+}
+
+/// Warns if a standalone server seems to have started without its logs, and to have begun a new log.
+///
+/// Such a server logs every transaction between two snapshots, and a purge keeps the logs of the snapshots that it
+/// keeps. A member, whose epoch is never 0, can get snapshots from its leader instead.
+fn restarted_log(directory: &DataDir) -> Option<Phrase> {
+    let Files { snapshots, logs } = &directory.database;
+    let log = logs.first().filter(|log| log.zxid.epoch() == 0)?;
+    let at = snapshots.iter().position(|snapshot| snapshot.zxid.next() == log.zxid)?;
+    let (count, last) = (at + 1, snapshots[at].zxid);
+    (count > 1).then(|| {
+        say!(
+            "no log covers the {count} snapshots up to {last}. If the server started without its logs, it lost any \
+             later transactions that they had. Check for an earlier dataLogDir"
+        )
+    })
 }
 
 /// Warns about TTL nodes. A server with ID 255 does not start with extended types, so it cannot keep them.

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use files::DataFile;
 use zookeeper::database::Files;
+use zookeeper::request::{Read, Request};
 
 /// Debian's package, which loads the others that it needs.
 const PROGRAM: &str = "/usr/share/java/zookeeper-3.8.0.jar";
@@ -40,6 +41,17 @@ pub(crate) fn folder(name: &str) -> PathBuf {
     folder
 }
 
+/// A fresh folder with these files.
+pub(crate) fn folder_with(name: &str, files: &[DataFile]) -> PathBuf {
+    let folder = folder(name);
+    for file in files {
+        let path = folder.join(&file.path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, file.range(0, file.len()).unwrap()).unwrap();
+    }
+    folder
+}
+
 /// What a folder of the machine contains.
 pub(crate) fn files(folder: &Path) -> Files {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap());
@@ -53,13 +65,14 @@ pub(crate) fn files(folder: &Path) -> Files {
 
 impl RealZooKeeper {
     /// Starts a standalone server on the folder's `data` and waits until it serves. If it exits first, the error is its
-    /// log.
+    /// log. The folder's `datalog`, if it exists, is the `dataLogDir`.
     pub(crate) fn start(folder: &Path) -> Result<RealZooKeeper, String> {
         let address = reference::own_address();
         let config = folder.join("zoo.cfg");
         let data = folder.join("data").display().to_string();
+        let logs = if folder.join("datalog").exists() { "log" } else { "" };
         let settings = format!(
-            "dataDir={data}\nclientPortAddress={address}\nclientPort=2181\ntickTime=2000\n\
+            "dataDir={data}\ndataLogDir={data}{logs}\nclientPortAddress={address}\nclientPort=2181\ntickTime=2000\n\
              admin.enableServer=false\npreAllocSize=64\n"
         );
         fs::write(&config, settings).unwrap();
@@ -93,6 +106,12 @@ impl RealZooKeeper {
 
     fn is_serving(&self) -> bool {
         client::four_letters(&self.address, "srvr").is_some_and(|answer| answer.contains("Zxid"))
+    }
+
+    /// Whether the server has a znode.
+    pub(crate) fn has(&self, path: &str) -> bool {
+        let exists = Read::Exists { path: path.into(), watch: false };
+        self.connect().call(&Request::Read(exists)).result.is_ok()
     }
 
     /// A client with a new session.

@@ -16,7 +16,7 @@ use super::history::{History, Nodes, nodes};
 use super::{Dice, Folder, Violation, advice, data_files};
 use crate::Zxid;
 use crate::database::Files;
-use crate::datadir::{DataDir, Release};
+use crate::datadir::{DataDir, Release, RepairError};
 
 /// Fails with a message unless a condition holds.
 macro_rules! require {
@@ -60,15 +60,13 @@ pub(super) fn undamaged(history: &History) -> Result<(), Violation> {
     require!(found.damage.is_empty() && found.warnings.is_empty(), "undamaged: {found:?}");
     let repaired = directory.repair(None).map_err(|error| format!("undamaged: {error}"))?;
     let exported = directory.export(None).map_err(|error| format!("undamaged: {error}"))?;
+    let done = [&repaired.done[..], &exported.done].concat();
+    require!(done.is_empty() || lacks_acl, "undamaged: {done:?}");
     for output in [NewFiles::from(repaired), exported.into()] {
         let started = Started::from(&output.files).map(|started| started.nodes);
         require!(started.as_ref() == history.trees.get(&history.last), "undamaged: another tree");
         let is_quiet = output.discarded.is_empty() && output.warnings.is_empty();
-        require!(
-            is_quiet && (output.done.is_empty() || lacks_acl),
-            "undamaged: {:?}",
-            output.notes()
-        );
+        require!(is_quiet, "undamaged: {:?}", output.notes());
     }
     Ok(())
 }
@@ -91,13 +89,23 @@ pub(super) fn damaged(
         case.output("export", &exported.into())?;
     }
     match directory.repair(Some(release)) {
-        Ok(repaired) => case.output("repair", &repaired.into())?,
+        Ok(repaired) => {
+            let is_filled = Started::from(&repaired.files).is_some_and(|it| !is_empty(&it.nodes));
+            require!(is_filled || repaired.discarded.is_empty(), "repair loses every znode");
+            case.output("repair", &repaired.into())?;
+        }
+        Err(RepairError::Empty { .. })
+            if evidence.reach.is_some_and(|reach| is_empty(&history.trees[&reach])) => {}
         Err(error) => {
             let is_hopeless = evidence.reach.is_none() || evidence.has_broken_gzip;
             require!(is_hopeless, "repair refuses: {error}");
         }
     }
     advice::check(folder, release, dice)
+}
+
+fn is_empty(nodes: &Nodes) -> bool {
+    nodes.keys().all(|path| path.len() <= 1 || path.starts_with("/zookeeper"))
 }
 
 struct Case<'a> {
