@@ -13,24 +13,27 @@ use crate::Object;
 pub struct Writer {
     /// Such as `kubectl-edit` or `kube-controller-manager`.
     pub manager: String,
-    /// RFC 3339, in UTC.
+    /// RFC 3339, in UTC. Empty if the entry has no time, as after `kubectl scale`.
     pub time: String,
 }
 
 impl Object {
-    /// Returns the manager with the newest entry.
+    /// Returns the manager whose entry records this version, or the newest entry if there is no `previous` version.
     ///
-    /// Several managers may have written within one second. The `previous` version then decides: a manager that changes
-    /// a field takes it over, so the writer's entry is the one that grew.
+    /// A manager that changes a field takes it over, so the writer's entry has a new time or has grown. The start of a
+    /// deletion and the removal of a field change no entry in that way, and have no writer.
     pub fn writer(&self, previous: Option<&Object>) -> Option<Writer> {
+        let deletion = previous.map_or("", |it| it.metadata("deletionTimestamp"));
+        if !["", deletion].contains(&self.metadata("deletionTimestamp")) {
+            return None;
+        }
         let before = previous.map_or(&[][..], entries);
-        let rank = |entry: &'_ Value| {
-            let old = before.iter().find(|old| is_same_manager(old, entry));
-            let is_renewed = old.is_none_or(|old| old["time"] != entry["time"]);
-            let has_grown = old.is_none_or(|old| !contains(&old["fieldsV1"], &entry["fieldsV1"]));
-            (text(entry, "time"), is_renewed || has_grown)
+        let has_written = |entry: &&Value| {
+            before.iter().find(|old| is_same_manager(old, entry)).is_none_or(|old| {
+                old["time"] != entry["time"] || !contains(&old["fieldsV1"], &entry["fieldsV1"])
+            })
         };
-        let newest = entries(self).iter().max_by_key(|entry| rank(entry))?;
+        let newest = entries(self).iter().filter(has_written).max_by_key(|it| text(it, "time"))?;
         Some(Writer { manager: text(newest, "manager"), time: text(newest, "time") })
     }
 }

@@ -103,7 +103,11 @@ impl Difference<'_> {
             };
         };
         let previous = before.as_ref().and_then(Decoded::object);
-        match after.object().and_then(|object| object.writer(previous)) {
+        match after
+            .object()
+            .and_then(|object| object.writer(previous))
+            .filter(|it| !it.time.is_empty())
+        {
             Some(writer) => {
                 let (manager, time) = (shortened(&writer.manager, 128), time_label(&writer.time));
                 say!("last changed by {manager} at {time} UTC")

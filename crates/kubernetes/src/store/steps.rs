@@ -10,7 +10,7 @@ use crate::{Change, Keyring, Object, Writer, changes};
 pub struct Step {
     /// The decoded value, with its `resourceVersion`. `None` for a deletion.
     pub object: Option<Result<Object, DecodeError>>,
-    /// A deletion has none.
+    /// `None` if `managedFields` does not record the write, as for a deletion.
     pub writer: Option<Writer>,
     /// `None` if there is no earlier object to compare with.
     pub changes: Option<Vec<Change>>,

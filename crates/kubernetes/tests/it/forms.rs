@@ -111,3 +111,31 @@ fn differences_name_fields_and_match_list_items_by_name() {
     );
     assert_eq!(paths(json!({ "a": { "b": 1 } }), json!({ "a": 1 })), ["spec.a"]);
 }
+
+#[test]
+fn writer_is_named_only_if_an_entry_records_the_write() {
+    let version = |entries: &[&Value], deletion: Option<&str>| {
+        object(
+            "v1",
+            "Pod",
+            json!({ "metadata": { "managedFields": entries, "deletionTimestamp": deletion } }),
+        )
+    };
+    let writer = |after: &Object, before| after.writer(before).map(|it| (it.manager, it.time));
+    let creator =
+        json!({ "manager": "creator", "time": "1", "fieldsV1": { "f:a": {}, "f:b": {} } });
+    let (created, marked) = (version(&[&creator], None), version(&[&creator], Some("2")));
+    assert_eq!(writer(&created, None), Some(("creator".into(), "1".into())));
+    assert_eq!(writer(&marked, Some(&created)), None);
+    assert_eq!(writer(&marked, None), None, "the earlier versions are compacted");
+    let reduced = json!({ "manager": "creator", "time": "1", "fieldsV1": { "f:a": {} } });
+    assert_eq!(
+        writer(&version(&[&reduced], None), Some(&created)),
+        None,
+        "anyone can remove a field"
+    );
+    let stopped = version(&[&creator, &json!({ "manager": "kubelet", "time": "3" })], Some("2"));
+    assert_eq!(writer(&stopped, Some(&marked)), Some(("kubelet".into(), "3".into())));
+    let scaled = version(&[&reduced, &json!({ "manager": "scaler" })], None);
+    assert_eq!(writer(&scaled, Some(&created)), Some(("scaler".into(), String::new())));
+}
