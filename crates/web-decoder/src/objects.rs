@@ -103,6 +103,7 @@ impl Objects {
             Action::LoadKeys => self.drawn = None,
             _ => {}
         }
+        self.filter.kind = self.filter.kind.take().map(|kind| snapshot.current_kind(kind));
         self.selection = self.selection.map(|selection| changed(selection, action));
         let has_new_labels = self.filter.labels != before.labels || *action == Action::LoadKeys;
         if has_new_labels {

@@ -20,7 +20,7 @@ pub(super) struct Snapshot {
     pub(super) is_file: bool,
     pub(super) history: History,
     pub(super) catalog: Catalog,
-    /// Sorted by kind, namespace and name.
+    /// Sorted by kind, namespace and name, as they are known without keys.
     pub(super) rows: Vec<Row>,
     /// The positions in `rows`, sorted by key.
     by_key: Vec<usize>,
@@ -34,6 +34,8 @@ pub(super) struct Snapshot {
     /// The versions that a compaction has removed and the log still has, by key.
     logged: BTreeMap<Bytes, Vec<Version>>,
     pub(super) kinds: KindLabels,
+    /// Each label from before the keys were loaded, with a row of that kind.
+    earlier_kinds: BTreeMap<String, usize>,
     /// The keys that the user has loaded. They stay in this worker.
     pub(super) keyring: Keyring,
 }
@@ -135,6 +137,7 @@ impl Snapshot {
             keyring,
             rows: Vec::new(),
             by_key: Vec::new(),
+            earlier_kinds: BTreeMap::new(),
             without_log: None,
             history,
             catalog,
@@ -147,25 +150,42 @@ impl Snapshot {
     }
 
     fn sorted_rows(&self, listed: Vec<Listed>) -> Vec<Row> {
-        let row = |listed: Listed| {
-            let kind = self.kinds.label(&listed.id.resource.kind, &listed.id.resource.group);
-            let search_text = format!("{kind} {}", listed.id.path()).to_lowercase();
-            Row { is_deleted: listed.deletion.is_some(), listed, kind, search_text }
-        };
-        let mut rows: Vec<Row> = listed.into_iter().map(row).collect();
+        let mut rows: Vec<Row> = listed.into_iter().map(|it| Row::new(it, &self.kinds)).collect();
         ordered::sort_by(&mut rows, |one, other| one.order().cmp(&other.order()));
         rows
     }
 
-    /// Replaces the keys. With them, the deletion of an encrypted Namespace becomes readable.
+    /// Replaces the keys. They can reveal the deletion of a Namespace, and the kind of a custom resource.
     pub(super) fn set_keyring(&mut self, keyring: Keyring) -> Result<(), StateError> {
         let namespaces = self.catalog.entries().iter().filter(|entry| entry.id.is_namespace());
         let mut versions = namespaces.flat_map(|entry| &entry.versions);
-        if versions.any(|stamp| matches!(stamp.content, Content::Encrypted(_))) {
+        if versions.any(|stamp| matches!(stamp.content, Content::Encrypted(_)))
+            || self.rows.iter().any(|row| !row.listed.id.resource.has_kind())
+        {
+            self.catalog.decrypt_kinds(&self.history, &keyring)?;
             self.deleted = self.catalog.deleted(&self.history, &keyring)?;
+            let deleted = std::mem::take(&mut self.deleted.objects);
+            let listed: Vec<Listed> = self.catalog.live(0).chain(deleted).collect();
+            self.types = Types::read((&self.catalog, &self.history, &keyring), &listed)?;
+            self.relabel(listed);
         }
         self.keyring = keyring;
         Ok(())
+    }
+
+    /// Updates the kinds. The rows keep their positions, because links on the page refer to them.
+    fn relabel(&mut self, listed: Vec<Listed>) {
+        self.kinds = KindLabels::of(listed.iter().map(|listed| &listed.id));
+        for listed in listed {
+            let Some(at) = self.row_of(&listed.key) else { continue };
+            let old = std::mem::replace(&mut self.rows[at], Row::new(listed, &self.kinds));
+            self.earlier_kinds.insert(old.kind, at);
+        }
+    }
+
+    /// Returns the current label of a kind. A link or a filter may have the label from before the keys were loaded.
+    pub(super) fn current_kind(&self, label: String) -> String {
+        self.earlier_kinds.get(&label).map_or(label, |at| self.rows[*at].kind.clone())
     }
 
     /// Returns the position of the object with a key.
@@ -191,6 +211,12 @@ impl Snapshot {
 }
 
 impl Row {
+    fn new(listed: Listed, kinds: &KindLabels) -> Row {
+        let kind = kinds.label(&listed.id.resource.kind, &listed.id.resource.group);
+        let search_text = format!("{kind} {}", listed.id.path()).to_lowercase();
+        Row { is_deleted: listed.deletion.is_some(), listed, kind, search_text }
+    }
+
     fn order(&self) -> [&str; 3] {
         [&self.kind, &self.listed.id.namespace, &self.listed.id.name]
     }

@@ -38,7 +38,8 @@ impl Selection {
         let unreadable = |error| arguments.unreadable(&error);
         let written = requests::written(arguments)?;
         let history = history.reaching(arguments.rev).map_err(unreadable)?;
-        let catalog = Catalog::read(&history, Checks::Encoding).map_err(unreadable)?;
+        let mut catalog = Catalog::read(&history, Checks::Encoding).map_err(unreadable)?;
+        catalog.decrypt_kinds(&history, &keyring).map_err(unreadable)?;
         if catalog.entries().is_empty() {
             return Err(arguments.fails(&"no Kubernetes objects found; use `get` to list the keys"));
         }

@@ -19,7 +19,7 @@ use aes::{Aes128, Aes192, Aes256};
 use aes_gcm::AesGcm;
 use aes_gcm::aead::{Aead as _, Payload};
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{GeneralPurpose, PAD};
 use crypto_secretbox::XSalsa20Poly1305;
 use phrase::{Phrase, Say};
 use serde_json::Value;
@@ -31,6 +31,10 @@ use crate::object::items;
 pub const CONFIGURATION_BYTES_MAX: usize = 1 << 20;
 
 const PROVIDERS: [&str; 3] = ["aescbc", "aesgcm", "secretbox"];
+
+/// Go ignores the unused bits of the last character, which a typed key may have set.
+const BASE64: GeneralPurpose =
+    GeneralPurpose::new(&base64::alphabet::STANDARD, PAD.with_decode_allow_trailing_bits(true));
 
 /// The user's keys. The default has none, and leaves values encrypted.
 #[derive(Clone, Default)]
@@ -152,7 +156,7 @@ impl Key {
     fn read(provider: &'static str, key: &Value) -> Option<Key> {
         let name = key["name"].as_str()?;
         // Like the API server, accept the line breaks of `base64`.
-        let secret = STANDARD.decode(key["secret"].as_str()?.replace(['\r', '\n'], "")).ok()?;
+        let secret = BASE64.decode(key["secret"].as_str()?.replace(['\r', '\n'], "")).ok()?;
         let fits =
             secret.len() == 32 || (provider != "secretbox" && matches!(secret.len(), 16 | 24));
         fits.then(|| Key { provider, prefix: format!("k8s:enc:{provider}:v1:{name}:"), secret })

@@ -10,6 +10,7 @@ use etcd_datadir::masking::masked_name;
 use etcd_datadir::{DataDir, History, StateError, Stored};
 
 use super::layout::{Id, Layout, Resource, cluster_prefix};
+use crate::Keyring;
 use crate::decode::{self, Encryption};
 
 /// Every object that the database has a version of.
@@ -100,6 +101,33 @@ impl Catalog {
         let mut scan = Scan::default();
         history.each(&mut |stored| scan.add(stored, checks))?;
         Ok(scan.finish())
+    }
+
+    /// Takes the kinds of encrypted custom resources from their decrypted values.
+    pub fn decrypt_kinds(
+        &mut self,
+        history: &History,
+        keyring: &Keyring,
+    ) -> Result<(), StateError> {
+        if !keyring.is_configured() {
+            return Ok(());
+        }
+        for Entry { key, versions, .. } in
+            self.entries.iter().filter(|it| !it.id.resource.has_kind())
+        {
+            for stamp in versions {
+                if matches!(stamp.content, Content::Encrypted(_)) && self.layout.lacks_kind(key) {
+                    let value = history.version(stamp.at)?.value.unwrap_or_default();
+                    self.layout.learn_with(key, &value, keyring);
+                }
+            }
+        }
+        for entry in self.entries.iter_mut().filter(|it| !it.id.resource.has_kind()) {
+            if let Some(id) = self.layout.in_folder(&entry.key) {
+                entry.id = id;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the objects, sorted by key.

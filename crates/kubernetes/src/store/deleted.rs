@@ -9,7 +9,6 @@ use std::ops::RangeInclusive;
 use etcd_datadir::{FreePages, History, Origin, StateError, Version};
 
 use super::catalog::{Catalog, Content};
-use super::layout::Layout;
 use super::listing::{Deletion, Listed, Source};
 use crate::object::items;
 use crate::{Keyring, Object};
@@ -59,6 +58,9 @@ impl Trace {
 
 /// The traces of each key that may be a deleted object or a Namespace, oldest first.
 type Traces = BTreeMap<String, Vec<Trace>>;
+
+/// Receives each key and value that the catalog has not read.
+type Learn<'a> = dyn FnMut(&str, &[u8]) + 'a;
 
 impl Deleted {
     /// Returns the last deletion of the Namespace that an object is in.
@@ -114,13 +116,15 @@ impl Catalog {
         logged.retain(|version| self.is_traced(&version.key));
         // These values may be the only mention of a custom resource's kind.
         let (mut layout, compacted) = (self.layout.clone(), history.compact_revision());
-        let mut traces = in_log(logged, &mut layout, compacted);
+        let mut learn = |key: &str, value: &[u8]| layout.learn_with(key, value, keyring);
+        let mut traces = in_log(logged, &mut learn, compacted);
         self.add_stored(&mut traces, history);
         if let Some(free) = free.filter(|_| compacted > 0) {
-            self.add_free(&mut traces, free, &mut layout, compacted);
+            self.add_free(&mut traces, free, &mut learn, compacted);
         }
         let locate = |(key, traces): (String, Vec<Trace>)| {
-            let known = self.entry(key.as_bytes()).map(|entry| entry.id.clone());
+            let stored = || self.entry(key.as_bytes()).map(|entry| entry.id.clone());
+            let known = layout.in_folder(&key).or_else(stored);
             let (id, cluster) =
                 (known.or_else(|| layout.locate(&key, false))?, layout.cluster_of(&key));
             Some((Listed { key, cluster, id, source: None, deletion: None }, traces))
@@ -188,14 +192,20 @@ impl Catalog {
     }
 
     /// Adds the compacted rows that are older than all other traces of their key.
-    fn add_free(&self, traces: &mut Traces, free: &FreePages, layout: &mut Layout, compacted: i64) {
+    fn add_free(
+        &self,
+        traces: &mut Traces,
+        free: &FreePages,
+        learn: &mut Learn<'_>,
+        compacted: i64,
+    ) {
         let mut found: BTreeMap<String, BTreeMap<i64, Trace>> = BTreeMap::new();
         free.each(&mut |row, place| {
             let (revision, key) = (row.at.revision.main, String::from_utf8_lossy(row.key));
             let next = traces.get(&*key).and_then(|known| known.first());
             let is_older = next.is_none_or(|next| revision < *next.within.end());
             if revision <= compacted && is_older && self.is_traced(row.key) {
-                layout.learn(&key, row.value);
+                learn(&key, row.value);
                 let deleted_by = row.at.tombstone.then_some(Origin::FreePage(place.page));
                 let trace = Trace::at(revision, Source::Free(place), deleted_by);
                 found.entry(key.into_owned()).or_default().insert(revision, trace);
@@ -208,7 +218,7 @@ impl Catalog {
 }
 
 /// A request without a revision lies between its neighbors in the log.
-fn in_log(logged: Vec<Version>, layout: &mut Layout, compacted: i64) -> Traces {
+fn in_log(logged: Vec<Version>, learn: &mut Learn<'_>, compacted: i64) -> Traces {
     let mut latest = vec![compacted; logged.len() + 1];
     for (at, version) in logged.iter().enumerate().rev() {
         latest[at] = version.revision.unwrap_or(latest[at + 1]);
@@ -216,7 +226,7 @@ fn in_log(logged: Vec<Version>, layout: &mut Layout, compacted: i64) -> Traces {
     let (mut traces, mut earliest) = (Traces::new(), 1);
     for (version, latest) in logged.into_iter().zip(latest) {
         let key = String::from_utf8_lossy(&version.key).into_owned();
-        layout.learn(&key, version.value.as_deref().unwrap_or_default());
+        learn(&key, version.value.as_deref().unwrap_or_default());
         earliest = version.revision.unwrap_or(earliest);
         traces.entry(key).or_default().push(Trace {
             deleted_by: version.value.is_none().then_some(version.origin),

@@ -14,9 +14,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::Object;
 use crate::decode::{self, schema};
 use crate::object::group_and_version;
+use crate::{Keyring, Object};
 
 /// Kinds that are not stored under their resource name.
 const RENAMED: [(&str, &str); 5] = [
@@ -49,6 +49,11 @@ impl Resource {
     /// Returns whether it is this kind of the core group. A custom resource may have the same kind.
     pub(crate) fn is_core(&self, kind: &str) -> bool {
         self.kind == kind && self.group.is_empty()
+    }
+
+    /// Returns whether the kind is known. Otherwise the resource name stands in for it.
+    pub fn has_kind(&self) -> bool {
+        self.kind != self.plural
     }
 
     /// Returns whether the API server defines the type, and not a CRD.
@@ -136,6 +141,17 @@ impl Layout {
         }
     }
 
+    /// Like [`Layout::learn`], but decrypts the value if the key does not show the kind.
+    pub(super) fn learn_with(&mut self, key: &str, value: &[u8], keyring: &Keyring) {
+        let is_needed = keyring.is_configured() && self.lacks_kind(key);
+        let clear = is_needed.then(|| keyring.decrypt(key.as_bytes(), value).ok()).flatten();
+        self.learn(key, clear.as_deref().unwrap_or(value));
+    }
+
+    pub(super) fn lacks_kind(&self, key: &str) -> bool {
+        self.locate(key, true).is_some_and(|id| !id.resource.has_kind())
+    }
+
     fn learn_folder(&mut self, key: &str, object: &Object) {
         let (namespace, name) = (object.metadata("namespace"), object.metadata("name"));
         let parent = without_last(key, name);
@@ -200,7 +216,8 @@ impl Layout {
         })
     }
 
-    fn in_folder(&self, key: &str) -> Option<Id> {
+    /// Returns the object that a key names, if a value has shown its type.
+    pub(super) fn in_folder(&self, key: &str) -> Option<Id> {
         let (parent, name) = key.rsplit_once('/')?;
         let namespaced = || {
             let (folder, namespace) = parent.rsplit_once('/')?;

@@ -41,10 +41,14 @@ struct User {
 
 impl User {
     fn open(name: &str) -> Option<User> {
-        let (session, reply) = Session::open(name, reference_files(name)?, &|_| {});
+        Some(User::of(name, reference_files(name)?))
+    }
+
+    fn of(name: &str, files: Vec<DataFile>) -> User {
+        let (session, reply) = Session::open(name, files, &|_| {});
         let Reply::Overview(overview) = reply else { panic!("{reply:?}") };
         let screen = overview.body.clone();
-        Some(User { session: session.unwrap(), overview: *overview, tab: Tab::Overview, screen })
+        User { session: session.unwrap(), overview: *overview, tab: Tab::Overview, screen }
     }
 
     fn send(&mut self, action: &str, value: &str) -> Reply {

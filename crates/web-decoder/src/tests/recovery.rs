@@ -1,6 +1,10 @@
 //! Tests *Recover this namespace*, keys, selectors and the findings that lead to them.
 
+use etcd_datadir::DataDir;
 use serde_json::Value;
+use sim::engine::etcd::DATA_DIR;
+use sim::scenario::{Node, SECOND_NS, Scenario};
+use sim::world::World;
 
 use super::{User, words};
 use crate::detail::comment;
@@ -8,6 +12,18 @@ use web_protocol::decoder::{OPEN, Reply, Tab};
 use web_protocol::element::OBJECT;
 
 impl User {
+    /// Opens the directory of a server that has the Namespace `shop` at revision 2, and has then run these commands.
+    fn after(commands: &[&str]) -> User {
+        let namespace = r#"put /registry/namespaces/shop '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop"}}'"#;
+        let lines = (2..).zip([&namespace].into_iter().chain(commands));
+        let lines: Vec<String> = lines.map(|(at, line)| format!("{at}s {line}\n")).collect();
+        let scenario = Scenario::parse(&format!("cluster etcd nodes=1\n{}", lines.concat()));
+        let mut world = World::of_scenario(&scenario.unwrap());
+        world.run_until(10 * SECOND_NS);
+        let directory = DataDir::from_disk(&world.machine(Node(1)).disk, DATA_DIR).unwrap();
+        User::of("n1", directory.files().to_vec())
+    }
+
     /// Returns the downloaded file, and `KIND NAME` of each of its documents.
     fn manifests(&mut self) -> (String, Vec<String>) {
         let Reply::Download { bytes, .. } = self.press("Download manifests") else {
@@ -132,4 +148,40 @@ fn address_opens_an_object_and_follows_the_selection() {
 #[test]
 fn comment_stays_one_line() {
     assert_eq!(comment(&"a\nkind: b\r\u{85}\u{2028}c".into()), "# a kind: b   c\n");
+}
+
+#[test]
+fn keys_reveal_the_kind_of_an_encrypted_custom_resource() {
+    // A put of the Jar `shop/jam`, which OpenSSL has encrypted. The key's last character has unused bits set.
+    let put = "client 1 on n1 call KV/Put CiEvcmVnaXN0cnkvc2hvcC50ZXN0L2phcnMvc2hvcC9qYW0ShgFrOHM6ZW5jOmFlc2NiYzp2MTpvbmU6AAAAAAAAAA\
+        AAAAAAAAAAAIxBHSuZ5p/nG4WfAlx7U0oA7Sc7x41ZQHBJ9k4eL548x9XTUylyShWFy6nQc8cMqmx/vhSUhOzpvPUn\
+        1JqG+sC9eCf0iaIwwxuZFyfioz8J5rZYiJVXW2OxouNkHjCf8A==";
+    let keys = format!(
+        "resources: [providers: [aescbc: {{keys: [{{name: one, secret: {}5=}}]}}]]",
+        "a".repeat(42)
+    );
+    let commands = [put, "del /registry/shop.test/jars/shop/jam", "put other 1", "compact 5"];
+    for count in [1, 2, 4] {
+        let mut user = User::after(&commands[..count]);
+        user.show(Tab::Objects);
+        user.press("jars");
+        user.sees("jars · /registry");
+        user.load_keys(&keys);
+        user.sees("Jar · /registry");
+        user.send(r#"{"Browse":{"kind":"jars"}}"#, "");
+        user.sees("Jar · /registry");
+    }
+}
+
+#[test]
+fn history_does_not_date_a_deletion_with_the_creation_time() {
+    let put = |more: &str| {
+        let managed = r#""managedFields":[{"manager":"creator","time":"2026-01-01T00:00:00Z"}]"#;
+        format!(
+            r#"put /registry/pods/shop/web '{{"apiVersion":"v1","kind":"Pod","metadata":{{"name":"web","namespace":"shop",{managed}{more}}}}}'"#
+        )
+    };
+    let mut user = User::after(&[&put(""), &put(r#","deletionTimestamp":"2026-02-02T00:00:00Z""#)]);
+    user.search("pod");
+    user.sees("Revision 4 deletionTimestamp added Revision 3 creator 2026-01-01 00:00:00 Created");
 }
