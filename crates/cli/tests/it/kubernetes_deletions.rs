@@ -206,3 +206,126 @@ fn short_name_of_a_crd_selects_its_objects() {
     );
     assert_eq!(quorarium(&["objects", &member, "jr", "-o", "name"]).stdout, b"jar.shop.test/jam\n");
 }
+
+/// Like [`put`], for any API version. The key has the layout of a custom resource if the group has a dot.
+fn typed(version: &str, kind: &str, name: &str, mut object: Value) -> String {
+    (object["apiVersion"], object["kind"]) = (version.into(), kind.into());
+    (object["metadata"]["name"], object["metadata"]["namespace"]) = (name.into(), "shop".into());
+    let group = version.split_inclusive('/').find(|part| part.contains('.')).unwrap_or_default();
+    format!("put /registry/{group}{}s/shop/{name} '{object}'", kind.to_lowercase())
+}
+
+fn owned_by(version: &str, kind: &str, name: &str) -> Value {
+    let owner = json!({ "apiVersion": version, "kind": kind, "name": name, "controller": true });
+    json!({ "metadata": { "ownerReferences": [owner] } })
+}
+
+#[test]
+fn recovery_leaves_out_or_names_custom_resources_that_look_finished() {
+    let time = "2026-01-02T03:04:05Z";
+    let cases = [
+        ("Task", json!({ "state": "Succeeded", "completed": time }), "left out"),
+        ("Task", json!({ "phase": "failed", "stoppedAt": time }), "left out"),
+        ("Task", json!({ "finishedAt": time }), "left out"),
+        (
+            "DatabaseRestore",
+            json!({ "conditions": [{ "type": "Complete", "status": "True" }] }),
+            "left out",
+        ),
+        ("DatabaseRestore", json!({ "state": "ready" }), "to do"),
+        ("Task", json!({ "phase": "Succeeded" }), "to do"),
+        ("Task", json!({ "done": true }), "to do"),
+        ("Task", json!({ "endTime": time }), "to do"),
+        ("Task", json!({ "applicationState": { "state": "COMPLETED" } }), "to do"),
+        ("Database", json!({ "state": "ready", "endpoint": "db", "lastCompletionTime": time }), ""),
+        ("Database", json!({ "conditions": [{ "type": "Failed", "status": "False" }] }), ""),
+    ];
+    let named = || cases.iter().zip('a'..).map(|(case, name)| (case, name.to_string()));
+    let requests = named().map(|((kind, status, _), name)| {
+        typed("db.test/v1", kind, &name, json!({ "status": status }))
+    });
+    let (names, notes) = recovered(&member("custom-work", &requests.collect::<Vec<_>>()), &[]);
+    for ((_, status, topic), name) in named() {
+        let note = notes.lines().find(|line| line.contains(&format!("shop/{name}")));
+        assert_eq!(
+            note.map(|it| it.contains(topic)),
+            (!topic.is_empty()).then_some(true),
+            "{status}"
+        );
+        assert_eq!(names.contains(&name), *topic != "left out", "{status}");
+    }
+}
+
+#[test]
+fn recovery_names_custom_work_that_ended_during_the_deletion() {
+    let task = |phase| typed("db.test/v1", "Task", "a", json!({ "status": { "phase": phase } }));
+    let requests = [
+        namespace(false),
+        task("Running"),
+        namespace(true),
+        task("Done"),
+        del("db.test/tasks/shop/a"),
+    ];
+    let notes = recovered(&member("custom-work-during-a-deletion", &requests), &["--deleted"]).1;
+    assert!(notes.contains("to do: Task shop/a: may be finished work"), "{notes}");
+}
+
+#[test]
+fn recovery_keeps_what_an_unknown_controller_may_have_adopted() {
+    let requests = [
+        typed("x.test/v1", "Cluster", "main", json!({})),
+        typed("x.test/v1", "ControlPlane", "plane", owned_by("x.test/v1", "Cluster", "main")),
+        typed("apps/v1", "StatefulSet", "db", json!({})),
+        typed("v1", "Pod", "db-0", owned_by("apps/v1", "StatefulSet", "db")),
+        typed("v1", "Pod", "other-group", owned_by("x.test/v1", "StatefulSet", "db")),
+        typed("v1", "Service", "other-kind", owned_by("apps/v1", "StatefulSet", "db")),
+    ];
+    let (names, notes) = recovered(&member("adopted", &requests), &[]);
+    assert_eq!(names, ["other-kind", "other-group", "db", "main", "plane"]);
+    assert!(
+        notes.contains("to do: ControlPlane shop/plane: was controlled by its Cluster"),
+        "{notes}"
+    );
+    assert!(notes.contains("left out: Pod shop/db-0: created by its StatefulSet"), "{notes}");
+}
+
+#[test]
+fn recovery_keeps_the_replica_sets_of_a_paused_deployment() {
+    let workload = |name, is_paused| {
+        [
+            typed("apps/v1", "Deployment", name, json!({ "spec": { "paused": is_paused } })),
+            typed(
+                "apps/v1",
+                "ReplicaSet",
+                &format!("{name}-1"),
+                owned_by("apps/v1", "Deployment", name),
+            ),
+        ]
+    };
+    let deletions = ["replicasets/shop/held-1", "replicasets/shop/web-1"].map(del);
+    let member =
+        member("paused", &[workload("held", true), workload("web", false), deletions].concat());
+    let (names, notes) = recovered(&member, &["--rev", "5"]);
+    assert_eq!(names, ["held", "web", "held-1"]);
+    assert!(notes.contains("to do: Deployment shop/held: paused"), "{notes}");
+    assert_eq!(recovered(&member, &["--deleted"]).0, ["held-1"], "the Deployments still exist");
+}
+
+#[test]
+fn recovery_takes_no_new_volume_snapshot_under_an_old_name() {
+    let sources =
+        [("taken", "persistentVolumeClaimName"), ("imported", "volumeSnapshotContentName")];
+    let requests = sources.map(|(name, source)| {
+        typed(
+            "snapshot.storage.k8s.io/v1",
+            "VolumeSnapshot",
+            name,
+            json!({ "spec": { "source": { source: "data" } } }),
+        )
+    });
+    let member = member("volume-snapshots", &requests);
+    let note = "VolumeSnapshot shop/taken: would take a new snapshot";
+    let (names, notes) = recovered(&member, &[]);
+    assert!(names == ["imported"] && notes.contains(&format!("left out: {note}")), "{notes}");
+    assert!(recovered(&member, &["volumesnapshots"]).1.contains(&format!("to do: {note}")));
+}

@@ -3,8 +3,20 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::object::{items, text};
+use crate::object::{group_and_version, items, text};
 use crate::store::Id;
+
+/// The controllers that are known to create their objects again: the owner's group and kind, and the kinds that it
+/// creates. An owner reference does not show this, because a controller can adopt what a user has created.
+const CONTROLLERS: [(&str, &str, &[&str]); 7] = [
+    ("", "Pod", &["PersistentVolumeClaim", "ResourceClaim"]),
+    ("", "ReplicationController", &["Pod"]),
+    ("apps", "DaemonSet", &["ControllerRevision", "Pod"]),
+    ("apps", "Deployment", &["ReplicaSet"]),
+    ("apps", "ReplicaSet", &["Pod"]),
+    ("apps", "StatefulSet", &["ControllerRevision", "Pod"]),
+    ("batch", "Job", &["Pod"]),
+];
 
 /// An object to judge.
 pub(super) struct Subject<'a> {
@@ -25,6 +37,10 @@ pub(super) enum Creator {
     Controller {
         kind: String,
         name: String,
+    },
+    /// Either a user, or the controller of an owner of this kind.
+    Unknown {
+        kind: String,
     },
 }
 
@@ -52,9 +68,18 @@ pub(super) fn cluster(_: &Subject<'_>) -> Creator {
 
 pub(super) fn owner(subject: &Subject<'_>) -> Creator {
     let mut owners = items(&subject.json["metadata"]["ownerReferences"]);
-    owners.find(|owner| owner["controller"] == true).map_or(Creator::User, |owner| {
-        Creator::Controller { kind: text(&owner["kind"]).into(), name: text(&owner["name"]).into() }
-    })
+    let Some(owner) = owners.find(|owner| owner["controller"] == true) else {
+        return Creator::User;
+    };
+    let (group, kind) = (group_and_version(text(&owner["apiVersion"])).0, text(&owner["kind"]));
+    // Workloads were in this group before `apps`.
+    let group = if group == "extensions" { "apps" } else { group };
+    let known = CONTROLLERS.iter().find(|it| (it.0, it.1) == (group, kind));
+    if known.is_some_and(|(.., created)| created.contains(&subject.id.resource.kind.as_str())) {
+        Creator::Controller { kind: kind.into(), name: text(&owner["name"]).into() }
+    } else {
+        Creator::Unknown { kind: kind.into() }
+    }
 }
 
 pub(super) fn nearly_always_a_controller(subject: &Subject<'_>) -> Creator {
@@ -144,11 +169,12 @@ pub(super) fn endpoints(subject: &Subject<'_>) -> Creator {
     Creator::Controller { kind: "Service".into(), name: subject.id.name.clone() }
 }
 
-/// Returns whether an object's controller creates other objects. A Service without a selector has no controller.
+/// Returns whether an object's controller creates other objects. A Service without a selector has no controller, and a
+/// paused Deployment only adopts its replica sets.
 pub(super) fn controls(subject: &Subject<'_>) -> bool {
     let is_service = subject.id.resource.is_core("Service");
     let needed = if is_service { &subject.json["spec"]["selector"] } else { subject.json };
-    !needed.is_null()
+    !needed.is_null() && subject.json["spec"]["paused"] != true
 }
 
 /// A kubelet creates the mirror of a static Pod.
@@ -182,10 +208,4 @@ pub(super) fn pod_has_ended(pod: &Value) -> bool {
         .map(|container| seconds(&container["state"]["terminated"]["finishedAt"]));
     let was_stopped = requested.is_some() && ends.any(|end| end >= requested);
     matches!(text(&pod["status"]["phase"]), "Succeeded" | "Failed") && !was_stopped
-}
-
-/// Custom resources that run once, such as workflows, pipeline runs and backups, record their end in such a field.
-pub(super) fn has_end_time(object: &Value) -> bool {
-    let fields = ["completionTime", "completionTimestamp", "finishedAt"];
-    fields.iter().any(|field| !text(&object["status"][field]).is_empty())
 }

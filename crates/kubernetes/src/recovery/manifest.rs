@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::notes::Topic;
 use super::rules::Rule;
-use super::{convert, creator};
+use super::{cautions, convert, custom};
 use crate::Object;
 use crate::decode::{fit::fit, schema};
 use crate::object::{group_and_version, items, remove, text};
@@ -71,9 +71,13 @@ impl Manifest {
         let schema = schema::kind(api_version, kind);
         let mut draft = Draft { json: object.json().clone(), notes: Vec::new() };
         let rule = Rule::of(group_and_version(api_version).0, kind);
-        if rule.and_then(|rule| rule.is_finished).unwrap_or(creator::has_end_time)(&draft.json) {
+        if rule.and_then(|rule| rule.is_finished).is_some_and(|has_ended| has_ended(&draft.json)) {
             draft.note(Topic::ToDo, say!("this work has finished, and applying it runs it again"));
         }
+        draft.advise(match schema {
+            Some(_) => cautions::rollout(&draft.json),
+            None => custom::new_snapshot(&draft.json).or_else(|| custom::doubt(&draft.json)),
+        });
         if let Some(rule) = rule {
             (rule.prepare)(&mut draft);
         }
@@ -87,6 +91,7 @@ impl Manifest {
             );
         }
         convert::to_served_version(&mut draft);
+        draft.advise(schema.and_then(|_| cautions::repeated_key(&draft.json)));
         draft.check_size();
         Ok(Manifest { object: object.with_json(draft.json), notes: draft.notes })
     }
@@ -95,6 +100,10 @@ impl Manifest {
 impl Draft {
     pub(super) fn note(&mut self, topic: Topic, message: Phrase) {
         self.notes.push((topic, message));
+    }
+
+    fn advise(&mut self, advice: Option<Phrase>) {
+        self.notes.extend(advice.map(|message| (Topic::ToDo, message)));
     }
 
     pub(super) fn remove(&mut self, pointer: &str, names: &[&str]) {

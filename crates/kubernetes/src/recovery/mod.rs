@@ -4,8 +4,10 @@
 //! and describe in [`Notes`] what they left out or changed, and what the user must still do.
 
 mod accident;
+mod cautions;
 mod convert;
 mod creator;
+mod custom;
 mod manifest;
 mod notes;
 mod plan;

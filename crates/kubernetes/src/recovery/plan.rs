@@ -9,6 +9,7 @@ use phrase::{Phrase, Say, say};
 use serde_json::Value;
 
 use super::creator::{self, Creator, Subject};
+use super::custom;
 use super::manifest::{Manifest, UnknownKind};
 use super::notes::{Notes, Topic};
 use super::rules::Rule;
@@ -54,6 +55,8 @@ struct Judged {
     creator: Creator,
     /// Why it must not run again.
     ended: Option<Phrase>,
+    /// A sign of finished work that only a version after the recovered version has.
+    later_doubt: Option<Phrase>,
 }
 
 impl<'a> Recovery<'a> {
@@ -71,26 +74,45 @@ impl<'a> Recovery<'a> {
         let definitions = Definitions::read((catalog, history, keyring), types)?;
         let mut recovery = Recovery { history, keyring, deleted, definitions, chosen: Vec::new() };
         let (mut judged, mut controllers) = (Vec::new(), BTreeSet::new());
-        if deleted.is_some() {
-            // The Service of hand-made Endpoints may exist too, so its selector would have to be read.
-            let existing = catalog.live(0).filter(|it| it.id.resource.kind != "Service");
-            controllers.extend(existing.map(|it| name_of(&it)));
-        }
         ordered::sort_by_key(&mut objects, Listed::file_order);
         for listed in objects {
             judged.push(recovery.judge(listed, &mut controllers)?);
+        }
+        if deleted.is_some() {
+            recovery.add_existing(catalog, &judged, &mut controllers)?;
         }
         ordered::sort_by(&mut judged, |a, b| {
             (a.position, &a.listed.id).cmp(&(b.position, &b.listed.id))
         });
         for one in judged {
             let unneeded = one.why_not(&controllers).filter(|_| !is_demanded(&one.listed.id));
-            match unneeded.or_else(|| recovery.exists_again(&one.listed)) {
-                Some(why) => notes.add(Topic::LeftOut, &one.listed.id, why),
-                None => recovery.chosen.push(one.listed),
+            if let Some(why) = unneeded.or_else(|| recovery.exists_again(&one.listed)) {
+                notes.add(Topic::LeftOut, &one.listed.id, why);
+            } else {
+                one.add_doubts(notes);
+                recovery.chosen.push(one.listed);
             }
         }
         Ok(recovery)
+    }
+
+    /// Adds the owners that still exist, and that would create their objects again.
+    fn add_existing(
+        &self,
+        catalog: &Catalog,
+        judged: &[Judged],
+        controllers: &mut BTreeSet<Name>,
+    ) -> Result<(), StateError> {
+        let owners: BTreeSet<Name> = judged.iter().filter_map(Judged::controller).collect();
+        for listed in catalog.live(0).filter(|it| owners.contains(&name_of(it))) {
+            let object = self.object(listed.source.as_ref())?;
+            if object
+                .is_some_and(|it| creator::controls(&Subject { id: &listed.id, json: it.json() }))
+            {
+                controllers.insert(name_of(&listed));
+            }
+        }
+        Ok(())
     }
 
     /// Returns the chosen objects, in the order in which they must be applied.
@@ -142,21 +164,28 @@ impl<'a> Recovery<'a> {
             controllers.insert(name_of(&listed));
         }
         let (position, rule) = Rule::placed(&listed.id.resource);
-        let is_finished = rule.is_finished.unwrap_or(creator::has_end_time);
+        let is_finished = rule.is_finished.unwrap_or(custom::has_ended);
         // The deletion of a namespace makes running work fail. Work that succeeded meanwhile is still finished.
         let last = self.object(
             listed.source.as_ref().filter(|_| self.source(&listed) != listed.source.as_ref()),
         )?;
-        let has_succeeded =
-            last.is_some_and(|it| is_finished(it.json()) && !creator::has_failed(it.json()));
+        let has_succeeded = last
+            .as_ref()
+            .is_some_and(|it| is_finished(it.json()) && !creator::has_failed(it.json()));
         let ended = if is_finished(subject.json) || has_succeeded {
-            Some(say!("finished, and would run again"))
+            Some(match rule.is_finished {
+                Some(_) => say!("finished, and would run again"),
+                None => say!("the status shows finished work, which may run again"),
+            })
         } else if rule.is_finished.is_some() && matches!(listed.source, Some(Source::Free(_))) {
             Some(say!("only a free page has a value, so the work may have finished since"))
         } else {
-            None
+            custom::new_snapshot(subject.json)
         };
-        Ok(Judged { creator: (rule.creator)(&subject), listed, position, ended })
+        let later_doubt = last.and_then(|last| custom::doubt(last.json()));
+        let later_doubt = later_doubt
+            .filter(|_| custom::doubt(subject.json).is_none() && !listed.id.resource.is_built_in());
+        Ok(Judged { creator: (rule.creator)(&subject), listed, position, ended, later_doubt })
     }
 
     /// Returns the manifest of an object, and adds its notes.
@@ -207,22 +236,34 @@ impl<'a> Recovery<'a> {
 }
 
 impl Judged {
+    /// Every known controller is in the namespace of its objects.
+    fn controller(&self) -> Option<Name> {
+        let Creator::Controller { kind, name } = &self.creator else { return None };
+        Some([&self.listed.cluster, &self.listed.id.namespace, kind, name].map(String::clone))
+    }
+
+    fn add_doubts(&self, notes: &mut Notes) {
+        if let Creator::Unknown { kind } = &self.creator {
+            let advice = say!(
+                "was controlled by its {kind}; remove the manifest if that controller creates the object itself"
+            );
+            notes.add(Topic::ToDo, &self.listed.id, advice);
+        }
+        if let Some(doubt) = self.later_doubt.clone() {
+            notes.add(Topic::ToDo, &self.listed.id, doubt);
+        }
+    }
+
     fn why_not(&self, controllers: &BTreeSet<Name>) -> Option<Phrase> {
-        let Listed { cluster, id, .. } = &self.listed;
         let by_creator = match &self.creator {
-            Creator::User => None,
+            Creator::User | Creator::Unknown { .. } => None,
             Creator::Cluster => Some(say!("created by the cluster itself")),
             Creator::UsuallyCluster => {
                 Some(say!("no value is readable, and the cluster usually creates such an object"))
             }
-            Creator::Controller { kind, name } => {
-                // An owner is in the same namespace, or has none.
-                let names =
-                    [&id.namespace, ""].map(|it| [cluster, it, kind, name].map(String::from));
-                names
-                    .iter()
-                    .any(|it| controllers.contains(it))
-                    .then(|| say!("created by its {kind}"))
+            Creator::Controller { kind, .. } => {
+                let is_there = self.controller().is_some_and(|it| controllers.contains(&it));
+                is_there.then(|| say!("created by its {kind}"))
             }
         };
         self.ended.clone().or(by_creator)

@@ -23,6 +23,8 @@ const PROVISIONING: [&str; 3] = [
 const JOB_LABELS: [&str; 2] = ["controller-uid", "batch.kubernetes.io/controller-uid"];
 const JOB_TRACKING: &str = "batch.kubernetes.io/job-tracking";
 
+const TOKEN_PATH: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
+
 pub(super) fn volume(draft: &mut Draft) {
     draft.remove(ANNOTATIONS, &BINDING);
     draft.remove("/spec/claimRef", &["uid", "resourceVersion"]);
@@ -131,19 +133,32 @@ pub(super) fn pod(draft: &mut Draft) {
         draft.remove("/spec", &["ephemeralContainers"]);
         draft.note(Topic::Changed, say!("removed the containers of `kubectl debug`"));
     }
-    remove_token_volumes(draft);
+    remove_token_volume(draft);
 }
 
 /// Admission adds a volume for the account's token. In an old Pod, it names a Secret that no longer exists.
-fn remove_token_volumes(draft: &mut Draft) {
-    let account = text(&draft.json["spec"]["serviceAccountName"]).to_owned();
-    let keeps = |item: &Value| !is_token_of(&account, text(&item["name"]));
+fn remove_token_volume(draft: &mut Draft) {
+    let Some(name) = token_volume(&draft.json["spec"]).cloned() else { return };
+    let keeps = |item: &Value| item["name"] != name;
     draft.retain("/spec", "volumes", &keeps);
     for list in ["containers", "initContainers"] {
         for at in 0..items(&draft.json["spec"][list]).count() {
             draft.retain(&format!("/spec/{list}/{at}"), "volumeMounts", &keeps);
         }
     }
+}
+
+/// Returns the name of the volume that mounts a generated token Secret where admission does.
+fn token_volume(spec: &Value) -> Option<&Value> {
+    let containers = items(&spec["containers"]).chain(items(&spec["initContainers"]));
+    let mounts = containers.flat_map(|container| items(&container["volumeMounts"]));
+    let is_token = |volume: &&Value| {
+        is_token_of(text(&spec["serviceAccountName"]), text(&volume["secret"]["secretName"]))
+            && mounts
+                .clone()
+                .any(|it| it["name"] == volume["name"] && it["mountPath"] == TOKEN_PATH)
+    };
+    items(&spec["volumes"]).find(is_token).map(|volume| &volume["name"])
 }
 
 pub(super) fn service_account(draft: &mut Draft) {

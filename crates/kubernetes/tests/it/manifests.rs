@@ -6,6 +6,8 @@ use serde_json::json;
 
 use crate::forms::object;
 
+const TOKEN_PATH: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
+
 fn applied(object: &Object) -> Object {
     Manifest::of(object).unwrap().object
 }
@@ -36,10 +38,10 @@ fn manifest_of_a_service_keeps_the_address_and_ports_that_its_owner_chose() {
 
 #[test]
 fn manifest_of_a_pod_lacks_what_was_added_after_its_creation() {
-    let mounts = json!([{ "name": "web-token-x7k2p" }]);
+    let mounts = json!([{ "name": "web-token-x7k2p", "mountPath": TOKEN_PATH }]);
     let spec = json!({
         "nodeName": "node-1", "priority": 0, "ephemeralContainers": [{ "name": "debugger" }], "serviceAccountName": "web",
-        "volumes": [{ "name": "web-token-x7k2p" }, { "name": "web-token-store" }],
+        "volumes": [{ "name": "web-token-x7k2p", "secret": { "secretName": "web-token-x7k2p" } }, { "name": "web-token-store" }],
         "containers": [{ "name": "web", "volumeMounts": mounts }],
     });
     let expected = json!({
@@ -125,4 +127,45 @@ fn manifest_lacks_the_finalizers_that_a_deletion_added() {
     assert_eq!(kept(time, &["orphan", "a.test/own"]), Some(json!(["a.test/own"])));
     assert_eq!(kept(time, &["customresourcecleanup.apiextensions.k8s.io"]), None);
     assert_eq!(kept(None, &["orphan"]), Some(json!(["orphan"])));
+}
+
+#[test]
+fn manifest_of_a_pod_keeps_volumes_that_are_only_named_like_a_token() {
+    let name = "default-token-tmpfs";
+    for (volume, path) in [
+        (json!({ "name": name, "emptyDir": {} }), TOKEN_PATH),
+        (json!({ "name": name, "secret": { "secretName": "login" } }), TOKEN_PATH),
+        (json!({ "name": name, "secret": { "secretName": name } }), "/login"),
+    ] {
+        let containers = json!([{ "volumeMounts": [{ "name": name, "mountPath": path }] }]);
+        let spec = json!({ "serviceAccountName": "default", "volumes": [volume], "containers": containers });
+        let pod = object("v1", "Pod", json!({ "spec": spec }));
+        assert_eq!(applied(&pod), pod);
+    }
+}
+
+#[test]
+fn manifest_with_a_repeated_list_key_advises_create() {
+    let of = |container| {
+        let spec = json!({ "template": { "spec": { "containers": [{ "env": [{ "name": "A" }] }, container] } } });
+        notes(&object("apps/v1", "Deployment", json!({ "spec": spec })))
+    };
+    let repeated = of(json!({ "env": [{ "name": "A", "value": "1" }, { "name": "A" }] }));
+    assert!(repeated.ends_with("in spec.template.spec.containers.env; use `kubectl create -f`"));
+    let port = |protocol| json!({ "containerPort": 53, "protocol": protocol });
+    assert!(of(json!({ "ports": [port("TCP"), port("TCP")] })).contains("containers.ports"));
+    assert_eq!(of(json!({ "env": [{ "name": "A" }], "ports": [port("TCP"), port("UDP")] })), "");
+}
+
+#[test]
+fn manifest_of_a_workload_in_a_rollout_says_so() {
+    for (kind, all, updated) in [
+        ("Deployment", "replicas", "updatedReplicas"),
+        ("StatefulSet", "replicas", "updatedReplicas"),
+        ("DaemonSet", "currentNumberScheduled", "updatedNumberScheduled"),
+    ] {
+        let of = |status| notes(&object("apps/v1", kind, json!({ "status": status })));
+        assert!(of(json!({ all: 2 })).contains("not all Pods were up to date"), "{kind}");
+        assert_eq!(of(json!({ all: 2, updated: 2 })), "", "{kind}");
+    }
 }

@@ -1,5 +1,6 @@
 //! Compares what the CLI reads from a snapshot with the responses of a real kube-apiserver that wrote the snapshot.
 
+mod advice;
 mod cluster;
 mod namespace;
 mod scenes;

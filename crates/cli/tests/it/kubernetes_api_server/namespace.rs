@@ -147,12 +147,12 @@ fn assert_works(cluster: &Cluster, before: &Objects) {
     }
 }
 
-fn kubectl(cluster: &Cluster, arguments: &str, input: &str) -> String {
+pub(super) fn kubectl(cluster: &Cluster, arguments: &str, input: &str) -> String {
     cluster.kubectl(&format!("{arguments} -n teashop"), input)
 }
 
 /// Repeats a command until its output contains a text, and returns that output.
-fn until(cluster: &Cluster, arguments: &str, expected: &str) -> String {
+pub(super) fn until(cluster: &Cluster, arguments: &str, expected: &str) -> String {
     let started = Instant::now();
     loop {
         let output = cluster.try_kubectl(&format!("{arguments} -n teashop"), "");
