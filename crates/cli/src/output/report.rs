@@ -23,7 +23,7 @@ impl Output {
             &mut findings;
         let found = damage.iter_mut().chain(lost);
         let found = found.flat_map(|Finding { title, place, detail, .. }| [title, place, detail]);
-        let advice = advice.iter_mut().flat_map(|Advice { cause, remedy }| [cause, remedy]);
+        let advice = advice.iter_mut().flat_map(|Advice { cause, remedy, .. }| [cause, remedy]);
         let others = [reason].into_iter().chain(served).chain(warnings).chain(not_checked);
         found.chain(advice).chain(others).for_each(escape_phrase);
         self.lines(&findings.to_string())

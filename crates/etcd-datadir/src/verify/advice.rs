@@ -1,6 +1,6 @@
 //! Explains why a server does not or should not start, and gives the next step that etcd's maintainers advise.
 
-use files::report::{Advice, DamageKind, Verdict, Verification};
+use files::report::{Advice, Remedy, RemedyKind, DamageKind, Verdict, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::boot::{Boot, Note};
@@ -72,25 +72,28 @@ pub(super) fn on_member(
     found: &Verification,
 ) -> Option<Advice> {
     if leftovers::has_unfinished_write(directory) {
-        return Some(advice(leftovers::INTERRUPTED, leftovers::COMPLETE_WRITE));
+        return Some(Advice::new(leftovers::INTERRUPTED, leftovers::COMPLETE_WRITE));
     }
     let is_foreign = found.damage.iter().any(|damage| damage.kind == DamageKind::OtherStore);
     let mut advice = match found.verdict {
-        _ if is_foreign && older_log(directory) != Some(OlderLog::ToBeApplied) => advice(
+        _ if is_foreign && older_log(directory) != Some(OlderLog::ToBeApplied) => Advice::new(
             text!(
                 "the database and the WAL have different histories, as when a restored database is copied into a \
                  live directory"
             ),
-            text!(
+            RemedyKind::RepairAndMore.with(text!(
                 "to continue from the database, restore it into an empty directory. `quorarium repair` uses the \
                  WAL if it is complete, and otherwise the database; it never merges them"
-            ),
+            )),
         ),
         Verdict::Refuses => on_refusal(directory, release, boot, found),
         Verdict::Boots | Verdict::Repairs => on_start(directory, boot, found)?,
     };
-    if advice.remedy.contains("`quorarium repair`") {
-        advice.remedy = no_downgrade(directory, release, &advice.remedy).unwrap_or(advice.remedy);
+    if advice.kind != RemedyKind::Other && let Some(remedy) = no_downgrade(directory, release, &advice.remedy) {
+        advice.remedy = remedy;
+        if advice.kind == RemedyKind::RepairOnly {
+            advice.kind = RemedyKind::RepairAndMore;
+        }
     }
     Some(advice)
 }
@@ -114,10 +117,10 @@ fn server_of(version: &str) -> Phrase {
 /// Advice for a server that does not start.
 fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verification) -> Advice {
     let cause = boot.died.as_ref().and_then(|exit| exit.cause.clone());
-    let other = || other_release(directory, release);
+    let other = || other_release(directory, release).map(Remedy::from);
     let other_or_remedy = || other().unwrap_or_else(|| remedy(directory));
     match cause {
-        Some(Cause::NothingStored) if stores_nothing(directory) => advice(
+        Some(Cause::NothingStored) if stores_nothing(directory) => Advice::new(
             text!("the first startup was interrupted before any data was stored"),
             EMPTY_DIRECTORY,
         ),
@@ -130,52 +133,52 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
                     "A downgrade from 3.5 needs 3.4.32 or later and --next-cluster-version-compatible"
                 )
             };
-            advice(
+            Advice::new(
                 say!("etcd {release} is older than the cluster version, {version}"),
                 say!("start it with {}. {back}", server_of(&version)),
             )
         }
-        Some(Cause::NewerRequest) => advice(
+        Some(Cause::NewerRequest) => Advice::new(
             text!("the WAL has unapplied requests from a newer etcd release"),
-            other().unwrap_or_else(|| REPAIR.into()),
+            other().unwrap_or_else(|| RemedyKind::RepairOnly.with(REPAIR)),
         ),
         Some(Cause::Api2) => api_2::advice(directory, release),
         Some(Cause::V2Entry) => api_2::advice_on_entry(directory, release),
-        Some(Cause::TooManyLearners) => advice(
+        Some(Cause::TooManyLearners) => Advice::new(
             text!(
                 "the database still lists promoted members as learners: etcd 3.5.1 to 3.5.19 do not write \
                  promotions to it"
             ),
             text!("go back to 3.5, upgrade all members to 3.5.26 or later, and then to 3.6"),
         ),
-        Some(Cause::NotListed) => advice(
+        Some(Cause::NotListed) => Advice::new(
             text!("the database does not list this member, as after a restore by etcdctl 3.4"),
-            text!(
+            RemedyKind::RepairAndMore.with(text!(
                 "restore the snapshot again with etcdutl 3.5 or later. In a single-member cluster, `quorarium \
                  repair` adds the member"
-            ),
+            )),
         ),
-        Some(Cause::LongRecord) if found.damage.is_empty() => advice(
+        Some(Cause::LongRecord) if found.damage.is_empty() => Advice::new(
             text!(
                 "a WAL record is 10 MiB or larger. etcd 3.4 and 3.5.0 to 3.5.4 write such records but cannot read them"
             ),
-            other().unwrap_or_else(|| REPAIR.into()),
+            other().unwrap_or_else(|| RemedyKind::RepairOnly.with(REPAIR)),
         ),
         Some(Cause::NoSnapshot) => {
             let first = log_outline(directory).first().map_or(0, |first| first.index);
             let cause = say!(
                 "the WAL begins at entry {first}, and the snapshot before it is missing or damaged"
             );
-            advice(cause, other_or_remedy())
+            Advice::new(cause, other_or_remedy())
         }
-        Some(Cause::RemovedTwice) => advice(
+        Some(Cause::RemovedTwice) => Advice::new(
             text!(
                 "etcd 3.5.0 exits when the WAL removes a member that the database no longer lists (etcd issue 13466)"
             ),
             other_or_remedy(),
         ),
         Some(Cause::NothingStored | Cause::LongRecord) | None => {
-            advice(first_damage(found), other_or_remedy())
+            Advice::new(first_damage(found), other_or_remedy())
         }
     }
 }
@@ -183,7 +186,7 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
 /// Advice for a server that starts.
 fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Advice> {
     if boot.notes.contains(&Note::Joining) && found.lost.is_empty() {
-        return Some(advice(
+        return Some(Advice::new(
             text!("the member was stopped during its first startup and has no cluster data yet"),
             text!(
                 "start the member, and the leader sends it the data. If the cluster no longer lists it, add it \
@@ -192,28 +195,28 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
         ));
     }
     if older_log(directory) == Some(OlderLog::ToBeApplied) {
-        return Some(advice(
+        return Some(Advice::new(
             text!(
                 "a snapshot was restored next to the old WAL. etcd replays that WAL over the restored keys, so \
                  deleted keys and writes made after the snapshot reappear"
             ),
-            text!(
+            RemedyKind::RepairAndMore.with(text!(
                 "to continue from the snapshot, restore it again with an empty --wal-dir. To continue from the end \
                  of the old WAL, use `quorarium repair`"
-            ),
+            )),
         ));
     }
     if boot.notes.contains(&Note::NoLog) {
-        return Some(advice(
+        return Some(Advice::new(
             text!(
                 "the WAL is missing. With --initial-cluster-state=existing, etcd starts a new WAL on top of this \
                  database"
             ),
-            say!(
+            RemedyKind::RepairAndMore.with(say!(
                 "if etcd ran with --wal-dir (ETCD_WAL_DIR), link that directory to member/wal and verify again. If \
                  the WAL is lost, {}",
-                remedy(directory)
-            ),
+                remedy(directory).1
+            )),
         ));
     }
     let cause = if let Some(gap) = log_behind(boot) {
@@ -225,9 +228,9 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
     } else {
         let missing = found.damage.iter().find(|damage| damage.kind == DamageKind::MissingFile)?;
         let remedy = text!("start etcd, which does not need this file");
-        return Some(advice(say!("{} is missing", missing.file), remedy));
+        return Some(Advice::new(say!("{} is missing", missing.file), remedy));
     };
-    Some(advice(cause, remedy(directory)))
+    Some(Advice::new(cause, remedy(directory)))
 }
 
 /// Whether damage affects the data. Missing or stray files do not count, nor does a torn WAL tail, which the server
@@ -265,14 +268,14 @@ fn log_behind(boot: &Boot) -> Option<Phrase> {
 /// Advice for a database that is behind the startup snapshot.
 fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     if etcd_2::is_one(directory) {
-        return advice(
+        return Advice::new(
             text!(
                 "this etcd 2 directory has a snapshot but no database, which later releases require"
             ),
-            text!(
+            RemedyKind::RepairAndMore.with(text!(
                 "start etcd 3.0 to create the database, then upgrade one minor version at a time. Or run \
                  `quorarium repair` to add an empty database for 3.4 or 3.5"
-            ),
+            )),
         );
     }
     let first = log_outline(directory).first().map(|first| first.index);
@@ -289,14 +292,14 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
         )
     };
     match first.filter(|first| *first <= database + 1) {
-        Some(first) => advice(
+        Some(first) => Advice::new(
             cause,
-            say!(
+            RemedyKind::RepairAndMore.with(say!(
                 "the WAL still has entry {first} and later: `quorarium repair` applies them to the database"
-            ),
+            )),
         ),
-        None if database == 0 && has_no_rows(directory) => advice(cause, USE_BACKUP),
-        None => advice(cause, remedy(directory)),
+        None if database == 0 && has_no_rows(directory) => Advice::new(cause, RemedyKind::RepairAndMore.with(USE_BACKUP)),
+        None => Advice::new(cause, remedy(directory)),
     }
 }
 
@@ -309,7 +312,7 @@ fn has_no_rows(directory: &DataDir) -> bool {
 }
 
 /// The remedy for a damaged member: replace it if it has a cluster, and otherwise repair it.
-fn remedy(directory: &DataDir) -> Phrase {
+fn remedy(directory: &DataDir) -> Remedy {
     let log = Contents::of(directory);
     let id = log.metadata().map(|metadata| metadata.node_id);
     let listed = || members::of_backend(&directory.backend().ok()?).ok();
@@ -319,14 +322,14 @@ fn remedy(directory: &DataDir) -> Phrase {
     let is_single_member =
         id.map_or(cluster.members().count() <= 1, |id| cluster.is_lone_voter(id));
     if is_single_member || !cluster.has_voters() {
-        return REPAIR.into();
+        return RemedyKind::RepairOnly.with(REPAIR);
     }
     let id = id.map_or_else(|| "ID".to_owned(), |id| format!("{id:x}"));
-    say!(
+    RemedyKind::ReplaceMember.with(say!(
         "if the cluster still has a quorum, replace the member: run `etcdctl member remove {id}` and `etcdctl \
          member add`, then start it with an empty data directory and --initial-cluster-state=existing. If all \
          members are lost, {REPAIR}"
-    )
+    ))
 }
 
 /// Suggests a release that the directory can be upgraded to, if that release starts with all data intact. A release that
@@ -370,19 +373,19 @@ fn may_have_rows(file: &DataFile) -> bool {
 pub(super) fn on_file(kind: Kind, found: &Verification) -> Option<Advice> {
     let is_digest = found.damage.iter().any(|damage| damage.kind == DamageKind::Digest);
     if is_digest {
-        Some(advice(
+        Some(Advice::new(
             text!("the file was changed after it was saved, or is incomplete"),
-            text!(
+            RemedyKind::RepairAndMore.with(text!(
                 "take a new snapshot, or run `quorarium repair` to write the readable data to a new file"
-            ),
+            )),
         ))
     } else if !found.damage.is_empty() {
-        Some(advice(
+        Some(Advice::new(
             text!("the file is damaged"),
-            text!("`quorarium repair` writes the readable data to a new snapshot file"),
+            RemedyKind::RepairOnly.with(text!("`quorarium repair` writes the readable data to a new snapshot file")),
         ))
     } else if kind == Kind::Bbolt && found.served.is_some() {
-        Some(advice(
+        Some(Advice::new(
             text!("a copy of member/snap/db has no digest"),
             text!(
                 "restore it with --skip-hash-check, or add a digest with `quorarium export --as etcd-snapshot`"
@@ -395,12 +398,10 @@ pub(super) fn on_file(kind: Kind, found: &Verification) -> Option<Advice> {
 
 /// Advice for a snapshot whose only problem is that later Gardener deltas exist.
 pub(super) fn on_deltas() -> Advice {
-    advice(
+    Advice::new(
         text!("a restore of the snapshot omits the deltas"),
         text!("`quorarium export` applies the deltas"),
     )
 }
 
-fn advice(cause: impl Into<Phrase>, remedy: impl Into<Phrase>) -> Advice {
-    Advice { cause: cause.into(), remedy: remedy.into() }
-}
+

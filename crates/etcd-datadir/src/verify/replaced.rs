@@ -1,6 +1,6 @@
 //! Reports keys that a compaction will lose or has lost. See [`replaced_keys`].
 
-use files::report::{Advice, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
+use files::report::{Advice, RemedyKind, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
 use phrase::{Phrase, say, text};
 
 use crate::read::rows::{excerpt, scheduled};
@@ -42,18 +42,16 @@ pub(super) fn check(
     lost.retain(|one| !is_shown || !one.is_revision_assumed);
     let damage: Vec<DamageAt> = lost.iter().flat_map(|one| damage(file.path(), one)).collect();
     if found.verdict != Verdict::Refuses && is_lost {
-        found.advice = Some(Advice {
-            cause: text!(
+        found.advice = Some(Advice::new(
+            text!(
                 "every member loses keys that were deleted and put again in the revision of a compaction (etcd \
                  issue 22376)"
-            )
-            .into(),
-            remedy: text!(
+            ),
+            RemedyKind::RepairAndMore.with(text!(
                 "`quorarium repair` writes new files that contain the keys. Repair every member, or export one \
                  repaired member and restore the cluster from it"
-            )
-            .into(),
-        });
+            )),
+        ));
     }
     found.damage.retain(|known| damage.iter().all(|new| new.record != known.record));
     found.damage.extend(damage);

@@ -132,7 +132,7 @@ impl fmt::Display for Findings {
         if let Some(served) = &self.served {
             write!(f, "\nthen serves {served}")?;
         }
-        if let Some(Advice { cause, remedy }) = &self.advice {
+        if let Some(Advice { cause, remedy, .. }) = &self.advice {
             write!(f, "\nwhy: {cause}\nnext: {remedy}")?;
         }
         self.damage.iter().try_for_each(|damage| write!(f, "\nDAMAGED {damage}"))?;

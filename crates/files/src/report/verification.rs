@@ -103,6 +103,48 @@ pub struct Advice {
     /// The remedy.
     #[serde(rename = "cure")]
     pub remedy: Phrase,
+    /// What the remedy asks for.
+    #[serde(skip)]
+    pub kind: RemedyKind,
+}
+
+impl Advice {
+    /// A remedy that is only a text has the kind [`RemedyKind::Other`].
+    pub fn new(cause: impl Into<Phrase>, remedy: impl Into<Remedy>) -> Advice {
+        let Remedy(kind, remedy) = remedy.into();
+        Advice { cause: cause.into(), remedy, kind }
+    }
+}
+
+/// The kind and the text of a remedy.
+#[derive(Debug, Clone)]
+pub struct Remedy(pub RemedyKind, pub Phrase);
+
+impl<T: Into<Phrase>> From<T> for Remedy {
+    fn from(text: T) -> Remedy {
+        RemedyKind::Other.with(text)
+    }
+}
+
+/// What a remedy asks for, so that no caller has to search its text.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum RemedyKind {
+    /// Run `repair`, and nothing else.
+    RepairOnly,
+    /// Run `repair`, with a further step, a condition or an alternative.
+    RepairAndMore,
+    /// Replace the etcd member, and repair it only if the quorum is lost.
+    ReplaceMember,
+    /// Any other remedy.
+    #[default]
+    Other,
+}
+
+impl RemedyKind {
+    /// Returns a remedy of this kind.
+    pub fn with(self, text: impl Into<Phrase>) -> Remedy {
+        Remedy(self, text.into())
+    }
 }
 
 /// The quorum that a member needs to serve clients.

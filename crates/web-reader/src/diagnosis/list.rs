@@ -1,6 +1,6 @@
 //! Lists all findings of `verify` below the damage diagram.
 
-use files::report::{Finding, Findings, Verdict};
+use files::report::{Finding, Findings, RemedyKind, Verdict};
 use phrase::{Phrase, say};
 
 use super::{cell, element, linked, section};
@@ -14,9 +14,7 @@ pub(super) fn findings(found: &Findings) -> Option<Element> {
     if let Some(advice) = &found.advice {
         items.push(line("", say!("Cause"), &advice.cause));
         // The Repair button replaces advice that only names that command.
-        if !advice.remedy.starts_with("`repair`")
-            && !advice.remedy.starts_with("`quorarium repair`")
-        {
+        if advice.kind != RemedyKind::RepairOnly {
             items.push(line("", say!("What to do"), &advice.remedy));
         }
     }

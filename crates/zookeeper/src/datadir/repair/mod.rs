@@ -149,7 +149,7 @@ impl DataDir {
         let Some(strays) = &self.strays else { return self.repair_plain(release) };
         let repaired = self.renamed().repair_plain(release);
         let is_whole = repaired.as_ref().is_ok_and(|repaired| repaired.discarded.is_empty());
-        if let Some(Advice { cause, remedy }) = strays.unpack_first().filter(|_| !is_whole) {
+        if let Some(Advice { cause, remedy, .. }) = strays.unpack_first().filter(|_| !is_whole) {
             return Err(RepairError::Packed { cause, remedy });
         }
         let mut repaired = repaired?;

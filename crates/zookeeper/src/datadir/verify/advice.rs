@@ -1,7 +1,7 @@
 //! Gives the cause and the remedy for a startup failure or a silent loss, following the advice of ZooKeeper's
 //! maintainers and operators.
 
-use files::report::{Advice, LostKind, Verification};
+use files::report::{Advice, Remedy, RemedyKind, LostKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::super::order::{self, Misplaced};
@@ -28,37 +28,37 @@ const BACKUP: Text = text!(
 );
 
 pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
-    let advice = |cause: Text, remedy: Phrase| Advice { cause: cause.into(), remedy };
+    
     match refusal {
         Refusal::Directories => misplaced(directory),
-        Refusal::SnapshotsInLog => Advice {
-            cause: say!(
+        Refusal::SnapshotsInLog => Advice::new(
+            say!(
                 "the log directory contains snapshots: {}",
                 directory.misplaced_snapshots.join(", ")
             ),
-            remedy: say!(
+            RemedyKind::RepairAndMore.with(say!(
                 "move them out of the log directory, or use `repair` to write a copy without them"
-            ),
-        },
-        Refusal::Gap(..) => advice(
+            )),
+        ),
+        Refusal::Gap(..) => Advice::new(
             text!(
                 "the log has a gap; releases before 3.9.4 silently start without the missing transactions"
             ),
             remedy(directory),
         ),
-        Refusal::Acl(_) => advice(
+        Refusal::Acl(_) => Advice::new(
             text!("the snapshot lacks a znode's ACL, which this release needs to replay the log"),
-            say!("`repair` writes the tree as a new snapshot, which needs no replay"),
+            RemedyKind::RepairOnly.with(say!("`repair` writes the tree as a new snapshot, which needs no replay")),
         ),
-        Refusal::Epoch(_) => advice(
+        Refusal::Epoch(_) => Advice::new(
             text!(
                 "currentEpoch or acceptedEpoch does not match the log, typically after a crash, a full disk or an \
                  incomplete copy"
             ),
-            say!("`repair` writes epoch files that match the log"),
+            RemedyKind::RepairOnly.with(say!("`repair` writes epoch files that match the log")),
         ),
-        Refusal::Id(_) => advice(NO_ID, WRITE_ID.into()),
-        Refusal::Removed(removed) => Advice { cause: removed.cause(), remedy: removed.remedy() },
+        Refusal::Id(_) => Advice::new(NO_ID, WRITE_ID),
+        Refusal::Removed(removed) => Advice::new( removed.cause(), removed.remedy() ),
         Refusal::Restore(RestoreError::NoSnapshot) if directory.database.snapshots.is_empty() => {
             without_snapshot(directory)
         }
@@ -66,7 +66,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
             let snapshots = directory.database.snapshots.len();
             long_node(directory).unwrap_or_else(|| {
                 let cause = say!("all {snapshots} snapshots are unreadable");
-                Advice { cause, remedy: remedy(directory) }
+                Advice::new( cause, remedy(directory) )
             })
         }
         Refusal::Restore(RestoreError::Log { file, end }) => in_log(directory, file, end),
@@ -79,18 +79,18 @@ pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Adv
     if let Some(nodes) = lost.iter().find(|lost| lost.what == LostKind::Nodes) {
         let is_one_bit = damage.iter().any(|it| it.file == nodes.file && it.byte.is_some());
         let remedy = if is_one_bit {
-            say!(
+            RemedyKind::RepairAndMore.with(say!(
                 "do not start ZooKeeper on this directory; `repair` restores the flipped bit and keeps every znode"
-            )
+            ))
         } else {
-            say!(
+            RemedyKind::RepairAndMore.with(say!(
                 "do not start ZooKeeper on this directory; `repair` omits the damaged snapshot and keeps every znode"
-            )
+            ))
         };
-        return Some(Advice {
-            cause: say!("{} is damaged in a way that makes ZooKeeper delete znodes", nodes.file),
+        return Some(Advice::new(
+            say!("{} is damaged in a way that makes ZooKeeper delete znodes", nodes.file),
             remedy,
-        });
+        ));
     }
     let newest = directory.database.snapshots.last()?;
     let is_skipped = lost.iter().any(|lost| lost.file == newest.file.path);
@@ -108,19 +108,19 @@ pub(super) fn of_damage(
     let mut damage = found.damage.iter().filter(|damage| !is_out_of_order(damage));
     if let Some(first) = damage.find(|damage| Some(&damage.file) != empty) {
         let is_whole = found.lost.is_empty() && has_tree(directory);
-        return Some(Advice {
-            cause: say!("{} is damaged, but ZooKeeper still starts", first.file),
-            remedy: if is_whole { REPAIR.into() } else { remedy(directory) },
-        });
+        return Some(Advice::new(
+            say!("{} is damaged, but ZooKeeper still starts", first.file),
+            if is_whole { RemedyKind::RepairOnly.with(REPAIR) } else { remedy(directory) },
+        ));
     }
     if !found.lost.is_empty() {
         let cause = say!("ZooKeeper starts without the transactions listed as lost");
-        return Some(Advice { cause, remedy: remedy(directory) });
+        return Some(Advice::new( cause, remedy(directory) ));
     }
-    let empty = empty.map(|path| Advice {
-        cause: never_written(path),
-        remedy: say!("start the server, which deletes the file. On releases before 3.9.3, delete {path} first"),
-    });
+    let empty = empty.map(|path| Advice::new(
+        never_written(path),
+        say!("start the server, which deletes the file. On releases before 3.9.3, delete {path} first"),
+    ));
     of_partial(directory, restored).or(empty).or_else(|| of_order(directory, found))
 }
 
@@ -134,11 +134,11 @@ fn of_order(directory: &DataDir, found: &Verification) -> Option<Advice> {
          and no repair can tell which is right"
     );
     let remedy = match (first.is_repeat(), directory.is_member()) {
-        (true, _) => say!("`repair` writes a copy without the repeated records"),
-        (false, true) => say!("{COPY}. Otherwise {compare}"),
-        (false, false) => compare,
+        (true, _) => RemedyKind::RepairOnly.with(say!("`repair` writes a copy without the repeated records")),
+        (false, true) => say!("{COPY}. Otherwise {compare}").into(),
+        (false, false) => compare.into(),
     };
-    Some(Advice { cause: first.cause(), remedy })
+    Some(Advice::new( first.cause(), remedy ))
 }
 
 fn never_written(path: &str) -> Phrase {
@@ -147,10 +147,10 @@ fn never_written(path: &str) -> Phrase {
 
 /// Returns advice for a snapshot with parts of lost transactions. `repair` may find an older snapshot without them.
 fn of_partial(directory: &DataDir, restored: &Restored) -> Option<Advice> {
-    (!restored.is_complete() && !directory.database.logs.is_empty()).then(|| Advice {
-        cause: say!("the log ends before the last transaction that the snapshot has parts of"),
-        remedy: remedy(directory),
-    })
+    (!restored.is_complete() && !directory.database.logs.is_empty()).then(|| Advice::new(
+        say!("the log ends before the last transaction that the snapshot has parts of"),
+        remedy(directory),
+    ))
 }
 
 /// Whether `repair` finds a tree to start from.
@@ -164,11 +164,11 @@ fn has_tree(directory: &DataDir) -> bool {
 }
 
 /// Returns the remedy for lost data.
-pub(super) fn remedy(directory: &DataDir) -> Phrase {
+pub(super) fn remedy(directory: &DataDir) -> Remedy {
     match (directory.is_member(), has_tree(directory)) {
-        (true, true) => say!("{COPY}. Otherwise {REPAIR}"),
-        (false, true) => REPAIR.into(),
-        (_, false) => without_repair(directory),
+        (true, true) => RemedyKind::RepairAndMore.with(say!("{COPY}. Otherwise {REPAIR}")),
+        (false, true) => RemedyKind::RepairOnly.with(REPAIR),
+        (_, false) => without_repair(directory).into(),
     }
 }
 
@@ -182,41 +182,41 @@ fn misplaced(directory: &DataDir) -> Advice {
     let folder = directory.log_folder.as_deref().unwrap_or_default();
     let data = directory.path_of("version-2");
     let data = data.strip_suffix("version-2").unwrap_or_default();
-    Advice {
-        cause: say!("the log directory is {folder}, but {data} still contains log files"),
-        remedy: say!(
+    Advice::new(
+        say!("the log directory is {folder}, but {data} still contains log files"),
+        RemedyKind::RepairAndMore.with(say!(
             "move log.* from {data} to {folder} without overwriting any file, or use `repair` to do this in a copy"
-        ),
-    }
+        )),
+    )
 }
 
 /// Returns advice for a log without any snapshot file.
 fn without_snapshot(directory: &DataDir) -> Advice {
     if flipped_bits::restored(directory).0.begins_with_the_first() {
-        return Advice {
-            cause: say!(
+        return Advice::new(
+            say!(
                 "the snapshots were deleted, or an old release never wrote one; the log still has every transaction"
             ),
-            remedy: say!("`repair` adds an empty snapshot.0 so that ZooKeeper replays the log"),
-        };
+            RemedyKind::RepairOnly.with(say!("`repair` adds an empty snapshot.0 so that ZooKeeper replays the log")),
+        );
     }
     if directory.is_member() || directory.emptied_folder.is_some() {
-        return Advice {
-            cause: say!(
+        return Advice::new(
+            say!(
                 "all snapshots were deleted, and the log does not go back to the first transaction, so older data \
                  is lost"
             ),
-            remedy: remedy(directory),
-        };
+            remedy(directory),
+        );
     }
-    Advice {
-        cause: say!(
+    Advice::new(
+        say!(
             "no snapshot was found. This looks like a log directory (dataLogDir); snapshots are in dataDir"
         ),
-        remedy: say!(
+        say!(
             "specify a folder or archive that contains both directories. If the snapshots were deleted, {BACKUP}"
         ),
-    }
+    )
 }
 
 /// Returns advice if the newest intact snapshot has a node that exceeds `jute.maxbuffer`.
@@ -225,10 +225,10 @@ fn long_node(directory: &DataDir) -> Option<Advice> {
     let (newest, snapshot) = snapshots.find_map(|file| Some((file, file.read(i32::MAX).ok()?)))?;
     let longest = oversized(&snapshot.tree)?;
     let path = &newest.file.path;
-    Some(Advice {
-        cause: say!("{path} is intact, but a znode of {longest} bytes exceeds jute.maxbuffer"),
-        remedy: say!("set -Djute.maxbuffer={longest} on the server and its clients"),
-    })
+    Some(Advice::new(
+        say!("{path} is intact, but a znode of {longest} bytes exceeds jute.maxbuffer"),
+        say!("set -Djute.maxbuffer={longest} on the server and its clients"),
+    ))
 }
 
 /// Returns the size of the largest znode if it exceeds the default `jute.maxbuffer`.
@@ -259,30 +259,30 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
     let End { offset, kind } = end;
     let cause = say!("{path} is damaged at offset {offset}");
     let Some(log) = directory.database.logs.iter().find(|log| log.file.path == path) else {
-        return Advice { cause, remedy: remedy(directory) };
+        return Advice::new( cause, remedy(directory) );
     };
     if is_unwritten(log) {
         // List every unwritten file, because each prevents startup.
         let unwritten = directory.database.logs.iter().filter(|log| is_unwritten(log));
         let paths: Vec<&str> = unwritten.map(|log| log.file.path.as_str()).collect();
         let (cause, path) = (never_written(path), paths.join(", "));
-        return Advice { cause, remedy: say!("delete {path}") };
+        return Advice::new( cause, say!("delete {path}") );
     }
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();
     if is_long {
-        return Advice {
-            cause: say!(
+        return Advice::new(
+            say!(
                 "the transaction in {path} at offset {offset} is intact but exceeds jute.maxbuffer"
             ),
-            remedy: long_transaction(directory),
-        };
+            long_transaction(directory),
+        );
     }
     if *offset > 0 && flipped_bits::Search::new(directory, log).find(*offset).len() == 1 {
-        let remedy = text!("`repair` restores the flipped bit, so this record is not lost");
-        return Advice { cause, remedy: remedy.into() };
+        let remedy = RemedyKind::RepairOnly.with(text!("`repair` restores the flipped bit, so this record is not lost"));
+        return Advice::new( cause, remedy );
     }
-    Advice { cause, remedy: remedy(directory) }
+    Advice::new( cause, remedy(directory) )
 }
 
 impl DataDir {

@@ -20,7 +20,7 @@ pub(super) use epochs::{ACCEPTED, CURRENT, epoch};
 pub(super) use log_damage::is_out_of_order;
 pub use release::{Release, UnknownRelease};
 
-use files::report::{Served, Verdict, Verification};
+use files::report::{Advice, Served, Verdict, Verification};
 use phrase::say;
 
 use self::membership::Removed;
@@ -96,7 +96,7 @@ impl DataDir {
             copies::add(self, strays, release, &mut found);
         }
         if let Some(advice) = found.advice.as_mut().filter(|_| self.repairs_to_nothing(release)) {
-            advice.remedy = without_repair(self);
+            *advice = Advice::new(advice.cause.clone(), without_repair(self));
         }
         found.warnings.extend(membership::missing_id(self));
         let removed = restored.ok().and_then(|restored| membership::removed(self, &restored));
