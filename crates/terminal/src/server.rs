@@ -52,13 +52,8 @@ pub(crate) fn etcd(
             return Ok(());
         }
         Err(FlagError::Usage(message)) => return Err(Failure::Exit(2, message)),
-        Err(FlagError::Invalid(message)) => {
-            let variable = message
-                .strip_prefix("conflicting environment variable ")
-                .and_then(|rest| rest.split(' ').next());
-            return Err(variable
-                .map_or_else(|| unverified(now_ns, &message), |name| conflict(now_ns, name)));
-        }
+        Err(FlagError::Invalid(message)) => return Err(unverified(now_ns, &message)),
+        Err(FlagError::Conflict(variable)) => return Err(conflict(now_ns, &variable)),
     };
     if flags.is_true("version") {
         output.line(&format!("etcd Version: {}", version(host.world())));

@@ -74,7 +74,8 @@ pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
             output::log("Run `etcd --help` for the list of flags.");
             ExitCode::from(2)
         }
-        Err(FlagError::Invalid(message)) => {
+        Err(error @ (FlagError::Invalid(_) | FlagError::Conflict(_))) => {
+            let message = error.to_string();
             variables::record_error(&message);
             // A harness may hide the configured log, so an error always goes to standard error.
             Log::default().write(Level::Fatal, &message, &[]);

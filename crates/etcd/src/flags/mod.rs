@@ -13,14 +13,23 @@ use self::table::{Flag, Type};
 pub use self::url::Url;
 
 /// Why the flags do not lead to a server.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FlagError {
     /// The user asked for help.
+    #[error("flag: help requested")]
     Help,
     /// The command line is malformed.
+    #[error("{0}")]
     Usage(String),
-    /// A variable is invalid or conflicts with a flag, or an argument is not a flag.
+    /// A variable is invalid, or an argument is not a flag.
+    #[error("{0}")]
     Invalid(String),
+    /// This variable sets a flag that the command line sets too.
+    #[error(
+        "conflicting environment variable {0} is shadowed by corresponding command-line flag (either unset \
+         environment variable or disable flag)"
+    )]
+    Conflict(String),
 }
 
 impl From<String> for FlagError {
@@ -105,10 +114,7 @@ impl Flags {
         };
         self.outdated.extend(is_outdated(&name).then(|| (flag.name, variable.to_owned())));
         if self.values.insert(flag.name, normalized(flag.kind, value).map_err(invalid)?).is_some() {
-            return Err(FlagError::Invalid(format!(
-                "conflicting environment variable {variable} is shadowed by corresponding command-line flag (either \
-                 unset environment variable or disable flag)"
-            )));
+            return Err(FlagError::Conflict(variable.to_owned()));
         }
         Ok(())
     }
@@ -309,9 +315,9 @@ mod tests {
         ] {
             assert_eq!(parse(line).unwrap_err(), expected);
         }
-        assert!(
-            matches!(parse("--name a ETCD_NAME=a"), Err(FlagError::Invalid(text)) if text.starts_with("conflicting"))
-        );
+        let conflict = parse("--name a ETCD_NAME=a").unwrap_err();
+        assert_eq!(conflict, FlagError::Conflict("ETCD_NAME".to_owned()));
+        assert!(conflict.to_string().starts_with("conflicting environment variable ETCD_NAME is "));
     }
 
     #[test]

@@ -138,6 +138,17 @@ pub enum RequestError {
 }
 
 impl RequestError {
+    /// Whether the server's timeout or the client's deadline has expired.
+    pub fn is_timeout(&self) -> bool {
+        matches!(
+            self,
+            Self::Timeout
+                | Self::TimeoutLeaderFailure
+                | Self::TimeoutConnectionLost
+                | Self::DeadlineExceeded
+        )
+    }
+
     /// Whether every member gets this error when it applies the request's log entry. Other errors depend on one
     /// server's current state, or occur before the request is proposed. `NoSpace` is not deterministic, because each
     /// server has a separate quota and backend.

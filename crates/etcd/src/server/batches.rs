@@ -168,7 +168,7 @@ impl Running {
     /// Returns a fatal error if a failed defragmentation left the backend without a transaction.
     pub(super) fn use_backend(&self) -> Result<(), Fatal> {
         if self.batches.has_no_transaction {
-            return Err(Fatal { reason: NO_TRANSACTION.to_owned() });
+            return Err(Fatal::invalid(NO_TRANSACTION.to_owned()));
         }
         Ok(())
     }
@@ -206,5 +206,5 @@ impl Running {
 
 /// The fatal error for a failed commit.
 pub(super) fn not_committed(error: &BackendError) -> Fatal {
-    Fatal { reason: format!("failed to commit tx: {}", error.source) }
+    Fatal { reason: format!("failed to commit tx: {}", error.source), cause: error.into() }
 }

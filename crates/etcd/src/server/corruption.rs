@@ -216,7 +216,7 @@ impl InitialCheck {
         }
         if self.round.differing().next().is_some() {
             let id = self.running.member_id;
-            return Err(Fatal { reason: format!("{id:x} found data inconsistency with peers") });
+            return Err(Fatal::invalid(format!("{id:x} found data inconsistency with peers")));
         }
         effects.trace.append(&mut self.boot);
         Ok(InitialCheckState::Passed(self.running))

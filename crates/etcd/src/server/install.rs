@@ -13,12 +13,15 @@ use raft::Snapshot;
 
 use super::log_work::DroppedBy;
 use super::running::Running;
-use super::{Effects, Fatal, ServerConfig, ServerEvent};
+use super::{Cause, Effects, Fatal, ServerConfig, ServerEvent};
 use crate::membership::Cluster;
 use crate::mvcc::backend::Opening;
 use crate::mvcc::{DiskBackend, Store};
 use crate::snap::DatabaseName;
 use crate::v2store::V2Store;
+
+/// etcd's message for a snapshot from the leader that cannot be saved.
+pub(super) const SNAPSHOT_FAILED: &str = "failed to save Raft snapshot";
 
 impl Running {
     /// Installs the snapshot.
@@ -30,18 +33,17 @@ impl Running {
     ) -> Result<(), Fatal> {
         let (metadata, id) = (snapshot.metadata.clone(), snapshot.id());
         if id.index <= self.applier.applied().index {
-            return Err(Fatal {
-                reason: "unexpected leader snapshot from outdated index".to_owned(),
-            });
+            return Err(Fatal::invalid(
+                "unexpected leader snapshot from outdated index".to_owned(),
+            ));
         }
         let cluster = cluster_of(&snapshot.data)?;
         let first = self.node.storage().sentinel().index + 1;
         self.drops_from(first, DroppedBy::Snapshot);
         self.node.storage_mut().apply_snapshot(snapshot).map_err(raft::Error::from)?;
         self.release(id.index, disk, effects)?;
-        let backend = received_database(&self.config, id.index, disk).map_err(|error| Fatal {
-            reason: format!("failed to open snapshot backend: {error}"),
-        })?;
+        let backend = received_database(&self.config, id.index, disk)
+            .map_err(|error| error.during("failed to open snapshot backend"))?;
         let store = restore(&self.config, backend)?;
         let (index, revision) = (id.index, store.revision());
         self.applier.replace(store, cluster, id);
@@ -54,8 +56,8 @@ impl Running {
 
 /// Restores the membership from a snapshot's data.
 pub(super) fn cluster_of(data: &[u8]) -> Result<Cluster, Fatal> {
-    let failed = |error: &dyn fmt::Display| Fatal {
-        reason: format!("failed to recover from snapshot: {error}"),
+    let failed = |error: &dyn fmt::Display| {
+        Fatal::invalid(format!("failed to recover from snapshot: {error}"))
     };
     let store = V2Store::from_json(data).map_err(|error| failed(&error))?;
     Cluster::try_from(store).map_err(|error| failed(&error))
@@ -66,16 +68,19 @@ pub(super) fn received_database(
     config: &ServerConfig,
     index: u64,
     disk: &mut Disk,
-) -> Result<DiskBackend, String> {
+) -> Result<DiskBackend, Fatal> {
     let received = format!("{}/{}", config.snap_dir(), DatabaseName { index });
     if !disk.exists(&received) {
         let missing = "failed to find database snapshot file (snap: snapshot file doesn't exist)";
-        return Err(missing.to_owned());
+        return Err(Fatal::invalid(missing.to_owned()));
     }
     let renamed = disk.rename(&received, &config.db_path());
-    renamed.map_err(|error| format!("failed to rename database snapshot file ({error})"))?;
+    renamed.map_err(|error| Fatal {
+        reason: format!("failed to rename database snapshot file ({error})"),
+        cause: Cause::Disk(error),
+    })?;
     let backend = Opening::of_durable(disk, &config.db_path(), config.backend_options());
-    backend.map_err(|error| error.to_string())
+    backend.map_err(|error| Fatal { reason: error.to_string(), cause: Cause::from(&error) })
 }
 
 /// Restores the store from a backend.
@@ -84,10 +89,5 @@ pub(super) fn restore(
     backend: DiskBackend,
 ) -> Result<Store<DiskBackend>, Fatal> {
     Store::restore(backend, config.rules())
-        .map_err(|error| Fatal { reason: format!("failed to recover store from backend: {error}") })
-}
-
-/// The fatal error for a snapshot from the leader that cannot be saved.
-pub(super) fn snapshot_failed(error: &impl fmt::Display) -> Fatal {
-    Fatal { reason: format!("failed to save Raft snapshot: {error}") }
+        .map_err(|error| Fatal::invalid(format!("failed to recover store from backend: {error}")))
 }

@@ -233,7 +233,7 @@ impl Running {
         let cluster = self.applier.cluster();
         let updated = cluster.member(change.node_id).filter(|_| is_update && !is_own);
         if updated.is_some_and(|member| check_urls(&member.peer_urls).is_err()) {
-            return Err(Fatal { reason: BAD_URLS.to_owned() });
+            return Err(Fatal::invalid(BAD_URLS.to_owned()));
         }
         let Some(client) =
             self.proposals.take(change.id).and_then(super::proposals::Proposer::client)
@@ -285,7 +285,7 @@ impl Running {
     /// Exits once the delay after this server's removal has elapsed.
     pub(super) fn stop_if_removed(&self, now_ns: u64) -> Result<(), Fatal> {
         if self.removed_at_ns.is_some_and(|at_ns| at_ns <= now_ns) {
-            return Err(Fatal { reason: REMOVED.to_owned() });
+            return Err(Fatal::removed());
         }
         Ok(())
     }

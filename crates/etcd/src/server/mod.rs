@@ -44,6 +44,7 @@ mod connections;
 mod corruption;
 mod election;
 mod event;
+mod fatal;
 mod ids;
 mod install;
 mod leases;
@@ -75,6 +76,7 @@ pub use autocompact::Retention;
 pub use config::{Limits, Peer, QUOTA_BACKEND_BYTES, ServerConfig};
 pub use corruption::{HashBody, HashMessage};
 pub use event::{MemberChange, MemberChangeKind, ServerEvent};
+pub use fatal::{Cause, Fatal};
 pub use log_work::{Dropped, DroppedBy};
 pub use members::BAD_URLS;
 pub use members::REMOVED;
@@ -96,7 +98,6 @@ use boot::{Progress, Waiting};
 use corruption::{InitialCheck, InitialCheckState};
 use running::Running;
 
-use crate::apply::ApplyError;
 use crate::request::{
     Reply, Request, RequestError, RequestId, WatchRequest, WatchResponse, WatchStreamId,
 };
@@ -194,26 +195,6 @@ impl Effects {
     }
 }
 
-/// Why the process exited, with the message that real etcd would log.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{reason}")]
-pub struct Fatal {
-    /// The last line of its log.
-    pub reason: String,
-}
-
-impl From<raft::Error> for Fatal {
-    fn from(error: raft::Error) -> Self {
-        Self { reason: error.to_string() }
-    }
-}
-
-impl From<ApplyError> for Fatal {
-    fn from(error: ApplyError) -> Self {
-        Self { reason: error.to_string() }
-    }
-}
-
 /// One server. Cloning it is cheap.
 #[derive(Debug, Clone)]
 pub struct Server {
@@ -269,7 +250,7 @@ impl Server {
                 running.applier.store().take_failed_read();
                 running.step(now_ns, input, disk, effects)?;
                 if running.applier.store().take_failed_read() {
-                    return Err(Fatal { reason: "range failed to find revision pair".to_owned() });
+                    return Err(Fatal::invalid("range failed to find revision pair".to_owned()));
                 }
                 self.state = State::Running(running);
                 Ok(())
@@ -294,7 +275,7 @@ impl Server {
                 booting.on_synced(ticket, now_ns, disk, effects)?
             }
             (State::Booting(_) | State::Checking(_), Input::Stop) => {
-                return Err(Fatal { reason: TERMINATED.to_owned() });
+                return Err(Fatal::terminated());
             }
             (State::Booting(_), Input::SyncFailed(_, error)) => {
                 return Err(boot::sync_failed(&error));

@@ -76,7 +76,10 @@ fn write_database(
     disk: &mut Disk,
 ) -> Result<Bytes, Fatal> {
     let path = config.db_path();
-    let failed = |error: BackendError| not_saved(&error);
+    let failed = |error: BackendError| Fatal {
+        reason: format!("failed to save snapshot: {error}"),
+        cause: (&error).into(),
+    };
     Opening::begin(disk, &path, config.backend_options()).map_err(failed)?;
     let backend = Opening::of_durable(disk, &path, config.backend_options()).map_err(failed)?;
     let mut applier = Applier::new(restore(config, backend)?);

@@ -67,7 +67,7 @@ impl Running {
         let Some(victim) = self.victim(disk) else { return Ok(()) };
         let PurgeCandidate { directory, name, kind } = victim;
         let failed =
-            |error: DiskError| Fatal { reason: format!("failed to purge {kind} file: {error}") };
+            |error: DiskError| Fatal::of_disk(&format!("failed to purge {kind} file"), &error);
         disk.remove(&format!("{directory}/{name}")).map_err(failed)?;
         self.purge.waits_for = Some(disk.sync_dir(&directory).map_err(failed)?);
         effects.trace.push(ServerEvent::FilePurged { file: name });

@@ -4,7 +4,7 @@ use disk::{Disk, Ticket};
 use raft::{Entry, EntryType, Message, MessageType, Ready, Role};
 
 use super::boot::check_version;
-use super::install::snapshot_failed;
+use super::install::SNAPSHOT_FAILED;
 use super::running::{Running, save_failed};
 use super::snapshot::mark_of;
 use super::{Effects, Fatal, ServerEvent};
@@ -77,7 +77,7 @@ impl Running {
     ) -> Result<PendingWrite, Fatal> {
         let directory = self.config.snap_dir();
         let file = SaveFile::snap(disk, &directory, snapshot);
-        let file = file.map_err(|error| snapshot_failed(&error))?;
+        let file = file.map_err(|error| Fatal::of_disk(SNAPSHOT_FAILED, &error))?;
         Ok(PendingWrite::Snapshot(file.with_bugs(self.config.bugs)))
     }
 
@@ -96,7 +96,7 @@ impl Running {
         let Some(Saving { write: PendingWrite::Snapshot(file), .. }) = &mut self.saving else {
             return Ok(false);
         };
-        if !file.on_synced(disk, ticket).map_err(|error| snapshot_failed(&error))? {
+        if !file.on_synced(disk, ticket).map_err(|error| Fatal::of_disk(SNAPSHOT_FAILED, &error))? {
             return Ok(false);
         }
         if !file.is_done() {
@@ -104,7 +104,7 @@ impl Running {
         }
         let mut saving = self.saving.take().expect("it was there");
         let snapshot = saving.ready.snapshot.as_ref().expect("the stage is of a snapshot");
-        let failed = |error: WalError| snapshot_failed(&error.reason());
+        let failed = |error: WalError| Fatal::of_wal(SNAPSHOT_FAILED, &error);
         self.wal.save_snapshot(disk, &mark_of(&self.config, snapshot)).map_err(failed)?;
         self.save_log(&saving.ready, disk)?;
         // The commit index must be durable before the data that the snapshot replaces is discarded.
@@ -207,8 +207,7 @@ impl Running {
         let is_awaited = |proposal| is_right || self.proposals.proposer(proposal).is_some();
         let is_reported = entry.entry_type == EntryType::ConfChange && self.is_leader();
         let before = is_reported.then(|| self.applier.cluster().clone());
-        let applied = judged.unwrap_or_else(|| self.applier.apply_for(entry, &is_awaited));
-        let applied = applied.map_err(|error| Fatal { reason: error.to_string() })?;
+        let applied = judged.unwrap_or_else(|| self.applier.apply_for(entry, &is_awaited))?;
         let revision = self.applier.store().revision();
         let change = before.and_then(|before| self.member_change(&before, &applied));
         effects.trace.push(ServerEvent::Applied { index: entry.index, revision, change });

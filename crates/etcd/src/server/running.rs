@@ -18,7 +18,7 @@ use super::election::ElectionTimeouts;
 use super::ids::ProposalIds;
 use super::leases::LeaseWork;
 use super::log_work::Dropped;
-use super::members::{LeaderTransfer, REMOVED};
+use super::members::LeaderTransfer;
 use super::proposals::{Proposals, Proposer};
 use super::purge::Purge;
 use super::reads::Reads;
@@ -237,7 +237,7 @@ impl Running {
             }
             Input::Watch { stream, request } => self.watch(now_ns, stream, request, effects),
             Input::Dialed(from) => self.dialed(from, effects),
-            Input::Removed => return Err(Fatal { reason: REMOVED.to_owned() }),
+            Input::Removed => return Err(Fatal::removed()),
             Input::Unreachable(id) => {
                 self.connections.lost(id, now_ns);
                 self.node.report_unreachable(id).or_else(unless_fatal)?;
@@ -431,7 +431,7 @@ impl Running {
 }
 
 fn not_saved(error: &DiskError) -> Fatal {
-    Fatal { reason: format!("failed to save Raft hard state and entries: {error}") }
+    Fatal::of_disk("failed to save Raft hard state and entries", error)
 }
 
 /// Initializes the auth revision at the first startup.
@@ -444,5 +444,5 @@ pub(super) fn begin_auth(backend: &mut DiskBackend) {
 
 /// The fatal error for a failed WAL write.
 pub(super) fn save_failed(error: &crate::wal::WalError) -> Fatal {
-    Fatal { reason: format!("failed to save Raft hard state and entries: {}", error.reason()) }
+    Fatal::of_wal("failed to save Raft hard state and entries", error)
 }

@@ -15,9 +15,7 @@
 //!
 //! Source: etcd release-3.4, `etcdserver/{server,storage}.go`.
 
-use std::fmt;
-
-use disk::{Disk, Ticket};
+use disk::{Disk, DiskError, Ticket};
 use raft::{ConfState, Snapshot, StorageError};
 
 use super::running::{Running, save_failed};
@@ -199,8 +197,7 @@ impl Running {
     ) -> Result<(), Fatal> {
         self.wal.release_to(index);
         let removed = release_databases(disk, &self.config.snap_dir(), index);
-        let removed =
-            removed.map_err(|error| Fatal { reason: format!("failed to release wal: {error}") })?;
+        let removed = removed.map_err(|error| Fatal::of_disk("failed to release wal", &error))?;
         effects.trace.extend(removed.into_iter().map(|file| ServerEvent::OrphanRemoved { file }));
         Ok(())
     }
@@ -229,6 +226,6 @@ pub(super) fn mark_of(config: &ServerConfig, snapshot: &Snapshot) -> SnapshotMar
     }
 }
 
-pub(super) fn not_saved(error: &impl fmt::Display) -> Fatal {
-    Fatal { reason: format!("failed to save snapshot: {error}") }
+pub(super) fn not_saved(error: &DiskError) -> Fatal {
+    Fatal::of_disk("failed to save snapshot", error)
 }

@@ -67,7 +67,7 @@ impl Running {
             return Ok(());
         }
         if self.backend().pending() == 0 {
-            return Err(Fatal { reason: TERMINATED.to_owned() });
+            return Err(Fatal::terminated());
         }
         self.close_batch(disk)
     }

@@ -65,11 +65,8 @@ pub enum ClientError {
 
 impl ClientError {
     fn reply(&self, outcome: Outcome) -> Reply {
-        let text = self.to_string();
         match outcome {
-            _ if text.contains("timed out") || text.contains("deadline exceeded") => {
-                Reply::TimedOut
-            }
+            _ if matches!(self, ClientError::Etcd(error) if error.is_timeout()) => Reply::TimedOut,
             Outcome::Unknown => Reply::Lost,
             Outcome::Acknowledged | Outcome::Failed => Reply::Failed,
         }

@@ -168,7 +168,7 @@ impl Waiting {
 
 /// The fatal error for an fsync that failed during startup.
 pub(super) fn sync_failed(error: &DiskError) -> Fatal {
-    Fatal { reason: format!("failed to create WAL: {error}") }
+    Fatal::of_disk("failed to create WAL", error)
 }
 
 /// The end of the written data in a file.
@@ -272,11 +272,10 @@ fn prepare_snap_dir(
     effects: &mut Effects,
 ) -> Result<(), Fatal> {
     let directory = config.snap_dir();
-    disk.create_dir_all(&directory).map_err(|error| Fatal {
-        reason: format!("failed to create snapshot directory: {error}"),
-    })?;
-    let removed = snap::remove_orphans(disk, &directory).map_err(|error| Fatal {
-        reason: format!("discovery failed: failed to remove orphaned .snap.db file: {error}"),
+    disk.create_dir_all(&directory)
+        .map_err(|error| Fatal::of_disk("failed to create snapshot directory", &error))?;
+    let removed = snap::remove_orphans(disk, &directory).map_err(|error| {
+        Fatal::of_disk("discovery failed: failed to remove orphaned .snap.db file", &error)
     })?;
     for file in removed {
         effects.report(ServerEvent::OrphanRemoved { file });
@@ -291,7 +290,7 @@ fn load_snapshot(
     effects: &mut Effects,
 ) -> Result<Option<raft::Snapshot>, Fatal> {
     let loaded = snap::load_newest(disk, &config.snap_dir(), marks)
-        .map_err(|error| Fatal { reason: format!("discovery failed: {error}") })?;
+        .map_err(|error| Fatal::of_disk("discovery failed", &error))?;
     for error in loaded.broken {
         let (file, reason) = (error.file().to_owned(), error.reason());
         effects.report(ServerEvent::SnapshotBroken { file, reason });
@@ -312,9 +311,8 @@ fn recover_backend(
     effects: &mut Effects,
 ) -> Result<(), Fatal> {
     if restore(config, backend.clone())?.consistent_index() < index {
-        *backend = received_database(config, index, disk).map_err(|error| Fatal {
-            reason: format!("failed to recover v3 backend from snapshot: {error}"),
-        })?;
+        *backend = received_database(config, index, disk)
+            .map_err(|error| error.during("failed to recover v3 backend from snapshot"))?;
         effects.note(|| BootStep::DatabaseReplaced);
     }
     Ok(())
@@ -333,7 +331,7 @@ pub(super) fn check_version(config: &ServerConfig, cluster: &Cluster) -> Result<
         "invalid downgrade; server version is lower than determined cluster version \
          (current-server-version: {own}, determined-cluster-version: {major}.{minor})"
     );
-    Err(Fatal { reason })
+    Err(Fatal::invalid(reason))
 }
 
 fn check_consistent_index(
@@ -350,7 +348,7 @@ fn check_consistent_index(
          snapshot (index {index})",
         config.db_path()
     );
-    Err(Fatal { reason })
+    Err(Fatal::invalid(reason))
 }
 
 fn repair(
@@ -366,6 +364,7 @@ fn repair(
     });
     let (segment, offset, broken, ticket) = cut.ok_or_else(|| Fatal {
         reason: format!("failed to repair WAL: {}{}", torn.reason(), place(torn)),
+        cause: torn.into(),
     })?;
     effects.note(|| {
         let bytes = length(disk, &broken).saturating_sub(offset);
@@ -385,7 +384,7 @@ fn options(config: &ServerConfig) -> WalOptions {
 
 fn ids(replay: &Replay) -> Result<Metadata, Fatal> {
     Metadata::decode(replay.metadata.clone().unwrap_or_default())
-        .map_err(|error| Fatal { reason: format!("unmarshal should never fail ({error})") })
+        .map_err(|error| Fatal::invalid(format!("unmarshal should never fail ({error})")))
 }
 
 /// Deletes the backend if there is no WAL. Such a server has never acknowledged anything, and a power loss during its
@@ -399,11 +398,11 @@ fn discard_backend(config: &ServerConfig, disk: &mut Disk) -> Result<(), Fatal> 
 }
 
 fn not_opened(error: &BackendError) -> Fatal {
-    Fatal { reason: format!("failed to open database: {error}") }
+    Fatal { reason: format!("failed to open database: {error}"), cause: error.into() }
 }
 
 fn not_created(error: &WalError) -> Fatal {
-    Fatal { reason: format!("failed to create WAL: {}", error.reason()) }
+    Fatal::of_wal("failed to create WAL", error)
 }
 
 /// The fatal error for an unreadable WAL. Real etcd reads the WAL twice, first for snapshot records and then for
@@ -424,7 +423,7 @@ fn unreadable(error: &WalError, effects: &mut Effects) -> Fatal {
         | WalError::Hole { .. }
         | WalError::SnapshotNotFound { .. } => "failed to read WAL, cannot be repaired",
     };
-    Fatal { reason: format!("{step}: {}{}", error.reason(), place(error)) }
+    Fatal { reason: format!("{step}: {}{}", error.reason(), place(error)), cause: error.into() }
 }
 
 fn place(error: &WalError) -> String {

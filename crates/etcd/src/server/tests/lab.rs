@@ -10,8 +10,8 @@ use crate::request::{
     WatchResponse, WatchStreamId,
 };
 use crate::server::{
-    Effects, Fatal, HashMessage, Input, Phase, Server, ServerConfig, ServerEvent, SnapshotMessage,
-    SnapshotStatus, View,
+    Cause, Effects, Fatal, HashMessage, Input, Phase, Server, ServerConfig, ServerEvent,
+    SnapshotMessage, SnapshotStatus, View,
 };
 
 pub(super) type Answer = Result<Reply, RequestError>;
@@ -173,7 +173,10 @@ impl Lab {
         let mut effects = Effects::default();
         let result = server.step(self.now_ns, input, &mut machine.disk, &mut effects);
         let result = match result {
-            _ if machine.disk.tripped() => Err(Fatal { reason: "power lost".to_owned() }),
+            _ if machine.disk.tripped() => Err(Fatal {
+                reason: "power lost".to_owned(),
+                cause: Cause::Disk(disk::DiskError::PowerLost),
+            }),
             result => result,
         };
         if let Err(fatal) = result {

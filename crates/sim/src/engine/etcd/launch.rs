@@ -52,8 +52,8 @@ impl ServerFlags {
         }
         Flags::parse(arguments, &[]).map(ServerFlags).map_err(|error| match error {
             FlagError::Help => Problem::new(column, text!("problem" => "unknown option"), ""),
-            FlagError::Usage(message) | FlagError::Invalid(message) => {
-                Problem::new(column, message, "")
+            FlagError::Usage(_) | FlagError::Invalid(_) | FlagError::Conflict(_) => {
+                Problem::new(column, error.to_string(), "")
             }
         })
     }

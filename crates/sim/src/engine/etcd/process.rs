@@ -8,11 +8,11 @@ use ::etcd::mvcc::{CompactionState, KeyRange, RangeOptions, Store};
 use ::etcd::proto::LoggedRequest;
 use ::etcd::request::{Reply, RequestError, RequestId, WatchCreate, WatchRequest, WatchStreamId};
 use ::etcd::server::{
-    Effects as EtcdEffects, Input as EtcdInput, Peer, Phase, REMOVED, Server as EtcdServer,
-    ServerConfig, TERMINATED, Ticks,
+    Cause, Effects as EtcdEffects, Input as EtcdInput, Peer, Phase, Server as EtcdServer,
+    ServerConfig, Ticks,
 };
 use bytes::Bytes;
-use disk::Disk;
+use disk::{Disk, DiskError};
 use ordered::Set;
 use raft::MessageType;
 
@@ -256,7 +256,7 @@ impl Process for Server {
             input = self.disarm(&mut own);
         }
         self.effects(own, effects);
-        ended.map_err(|own| fatal(own.reason))
+        ended.map_err(|own| fatal(own.reason, &own.cause))
     }
 
     fn member_id(&self) -> u64 {
@@ -437,17 +437,16 @@ fn answer(result: Result<Reply, RequestError>) -> Answer {
     }
 }
 
-/// Finds the cause in the message that etcd's server exits with. Only this function reads such messages.
-pub(super) fn fatal(reason: String) -> Fatal {
-    const MESSAGES: [(&str, Blame); 5] = [
-        ("no space left on device", Blame::NoSpace),
-        ("input/output error", Blame::Call),
-        ("crc mismatch", Blame::Checksum),
-        (REMOVED, Blame::Removed),
-        (TERMINATED, Blame::Signal),
-    ];
-    let found = MESSAGES.iter().find(|(message, _)| reason.contains(message));
-    let blames = found.map_or(Blame::Nothing, |(_, blame)| *blame);
+/// Converts the exit of etcd's server to the simulator's `Fatal`.
+pub(super) fn fatal(reason: String, cause: &Cause) -> Fatal {
+    let blames = match cause {
+        Cause::Disk(DiskError::NoSpace) => Blame::NoSpace,
+        Cause::Disk(DiskError::Io { .. }) => Blame::Call,
+        Cause::Checksum => Blame::Checksum,
+        Cause::Removed => Blame::Removed,
+        Cause::Terminated => Blame::Signal,
+        Cause::Disk(_) | Cause::Invalid => Blame::Nothing,
+    };
     Fatal { reason, blames, place: None }
 }
 

@@ -45,7 +45,8 @@ impl Check for Deaths {
 
 #[cfg(test)]
 mod tests {
-    use etcd::server::{REMOVED, TERMINATED};
+    use disk::DiskError;
+    use etcd::server::{Cause, REMOVED, TERMINATED};
 
     use super::*;
     use crate::base::SECOND_NS;
@@ -58,18 +59,20 @@ mod tests {
     fn a_fault_of_a_disk_excuses_the_death_that_it_brings_and_no_other() {
         let mut world = World::new(ClusterSpec::default());
         world.run_until(3 * SECOND_NS);
-        let is_alarm = |excuse, reason: &str| {
+        let is_alarm = |excuse, cause: &Cause| {
             let mut checks = world.checks().clone();
             checks.excuse(Node(1), excuse);
-            checks.died(world.machine(Node(1)), &fatal(reason.to_owned()));
+            // The message must not matter.
+            checks.died(world.machine(Node(1)), &fatal("crc mismatch".to_owned(), cause));
             checks.results().is_broken(Invariant::Fatal)
         };
-        let (full, failing) = ("tx: no space left on device", "tx: input/output error");
+        let full = &Cause::Disk(DiskError::NoSpace);
+        let failing = &Cause::Disk(DiskError::Io { detail: String::new() });
         assert!(!is_alarm(Excuse::Full, full) && is_alarm(Excuse::Full, failing));
         assert!(!is_alarm(Excuse::Failing, failing) && is_alarm(Excuse::Failing, full));
-        assert!(!is_alarm(Excuse::Rotten, "walpb: crc mismatch"), "it read what rots");
-        assert!(is_alarm(Excuse::Rotten, "tocommit 9 is out of range"), "of something else");
-        assert!(!is_alarm(Excuse::Lost, "tocommit 9 is out of range"), "of what is lost");
+        assert!(!is_alarm(Excuse::Rotten, &Cause::Checksum), "it read what rots");
+        assert!(is_alarm(Excuse::Rotten, &Cause::Invalid), "of something else");
+        assert!(!is_alarm(Excuse::Lost, &Cause::Invalid), "of what is lost");
     }
 
     #[test]
@@ -77,7 +80,8 @@ mod tests {
         let mut world = World::new(ClusterSpec::default());
         world.run_until(3 * SECOND_NS);
         let machine = world.machine(Node(1));
-        let (terminated, removed) = (fatal(TERMINATED.to_owned()), fatal(REMOVED.to_owned()));
+        let terminated = fatal(TERMINATED.to_owned(), &Cause::Terminated);
+        let removed = fatal(REMOVED.to_owned(), &Cause::Removed);
         for (fatal, is_alarm) in
             [(Fatal::signal(KILLED), false), (terminated, false), (removed, true)]
         {
