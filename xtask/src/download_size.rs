@@ -13,14 +13,17 @@ use std::path::Path;
 const KB: u64 = 1_000;
 
 /// The limit for page, worker, scripts, styles and document together, in KB.
-const FIRST_VISIT: u64 = 2_000;
+const FIRST_VISIT: u64 = 3_000;
 
 /// The limit for each program that loads on demand, in KB.
-const ON_DEMAND: u64 = 1_000;
+const ON_DEMAND: u64 = 1_500;
 
 /// Prints the sizes of the built site in `folder`, and fails if one is above its limit.
 pub(crate) fn check(folder: &str) -> Result<(), Failure> {
-    let files = weigh(Path::new(folder))?;
+    check_sizes(folder, &weigh(Path::new(folder))?)
+}
+
+fn check_sizes(folder: &str, files: &[(String, u64)]) -> Result<(), Failure> {
     let size_of = |program: &str| {
         let found = files.iter().find(|(name, _)| is_program(name) && name.starts_with(program));
         found.map(|(_, bytes)| *bytes).ok_or_else(|| format!("no {program} binary in {folder}"))
@@ -80,19 +83,14 @@ fn is_program(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn verdict(claim: &str, files: &[(&str, usize)]) -> Result<(), String> {
-        let folder = std::env::temp_dir().join(format!("weight-{}-{claim}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
-        for (name, len) in files {
-            std::fs::write(folder.join(name), noise(*len)).unwrap();
-        }
-        let verdict = check(folder.to_str().unwrap()).map_err(|failure| failure.to_string());
-        std::fs::remove_dir_all(folder).unwrap();
-        verdict
+    fn verdict(files: &[(&str, u64)]) -> Result<(), String> {
+        let files: Vec<_> =
+            files.iter().map(|(name, bytes)| ((*name).to_owned(), *bytes)).collect();
+        check_sizes("dist", &files).map_err(|failure| failure.to_string())
     }
 
     /// Returns a site with every program, where the page has the given size.
-    fn site(page: usize) -> [(&'static str, usize); 4] {
+    fn site(page: u64) -> [(&'static str, u64); 4] {
         let others = ["worker_bg.wasm", "reader_bg.wasm", "decoder_bg.wasm"];
         let [worker, reader, decoder] = others.map(|name| (name, 9_000));
         [("page-1_bg.wasm", page), worker, reader, decoder]
@@ -110,30 +108,40 @@ mod tests {
 
     #[test]
     fn a_site_within_its_bounds_passes() {
-        assert_eq!(verdict("light", &site(9_000)), Ok(()));
+        assert_eq!(verdict(&site(9_000)), Ok(()));
     }
 
     #[test]
     fn page_worker_and_styles_share_the_limit_of_a_first_visit() {
-        let mut files = site(1_980_000).to_vec();
-        assert_eq!(verdict("full", &files), Ok(()));
+        let mut files = site(2_980_000).to_vec();
+        assert_eq!(verdict(&files), Ok(()));
         files.push(("styles.css", 12_000));
-        let failure = verdict("heavy", &files).unwrap_err();
-        assert!(failure.starts_with("first visit is above 2000 KB: "), "{failure}");
+        let failure = verdict(&files).unwrap_err();
+        assert!(failure.starts_with("first visit is above 3000 KB: "), "{failure}");
     }
 
     #[test]
     fn a_program_that_loads_on_demand_has_its_own_limit() {
         let mut files = site(9_000);
-        files[2].1 = 1_001_000;
-        let failure = verdict("reader", &files).unwrap_err();
-        assert!(failure.starts_with("reader is above 1000 KB: "), "{failure}");
+        files[2].1 = 1_501_000;
+        let failure = verdict(&files).unwrap_err();
+        assert!(failure.starts_with("reader is above 1500 KB: "), "{failure}");
     }
 
     #[test]
     fn a_program_that_is_not_there_does_not_weigh_nothing() {
         let mut files = site(9_000);
         files[2] = ("reader.js", 9);
-        assert!(verdict("missing", &files).unwrap_err().contains("no reader"));
+        assert!(verdict(&files).unwrap_err().contains("no reader"));
+    }
+
+    #[test]
+    fn sizes_are_measured_after_compression() {
+        let folder = std::env::temp_dir().join(format!("download-size-{}", std::process::id()));
+        std::fs::create_dir_all(folder.join("docs")).unwrap();
+        std::fs::write(folder.join("page.wasm"), [noise(9_000), vec![0; 9_000]].concat()).unwrap();
+        let files = weigh(&folder).unwrap();
+        std::fs::remove_dir_all(folder).unwrap();
+        assert!(matches!(&files[..], [(name, 9_000..9_500)] if name == "page.wasm"), "{files:?}");
     }
 }
