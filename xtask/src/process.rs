@@ -1,13 +1,14 @@
 //! Runs child processes, and forwards or captures their output.
 
 use crate::Failure;
+use std::ffi::OsStr;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
 
 /// Runs a program with inherited standard streams. A nonzero exit code is an error.
 pub(crate) fn run(program: &str, arguments: &[&str]) -> Result<(), Failure> {
     let status =
-        Command::new(program).args(arguments).status().map_err(|e| cannot_start(program, &e))?;
+        command(program).args(arguments).status().map_err(|e| cannot_start(program, &e))?;
     if status.success() {
         Ok(())
     } else {
@@ -18,14 +19,14 @@ pub(crate) fn run(program: &str, arguments: &[&str]) -> Result<(), Failure> {
 /// Runs a program, and returns its exit code.
 pub(crate) fn exit_code_of(program: &str, arguments: &[&str]) -> Result<ExitCode, Failure> {
     let status =
-        Command::new(program).args(arguments).status().map_err(|e| cannot_start(program, &e))?;
+        command(program).args(arguments).status().map_err(|e| cannot_start(program, &e))?;
     let code = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1);
     Ok(ExitCode::from(code))
 }
 
 /// Returns a program's trimmed standard output, or `None` if the program is missing or fails.
 pub(crate) fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
-    let output = Command::new(program).args(arguments).stderr(Stdio::null()).output().ok()?;
+    let output = command(program).args(arguments).stderr(Stdio::null()).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
@@ -58,10 +59,45 @@ pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<
     Ok(child.wait()?.success())
 }
 
+fn command(program: &str) -> Command {
+    let mut command = Command::new(program);
+    adapt_no_color(&mut command, std::env::var_os("NO_COLOR").as_deref());
+    command
+}
+
+/// By convention, any text in `NO_COLOR` turns colors off. Trunk fails unless it is `true` or `false`.
+fn adapt_no_color(command: &mut Command, value: Option<&OsStr>) {
+    match value.filter(|_| command.get_program() == "trunk") {
+        Some(value) if value.is_empty() => _ = command.env_remove("NO_COLOR"),
+        Some(_) => _ = command.env("NO_COLOR", "true"),
+        None => {}
+    }
+}
+
 fn line(program: &str, arguments: &[&str]) -> String {
     format!("{program} {}", arguments.join(" "))
 }
 
 fn cannot_start(program: &str, error: &std::io::Error) -> Failure {
     format!("cannot start `{program}`: {error}").into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_color_reaches_trunk_in_a_form_that_it_accepts() {
+        for (program, value, changes) in [
+            ("trunk", Some("1"), &[Some("true")][..]),
+            ("trunk", Some(""), &[None]),
+            ("trunk", None, &[]),
+            ("cargo", Some("1"), &[]),
+        ] {
+            let mut command = Command::new(program);
+            adapt_no_color(&mut command, value.map(OsStr::new));
+            let set: Vec<_> = command.get_envs().map(|(_, value)| value?.to_str()).collect();
+            assert_eq!(set, changes, "{program} with {value:?}");
+        }
+    }
 }
