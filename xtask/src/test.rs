@@ -4,13 +4,15 @@
 //! A tier has three parts: `native` (libtest and doc tests), `page` (end-to-end tests of the built site) and `wasm`
 //! (determinism and storage in a web worker). A failed part does not stop the run. The long tier also checks rustdoc,
 //! the instruction counts and the ways to `install`. See docs/internals/testing.md.
+//!
+//! A tool that cannot be installed fails the run, after the parts that can do without it have run.
 
 use std::process::{Command, ExitCode};
 
 use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
-use crate::tools::{self, Browser, Tool};
+use crate::tools::{self, Browser, Missing, Tool};
 use crate::{Failure, bench, dist, download_size, process, proto};
 
 /// Where the site under test is built. `dist/` belongs to the user.
@@ -51,8 +53,13 @@ struct Report {
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     let plan = Plan::parse(arguments)?;
     let mut report = Report::default();
-    report.times.step("tools", |_| tools::ensure(&plan.tools()))?;
-    for part in &plan.parts {
+    let missing = report.times.step("tools", |_| tools::ensure(&plan.tools())).err();
+    let (parts, blocked) = plan.split(missing.as_ref());
+    if let Some(missing) = &missing {
+        // The user can install them while the other parts run.
+        println!("xtask: {missing}");
+    }
+    for part in parts {
         match part {
             Part::Native => native(&plan, &mut report)?,
             Part::Page => page(&plan, &mut report)?,
@@ -60,6 +67,9 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
             Part::Checks => checks(&mut report)?,
             Part::Install => install(&mut report)?,
         }
+    }
+    if let Some(missing) = &missing {
+        report.fail_for(missing, &blocked);
     }
     let Report { tally, times } = report;
     println!("\n{times}\n{tally}");
@@ -103,8 +113,19 @@ impl Plan {
         if self.is_long { Build::Release } else { Build::Quick }
     }
 
+    /// Returns the parts that can run, and those that cannot. A native test skips itself if its server is missing.
+    fn split(&self, missing: Option<&Missing>) -> (Vec<Part>, Vec<Part>) {
+        let missing = missing.map_or(&[][..], |missing| &missing.0);
+        let lacks_tool = |part| missing.iter().any(|(tool, _)| self.tools_of(part).contains(tool));
+        self.parts.iter().partition(|part| **part == Part::Native || !lacks_tool(**part))
+    }
+
     fn tools(&self) -> Vec<Tool> {
-        let of_part = |part: &Part| match (part, self.is_long) {
+        self.parts.iter().flat_map(|part| self.tools_of(*part)).collect()
+    }
+
+    fn tools_of(&self, part: Part) -> Vec<Tool> {
+        match (part, self.is_long) {
             // The instruction check installs its own runner, and only if valgrind is available.
             (Part::Native, false) | (Part::Checks, _) => Vec::new(),
             (Part::Native, true) => {
@@ -129,8 +150,7 @@ impl Plan {
                 let driver = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
                 [&driver[..], self.build().tools(), browsers].concat()
             }
-        };
-        self.parts.iter().flat_map(of_part).collect()
+        }
     }
 }
 
@@ -181,12 +201,14 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
 }
 
 fn wasm(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
+    let browser = Browser::installed()?;
     let mut cargo = Command::new("cargo");
     cargo
         .args(["test", "--package", "quorarium-wasm-tests", "--target", site::TARGET])
         .args(["--profile", plan.build().profile()])
         .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner")
-        .env("CHROMEDRIVER", Browser::installed()?.driver)
+        .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", browser.write_capabilities()?)
+        .env("CHROMEDRIVER", browser.driver)
         .env("WASM_BINDGEN_TEST_TIMEOUT", "300");
     report.step("wasm tests", &mut cargo)?;
     Ok(())
@@ -227,6 +249,16 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
 }
 
 impl Report {
+    /// Counts one failure for the missing tools, and one for each part that needs them.
+    fn fail_for(&mut self, missing: &Missing, blocked: &[Part]) {
+        println!("FAILED  {missing}");
+        self.tally.step_died();
+        for part in blocked {
+            println!("FAILED  the part `{}` did not run", format!("{part:?}").to_lowercase());
+            self.tally.step_died();
+        }
+    }
+
     /// Runs a step that has no tests to count, and returns whether it succeeded. An error counts as one failure.
     fn attempt(&mut self, name: &str, work: impl FnOnce() -> Result<(), Failure>) -> bool {
         let Err(failure) = self.times.step(name, |_| work()) else { return true };
@@ -279,5 +311,24 @@ mod tests {
             assert!(!short.contains(&tool) && long.contains(&tool), "{tool:?}");
         }
         assert_eq!(plan(&["native"]).unwrap().tools(), []);
+    }
+
+    #[test]
+    fn missing_tools_fail_the_run_and_stop_only_the_parts_that_need_them() {
+        use Part::{Install, Page, Wasm};
+        for (is_long, tool, expected) in [
+            (false, Tool::Node, &[Page][..]),
+            (false, Tool::Chromium, &[Page, Wasm]),
+            (true, Tool::Trunk, &[Page, Install]),
+            (true, Tool::Etcd, &[]),
+        ] {
+            let missing = Missing(vec![(tool, "needs root".into())]);
+            let (_, blocked) = Plan::whole(is_long).split(Some(&missing));
+            assert_eq!(blocked, expected, "{tool:?}");
+            let mut report = Report::default();
+            report.fail_for(&missing, &blocked);
+            assert!(report.tally.failed > 0, "{tool:?}");
+        }
+        assert_eq!(Plan::whole(true).split(None).1, []);
     }
 }

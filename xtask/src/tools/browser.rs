@@ -1,8 +1,11 @@
 //! Finds the browsers that the tests use.
 
-use std::path::PathBuf;
+use std::fs;
+use std::path::{self, PathBuf};
 
-use super::{named_by, on_path};
+use serde_json::Value;
+
+use super::{named_by, on_path, workspace_root};
 use crate::Failure;
 
 /// The commands that install Chromium and its driver on systems without apt.
@@ -31,9 +34,41 @@ impl Browser {
     pub(crate) fn installed() -> Result<Browser, Failure> {
         Ok(Browser::find().ok_or("Chromium or its driver is not on PATH")?)
     }
+
+    /// Writes the capabilities that the runner of the wasm tests passes to the driver, and returns their path.
+    pub(crate) fn write_capabilities(&self) -> Result<PathBuf, Failure> {
+        let folder = workspace_root().join("target");
+        fs::create_dir_all(&folder)?;
+        let path = folder.join("webdriver.json");
+        fs::write(&path, self.capabilities()?.to_string())?;
+        Ok(path)
+    }
+
+    /// The driver does not read `CHROMIUM`, and finds only a browser in one of the usual places.
+    fn capabilities(&self) -> Result<Value, Failure> {
+        let options = fs::read(workspace_root().join("crates/wasm-tests/webdriver.json"))?;
+        let mut capabilities: Value = serde_json::from_slice(&options)?;
+        capabilities["goog:chromeOptions"]["binary"] =
+            serde_json::to_value(path::absolute(&self.program)?)?;
+        Ok(capabilities)
+    }
 }
 
 /// Returns `FIREFOX` if it is set, and otherwise searches PATH.
 pub(crate) fn firefox() -> Option<PathBuf> {
     named_by("FIREFOX").or_else(|| ["firefox-esr", "firefox"].into_iter().find_map(on_path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn capabilities_name_the_browser_and_keep_its_options() {
+        let program = "/opt/Google Chrome for Testing";
+        let browser = Browser { program: program.into(), driver: PathBuf::new() };
+        let options = &browser.capabilities().unwrap()["goog:chromeOptions"];
+        assert_eq!(options["binary"], program);
+        assert_eq!(options["args"][0], "--headless");
+    }
 }

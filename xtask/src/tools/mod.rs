@@ -1,8 +1,8 @@
 //! Checks that the required tools are installed in their pinned versions, and installs missing tools.
 //!
 //! Tools go into Cargo's bin folder or `node_modules`. System packages are installed only when running as root.
-//! Prebuilt binaries are preferred over compiling ([`release`]). If a tool cannot be installed, the error includes the
-//! command to run.
+//! Prebuilt binaries are preferred over compiling ([`release`]). A tool that cannot be installed does not stop the
+//! others, and one error has the commands for all such tools.
 
 mod browser;
 mod etcd;
@@ -10,6 +10,7 @@ mod release;
 
 use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsString;
+use std::fmt;
 use std::path::{Path, PathBuf};
 
 pub(crate) use browser::{Browser, firefox};
@@ -71,8 +72,25 @@ pub(crate) enum Tool {
     Maturin,
 }
 
+/// The tools that could not be installed, each with the reason.
+#[derive(Debug)]
+pub(crate) struct Missing(pub(crate) Vec<(Tool, Failure)>);
+
+impl fmt::Display for Missing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "these tools could not be installed:")?;
+        for (tool, failure) in &self.0 {
+            writeln!(f, "  {}: {failure}", tool.name())?;
+        }
+        writeln!(f, "Run this, then try again:\n")?;
+        self.0.iter().try_for_each(|(tool, _)| writeln!(f, "    {}", tool.by_hand()))
+    }
+}
+
+impl std::error::Error for Missing {}
+
 /// Lists the missing tools, then installs them in order.
-pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
+pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Missing> {
     let is_first = |(at, tool): &(usize, &Tool)| !tools[..*at].contains(tool);
     let tools: Vec<Tool> =
         tools.iter().enumerate().filter(is_first).map(|(_, tool)| *tool).collect();
@@ -85,28 +103,26 @@ pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
         println!("  {} ({})", tool.name(), tool.duration());
     }
     // Check each tool again, because an earlier installation can change the result: Node.js includes npm.
-    for tool in tools.iter().filter(|tool| !tool.is_there()) {
-        println!("xtask: installing {}", tool.name());
-        tool.install().map_err(|failure| {
-            format!(
-                "{failure}\n{} could not be installed. Run this, then try again:\n\n    {}\n",
-                tool.name(),
-                tool.by_hand()
-            )
-        })?;
-        if !tool.is_there() {
-            return Err(format!(
-                "{} was installed but is not on PATH: add {} to PATH",
-                tool.name(),
-                cargo_bin().display()
-            )
-            .into());
-        }
-    }
-    Ok(())
+    let missing = tools.into_iter().filter(|tool| !tool.is_there());
+    let failed: Vec<_> =
+        missing.filter_map(|tool| Some((tool, tool.install_and_check().err()?))).collect();
+    if failed.is_empty() { Ok(()) } else { Err(Missing(failed)) }
 }
 
 impl Tool {
+    fn install_and_check(self) -> Result<(), Failure> {
+        println!("xtask: installing {}", self.name());
+        self.install()?;
+        if self.is_there() {
+            return Ok(());
+        }
+        Err(format!(
+            "it is not on PATH after its installation: add {} to PATH",
+            cargo_bin().display()
+        )
+        .into())
+    }
+
     fn name(self) -> String {
         match self {
             Tool::WasmTarget => "the Rust target wasm32-unknown-unknown".to_owned(),
@@ -330,7 +346,7 @@ impl Tool {
                 "install Node.js with npm from your system's packages or https://nodejs.org"
                     .to_owned()
             }
-            Tool::Node => "sudo apt-get install -y nodejs npm".to_owned(),
+            Tool::Node => "sudo apt-get update && sudo apt-get install -y nodejs npm".to_owned(),
             Tool::WasmOpt => {
                 format!(
                     "npm install --global --prefix {} binaryen@{BINARYEN}",
@@ -486,5 +502,15 @@ mod tests {
         assert!(read(".github/workflows/release.yml").contains(MATURIN));
         let bench = read("crates/bench/Cargo.toml");
         assert!(bench.contains(&format!("gungraun = {{ version = \"={GUNGRAUN}\"")));
+    }
+
+    #[test]
+    fn missing_tools_get_all_their_commands_in_one_message() {
+        let tools = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
+        let message = Missing(tools.map(|tool| (tool, "needs root".into())).into()).to_string();
+        assert!(
+            message.trim_end().ends_with(&tools.map(Tool::by_hand).join("\n    ")),
+            "{message}"
+        );
     }
 }
