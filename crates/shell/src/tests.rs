@@ -35,47 +35,95 @@ fn run(line: &str) -> Output {
     Shell::default().run(line, &mut Files::default())
 }
 
-/// Lines that use only what bash has too, and print the same there.
-const AS_IN_BASH: &[&str] = &[
-    r#"A='x  y'; echo $A "$A" '$A' ${A}z a\ b "\$A \\ \q" $ $NONE"#,
-    "A=1 B=$A; echo $B; A=2 true; echo $A # comment",
-    "echo a \\\n  b; echo c#d",
-    "A=7; echo $((16*1024*1024)) x$(( (A + $A) * -2 - 9 / 2 % 3 + NONE + $(echo 1) ))",
-    "false && echo no || echo yes; true || echo no && echo also; false; echo $?",
-    "for i in 1 \"2 3\" $(echo 4 5); do echo [$i]; done | tail -n 3",
-    "for i in a b\ndo\n for j in 1 2; do echo $i$j; done\ndone",
-    "A=$(echo \"$(echo a  b)\" | cut -d' ' -f2); echo $A `echo c`; A=$(false); echo $?",
-    "A=1; B=$(A=2; echo $A); echo $A$B; export C=$(echo x y); echo $C; unset C; echo [$C]",
-    "echo one > f; echo two >> f; cat f; wc -l < f; echo 3 | tee -a f; tail -1 f; head -n1 f",
-    "cat missing 2>/dev/null; echo $?; cat missing &>f; wc -l f; cat missing 2>&1 >/dev/null | wc -l",
-    "echo a,b,c,d | cut -d, -f1,3-; echo abc | cut -d, -f2; echo a,b,c | cut -d , -f -2",
-    "seq 12 | sort -r | head -3; seq 3 5 | tail -n +2; echo b a | tr ' ' '\\n' | sort -u",
-    "head -c 5 /dev/zero | tr '\\0' x; echo 'a, b' | tr -d ', '; echo -n z | wc -c",
-    r#"echo '{"revision":24,"term":2}' | egrep -o '"revision":[0-9]*' | egrep -o '[0-9].*'"#,
-    r"seq 20 | grep -c 1; seq 20 | grep -m2 -n '^1'; seq 9 | grep -A1 -m1 5; seq 3 | grep -v 2; seq 3 | grep -q 4; echo $?",
-    r"echo 'a(b)+ c|d {x}' | grep -o 'a(b)+\|c|d'; echo aab | grep -Eo 'a{2}'; echo 'm{le' | grep -E 'm{le'; echo A | grep -i a",
-    r"echo 'a.c \ ]' | grep -Fo .; echo 'x\y' | grep -o '[\]'; echo 'a]1' | grep -o '[][:digit:]]'; seq 3 | grep -e 1 -e 3",
-    "echo a > f; echo b > g; grep . f g; grep -h . f g; tail f g",
+/// Lines with what they print in bash with the GNU tools. All exit with 0. The output is recorded because the host may
+/// have other tools: BSD's `wc` pads its numbers.
+const AS_IN_BASH: &[(&str, &str)] = &[
+    (
+        r#"A='x  y'; echo $A "$A" '$A' ${A}z a\ b "\$A \\ \q" $ $NONE"#,
+        "x y x  y $A x yz a b $A \\ \\q $\n",
+    ),
+    ("A=1 B=$A; echo $B; A=2 true; echo $A # comment", "1\n1\n"),
+    ("echo a \\\n  b; echo c#d", "a b\nc#d\n"),
+    (
+        "A=7; echo $((16*1024*1024)) x$(( (A + $A) * -2 - 9 / 2 % 3 + NONE + $(echo 1) ))",
+        "16777216 x-28\n",
+    ),
+    (
+        "false && echo no || echo yes; true || echo no && echo also; false; echo $?",
+        "yes\nalso\n1\n",
+    ),
+    ("for i in 1 \"2 3\" $(echo 4 5); do echo [$i]; done | tail -n 3", "[2 3]\n[4]\n[5]\n"),
+    ("for i in a b\ndo\n for j in 1 2; do echo $i$j; done\ndone", "a1\na2\nb1\nb2\n"),
+    (
+        "A=$(echo \"$(echo a  b)\" | cut -d' ' -f2); echo $A `echo c`; A=$(false); echo $?",
+        "b c\n1\n",
+    ),
+    (
+        "A=1; B=$(A=2; echo $A); echo $A$B; export C=$(echo x y); echo $C; unset C; echo [$C]",
+        "12\nx y\n[]\n",
+    ),
+    (
+        "echo one > f; echo two >> f; cat f; wc -l < f; echo 3 | tee -a f; tail -1 f; head -n1 f",
+        "one\ntwo\n2\n3\n3\none\n",
+    ),
+    (
+        "cat missing 2>/dev/null; echo $?; cat missing &>f; wc -l f; cat missing 2>&1 >/dev/null | wc -l",
+        "1\n1 f\n1\n",
+    ),
+    (
+        "echo a,b,c,d | cut -d, -f1,3-; echo abc | cut -d, -f2; echo a,b,c | cut -d , -f -2",
+        "a,c,d\nabc\na,b\n",
+    ),
+    (
+        "seq 12 | sort -r | head -3; seq 3 5 | tail -n +2; echo b a | tr ' ' '\\n' | sort -u",
+        "9\n8\n7\n4\n5\na\nb\n",
+    ),
+    (
+        "head -c 5 /dev/zero | tr '\\0' x; echo 'a, b' | tr -d ', '; echo -n z | wc -c",
+        "xxxxxab\n1\n",
+    ),
+    (
+        r#"echo '{"revision":24,"term":2}' | egrep -o '"revision":[0-9]*' | egrep -o '[0-9].*'"#,
+        "24\n",
+    ),
+    (
+        r"seq 20 | grep -c 1; seq 20 | grep -m2 -n '^1'; seq 9 | grep -A1 -m1 5; seq 3 | grep -v 2; seq 3 | grep -q 4; echo $?",
+        "11\n1:1\n10:10\n5\n6\n1\n3\n1\n",
+    ),
+    (
+        r"echo 'a(b)+ c|d {x}' | grep -o 'a(b)+\|c|d'; echo aab | grep -Eo 'a{2}'; echo 'm{le' | grep -E 'm{le'; echo A | grep -i a",
+        "a(b)+\nc|d\naa\nm{le\nA\n",
+    ),
+    (
+        r"echo 'a.c \ ]' | grep -Fo .; echo 'x\y' | grep -o '[\]'; echo 'a]1' | grep -o '[][:digit:]]'; seq 3 | grep -e 1 -e 3",
+        ".\n\\\n]\n1\n1\n3\n",
+    ),
+    (
+        "echo a > f; echo b > g; grep . f g; grep -h . f g; tail f g",
+        "f:a\ng:b\na\nb\n==> f <==\na\n\n==> g <==\nb\n",
+    ),
 ];
 
 #[test]
 fn syntax_and_tools_print_what_bash_prints() {
+    for (line, printed) in AS_IN_BASH {
+        let output = run(line);
+        assert_eq!(output.text(Stream::Out), *printed, "{line}");
+        assert_eq!((output.text(Stream::Error), output.status), (String::new(), 0), "{line}");
+    }
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+fn recorded_output_is_that_of_bash_and_the_gnu_tools() {
     let folder = std::env::temp_dir().join(format!("quorarium-shell-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
-    for line in AS_IN_BASH {
-        let bash = std::process::Command::new("bash")
-            .args(["-c", line])
-            .env("LC_ALL", "C")
-            .current_dir(&folder)
-            .output()
-            .unwrap();
-        let output = run(line);
-        assert_eq!(output.text(Stream::Out), String::from_utf8_lossy(&bash.stdout), "{line}");
-        assert_eq!(
-            (output.text(Stream::Error), Some(output.status.into())),
-            (String::new(), bash.status.code()),
-            "{line}"
-        );
+    for (line, printed) in AS_IN_BASH {
+        let mut bash = std::process::Command::new("bash");
+        let output =
+            bash.args(["-c", line]).env("LC_ALL", "C").current_dir(&folder).output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stdout), *printed, "{line}");
+        assert!(output.status.success(), "{line}");
     }
     std::fs::remove_dir_all(&folder).unwrap();
 }
@@ -168,7 +216,7 @@ proptest! {
 
 #[test]
 fn damaged_lines_never_panic() {
-    for line in AS_IN_BASH {
+    for (line, _) in AS_IN_BASH {
         for (at, letter) in line.char_indices() {
             let (before, after) = (&line[..at], &line[at + letter.len_utf8()..]);
             for damaged in
