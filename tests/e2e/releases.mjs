@@ -19,6 +19,12 @@ const TYPED_ETCD = {
   typed: ["put typed by-hand"],
 };
 
+const TYPED_ENSEMBLE = {
+  engine: ZOOKEEPER,
+  kept: { "/app": "v2", "/after": "crash", "/typed": "by-hand" },
+  typed: ["create /typed by-hand"],
+};
+
 /**
  * The stored formats: the commit of the release, a browser's databases as that release left them, and the values that
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
@@ -55,18 +61,8 @@ const SAMPLES = [
       { engine: ZOOKEEPER, kept: { "/app": "v2", "/after": "crash" } },
     ],
   },
-  {
-    release: "e50df9f5",
-    file: "e50df9f5/etcd-and-ensemble.json.gz",
-    sessions: [
-      TYPED_ETCD,
-      {
-        engine: ZOOKEEPER,
-        kept: { "/app": "v2", "/after": "crash", "/typed": "by-hand" },
-        typed: ["create /typed by-hand"],
-      },
-    ],
-  },
+  { release: "e50df9f5", file: "e50df9f5/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
+  { release: "7516808a", file: "7516808a/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
 ];
 
 /** Files from `window.quorarium.save()`, with the session that each must still have. */
@@ -74,10 +70,21 @@ const SAVED_FILES = [
   { file: "e50df9f5/saved-cluster.bin", ...TYPED_ETCD },
   // 721b10d6 added the disk of the terminal's host.
   { file: "721b10d6/host-disk.bin", engine: ETCD, kept: { greeting: "again", after: "move" }, files: ["backup.db", "moved.etcd"] },
+  { file: "7516808a/saved-cluster.bin", ...TYPED_ETCD },
 ];
 
-/** The releases whose `expected.json` has links to recordings. */
-const LINKS = [{ release: "20486b24", journey: true }, { release: "e50df9f5" }];
+/** The releases whose `expected.json` has links to recordings, and the number of those links. */
+const LINKS = [
+  { release: "20486b24", count: 2, journey: true },
+  { release: "e50df9f5", count: 2 },
+  { release: "7516808a", count: 1 },
+];
+
+/** Links to attempts at challenges and exercises. */
+const ATTEMPTS = [{ file: "7516808a/attempts.json" }];
+
+/** The editor's draft in `localStorage`, with the text of one of its steps. */
+const DRAFTS = [{ file: "7516808a/draft.scn", step: 3, says: "Will it work?" }];
 
 /** Writes a session into the database that the page will open. */
 async function store(page, databases) {
@@ -167,9 +174,9 @@ async function fileOpens({ address }, { file, ...stored }) {
   });
 }
 
-async function linksReplay({ address }, release) {
+async function linksReplay({ address }, release, count) {
   const { links, fingerprints } = JSON.parse(await readFile(join(FOLDER, release, "expected.json")));
-  same(Object.keys(links).length, 2, `the links of ${release}`);
+  same(Object.keys(links).length, count, `the links of ${release}`);
   for (const name of Object.keys(links)) {
     await inWindow(async (context) => {
       const visitor = await Visitor.arrive(context, address + links[name]);
@@ -185,13 +192,20 @@ async function linksReplay({ address }, release) {
 
 async function allListed() {
   const found = await readdir(FOLDER, { recursive: true });
-  const listed = [...SAMPLES, ...SAVED_FILES].map(({ file }) => file);
+  const listed = [...SAMPLES, ...SAVED_FILES, ...ATTEMPTS].map(({ file }) => file);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
 
-/** The ticks of the course in `localStorage`, by the commit that introduced their format. */
-const TICKS = [{ release: "cb5d464b", stored: "challenge/ok-means-ok one-server", titles: ["One server, one value", "OK means OK"] }];
+/** The ticks of the course in `localStorage`, by the commit that stored them. */
+const TICKS = [
+  { release: "cb5d464b", stored: "challenge/ok-means-ok one-server", titles: ["One server, one value", "OK means OK"] },
+  {
+    release: "7516808a",
+    stored: "challenge/ok-means-ok exercise/nothing-answers one-server",
+    titles: ["One server, one value", "OK means OK", "Nothing answers"],
+  },
+];
 
 function ticksStay({ address }, { stored, titles }) {
   return inWindow(async (context) => {
@@ -202,7 +216,42 @@ function ticksStay({ address }, { stored, titles }) {
   });
 }
 
+async function draftStays({ address }, { file, step, says }) {
+  const text = await readFile(join(FOLDER, file), "utf8");
+  await inWindow(async (context) => {
+    const earlier = await bystander(context, address);
+    await earlier.evaluate((text) => localStorage.setItem("quorarium-scenario", text), text);
+    const { page, noise } = await Visitor.arrive(context, `${address}#draft/${step}`);
+    await page.locator(".say h2", { hasText: says }).waitFor();
+    await page.getByRole("button", { name: "Edit", exact: true }).click();
+    await until("the draft in the editor", async () => (await page.locator("textarea").inputValue()) === text);
+    same(noise, [], "errors in the browser's console");
+  });
+}
+
+async function attemptsOpen({ address }, { file }) {
+  for (const { name, link, moves, solved } of JSON.parse(await readFile(join(FOLDER, file)))) {
+    await inWindow(async (context) => {
+      const { page, noise } = await Visitor.arrive(context, address + link);
+      await page.locator(`.way li:nth-child(${moves + 1}) [aria-current]`).waitFor();
+      if (name.startsWith("exercise/")) {
+        await page.getByRole("button", { name: "Check my repair", exact: true }).click();
+        await (solved ? page.locator(".say", { hasText: "Repaired." }) : page.locator(".blame").first()).waitFor();
+      } else {
+        const verdict = await page.locator("main:has([data-arrived=true]) .say h2").innerText();
+        same(verdict.includes(`Solved in ${moves} move`), solved, `${name}: ${verdict}`);
+      }
+      same(noise, [], "errors in the browser's console");
+    });
+  }
+}
+
 export const releases = [
+  ...DRAFTS.map((draft) => ({ claim: `the draft of an earlier release stays: ${draft.file}`, test: (place) => draftStays(place, draft) })),
+  ...ATTEMPTS.map((attempts) => ({
+    claim: `the attempts of an earlier release keep their verdicts: ${attempts.file}`,
+    test: (place) => attemptsOpen(place, attempts),
+  })),
   ...TICKS.map((ticks) => ({ claim: `the ticks of an earlier release stay: ${ticks.release}`, test: (place) => ticksStay(place, ticks) })),
   { claim: "every sample of an earlier release is in the table of stored formats", test: allListed },
   ...SAMPLES.map((sample) => ({
@@ -214,9 +263,9 @@ export const releases = [
     claim: `a file that an earlier release saved opens whole: ${saved.file}`,
     test: (place) => fileOpens(place, saved),
   })),
-  ...LINKS.map(({ release, journey }) => ({
+  ...LINKS.map(({ release, count, journey }) => ({
     claim: `the links of an earlier release replay to their fingerprints: ${release}`,
     journey,
-    test: (place) => linksReplay(place, release),
+    test: (place) => linksReplay(place, release, count),
   })),
 ];

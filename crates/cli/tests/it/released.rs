@@ -18,11 +18,15 @@ const CORRECTED: [(&str, &str); 1] = [
     ("ensemble-reconfig.scn", "f50c4b1dce30facc"),
 ];
 
-/// Each release's folder, with its recordings.
-const RELEASES: [(&str, [&str; 2]); 2] = [
-    ("20486b24", ["etcd-recording.scn", "zookeeper-recording.scn"]),
-    ("e50df9f5", ["etcd-recording.scn", "stand-in-recording.scn"]),
+/// Each release's folder, with the number of its scenarios other than exercises, and its recordings.
+const RELEASES: [(&str, usize, &[&str]); 3] = [
+    ("20486b24", 55, &["etcd-recording.scn", "zookeeper-recording.scn"]),
+    ("e50df9f5", 55, &["etcd-recording.scn", "stand-in-recording.scn"]),
+    ("7516808a", 76, &["etcd-recording.scn"]),
 ];
+
+/// The releases that have exercises and an `attempts.json`.
+const WITH_COURSE: [&str; 1] = ["7516808a"];
 
 /// For each list of keys in `expected.json`, commands that together print all of them. `@` starts a path in the
 /// reference data, `%` a path in `tests/releases`, and `OUT` is a new folder.
@@ -63,7 +67,14 @@ const COMMANDS: [(&str, &[&str]); 19] = [
         ],
     ),
     ("verify members", &["verify @reports3/members-differ.tar.gz"]),
-    ("run", &["run %20486b24/etcd-recording.scn", "run %e50df9f5/etcd-recording.scn"]),
+    (
+        "run",
+        &[
+            "run %20486b24/etcd-recording.scn",
+            "run %e50df9f5/etcd-recording.scn",
+            "run %7516808a/etcd-recording.scn",
+        ],
+    ),
     ("bugs", &["bugs"]),
 ];
 
@@ -80,28 +91,81 @@ fn fingerprint(scenario: &Path) -> Value {
     json(&quorarium(&["run", scenario.to_str().unwrap(), "--json"]))["fingerprint"].take()
 }
 
+fn scenarios() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/scenarios")
+}
+
+/// Returns the names and fingerprints of a release's exercises, or else of its other scenarios.
+fn released_scenarios(release: &str, are_exercises: bool) -> Vec<(String, String)> {
+    let all: BTreeMap<String, String> =
+        serde_json::from_value(expected(release)["fingerprints"].take()).unwrap();
+    let named = all
+        .into_iter()
+        .filter_map(|(file, value)| Some((file.strip_prefix("www/scenarios/")?.to_owned(), value)));
+    named.filter(|(name, _)| name.starts_with("exercise/") == are_exercises).collect()
+}
+
 #[test]
 fn the_released_scenarios_keep_their_fingerprints() {
-    for (release, _) in RELEASES {
-        let mut compared = 0;
-        for (file, released) in expected(release)["fingerprints"].as_object().unwrap() {
-            let Some(name) = file.strip_prefix("www/scenarios/") else { continue };
+    for (release, count, _) in RELEASES {
+        let scenarios = released_scenarios(release, false);
+        assert_eq!(scenarios.len(), count, "{release}");
+        for (name, released) in &scenarios {
             let start = name.replace(".scn", " ");
-            // The released text of a rewritten story is kept as a test input.
-            let find = |start: &str| FINGERPRINTS.lines().find(|line| line.starts_with(start));
-            let line = find(&format!("released/{start}")).or_else(|| find(&start));
-            let corrected = CORRECTED.iter().find(|(one, _)| *one == name).map(|(_, now)| *now);
-            let wanted = corrected.or(released.as_str());
-            assert_eq!(line.and_then(|line| line.rsplit(' ').next()), wanted, "{release}: {file}");
-            compared += 1;
+            // The earlier text of a rewritten story is kept as a test input. A release has one of the two texts.
+            let lines = FINGERPRINTS
+                .lines()
+                .filter(|line| line.trim_start_matches("released/").starts_with(&start));
+            let found: Vec<&str> = lines.filter_map(|line| line.rsplit(' ').next()).collect();
+            let corrected = CORRECTED.iter().find(|(one, _)| one == name).map(|(_, now)| *now);
+            assert!(
+                found.contains(&corrected.unwrap_or(released)),
+                "{release}: {name} has {found:?}, not {released}"
+            );
         }
-        assert_eq!(compared, 55, "{release}");
+    }
+}
+
+/// Exercises need the terminal, so [`FINGERPRINTS`] does not have them.
+#[test]
+#[ignore = "long tier: slow"]
+fn released_exercises_and_their_attempts_keep_their_fingerprints() {
+    for release in WITH_COURSE {
+        let exercises = released_scenarios(release, true);
+        assert_eq!(exercises.len(), 11, "{release}");
+        for (name, released) in exercises {
+            assert_eq!(fingerprint(&scenarios().join(&name)), released, "{release}: {name}");
+        }
+        assert_attempts_replay(release, "exercise/");
+    }
+}
+
+#[test]
+fn released_attempts_at_challenges_keep_their_verdicts() {
+    for release in WITH_COURSE {
+        assert_attempts_replay(release, "challenge/");
+    }
+}
+
+fn assert_attempts_replay(release: &str, folder: &str) {
+    let attempts = fs::read(samples().join(release).join("attempts.json")).unwrap();
+    let mut attempts: Vec<Value> = serde_json::from_slice(&attempts).unwrap();
+    attempts.retain(|attempt| attempt["name"].as_str().unwrap().starts_with(folder));
+    assert_eq!(attempts.len(), 2, "{release}: {folder}");
+    for attempt in attempts {
+        let [name, link] = ["name", "link"].map(|key| attempt[key].as_str().unwrap());
+        let file = scenarios().join(format!("{name}.scn"));
+        let output = quorarium(&["run", file.to_str().unwrap(), "--attempt", link, "--json"]);
+        assert_eq!(output.status.code(), Some(i32::from(attempt["solved"] == false)), "{output:?}");
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(report["challenge"]["solved"], attempt["solved"], "{release}: {name}");
+        assert_eq!(report["fingerprint"], attempt["fingerprint"], "{release}: {name}");
     }
 }
 
 #[test]
 fn the_released_recordings_and_their_links_replay() {
-    for (release, recordings) in RELEASES {
+    for (release, _, recordings) in RELEASES {
         let expected = expected(release);
         for name in recordings {
             let recording = samples().join(release).join(name);
@@ -159,7 +223,7 @@ fn assert_keys_are_printed(data: Option<&Path>) {
 /// Returns the keys that any release printed, for each row of [`COMMANDS`].
 fn released_keys() -> BTreeMap<String, BTreeSet<String>> {
     let mut all = BTreeMap::<String, BTreeSet<String>>::new();
-    for (release, _) in RELEASES {
+    for (release, ..) in RELEASES {
         let lists = serde_json::from_value::<BTreeMap<_, Vec<_>>>(expected(release)["keys"].take());
         for (name, keys) in lists.unwrap() {
             all.entry(name).or_default().extend(keys);
