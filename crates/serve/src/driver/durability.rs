@@ -2,7 +2,8 @@
 //!
 //! At startup the directory gets a *base*: the files of a cleanly stopped server. Each entry that any server applies
 //! afterwards is appended to the base's WAL before its response is sent. The directory so remains that of one member,
-//! however many servers run and whichever of them are down.
+//! however many servers run and whichever of them are down. A new term is appended too, because responses show it, and
+//! clients such as Patroni reject a server whose term has fallen.
 //!
 //! A new base replaces the old one after a membership change, after a fault has replaced the cluster's history, and when
 //! the WAL has grown long. A base must contain exactly the applied entries, so it waits until no write is in progress.
@@ -31,8 +32,8 @@ pub trait DataKeeper: Send {
     /// Replaces the data with that on the disk of a stopped server.
     fn replace(&mut self, disk: &Disk) -> Result<(), String>;
 
-    /// Appends the data of committed entries to the WAL.
-    fn append(&mut self, entries: &[Bytes]) -> Result<(), String>;
+    /// Appends the data of committed entries to the WAL, and raises the member's term to at least `term`.
+    fn append(&mut self, term: u64, entries: &[Bytes]) -> Result<(), String>;
 }
 
 /// The last entry that the directory has, as the simulated servers number it.
@@ -62,6 +63,8 @@ pub(crate) struct Durability {
     /// `None` while the directory does not have the cluster's history.
     position: Option<Position>,
     unwritten: Vec<Bytes>,
+    /// The term of the last entry that was collected, unless it has been appended.
+    unwritten_term: Option<u64>,
     appended_bytes: usize,
     /// The time from which a new base is wanted.
     base_due_ns: Option<u64>,
@@ -75,8 +78,15 @@ impl Durability {
         peer_urls: Vec<String>,
     ) -> Result<Durability, String> {
         let (position, unwritten, base_due_ns) = (None, Vec::new(), Some(0));
-        let mut durability =
-            Durability { keeper, peer_urls, position, unwritten, appended_bytes: 0, base_due_ns };
+        let mut durability = Durability {
+            keeper,
+            peer_urls,
+            position,
+            unwritten,
+            unwritten_term: None,
+            appended_bytes: 0,
+            base_due_ns,
+        };
         if let Some((leader, (disk, _))) =
             world.leader().zip(stopped_disk(world, &durability.peer_urls))
         {
@@ -111,6 +121,7 @@ impl Durability {
         }
         for entry in view.entries(position.index + 1..applied + 1) {
             self.position = Some(Position { index: entry.index, term: entry.term, ..position });
+            self.unwritten_term = Some(entry.term);
             if entry.entry_type != raft::EntryType::Normal {
                 self.base_due_ns.get_or_insert(0);
             } else if is_for_any_member(&entry.data) {
@@ -129,15 +140,13 @@ impl Durability {
     }
 
     fn append(&mut self) -> Result<(), String> {
-        if self.unwritten.is_empty() {
-            return Ok(());
-        }
+        let Some(term) = self.unwritten_term.take() else { return Ok(()) };
         let entries = std::mem::take(&mut self.unwritten);
         self.appended_bytes += entries.iter().map(Bytes::len).sum::<usize>();
         if self.appended_bytes > APPENDED_BYTES_MAX {
             self.base_due_ns.get_or_insert(0);
         }
-        self.keeper().append(&entries)
+        self.keeper().append(term, &entries)
     }
 
     fn renew_base(&mut self, world: &World) -> Result<(), String> {

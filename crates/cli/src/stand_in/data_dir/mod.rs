@@ -166,11 +166,11 @@ impl DataKeeper for Keeper {
         self.write_and_open(disk).map_err(|error| failure(&self.directory.path, &error))
     }
 
-    fn append(&mut self, entries: &[Bytes]) -> Result<(), String> {
+    fn append(&mut self, term: u64, entries: &[Bytes]) -> Result<(), String> {
         let HostDirectory { path, member, .. } = &self.directory;
         let open = self.tail.take().and_then(|tail| Some((member.file(&tail.path)?, tail)));
         let (segment, mut tail) = open.ok_or_else(|| failure(path, &"the WAL is not open"))?;
-        tail.append(segment, entries).map_err(|error| failure(path, &error))?;
+        tail.append(segment, term, entries).map_err(|error| failure(path, &error))?;
         self.tail = Some(tail);
         Ok(())
     }

@@ -52,10 +52,23 @@ impl Tail {
         })
     }
 
+    /// Appends entries in `term`, or in the member's term if that is higher.
+    ///
     /// After an error the segment ends as it did before, and this tail must not be used again.
-    pub(super) fn append(&mut self, segment: &File, entries: &[Bytes]) -> io::Result<()> {
+    pub(super) fn append(
+        &mut self,
+        segment: &File,
+        term: u64,
+        entries: &[Bytes],
+    ) -> io::Result<()> {
+        // A leader starts its term with an empty entry.
+        let first = (term > self.state.term).then(Bytes::new);
+        if first.is_none() && entries.is_empty() {
+            return Ok(());
+        }
+        self.state.term = self.state.term.max(term);
         let mut frames = Vec::new();
-        for data in entries {
+        for data in first.iter().chain(entries) {
             self.state.commit += 1;
             let (term, index) = (self.state.term, self.state.commit);
             self.encoder.entry(

@@ -38,11 +38,28 @@ pub(super) fn write_randomly(etcd: &Etcd, random: &mut Stream, count: usize) {
     }
 }
 
+fn term(etcd: &Etcd) -> u64 {
+    let reply = etcd.post("kv/range", &json!({ "key": "AA==" }));
+    reply["header"]["raft_term"].as_str().unwrap().parse().unwrap()
+}
+
 fn kill_and_compare(folder: &Path, mut etcd: Etcd, case: &str) {
-    let before = everything(&etcd);
+    let (before, term_before) = (everything(&etcd), term(&etcd));
     etcd.stop(Signal::KILL);
     assert_verified(folder);
-    assert_eq!(everything(&Etcd::start(folder, FLAGS)), before, "{case}");
+    let etcd = Etcd::start(folder, FLAGS);
+    assert_eq!(everything(&etcd), before, "{case}");
+    assert!(term(&etcd) > term_before, "{case}: term {} after {term_before}", term(&etcd));
+}
+
+#[test]
+fn sigkill_keeps_a_term_without_writes() {
+    let folder = folder("killed-term");
+    let etcd = Etcd::start(&folder, &format!("{FLAGS} QUORARIUM_NODES=3 QUORARIUM_CONTROL=0"));
+    for node in [2, 3, 1, 2, 3] {
+        etcd.inject(&format!("move-leader n{node}"));
+    }
+    kill_and_compare(&folder, etcd, "after leader changes");
 }
 
 #[test]
