@@ -122,6 +122,12 @@ mod tests {
         }
         assert_eq!(line("--quota-backend-bytes 0 --auto-compaction-retention 0"), line(""));
         assert_eq!(line("--auto-compaction-retention 1000"), line(""));
+        for mode in ["", "periodic", "revision"] {
+            assert_eq!(
+                line(&format!("--auto-compaction-mode={mode} --auto-compaction-retention=")),
+                line("")
+            );
+        }
     }
 
     #[test]

@@ -22,7 +22,9 @@ pub(super) fn parse(
 
 /// Fails for the first flag whose effect the stand-in cannot give. Otherwise returns the warnings to log.
 pub(super) fn check(given: &Flags) -> Result<Vec<String>, String> {
-    for flag in flags() {
+    // A template with an unset variable gives this. It makes a difference only to a client that sends a password.
+    let has_no_tokens = given.given("auth-token") == Some("");
+    for flag in flags().filter(|flag| !(has_no_tokens && flag.name == "auth-token")) {
         if let Effect::Refused(reason) = flag.effect
             && given.is_changed(flag)
         {
@@ -37,7 +39,8 @@ pub(super) fn check(given: &Flags) -> Result<Vec<String>, String> {
     let v2 = given
         .is_true("enable-v2")
         .then(|| "--enable-v2 has no effect: the v2 API is not supported".to_owned());
-    Ok(unknown.chain(v2).collect())
+    let tokens = has_no_tokens.then(|| "an empty --auth-token has no effect: the stand-in issues simple tokens, where etcd issues none".to_owned());
+    Ok(unknown.chain(v2).chain(tokens).collect())
 }
 
 /// Returns the help text. Harnesses search it for lines that start with a flag, so a refused flag is listed without

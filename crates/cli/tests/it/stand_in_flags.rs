@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::stand_in::{Etcd, FLAGS, folder};
 
-const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
+pub(crate) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
 fn put(etcd: &Etcd, bytes: usize) -> Value {
     etcd.post("kv/put", &json!({ "key": "YQ==", "value": BASE64_STANDARD.encode(vec![1; bytes]) }))
@@ -96,4 +96,23 @@ fn flags_open_a_listener_for_metrics_and_limit_the_streams() {
     let mut settings = vec![0; head[2].into()];
     stream.read_exact(&mut settings).unwrap();
     assert!(settings.chunks(6).any(|setting| setting == [0, 3, 0, 0, 0, 7]), "{settings:?}");
+}
+
+/// The flags that etcd 3.5.30 starts with if they are empty.
+const MAY_BE_EMPTY: &str = "data-dir wal-dir config-file listen-client-urls listen-client-http-urls listen-metrics-urls
+    listen-peer-urls advertise-client-urls initial-advertise-peer-urls initial-cluster-token auto-compaction-mode
+    auto-compaction-retention auth-token log-level log-rotation-config-json metrics cert-file key-file trusted-ca-file
+    client-crl-file client-cert-allowed-hostname client-cert-file client-key-file tls-min-version tls-max-version
+    peer-cert-file peer-key-file peer-trusted-ca-file peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file
+    discovery discovery-proxy discovery-srv discovery-srv-name experimental-enable-v2v3";
+
+#[test]
+fn flags_may_be_empty_where_etcd_accepts_that() {
+    let empty: Vec<_> = MAY_BE_EMPTY.split_whitespace().map(|name| format!("--{name}=")).collect();
+    let etcd = Etcd::start(&folder("flags-empty"), &format!("{FLAGS} {}", empty.join(" ")));
+    etcd.put("a");
+    etcd.logged("an empty --auth-token has no effect", "msg");
+    let member = &etcd.post("cluster/member/list", &json!({}))["members"][0];
+    assert_eq!(member["peerURLs"], json!(["http://localhost:2380"]));
+    assert_eq!(member["clientURLs"], json!(["http://localhost:7"]));
 }

@@ -92,7 +92,9 @@ impl Flags {
         let invalid = |reason| {
             FlagError::Usage(format!("invalid value {value:?} for flag -{name}: {reason}"))
         };
-        self.values.insert(flag.name, normalized(flag.kind, &value).map_err(invalid)?);
+        if !is_ignored(flag, &value) || self.given(flag.name).is_none() {
+            self.values.insert(flag.name, normalized(flag.kind, &value).map_err(invalid)?);
+        }
         self.outdated.extend(is_outdated(name).then(|| (flag.name, name.to_owned())));
         Ok(())
     }
@@ -145,10 +147,9 @@ impl Flags {
 
     /// Returns the value or the default. A duration is a number of nanoseconds.
     pub fn text(&self, name: &str) -> String {
-        self.given(name).map_or_else(
-            || default(table::find(name).expect("the table has this flag")),
-            str::to_owned,
-        )
+        let flag = table::find(name).expect("the table has this flag");
+        let given = self.given(name).filter(|value| !is_ignored(flag, value));
+        given.map_or_else(|| default(flag), str::to_owned)
     }
 
     /// Whether a switch is on.
@@ -172,6 +173,11 @@ impl Flags {
         let given = self.given("data-dir").filter(|path| !path.is_empty());
         given.map_or_else(|| format!("{}.etcd", self.text("name")), str::to_owned)
     }
+}
+
+/// An empty list of URLs leaves the default or an earlier value in place, although its flag counts as given.
+fn is_ignored(flag: Flag, value: &str) -> bool {
+    flag.kind == Type::Urls && value.is_empty()
 }
 
 fn default(flag: Flag) -> String {
@@ -345,5 +351,19 @@ mod tests {
         for flag in table::flags().filter(|flag| !flag.default.is_empty()) {
             assert!(normalized(flag.kind, flag.default).is_ok(), "{flag:?}");
         }
+    }
+
+    #[test]
+    fn empty_urls_leave_the_default_or_the_earlier_value() {
+        let urls = |line| parse(line).unwrap().list("advertise-client-urls");
+        assert_eq!(urls("--advertise-client-urls="), ["http://localhost:2379"]);
+        assert_eq!(
+            urls("--advertise-client-urls=http://a:1 --advertise-client-urls="),
+            ["http://a:1"]
+        );
+        assert_eq!(
+            urls("--advertise-client-urls= --advertise-client-urls=http://a:1"),
+            ["http://a:1"]
+        );
     }
 }

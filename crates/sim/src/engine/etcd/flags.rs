@@ -109,9 +109,12 @@ fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
 }
 
 /// Returns the history that automatic compaction keeps, in the scenario language. A period beyond the longest run
-/// keeps everything.
+/// keeps everything, and so does an empty value.
 fn retention(flags: &Flags) -> Result<Option<String>, String> {
     let text = flags.text("auto-compaction-retention");
+    if text.is_empty() {
+        return Ok(None);
+    }
     let period = |ns: u64| (ns <= TIME_MAX_NS).then(|| format!("{ns}ns"));
     match (flags.text("auto-compaction-mode").as_str(), text.parse::<u64>(), duration_ns(&text)) {
         (_, Ok(0), _) | (_, _, Some(0)) => Ok(None),
