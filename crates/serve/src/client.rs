@@ -89,10 +89,24 @@ impl Client {
 
     /// Returns the client for the call that the server has just read, if a fault has held that call.
     pub(crate) fn if_held(&self) -> Option<Client> {
-        let held = self.backlog.held()?;
+        self.backlog.begin_call().map(|held| self.held_for(held))
+    }
+
+    /// Waits for the message of a call. Returns it with the client for that call, which a fault may have held meanwhile.
+    pub(crate) async fn receive<T>(
+        self: &Arc<Self>,
+        message: impl Future<Output = T>,
+    ) -> (T, Arc<Client>) {
+        let before = self.backlog.silence();
+        let message = message.await;
+        let held = self.backlog.silence().saturating_sub(before);
+        (message, if held.is_zero() { Arc::clone(self) } else { Arc::new(self.held_for(held)) })
+    }
+
+    fn held_for(&self, held: Duration) -> Client {
         let client = Client { held: Shared::default(), ..self.clone() };
-        *client.held.lock() = held;
-        Some(client)
+        *client.held.lock() = *self.held.lock() + held;
+        client
     }
 
     /// Returns the client after its TLS handshake. Like etcd, the server then accepts any host name, because a browser

@@ -117,6 +117,14 @@ impl Etcd {
         pairs.map(|pair| String::from_utf8(key(pair)).unwrap()).collect()
     }
 
+    /// Keeps the process from running for a while, as a busy host does.
+    pub(crate) fn suspend(&self, duration: Duration) {
+        let pid = Pid::from_child(&self.process);
+        kill_process(pid, Signal::STOP).unwrap();
+        std::thread::sleep(duration);
+        kill_process(pid, Signal::CONT).unwrap();
+    }
+
     /// Runs `quorarium do`.
     pub(crate) fn inject(&self, line: &str) -> String {
         let port = self.logged("serving the control port", "address").rsplit(':').next().unwrap();

@@ -1,6 +1,7 @@
 //! Follows a test job from the stand-in's variables to `quorarium reports`.
 
 use std::fs;
+use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -10,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::directories::quorarium;
 use crate::stand_in::{Etcd, FLAGS, command, folder, outcome, try_post};
+use crate::stand_in_flags::PREFACE;
 
 fn start(folder: &Path, scene: &str) -> Etcd {
     let mut command = command(folder, &format!("{FLAGS} QUORARIUM_RECORD=runs/ QUORARIUM_NODES=1"));
@@ -104,6 +106,91 @@ fn reports_and_the_replay_name_a_request_that_a_stall_has_held() {
         "{text}{replayed}"
     );
     assert!(!replayed.contains("call KV/Put"), "{replayed}");
+}
+
+const DATA: u8 = 0;
+const HEADERS: u8 = 1;
+const SETTINGS: u8 = 4;
+
+fn connect(etcd: &Etcd, first: &[u8]) -> TcpStream {
+    let mut stream = TcpStream::connect(etcd.address()).unwrap();
+    stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    stream.write_all(first).unwrap();
+    stream
+}
+
+/// Returns the two HTTP/2 frames of a put: its headers and its message.
+fn grpc_put(key: [u8; 2]) -> [Vec<u8>; 2] {
+    let frame = |kind, flags, payload: &[u8]| {
+        [&[0, 0, u8::try_from(payload.len()).unwrap(), kind, flags, 0, 0, 0, 1], payload].concat()
+    };
+    let headers =
+        b"\x83\x86\x01\x09localhost\x04\x14/etcdserverpb.KV/Put\x0f\x10\x10application/grpc";
+    [frame(HEADERS, 4, headers), frame(DATA, 1, &[0, 0, 0, 0, 4, 10, 2, key[0], key[1]])]
+}
+
+fn read_until_frame(stream: &mut TcpStream, kind: u8) {
+    let mut head = [u8::MAX; 9];
+    while head[3] != kind {
+        stream.read_exact(&mut head).unwrap();
+        stream.read_exact(&mut vec![0; head[2].into()]).unwrap();
+    }
+}
+
+const GATEWAY_PUT: &str =
+    "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 14\r\n\r\n";
+
+#[test]
+#[ignore = "long tier: waits 2 s"]
+fn reports_name_a_request_whose_handshake_or_message_a_stall_has_held() {
+    let folder = folder("reports-interrupted");
+    let mut etcd = start(&folder, "stall key=a for=2s");
+    let [headers, message] = grpc_put(*b"a2");
+    let mut gateway = connect(&etcd, GATEWAY_PUT.as_bytes());
+    let mut grpc = connect(&etcd, &[PREFACE, &headers].concat());
+    let mut new = connect(&etcd, b"");
+    etcd.put("a");
+    wait_for(&folder, "fault from");
+    gateway.write_all(br#"{"key":"YTE="}"#).unwrap();
+    grpc.write_all(&message).unwrap();
+    new.write_all(PREFACE).unwrap();
+    read_until_frame(&mut new, SETTINGS);
+    // Without this, the server can find the request in the same read as the preface.
+    std::thread::sleep(Duration::from_millis(20));
+    new.write_all(&grpc_put(*b"a3").concat()).unwrap();
+    read_until_frame(&mut new, DATA);
+    wait_for(&folder, "Z to 2");
+    etcd.stop(Signal::TERM);
+    etcd.assert_replays(&folder);
+    let text = reports(&folder).1;
+    for key in ["a1", "a2", "a3"] {
+        assert!(text.contains(&format!("Z put {key}: succeeded after up to ")), "{text}");
+    }
+}
+
+/// The report and the recording count such a response as delivered.
+#[test]
+#[ignore = "long tier: waits 3 s"]
+fn stall_does_not_hold_a_response_that_was_sent_just_before_it() {
+    let folder = folder("reports-sent");
+    fs::write(folder.join("slow.scn"), "cluster etcd nodes=1 latency=200ms\n").unwrap();
+    let mut command =
+        command(&folder, &format!("{FLAGS} QUORARIUM_SCENARIO=slow.scn QUORARIUM_RECORD=run.scn"));
+    let etcd = Etcd::spawn(command.env("QUORARIUM_SCENE", "stall key=a after=2s for=60s"));
+    etcd.put("a");
+    let mut gateway = connect(&etcd, format!(r#"{GATEWAY_PUT}{{"key":"YTE="}}"#).as_bytes());
+    let mut grpc = connect(&etcd, &[PREFACE, &grpc_put(*b"a2").concat()].concat());
+    let deadline = Instant::now() + Duration::from_secs(20);
+    while fs::read_to_string(folder.join("run.scn")).unwrap().matches(" put a").count() < 3 {
+        assert!(Instant::now() < deadline, "the puts did not arrive");
+        std::thread::sleep(Duration::from_millis(5));
+    }
+    // The responses and the stall are then due in the same turn.
+    etcd.suspend(Duration::from_millis(2_100));
+    read_until_frame(&mut grpc, DATA);
+    let mut status = [0; 12];
+    gateway.read_exact(&mut status).unwrap();
+    assert_eq!(&status, b"HTTP/1.1 200");
 }
 
 #[test]

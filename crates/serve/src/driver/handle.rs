@@ -135,6 +135,11 @@ impl Driver {
         self.unless_ended(Simulation::abandon_connection);
     }
 
+    /// Waits for the responses that are published with a change of a server's state. They follow it under the same lock.
+    pub(crate) fn wait_for_deliveries(&self) {
+        self.unless_ended(|_| ());
+    }
+
     /// Runs a command and waits for its result.
     pub(crate) async fn execute(&self, command: ControlCommand) -> Result<Answer, RunEnded> {
         let is_end = matches!(command, ControlCommand::End);

@@ -198,7 +198,8 @@ async fn unary(
     path: &str,
 ) -> Result<Bytes, Status> {
     let method = Unary::at(path, context.version)?;
-    let message = context.in_time(messages.first()).await?;
+    let (message, client) = client.receive(context.in_time(messages.first())).await;
+    let (message, client) = (message?, &client);
     match method {
         Unary::Own(method) => {
             // Validate the encoding here, because a call without arguments never decodes its message.

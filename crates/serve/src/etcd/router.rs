@@ -32,6 +32,8 @@ pub(crate) async fn serve(
     client: &Arc<Client>,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) {
+    // A gRPC client waits for the settings that the server sends now.
+    client.backlog.note_handshake();
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADERS);
     let header_bytes = u32::try_from(FIELDS_BYTES_MAX).unwrap_or(u32::MAX);
@@ -50,8 +52,8 @@ pub(crate) async fn serve(
         let client = client.if_held().map_or(client, Arc::new);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
     });
-    let connection =
-        builder.serve_connection(TokioIo::new(Deferred::new(Lenient::new(stream))), service);
+    let stream = Deferred::new(Lenient::new(stream), client.backlog.clone());
+    let connection = builder.serve_connection(TokioIo::new(stream), service);
     let (mut connection, mut server) = (std::pin::pin!(connection), client.server.clone());
     // The client sees any connection error itself.
     tokio::select! {

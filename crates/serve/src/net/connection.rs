@@ -2,11 +2,14 @@
 //!
 //! While the server is unresponsive or the client is isolated, the connection is not polled, so even pings get no
 //! response. Data sent in the meantime arrives afterwards, as it would over TCP.
+//!
+//! A response that an etcd server sent just before a pause is still written. The simulation counts it as delivered, so
+//! neither a report nor a recording would show that the client had waited for it.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use sim::client::ClientCuts;
 use sim::scenario::Node;
@@ -16,11 +19,14 @@ use tokio::sync::watch;
 
 use super::handshake;
 use crate::client::{Client, PortContext, unless_abandoned};
-use crate::driver::{ListenerState, Remote, ServerState, Shared};
+use crate::driver::{Driver, ListenerState, Remote, ServerState, Shared};
 use crate::limit::Limit;
 use crate::notice::{self, Kind};
 use crate::options::Transport;
 use crate::zookeeper::Traffic;
+
+/// Scheduler turns for a response to pass through the tasks of its call and its connection, with some to spare.
+const FLUSH_TURNS: usize = 8;
 
 /// The wire protocol of the ports.
 #[derive(Clone)]
@@ -104,11 +110,12 @@ async fn run(client: Client, protocol: Protocol, stream: TcpStream) {
     let client = Arc::new(client);
     let (server, cuts) = (client.server.clone(), client.port.driver.cuts.clone());
     let mut route = Route { client: Arc::clone(&client), server, cuts };
-    let (arrived, is_held) = (Instant::now(), !is_open(route.now()));
-    let Some(boot) = route.opens(&stream).await else { return };
-    if is_held {
-        client.backlog.begin(arrived.elapsed(), true);
+    if !is_open(route.now()) {
+        client.backlog.begin_silence();
     }
+    let Some(boot) = route.opens(&stream).await else { return };
+    client.backlog.end_silence();
+    client.backlog.note_handshake();
     let resets = Arc::new(AtomicBool::new(false));
     let mut socket = Socket { stream, resets: Arc::clone(&resets) };
     let talk = async move {
@@ -120,6 +127,14 @@ async fn run(client: Client, protocol: Protocol, stream: TcpStream) {
         }
     };
     route.carry(boot, &resets, talk).await;
+}
+
+/// Waits until the responses that the simulation has delivered have had their turn to be written.
+async fn flushed(driver: &Driver) {
+    driver.wait_for_deliveries();
+    for _ in 0..FLUSH_TURNS {
+        tokio::task::yield_now().await;
+    }
 }
 
 fn is_open(server: Option<ServerState>) -> bool {
@@ -175,7 +190,7 @@ impl Route {
             backlog.end_read();
             polled
         });
-        let (mut was_reachable, mut silent_since) = (true, None);
+        let (mut was_reachable, driver) = (true, self.client.port.driver.clone());
         loop {
             let now = self.now();
             if now.is_some_and(|now| now.listener == ListenerState::Closed || now.boot != boot) {
@@ -183,15 +198,16 @@ impl Route {
                 return resets.store(!was_reachable, Ordering::Relaxed);
             }
             was_reachable = now.is_some_and(|now| now.has_power);
-            if !is_open(now) {
-                silent_since.get_or_insert_with(Instant::now);
-            } else if let Some(since) = silent_since.take() {
-                backlog.begin(since.elapsed(), false);
+            if is_open(now) {
+                backlog.end_silence();
             }
+            let is_flushing =
+                !is_open(now) && backlog.begin_silence() && was_reachable && backlog.has_calls();
             tokio::select! {
                 biased;
                 changed = self.changed() => if changed.is_none() { return },
-                () = &mut talk, if is_open(now) => return,
+                () = &mut talk, if is_open(now) || is_flushing => return,
+                () = flushed(&driver), if is_flushing => {}
             }
         }
     }

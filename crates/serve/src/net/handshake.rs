@@ -36,7 +36,7 @@ pub(super) async fn serve(client: &Arc<Client>, transport: &Transport, socket: S
         }
         return;
     };
-    match in_time(start(tls, matches!(transport, Transport::Both(_)), socket)).await {
+    match in_time(start(client, tls, matches!(transport, Transport::Both(_)), socket)).await {
         Ok(Started::Plain(socket)) => router::serve(client, Pin::new(socket)).await,
         Ok(Started::Tls(stream, user)) => {
             router::serve(&Arc::new(client.over_tls(user)), stream).await;
@@ -49,12 +49,19 @@ pub(super) async fn serve(client: &Arc<Client>, transport: &Transport, socket: S
     }
 }
 
-async fn start(tls: &Tls, allows_plain: bool, socket: Socket) -> Result<Started, String> {
+async fn start(
+    client: &Client,
+    tls: &Tls,
+    allows_plain: bool,
+    socket: Socket,
+) -> Result<Started, String> {
     let mut first = [0];
     match socket.peek(&mut first).await {
         Ok(0) | Err(_) => Ok(Started::Closed),
         Ok(_) if first == [HANDSHAKE] => {
+            client.backlog.note_handshake();
             let (mut stream, user) = tls.accept(Pin::new(socket)).await?;
+            client.backlog.note_handshake();
             // The HTTP server would wait for the first bytes without a limit.
             let is_open = stream.fill_buf().await.is_ok();
             Ok(if is_open { Started::Tls(Box::new(stream), user) } else { Started::Closed })

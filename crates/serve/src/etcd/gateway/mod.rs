@@ -55,8 +55,10 @@ pub(crate) async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> 
     if request.method() != Method::POST {
         return not_routed(version, StatusCode::METHOD_NOT_ALLOWED, Code::Unimplemented);
     }
-    let answer = match read(request.into_body(), &route, super::settings(client).limits).await {
-        Ok(messages) => crate::etcd::dispatch(client, route.method, messages, context).await,
+    let limits = super::settings(client).limits;
+    let (messages, client) = client.receive(read(request.into_body(), &route, limits)).await;
+    let answer = match messages {
+        Ok(messages) => crate::etcd::dispatch(&client, route.method, messages, context).await,
         Err(status) => Answer::One(Err(status)),
     };
     match answer {

@@ -3,6 +3,8 @@
 //! Go's gRPC client sends a ping with almost every request, to estimate the bandwidth. The HTTP/2 library would send its
 //! acknowledgment at once, and the response a moment later. With the delay they share one packet, which saves both
 //! sides a system call and a wakeup.
+//!
+//! Reads are deferred while the server is silent, so that it can write its last responses without taking new requests.
 
 use std::io;
 use std::pin::Pin;
@@ -12,9 +14,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::task::JoinHandle;
 
 use super::authority::Lenient;
+use crate::backlog::Backlog;
 
 pub(crate) struct Deferred<S> {
     stream: Lenient<S>,
+    backlog: Backlog,
     /// The number of requests at the last write.
     requests: u64,
     /// An empty task, which ends after the tasks that were ready before it. Returning `Pending` once would not do,
@@ -23,8 +27,8 @@ pub(crate) struct Deferred<S> {
 }
 
 impl<S> Deferred<S> {
-    pub(crate) fn new(stream: Lenient<S>) -> Deferred<S> {
-        Deferred { stream, requests: 0, turn: None }
+    pub(crate) fn new(stream: Lenient<S>, backlog: Backlog) -> Deferred<S> {
+        Deferred { stream, backlog, requests: 0, turn: None }
     }
 }
 
@@ -34,6 +38,10 @@ impl<S: AsyncRead + Unpin> AsyncRead for Deferred<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        if self.backlog.is_silent() {
+            // No waker is needed: the connection is polled when the silence ends.
+            return Poll::Pending;
+        }
         Pin::new(&mut self.stream).poll_read(context, buffer)
     }
 }
