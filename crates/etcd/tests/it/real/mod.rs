@@ -1,10 +1,12 @@
 //! Runs real etcd on loopback for the duration of a test, and sends it requests through its JSON gateway.
 
+mod auth;
 pub(crate) mod gateway;
+pub(crate) mod requests;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpStream;
+use std::net::{Ipv4Addr, Shutdown, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -19,6 +21,8 @@ pub(crate) struct RealEtcd {
     connection: BufReader<TcpStream>,
     /// Where other members would reach it.
     peer: BufReader<TcpStream>,
+    /// The auth token that requests carry.
+    token: Option<String>,
 }
 
 impl RealEtcd {
@@ -26,12 +30,16 @@ impl RealEtcd {
     pub(crate) fn start(etcd: &Etcd, folder: &Path) -> RealEtcd {
         let _ = fs::remove_dir_all(folder);
         fs::create_dir_all(folder).unwrap();
-        RealEtcd::start_in(etcd, folder, &["--unsafe-no-fsync"])
+        RealEtcd::start_in(etcd, folder, &["--unsafe-no-fsync", "--bcrypt-cost=4"])
     }
 
     /// Starts a lone server on the data directory `data` in a folder.
     pub(crate) fn start_in(etcd: &Etcd, folder: &Path, flags: &[&str]) -> RealEtcd {
-        let own = reference::own_address();
+        RealEtcd::start_at(etcd, reference::own_address(), folder, flags)
+    }
+
+    /// Like `start_in`, on a given loopback address.
+    pub(crate) fn start_at(etcd: &Etcd, own: Ipv4Addr, folder: &Path, flags: &[&str]) -> RealEtcd {
         let (address, peer_address) = (format!("{own}:2379"), format!("{own}:2380"));
         let (url, peer) = (format!("http://{address}"), format!("http://{peer_address}"));
         let child = Command::new(etcd.program)
@@ -44,17 +52,20 @@ impl RealEtcd {
             .stderr(fs::File::create(folder.join("log")).unwrap())
             .spawn()
             .unwrap();
-        for _ in 0..100 {
-            std::thread::sleep(Duration::from_millis(100));
+        for _ in 0..500 {
+            std::thread::sleep(Duration::from_millis(20));
             let Ok(stream) = TcpStream::connect(&address) else { continue };
             let peer = TcpStream::connect(&peer_address).unwrap();
             let [connection, peer] = [stream, peer].map(|stream| {
                 stream.set_nodelay(true).unwrap();
                 BufReader::new(stream)
             });
-            let mut server = RealEtcd { child, address: address.clone(), connection, peer };
+            let mut server =
+                RealEtcd { child, address: address.clone(), connection, peer, token: None };
             let answer = server.call("/v3/maintenance/status", "{}");
-            if answer["leader"].as_str().is_some_and(|leader| leader != "0") {
+            let needs_user =
+                answer["message"].as_str().is_some_and(|text| text.contains("user name"));
+            if needs_user || answer["leader"].as_str().is_some_and(|leader| leader != "0") {
                 return server;
             }
             std::thread::sleep(Duration::from_millis(500));
@@ -65,14 +76,42 @@ impl RealEtcd {
 
     /// Sends one request and returns the JSON response or error.
     pub(crate) fn call(&mut self, path: &str, body: &str) -> Value {
-        let request = request("POST", &self.address, path, body);
+        let request = self.request("POST", path, body);
         serde_json::from_slice(&ask(&mut self.connection, &request)).unwrap()
+    }
+
+    /// Like `call`, but returns an error as its message.
+    pub(crate) fn send(&mut self, path: &str, body: &Value) -> Result<Value, String> {
+        let response = gateway::theirs(self.call(path, &body.to_string()));
+        match response["error"].as_str() {
+            Some(error) => Err(error.to_owned()),
+            None => Ok(response),
+        }
+    }
+
+    /// Ends the server with SIGTERM. Dropping it sends SIGKILL.
+    #[allow(dead_code, reason = "the tests of `etcd-datadir` share this module")]
+    pub(crate) fn stop(mut self) {
+        let signal = format!("kill -TERM {}", self.child.id());
+        assert!(Command::new("sh").args(["-c", &signal]).status().unwrap().success());
+        for connection in [&self.connection, &self.peer] {
+            // The server waits for open connections, unless it has closed them already.
+            let _ = connection.get_ref().shutdown(Shutdown::Both);
+        }
+        self.child.wait().unwrap();
+    }
+
+    fn request(&self, method: &str, path: &str, body: &str) -> String {
+        let (host, length) = (&self.address, body.len());
+        let token = self.token.as_ref().map(|token| format!("Authorization: {token}\r\n"));
+        let headers = format!("Host: {host}\r\n{}", token.unwrap_or_default());
+        format!("{method} {path} HTTP/1.1\r\n{headers}Content-Length: {length}\r\n\r\n{body}")
     }
 
     /// What it tells another member that asks for its hash; `Null` if it refuses.
     pub(crate) fn hash_kv(&mut self, revision: i64) -> Value {
         let body = format!(r#"{{"revision":{revision}}}"#);
-        let request = request("GET", &self.address, "/members/hashkv", &body);
+        let request = self.request("GET", "/members/hashkv", &body);
         serde_json::from_slice(&ask(&mut self.peer, &request)).unwrap_or_default()
     }
 
@@ -80,7 +119,7 @@ impl RealEtcd {
     pub(crate) fn stream(&self, path: &str, body: &str) -> Stream {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
-        stream.write_all(request("POST", &self.address, path, body).as_bytes()).unwrap();
+        stream.write_all(self.request("POST", path, body).as_bytes()).unwrap();
         let mut reader = BufReader::new(stream);
         headers(&mut reader);
         Stream { reader, rest: Vec::new() }
@@ -112,11 +151,6 @@ impl Stream {
             self.rest.extend(chunk);
         }
     }
-}
-
-fn request(method: &str, host: &str, path: &str, body: &str) -> String {
-    let length = body.len();
-    format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\nContent-Length: {length}\r\n\r\n{body}")
 }
 
 /// The body of the answer.
