@@ -13,7 +13,7 @@
 
 pub(crate) mod alarm;
 mod kv;
-mod order;
+pub(crate) mod order;
 mod quota;
 mod rows;
 mod txn;

@@ -17,7 +17,7 @@ const MOVED_ROWS: usize = 5;
 const SWAPS_IF_DESCENDING: usize = 12;
 
 /// Sorts rows; `is_less` is a strict order.
-pub(super) fn sort<T>(rows: &mut [T], is_less: &dyn Fn(&T, &T) -> bool) {
+pub(crate) fn sort<T>(rows: &mut [T], is_less: &dyn Fn(&T, &T) -> bool) {
     let to = rows.len();
     let bad_pivots = to.checked_ilog2().map_or(0, |log| log + 1);
     Sorting { rows, is_less }.quicksort(0, to, bad_pivots);

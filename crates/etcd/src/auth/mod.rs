@@ -7,6 +7,7 @@
 //! Source: etcd release-3.4, `auth/store.go`, `auth/range_perm_cache.go`, `etcdserver/apply_auth.go`.
 
 mod password;
+mod ranges;
 mod rights;
 mod store;
 mod tokens;

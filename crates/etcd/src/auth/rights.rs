@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use super::ranges::Ranges;
 use super::store::has_role;
 use super::{AuthError, AuthStore, ROOT};
 use crate::lease::Lessor;
@@ -43,7 +44,7 @@ impl<B: Backend> AuthStore<'_, B> {
         key: &[u8],
         range_end: &[u8],
     ) -> Result<(), AuthError> {
-        self.check(author, &|rights| covers(&rights.reads, &interval(key, range_end)))
+        self.check(author, &|rights| rights.reads.allow(key, range_end))
     }
 
     /// Checks that the author has permission for every key that the request touches.
@@ -102,50 +103,44 @@ impl<B: Backend> AuthStore<'_, B> {
     }
 }
 
-/// A half-open key range. An end of `None` means that the range is unbounded.
-type Interval = (Bytes, Option<Bytes>);
-
-/// A user's permissions across all roles. Each list is sorted by start key.
+/// A user's permissions across all roles.
 #[derive(Default)]
 struct Rights {
-    reads: Vec<Interval>,
-    writes: Vec<Interval>,
+    reads: Ranges,
+    writes: Ranges,
 }
 
 impl Rights {
     fn of(roles: impl Iterator<Item = Role>) -> Rights {
         let mut rights = Rights::default();
         for permission in roles.flat_map(|role| role.key_permission) {
-            let kind = permission.perm_type();
-            let interval = interval(&permission.key, &permission.range_end);
+            // etcd stores a permission of an unknown type, which allows nothing.
+            let Ok(kind) = PermissionType::try_from(permission.perm_type) else { continue };
             if kind != PermissionType::Write {
-                rights.reads.push(interval.clone());
+                rights.reads.grant(&permission.key, &permission.range_end);
             }
             if kind != PermissionType::Read {
-                rights.writes.push(interval);
+                rights.writes.grant(&permission.key, &permission.range_end);
             }
         }
-        ordered::sort_by(&mut rights.reads, Ord::cmp);
-        ordered::sort_by(&mut rights.writes, Ord::cmp);
         rights
     }
 
     /// Attaching a key to a lease requires write permission on all keys of the lease.
     fn may_put(&self, put: &PutRequest, lessor: &Lessor) -> bool {
-        let own = interval(&put.key, &[]);
-        covers(&self.writes, &own)
-            && (!put.prev_kv || covers(&self.reads, &own))
+        self.writes.allow(&put.key, &[])
+            && (!put.prev_kv || self.reads.allow(&put.key, &[]))
             && covers_lease(&self.writes, lessor, put.lease)
     }
 
     fn may_delete(&self, delete: &DeleteRangeRequest) -> bool {
-        let all = interval(&delete.key, &delete.range_end);
-        covers(&self.writes, &all) && (!delete.prev_kv || covers(&self.reads, &all))
+        let DeleteRangeRequest { key, range_end, prev_kv } = delete;
+        self.writes.allow(key, range_end) && (!prev_kv || self.reads.allow(key, range_end))
     }
 
     /// Checks both branches, regardless of which one will run.
     fn may_do(&self, txn: &TxnRequest, lessor: &Lessor, checks: Checks) -> bool {
-        let may_read = |key: &Bytes, end: &Bytes| covers(&self.reads, &interval(key, end));
+        let may_read = |key: &Bytes, end: &Bytes| self.reads.allow(key, end);
         let operations = txn.success.iter().chain(&txn.failure);
         txn.compare.iter().all(|compare| may_read(&compare.key, &compare.range_end))
             && operations.filter_map(|operation| operation.request.as_ref()).all(|one| match one {
@@ -153,9 +148,7 @@ impl Rights {
                 request_op::Request::RequestPut(put) if checks == Checks::All => {
                     self.may_put(put, lessor)
                 }
-                request_op::Request::RequestPut(put) => {
-                    covers(&self.writes, &interval(&put.key, &[]))
-                }
+                request_op::Request::RequestPut(put) => self.writes.allow(&put.key, &[]),
                 request_op::Request::RequestDeleteRange(delete) => self.may_delete(delete),
                 request_op::Request::RequestTxn(inner) => {
                     checks == Checks::Outer || self.may_do(inner, lessor, checks)
@@ -164,61 +157,9 @@ impl Rights {
     }
 }
 
-/// Whether the sorted `granted` intervals cover all keys that are attached to a lease.
-fn covers_lease(granted: &[Interval], lessor: &Lessor, lease: i64) -> bool {
+/// Whether the `granted` ranges cover all keys that are attached to a lease.
+fn covers_lease(granted: &Ranges, lessor: &Lessor, lease: i64) -> bool {
     let lease = lessor.lease(lease);
     let mut keys = lease.into_iter().flat_map(|lease| lease.keys.iter());
-    keys.all(|key| covers(granted, &interval(key, &[])))
-}
-
-/// Converts a request's `key` and `range_end` to an interval.
-fn interval(key: &[u8], range_end: &[u8]) -> Interval {
-    let end = match range_end {
-        [] => Some([key, &[0]].concat().into()),
-        [0] => None,
-        end => Some(Bytes::copy_from_slice(end)),
-    };
-    (Bytes::copy_from_slice(key), end)
-}
-
-/// Whether the sorted `granted` intervals together cover the given interval.
-fn covers(granted: &[Interval], (from, end): &Interval) -> bool {
-    let mut reached = from;
-    for (first, behind) in granted {
-        if first > reached {
-            return false;
-        }
-        match behind {
-            None => return true,
-            Some(behind) => reached = reached.max(behind),
-        }
-        if end.as_ref().is_some_and(|end| reached >= end) {
-            return true;
-        }
-    }
-    false
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn granted(intervals: &[(&str, &str)]) -> Vec<Interval> {
-        let mut all: Vec<Interval> =
-            intervals.iter().map(|(key, end)| interval(key.as_bytes(), end.as_bytes())).collect();
-        ordered::sort_by(&mut all, Ord::cmp);
-        all
-    }
-
-    #[test]
-    fn rights_hold_a_range_together() {
-        let may = |all: &[(&str, &str)], key: &str, end: &str| {
-            covers(&granted(all), &interval(key.as_bytes(), end.as_bytes()))
-        };
-        assert!(may(&[("a", "")], "a", "") && !may(&[("a", "")], "a", "b") && !may(&[], "a", ""));
-        assert!(may(&[("a", "c"), ("c", "e")], "b", "d"), "one behind the other");
-        assert!(!may(&[("a", "c"), ("d", "e")], "b", "d"), "with a gap");
-        assert!(may(&[("a", "c"), ("b", "\0")], "a", "\0"), "to the end");
-        assert!(!may(&[("a", "z")], "a", "\0"), "not to the end");
-    }
+    keys.all(|key| granted.allow(key, &[]))
 }

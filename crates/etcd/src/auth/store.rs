@@ -8,7 +8,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::{AuthError, ClearText, ROOT};
-use crate::apply::Applier;
+use crate::apply::{Applier, order};
 use crate::mvcc::backend::AUTH_REVISION;
 use crate::mvcc::{Backend, Bucket};
 use crate::proto::authpb::{Permission, PermissionType, Role, User};
@@ -239,7 +239,11 @@ impl<B: Backend> AuthStore<'_, B> {
             Some(old) if old.key == new.key && old.range_end == new.range_end => {
                 old.perm_type = new.perm_type;
             }
-            _ => permissions.insert(permissions.partition_point(|old| old.key <= new.key), new),
+            _ => {
+                permissions.push(new);
+                // Go's sort is not stable, and the order decides which permission a later grant replaces.
+                order::sort(permissions, &|one, other| one.key < other.key);
+            }
         }
         Ok(self.set_role(&role))
     }

@@ -10,4 +10,5 @@ mod claims;
 mod differential;
 mod directories;
 mod ours;
+mod permissions;
 mod real;
