@@ -21,10 +21,6 @@ pub(crate) struct ByRelease {
     /// The release that the latest cluster version stands for.
     release: Option<Release>,
     pub(super) doubted: DoubtedGrants,
-    /// Whether a request after the last doubted grant had a user.
-    has_later_user: bool,
-    /// Whether a doubted grant was applied without proof.
-    is_assumed: bool,
 }
 
 impl ByRelease {
@@ -46,7 +42,7 @@ impl ByRelease {
 
     /// Whether the files did not show the outcome of a request that grants a permission.
     pub(crate) fn has_guessed_grant(&self) -> bool {
-        self.is_assumed || !self.doubted.is_empty()
+        !self.doubted.is_empty()
     }
 
     /// Whether to skip a request that etcd 3.4.23 applies. Call it for each request, in order.
@@ -59,7 +55,6 @@ impl ByRelease {
         let revision = auth_revision(request);
         if revision > 0 && !self.doubted.is_empty() {
             self.doubted.apply_until(log, revision);
-            self.has_later_user = true;
         }
         if let Some(set) = &request.cluster_version_set {
             self.read_version(&String::from_utf8_lossy(&set.ver));
@@ -85,18 +80,7 @@ impl ByRelease {
             return false;
         }
         self.doubted.hold(log, request.clone());
-        self.has_later_user = false;
         true
-    }
-
-    /// Ends the replay. Most releases of 3.5 reject a doubted grant. For 3.4, assume the release that distributions
-    /// ship, unless a later request suggests otherwise.
-    pub(crate) fn finish(&mut self, log: &mut Applier<FileBackend>) {
-        let may_grant = self.release.is_none_or(|it| !it.has(Rule::CHECKS_PERMISSION_RANGE));
-        if may_grant && !self.has_later_user && !self.doubted.is_empty() {
-            self.doubted.apply_until(log, u64::MAX);
-            self.is_assumed = true;
-        }
     }
 }
 

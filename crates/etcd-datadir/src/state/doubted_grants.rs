@@ -1,8 +1,9 @@
 //! Holds back the permissions that only some releases grant, until a later request proves them.
 //!
-//! etcd before 3.4.25 and 3.5.8 grants a permission with an empty key or range, and counts it in the auth revision. A
-//! write is accepted only with the current auth revision. So each write that needs such a grant also proves it, however
-//! much later it comes.
+//! etcd before 3.4.25 and 3.5.8 grants a permission with an empty key or range, and counts it in the auth revision. Such
+//! a grant allows nothing, but it makes older tokens stale, and keeps a later permission with the same key from being
+//! replaced. A write is accepted only with the current auth revision, so the next write proves the grant. A grant that no
+//! request proves is left out.
 
 use bytes::Bytes;
 use etcd::apply::Applier;

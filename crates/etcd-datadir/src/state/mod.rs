@@ -11,10 +11,12 @@
 //! permissions decide whether an entry takes effect; see [`users`] and [`replay`].
 
 pub(crate) mod alignment;
+pub(crate) mod assumed;
 mod by_release;
 pub(crate) mod compacted;
 pub(crate) mod divergence;
 mod doubted_grants;
+mod evidence;
 pub(crate) mod history;
 pub(crate) mod listing;
 pub(crate) mod loss;
@@ -26,6 +28,7 @@ use bytes::Bytes;
 use ordered::SharedSet;
 use phrase::{Phrase, Say, say};
 
+use self::assumed::Assumed;
 use self::by_release::ByRelease;
 use self::replay::{Booting, Remaining, Witness};
 use self::users::{Checks, Passwords, Users};
@@ -67,6 +70,7 @@ pub struct State {
     by_release: ByRelease,
     /// The keys written by entries that only some releases deny.
     disputed: SharedSet<Bytes>,
+    assumed: Assumed,
 }
 
 /// Why a directory's state cannot be computed.
@@ -199,7 +203,6 @@ impl State {
             state.apply(&entry, Some(witness), &mut entries)?;
             state = state.compacted();
         }
-        state.by_release.finish(&mut state.applier);
         Ok(state)
     }
 
@@ -220,6 +223,7 @@ impl State {
             made: Vec::new(),
             booting: Booting::BEFORE_3_7,
             disputed: SharedSet::new(),
+            assumed: Assumed::default(),
         }
     }
 
@@ -232,7 +236,6 @@ impl State {
         while let Some(entry) = entries.pop() {
             self.apply(&entry, witness, &mut entries)?;
         }
-        self.by_release.finish(&mut self.applier);
         Ok(self)
     }
 
@@ -264,7 +267,7 @@ impl State {
         witness: Option<&Witness<'_>>,
         later: &mut Remaining<'_>,
     ) -> Result<(), ApplyError> {
-        let State { applier: log, passwords, booting, disputed, by_release, .. } = self;
+        let State { applier: log, passwords, booting, disputed, by_release, assumed, .. } = self;
         let (users, request) = (&mut Users { log, passwords, by_release }, v3_request(entry));
         if request
             .as_ref()
@@ -273,7 +276,7 @@ impl State {
             return replay::apply(users, entry, None, false);
         }
         let takes_effect = match witness {
-            Some(witness) => replay::when_witnessed(users, entry, witness, later),
+            Some(witness) => replay::when_witnessed(users, entry, witness, later, assumed),
             None if booting.with(Checks::All).applies(users, entry) => true,
             None if booting.with(Checks::Outer).applies(users, entry) => {
                 let writes = request.clone().map(|request| Writes::of(*request));

@@ -4,18 +4,19 @@
 //! unavailable revision or exceeds the user's permissions. A server that only applies the entry skips the reads, and so
 //! may not reject it (etcd issue 18667, fixed in 3.7). Permissions are not checked while an alarm is active, and newer releases check
 //! more permissions in a transaction and block nested puts during a NOSPACE alarm. If a database has applied the same entries, it serves as a witness: its revisions
-//! show the outcome.
+//! show the outcome. They also outrank our permission checks; see [`evidence`].
 
 use std::collections::VecDeque;
-use std::ops::ControlFlow;
 
 use bytes::Bytes;
 
+use super::assumed::Assumed;
+use super::evidence::{self, Evidence};
 use super::users::{Checks, Trial, Users};
 use crate::Release;
 use crate::read::request::v3_request;
 use etcd::apply::{Applier, ApplyError};
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use etcd::mvcc::FileBackend;
 use etcd::proto::etcdserverpb::InternalRaftRequest;
 use etcd::proto::rpc::RequestOp;
 use etcd::proto::rpc::request_op::Request;
@@ -24,7 +25,7 @@ use etcd::release::{Rule, Version};
 /// At most this many later entries are applied to find out whether an entry took effect.
 pub(super) const LOOKAHEAD: usize = 256;
 /// Stop the lookahead when one outcome leads by this score.
-const DECISIVE: i32 = 4;
+pub(super) const DECISIVE: i32 = 4;
 
 /// Looks up a revision row by key in the database that applied the entries.
 pub(crate) type Witness<'a> = dyn Fn(&[u8]) -> Option<Bytes> + 'a;
@@ -98,23 +99,34 @@ pub(crate) fn when_witnessed(
     entry: &raft::Entry,
     witness: &Witness<'_>,
     later: &mut Remaining<'_>,
+    assumed: &mut Assumed,
 ) -> bool {
     let (when_awaited, is_certain) = when_awaited(users, entry);
+    let is_auth_on = users.is_auth_on();
+    if is_auth_on || !is_certain {
+        assumed.first_rejectable.get_or_insert(users.log.store().revision() + 1);
+    }
     if is_certain {
-        return when_awaited;
+        let is_overruled =
+            is_auth_on && evidence::overrules(users, entry, when_awaited, witness, later);
+        return when_awaited != is_overruled;
     }
-    let mut applied = Trial::new(users.log.clone(), users.by_release.clone());
+    let mut applied = users.trial();
     let mut refused = applied.clone();
-    let mut lead = score(&mut applied, entry, true, witness);
-    if applied.log.store().revision() == refused.log.store().revision() {
+    let own = Evidence::of(&mut applied, entry, true, witness);
+    if own == Evidence::NoWrite {
         return when_awaited;
     }
-    score(&mut refused, entry, false, witness);
+    let mut lead = own.score();
+    Evidence::of(&mut refused, entry, false, witness);
     for place in 0..LOOKAHEAD {
         let Some(next) = later.peek(place).filter(|_| lead.abs() < DECISIVE) else { break };
-        lead += continued(&mut applied, next, witness) - continued(&mut refused, next, witness);
+        lead += continued(&mut applied, next, witness).score()
+            - continued(&mut refused, next, witness).score();
     }
-    if lead == 0 { when_awaited } else { lead > 0 }
+    let takes_effect = if lead == 0 { when_awaited } else { lead > 0 };
+    assumed.has_inferred_outcome |= takes_effect != when_awaited && own != Evidence::Same;
+    takes_effect
 }
 
 /// Applies an entry and its `request`, or only advances the index if it does not take effect.
@@ -146,17 +158,18 @@ fn when_awaited(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
     ((by_users || users.log.passes_users()) && by_store, is_certain)
 }
 
-/// Scores a later entry. If its outcome is uncertain too, its own row decides.
-fn continued(trial: &mut Trial, entry: &raft::Entry, witness: &Witness<'_>) -> i32 {
+/// Applies a later entry. If its outcome is uncertain too, its own row decides.
+pub(super) fn continued(trial: &mut Trial, entry: &raft::Entry, witness: &Witness<'_>) -> Evidence {
     let (mut users, mut none) = (trial.users(), std::iter::empty());
     let later = &mut Remaining::new(&mut none);
     if v3_request(entry).is_some_and(|it| users.by_release.rejects(users.log, &it, later)) {
         _ = apply(&mut users, entry, None, false);
-        return 0;
+        return Evidence::NoWrite;
     }
     let (when_awaited, is_certain) = when_awaited(&mut users, entry);
-    let own = if is_certain { 0 } else { score(&mut trial.clone(), entry, true, witness) };
-    score(trial, entry, if own == 0 { when_awaited } else { own > 0 }, witness)
+    let own =
+        if is_certain { 0 } else { Evidence::of(&mut trial.clone(), entry, true, witness).score() };
+    Evidence::of(trial, entry, if own == 0 { when_awaited } else { own > 0 }, witness)
 }
 
 /// Whether a client's transaction is rejected because it reads an unavailable revision.
@@ -186,31 +199,12 @@ pub(crate) fn reads_the_past(entry: &raft::Entry) -> bool {
     txn.is_some_and(|txn| etcd::apply::reads_the_past(&txn))
 }
 
-/// Applies an entry. Returns 1 if the database has its first row, -1 if it has a different row there, and otherwise 0.
-fn score(trial: &mut Trial, entry: &raft::Entry, takes_effect: bool, witness: &Witness<'_>) -> i32 {
-    let next = Revision::new(trial.log.store().revision() + 1, 0);
-    let mut users = trial.users();
-    // The replay itself reports an entry that cannot be applied.
-    if apply(&mut users, entry, v3_request(entry), takes_effect).is_err() {
-        _ = apply(&mut users, entry, None, false);
-    }
-    let mut score = 0;
-    trial.log.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
-        let forms = [next.to_bytes().to_vec(), next.to_tombstone_bytes().to_vec()];
-        if let Some((form, there)) = forms.iter().find_map(|form| Some((form, witness(form)?))) {
-            score = if form == key && there == value { 1 } else { -1 };
-        }
-        ControlFlow::Break(())
-    });
-    score
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::State;
     use etcd::auth::{AuthStore, is_valid_range};
-    use etcd::mvcc::{Rules, Store};
+    use etcd::mvcc::{Backend as _, Bucket, Rules, Store};
     use etcd::proto::authpb::{Permission, PermissionType, Role};
     use etcd::proto::etcdserverpb::RequestHeader;
     use etcd::proto::membership::ClusterVersionSetRequest;
@@ -385,7 +379,7 @@ mod tests {
             ("3.5.0", None, false, true),
             ("3.4.0", Some(6), false, true),
             ("3.4.0", Some(7), true, false),
-            ("3.4.0", None, true, true),
+            ("3.4.0", None, false, true),
         ];
         for (version, revision, is_granted, is_guess) in cases {
             let mut log = users();
@@ -400,8 +394,22 @@ mod tests {
             let (state, case) = (replayed(log), format!("{version}, {revision:?}"));
             let role = state.store().backend().get(Bucket::AuthRoles, b"app").unwrap();
             assert_eq!(Role::decode(role).unwrap().key_permission.len() == 1, is_granted, "{case}");
-            assert_eq!(state.store().revision() == 2, is_granted && revision.is_some(), "{case}");
+            assert_eq!(state.store().revision(), 1, "{case}: the grant allows nothing");
             assert_eq!(state.permission_warnings().count() == 1, is_guess, "{case}");
+        }
+    }
+
+    #[test]
+    fn grant_of_a_reversed_range_keeps_a_later_permission_from_being_replaced() {
+        let (write, read) = (PermissionType::Readwrite, PermissionType::Read);
+        for (auth_revision, written) in [(8, 0), (9, 1)] {
+            let mut log = users();
+            log.extend([grant("b", "a", read), grant("b", "c", write), grant("b", "c", read)]);
+            log.extend(std::iter::repeat_n(cluster_version("3.4.0"), LOOKAHEAD));
+            let mut put = put("bob", "b");
+            put.header.as_mut().unwrap().auth_revision = auth_revision;
+            log.extend([enable(), put]);
+            assert_eq!(keys(log), written, "auth revision {auth_revision}");
         }
     }
 

@@ -45,6 +45,14 @@ impl Trial {
 }
 
 impl Users<'_> {
+    pub(crate) fn trial(&self) -> Trial {
+        Trial::new(self.log.clone(), self.by_release.clone())
+    }
+
+    pub(crate) fn is_auth_on(&mut self) -> bool {
+        AuthStore(self.log).is_on()
+    }
+
     /// Whether the entry's user has permission for it. A transaction's reads are checked only if a client waits for the
     /// response (`is_awaited`).
     pub(crate) fn let_in(&mut self, entry: &raft::Entry, is_awaited: bool, checks: Checks) -> bool {

@@ -27,6 +27,7 @@ use crate::read::wal::{has_later_term, unloaded_log, until};
 use crate::read::whole_history;
 use crate::read::whole_history::OlderLog;
 use crate::state::alignment::join;
+use crate::state::assumed::is_contradicted;
 use crate::state::made_next_to;
 use crate::{BackendFile, DataDir, State};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
@@ -240,9 +241,13 @@ impl StoreAndLog<'_> {
         let matching: LazyMatching =
             LazyCell::new(Box::new(|| Matching::new(applied, &self.backend())));
         let run = until(log, applied.index);
-        let made = match whole_history::check(self.directory, log.first().map(|first| first.index))
+        let whole = match whole_history::check(self.directory, log.first().map(|first| first.index))
         {
-            Ok(()) => Some((self.replay_from_the_first(run)?, true)),
+            Ok(()) => self.unless_contradicted(self.replay_from_the_first(run)?, run),
+            Err(reason) => Err(reason),
+        };
+        let made = match whole {
+            Ok(made) => Some((made, true)),
             Err(reason) if run.is_empty() => return Err(reason.into()),
             Err(reason) => {
                 let joined = self.join(run, &matching);
@@ -312,6 +317,18 @@ impl StoreAndLog<'_> {
         };
         // The replay shares identical values with the backend instead of storing them.
         made_next_to(self.backend().emptied(), self.unloaded.load_each(run), self.rules, &witness)
+    }
+
+    /// Rejects a replay that the database disproves. The WAL is then used like a partial WAL.
+    fn unless_contradicted(&self, made: State, run: &[raft::Entry]) -> Result<State, Phrase> {
+        if is_contradicted(&made, &self.backend(), self.unloaded.load_each(run))
+            && members::is_listed(self.directory)
+        {
+            return Err(say!(
+                "the files do not show which requests etcd rejected before its last compaction"
+            ));
+        }
+        Ok(made)
     }
 
     /// Compares the values that the replay `joined` does not cover. `reason` says why the WAL is incomplete.

@@ -35,6 +35,7 @@ mod hostile_verify;
 mod lab;
 mod layers;
 mod machine;
+mod overruled_permissions;
 mod paged;
 mod power_failure;
 mod purged_wal;
