@@ -40,6 +40,10 @@ mod paged;
 mod power_failure;
 mod purged_wal;
 mod read_back;
+#[path = "../../../etcd/tests/it/real/mod.rs"]
+#[allow(dead_code, reason = "the real servers of the `etcd` crate, whose tests use the rest")]
+mod real;
+mod real_directories;
 mod rejected_requests;
 mod releases;
 mod repair_outcomes;
