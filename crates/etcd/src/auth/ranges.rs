@@ -8,6 +8,8 @@
 //!
 //! Source: etcd release-3.4, `pkg/adt/interval_tree.go`, `auth/range_perm_cache.go`.
 
+#![allow(clippy::unnecessary_box_returns, reason = "a node stays in its box when it moves")]
+
 use bytes::Bytes;
 
 /// One end of a range.
