@@ -16,7 +16,8 @@ use bytes::Bytes;
 use super::replay::{self, DECISIVE, LOOKAHEAD, Remaining, Witness};
 use super::users::{Trial, Users};
 use crate::read::request::v3_request;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
+use crate::read::writes::{Write, Writes};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Revision, Row};
 
 /// What the database has in place of the rows that an entry writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,7 +95,7 @@ pub(super) fn overrules(
     later: &mut Remaining<'_>,
 ) -> bool {
     let next = Revision::new(users.log.store().revision() + 1, 0);
-    if stored(witness, next).is_none_or(|row| is_allowed && is_put_of(entry, &row)) {
+    if stored(witness, next).is_none() || (is_allowed && is_requested(entry, next.main, witness)) {
         return false;
     }
     let mut applied = users.trial();
@@ -112,12 +113,28 @@ pub(super) fn overrules(
     }
 }
 
-/// Recognizes the most common entry without a copy of the replay.
-fn is_put_of(entry: &raft::Entry, row: &[u8]) -> bool {
-    let put = v3_request(entry).and_then(|request| request.put);
-    put.zip(Row::read(row)).is_some_and(|(put, row)| {
-        put.key == row.key && put.value == row.value && put.lease == row.lease
-    })
+/// Whether the database has exactly the puts and single-key deletions of an entry at revision `main`. This spares most
+/// entries a trial, whose first write takes longer as the store grows.
+fn is_requested(entry: &raft::Entry, main: i64, witness: &Witness<'_>) -> bool {
+    let Some(request) = v3_request(entry) else { return false };
+    let (writes, mut revisions) = (Writes::of(*request), (0..).map(|sub| Revision::new(main, sub)));
+    writes.all().iter().zip(&mut revisions).all(|(write, at)| is_stored(write, at, witness))
+        && revisions.next().is_some_and(|further| stored(witness, further).is_none())
+}
+
+fn is_stored(write: &Write, at: Revision, witness: &Witness<'_>) -> bool {
+    match write {
+        Write::Put(put) => {
+            witness(&at.to_bytes()).as_deref().and_then(Row::read).is_some_and(|row| {
+                put.key == row.key && put.value == row.value && put.lease == row.lease
+            })
+        }
+        Write::Delete(KeyRange::One(key), _) => {
+            let tombstone = witness(&at.to_tombstone_bytes());
+            tombstone.as_deref().and_then(Row::read).is_some_and(|row| *key == row.key)
+        }
+        Write::Delete(..) => false,
+    }
 }
 
 /// Whether the database mostly matches a replay that continues with the later entries, starting at `first`.
