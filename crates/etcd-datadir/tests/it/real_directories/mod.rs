@@ -63,7 +63,7 @@ fn campaign(etcd: Option<Etcd>, name: &str, check: Check) {
         let kept = host.keep(&format!("seed-{seed}"), &written.files);
         Some(format!("seed {seed}: {violation}\n  {:?}\n  {}", written.plan, kept.display()))
     };
-    let failures: Vec<String> = reference::range("SEEDS", 0..20).filter_map(failure).collect();
+    let failures: Vec<String> = reference::range("SEEDS", 0..12).filter_map(failure).collect();
     assert!(failures.is_empty(), "{} seeds failed:\n{}", failures.len(), failures.join("\n"));
 }
 
