@@ -291,6 +291,7 @@ fn the_sentence_is_true_of_the_directories_of_real_servers() {
         "reports",
         "reports2",
         "reports3",
+        "reports5",
         "reports-zookeeper",
         "reports3-zookeeper",
     ];
@@ -299,4 +300,15 @@ fn the_sentence_is_true_of_the_directories_of_real_servers() {
         let checked: usize = paths_in(&folder).iter().map(|path| check_all(path)).sum();
         assert!(checked > 0, "{}", folder.display());
     }
+}
+
+#[test]
+fn advice_that_asks_for_more_than_a_repair_is_listed() {
+    let Some(path) = reference::data("reports3/replaced-keys-lost-by-export.tar.gz") else {
+        return;
+    };
+    let archive = DataFile::new("n1.tar.gz", std::fs::read(path).unwrap(), 0);
+    let found = diagnosis(&mut session(&files::archive::unpack(&archive).unwrap()));
+    let list = texts(found.findings.as_slice(), "findings").concat();
+    assert!(list.contains("Repair every member"), "{list}");
 }

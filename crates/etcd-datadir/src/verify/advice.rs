@@ -1,6 +1,6 @@
 //! Explains why a server does not or should not start, and gives the next step that etcd's maintainers advise.
 
-use files::report::{Advice, Remedy, RemedyKind, DamageKind, Verdict, Verification};
+use files::report::{Advice, DamageKind, Remedy, RemedyKind, Verdict, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::boot::{Boot, Note};
@@ -89,7 +89,9 @@ pub(super) fn on_member(
         Verdict::Refuses => on_refusal(directory, release, boot, found),
         Verdict::Boots | Verdict::Repairs => on_start(directory, boot, found)?,
     };
-    if advice.kind != RemedyKind::Other && let Some(remedy) = no_downgrade(directory, release, &advice.remedy) {
+    if advice.kind != RemedyKind::Other
+        && let Some(remedy) = no_downgrade(directory, release, &advice.remedy)
+    {
         advice.remedy = remedy;
         if advice.kind == RemedyKind::RepairOnly {
             advice.kind = RemedyKind::RepairAndMore;
@@ -382,7 +384,8 @@ pub(super) fn on_file(kind: Kind, found: &Verification) -> Option<Advice> {
     } else if !found.damage.is_empty() {
         Some(Advice::new(
             text!("the file is damaged"),
-            RemedyKind::RepairOnly.with(text!("`quorarium repair` writes the readable data to a new snapshot file")),
+            RemedyKind::RepairOnly
+                .with(text!("`quorarium repair` writes the readable data to a new snapshot file")),
         ))
     } else if kind == Kind::Bbolt && found.served.is_some() {
         Some(Advice::new(
@@ -403,5 +406,3 @@ pub(super) fn on_deltas() -> Advice {
         text!("`quorarium export` applies the deltas"),
     )
 }
-
-

@@ -56,7 +56,7 @@ pub(crate) fn lost(directory: &DataDir) -> Option<Phrase> {
 /// Advice for a release that rejects v2 keys or requests.
 pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
     if etcd_2::is_one(directory) {
-        return Advice::new( OF_ETCD_2, MIGRATE );
+        return Advice::new(OF_ETCD_2, MIGRATE);
     }
     let last = release.line_before().unwrap_or(release);
     let until = text!("Upgrade when `etcdutl check v2store` finds nothing");
@@ -76,7 +76,7 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
             ),
         ),
     };
-    Advice::new( cause, remedy )
+    Advice::new(cause, remedy)
 }
 
 /// Advice for a release that cannot decode the v2 entries with which a 3.4 or 3.5 member publishes itself.
@@ -86,9 +86,7 @@ pub(super) fn advice_on_entry(directory: &DataDir, release: Release) -> Advice {
         return advice(directory, last);
     }
     Advice::new(
-        say!(
-            "the WAL has a v2 entry after its last snapshot, which etcd {release} cannot decode"
-        ),
+        say!("the WAL has a v2 entry after its last snapshot, which etcd {release} cannot decode"),
         say!(
             "start etcd {last} with --snapshot-count=1 and write a few keys to trigger a snapshot"
         ),

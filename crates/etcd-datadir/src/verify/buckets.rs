@@ -153,8 +153,13 @@ fn changes(entry: &raft::Entry, bucket: Bucket) -> bool {
     }
 }
 
+/// The order of permissions with equal keys depends on the Go version of the server.
 fn is_same_role(stored: &Bytes, made: &Bytes) -> bool {
-    let role = |value: &Bytes| Role::decode(value.clone()).ok();
+    let role = |value: &Bytes| {
+        let mut role = Role::decode(value.clone()).ok()?;
+        ordered::sort_by_key(&mut role.key_permission, prost::Message::encode_to_vec);
+        Some(role)
+    };
     role(made).is_none_or(|made| role(stored) == Some(made))
 }
 

@@ -1,6 +1,8 @@
 //! Reports keys that a compaction will lose or has lost. See [`replaced_keys`].
 
-use files::report::{Advice, RemedyKind, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
+use files::report::{
+    Advice, DamageAt, DamageKind, Lost, LostKind, RemedyKind, Verdict, Verification,
+};
 use phrase::{Phrase, say, text};
 
 use crate::read::rows::{excerpt, scheduled};

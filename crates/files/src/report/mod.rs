@@ -21,5 +21,7 @@ pub use note::{Note, NoteKind};
 pub use overview::{Fact, Overview, Topic, fact};
 pub use piece::{Field, Piece};
 pub use text::{excerpt, whole};
-pub use verification::{Advice, Quorum, Remedy, RemedyKind, Served, Uncommitted, Verdict, Verification};
+pub use verification::{
+    Advice, Quorum, Remedy, RemedyKind, Served, Uncommitted, Verdict, Verification,
+};
 pub use zxid::Zxid;

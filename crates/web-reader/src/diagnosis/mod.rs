@@ -9,7 +9,7 @@ mod flip;
 mod list;
 mod log;
 
-use files::report::{RemedyKind, DamageAt, DamageKind, Finding, Findings, Note, NoteKind, Verdict};
+use files::report::{DamageAt, DamageKind, Finding, Findings, Note, NoteKind, RemedyKind, Verdict};
 use phrase::{Phrase, say};
 
 pub(super) use self::flip::Flip;
@@ -57,8 +57,6 @@ struct Subject<'a> {
     is_restored: bool,
 }
 
-
-
 /// Returns the verdict on a directory, and the flipped bit that it starts with.
 pub(super) fn of(directory: &Directory, findings: &Findings) -> (Diagnosis, Option<Flip>) {
     if (findings.damage_total, findings.lost_total) == (0, 1) && directory.has_deltas() {
@@ -78,8 +76,7 @@ pub(super) fn of(directory: &Directory, findings: &Findings) -> (Diagnosis, Opti
     if flip.as_ref().is_some_and(|flip| flip.is_only_damage) {
         sentences.push(say!("The checksum identifies the bit, so a repair loses nothing."));
     }
-    if findings.advice.as_ref().is_some_and(|advice| advice.kind == RemedyKind::ReplaceMember)
-    {
+    if findings.advice.as_ref().is_some_and(|advice| advice.kind == RemedyKind::ReplaceMember) {
         sentences.push(say!(
             "If the cluster still has a quorum, replace this member instead of repairing it."
         ));

@@ -22,6 +22,7 @@ use crate::read::writes::{may_have_refused, named};
 use crate::repair::restored_revisions::{Correction, correct};
 use crate::repair::{compaction_marks, lost_keys, misnamed_rows};
 use crate::state::alignment::join;
+use crate::state::assumed::is_contradicted;
 use crate::state::divergence::shared;
 use crate::state::loss::Loss;
 use crate::state::replaced_keys::{self, LostPuts};
@@ -77,7 +78,8 @@ impl Sources<'_> {
             } else if renamed.iter().any(is_it) {
                 base.discarded.push(say!("{what} (kept under the name in use)"));
             } else if damage.kind == DamageKind::MissingRevision {
-                base.discarded.push(what);
+                base.discarded
+                    .push(say!("{what}. They may be lost, or this revision may be damaged"));
             } else {
                 base.unrepaired.push(say!("{what} (kept unchanged)"));
             }
@@ -255,11 +257,16 @@ impl Sources<'_> {
         entries: &[raft::Entry],
     ) -> Option<State> {
         let is_first = self.log.is_ok() && entries.first().is_some_and(|first| first.index == 1);
+        let joined = || join(store, gone, matching, (entries, &Unloaded::default()));
         let made = if is_first {
             let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
-            state::made(entries, self.rules, &witness).ok()
+            let made = state::made(entries, self.rules, &witness).ok()?;
+            // Lost rows would look like a contradiction too.
+            let is_wrong =
+                gone.is_empty() && is_contradicted(&made, store.backend(), entries.iter().cloned());
+            if is_wrong { joined() } else { Some(made) }
         } else {
-            join(store, gone, matching, (entries, &Unloaded::default()))
+            joined()
         };
         made.map(|made| made.compacted_as(store))
     }

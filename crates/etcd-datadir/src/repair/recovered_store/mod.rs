@@ -292,12 +292,17 @@ impl Sources<'_> {
             });
             is_missed
         };
-        has(DamageKind::StalePage)
+        self.is_stale()
             || (has(DamageKind::Value) && has_detached_start(file, store.backend()))
             || (has(DamageKind::Element) && file.lacks_keys())
             || (has(DamageKind::MissingRevision) && has_detached_rows(file, store.backend()))
             || (has(DamageKind::KeyOrder) && misleads())
             || ((has(DamageKind::Page) || has(DamageKind::Element)) && has_uncounted_rows(file))
+    }
+
+    /// Whether the tree has a page with old contents, and so may lack rows that other pages have.
+    fn is_stale(&self) -> bool {
+        self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage)
     }
 
     /// Whether the database has a different history than the WAL.
@@ -335,7 +340,7 @@ impl Sources<'_> {
     /// and the WAL is complete.
     fn salvaged(&self) -> Option<Base> {
         let file = self.backend.as_ref().ok()?;
-        let is_stale = self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage);
+        let is_stale = self.is_stale();
         let (mut store, gone) =
             salvage_tree(file, self.rules, is_stale).ok().filter(|_| !has_foreign_root(file))?;
         let is_index_known = has_consistent_index(&store);
@@ -433,12 +438,13 @@ impl Sources<'_> {
     fn rebuilt(&self, last: u64) -> Base {
         let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
-        let is_stale = self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage);
-        let left = file.filter(|_| !is_stale).and_then(|file| salvage(file, self.rules).ok());
+
+        let left =
+            file.filter(|_| !self.is_stale()).and_then(|file| salvage(file, self.rules).ok());
         let leaves = file.filter(|_| left.is_none()).and_then(|file| scan_leaves(file, self.rules));
         let rows = left.as_ref().or(leaves.as_ref());
         let committed = rows.and_then(|(store, _)| self.entry_of_last_row(store));
-        let witness = left.map(|(store, _)| store.backend().clone());
+        let witness = rows.map(|(store, _)| store.backend().clone());
         Base { witness, done, committed: committed.unwrap_or(0), ..Base::new(empty(self.rules), 0) }
     }
 

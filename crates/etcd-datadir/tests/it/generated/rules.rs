@@ -12,6 +12,7 @@ use prost::Message as _;
 
 use super::damage::{Change, Damage, Stored};
 use super::history::{Requests, Truth, Values, Written};
+use super::lost_writes::true_keys;
 use crate::fixtures::DB;
 use crate::machine::directory;
 
@@ -126,7 +127,14 @@ impl<'a> Case<'a> {
     }
 
     fn refusal_is_justified(&self, error: &RepairError) -> Violation {
-        let intact = self.stored.iter().filter(|row| row.is_intact(self.damage)).count();
+        // A result without keys is refused, even if the history of deleted keys is intact.
+        let live = true_keys(self.truth, self.served);
+        let counts = |row: &&Stored| {
+            *error != RepairError::Empty
+                || live.contains_key(&content(&self.truth.rows[&row.name].row).0)
+        };
+        let intact =
+            self.stored.iter().filter(|row| row.is_intact(self.damage)).filter(counts).count();
         ensure!(intact == 0 && !self.damage.is_empty(), "{intact} rows are intact, but: {error}");
         Ok(())
     }

@@ -12,7 +12,9 @@ use reference::Etcd;
 
 use self::host::Host;
 use self::writer::Written;
+use crate::fixtures::{DB, with_old_pages};
 use crate::machine::directory;
+use crate::real::requests::RequestGenerator;
 
 type Check = fn(&Host, &Written) -> Result<(), String>;
 
@@ -31,9 +33,10 @@ fn has_no_finding(source: &DataDir, release: Option<Release>) -> Result<(), Stri
     })
 }
 
-/// Whether a warning is about an unapplied request whose outcome depends on the patch release.
+/// Whether a warning is about an unapplied request whose outcome depends on the patch release, or about
+/// the low `--max-wals` of these servers.
 fn is_expected(warning: &phrase::Phrase) -> bool {
-    ["the WAL grants a permission", "the WAL has unapplied transactions"]
+    ["the WAL grants a permission", "the WAL has unapplied transactions", "--max-wals"]
         .into_iter()
         .any(|start| warning.contains(start))
 }
@@ -48,9 +51,44 @@ fn check_undamaged(host: &Host, written: &Written) -> Result<(), String> {
     require(repaired.discarded.is_empty(), || format!("discarded {:?}", repaired.discarded))?;
     let served = host.serve(&repaired.files);
     require(served == *truth, || format!("repaired: {served:?}, original: {truth:?}"))?;
+    require(!repaired.warnings.concat().contains("these keys"), || {
+        format!("{:?}", repaired.warnings)
+    })?;
+    // A bump rebuilds the database, where the repair above only copies it.
+    let rebuilt =
+        source.repair(Some(host.release()), 1, Vec::new()).map_err(|error| error.to_string())?;
+    let served = host.serve(&rebuilt.files);
+    let is_same = served.keys == truth.keys && served.revision == truth.revision + 1;
+    require(is_same && rebuilt.discarded.is_empty(), || {
+        format!("rebuilt: {:?} {:?}", rebuilt.done, rebuilt.discarded)
+    })?;
     let earlier = directory(vec![written.earlier_db.at("db".into())]).verify(None);
     let is_before = earlier.revision().is_some_and(|revision| revision < truth.revision);
     require(earlier.is_clean() && is_before, || format!("the earlier database: {earlier:?}"))
+}
+
+/// Loses random subsets of the page writes since the earlier database.
+fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
+    let mut draw = RequestGenerator::new(written.truth.revision.unsigned_abs());
+
+    for trial in 0..4 {
+        let mut files = written.files.clone();
+        let db = files.iter_mut().find(|file| file.path == DB).unwrap();
+        *db = with_old_pages(db, &written.earlier_db, |page| page >= 2 && draw.chance(2 + trial));
+
+        let repaired = directory(files)
+            .repair(Some(host.release()), 0, Vec::new())
+            .map_err(|error| error.to_string())?;
+        let served = host.serve(&repaired.files);
+
+        require(served == written.truth || !repaired.discarded.is_empty(), || {
+            format!(
+                "trial {trial}: revision {} of {}: {:?} {:?}",
+                served.revision, written.truth.revision, repaired.done, repaired.warnings
+            )
+        })?;
+    }
+    Ok(())
 }
 
 /// Runs a check on the directory of each seed. `name` must be unique among the tests.
@@ -77,4 +115,11 @@ fn real_3_4_directories_get_no_finding_and_keep_their_hash_in_a_repair() {
 #[ignore = "long tier: needs a real etcd"]
 fn real_3_5_directories_get_no_finding_and_keep_their_hash_in_a_repair() {
     campaign(Etcd::v3_5(), "undamaged", check_undamaged);
+}
+
+#[test]
+#[ignore = "long tier: needs a real etcd"]
+fn real_directories_with_lost_page_writes_keep_their_hash_or_report_the_loss() {
+    campaign(Etcd::v3_4(), "lost-writes", check_lost_writes);
+    campaign(Etcd::v3_5(), "lost-writes", check_lost_writes);
 }

@@ -1,6 +1,6 @@
 //! Describes stray files to the operator: findings and advice for `verify`, and notes for the other commands.
 
-use files::report::{Advice, Remedy, DamageAt, DamageKind};
+use files::report::{Advice, DamageAt, DamageKind, Remedy};
 use phrase::{Phrase, say, text};
 
 use super::super::{DataDir, Records, Run};
@@ -163,7 +163,7 @@ impl Strays {
             "unpack {}, or move it out of the directory to give up its data. Then run the command again",
             stray.path
         );
-        Some(Advice::new( stray.description(), remedy ))
+        Some(Advice::new(stray.description(), remedy))
     }
 
     /// Puts the stray files before `advice` for the plain directory. `repair` is the remedy that uses `repair`.
@@ -186,12 +186,12 @@ impl Strays {
             say!("unpack {paths}")
         } else {
             let cause = strays.iter().find(|stray| !stray.is_unused()).unwrap_or(first);
-            return Some(Advice::new( cause.description(), repair ));
+            return Some(Advice::new(cause.description(), repair));
         };
         let remedy = match advice {
             Some(advice) => say!("{step}. Then {}", advice.remedy),
             None => step,
         };
-        Some(Advice::new( first.description(), remedy ))
+        Some(Advice::new(first.description(), remedy))
     }
 }

@@ -1,7 +1,7 @@
 //! Gives the cause and the remedy for a startup failure or a silent loss, following the advice of ZooKeeper's
 //! maintainers and operators.
 
-use files::report::{Advice, Remedy, RemedyKind, LostKind, Verification};
+use files::report::{Advice, LostKind, Remedy, RemedyKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::super::order::{self, Misplaced};
@@ -28,7 +28,6 @@ const BACKUP: Text = text!(
 );
 
 pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
-    
     match refusal {
         Refusal::Directories => misplaced(directory),
         Refusal::SnapshotsInLog => Advice::new(
@@ -48,7 +47,8 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
         ),
         Refusal::Acl(_) => Advice::new(
             text!("the snapshot lacks a znode's ACL, which this release needs to replay the log"),
-            RemedyKind::RepairOnly.with(say!("`repair` writes the tree as a new snapshot, which needs no replay")),
+            RemedyKind::RepairOnly
+                .with(say!("`repair` writes the tree as a new snapshot, which needs no replay")),
         ),
         Refusal::Epoch(_) => Advice::new(
             text!(
@@ -58,7 +58,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
             RemedyKind::RepairOnly.with(say!("`repair` writes epoch files that match the log")),
         ),
         Refusal::Id(_) => Advice::new(NO_ID, WRITE_ID),
-        Refusal::Removed(removed) => Advice::new( removed.cause(), removed.remedy() ),
+        Refusal::Removed(removed) => Advice::new(removed.cause(), removed.remedy()),
         Refusal::Restore(RestoreError::NoSnapshot) if directory.database.snapshots.is_empty() => {
             without_snapshot(directory)
         }
@@ -66,7 +66,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
             let snapshots = directory.database.snapshots.len();
             long_node(directory).unwrap_or_else(|| {
                 let cause = say!("all {snapshots} snapshots are unreadable");
-                Advice::new( cause, remedy(directory) )
+                Advice::new(cause, remedy(directory))
             })
         }
         Refusal::Restore(RestoreError::Log { file, end }) => in_log(directory, file, end),
@@ -115,7 +115,7 @@ pub(super) fn of_damage(
     }
     if !found.lost.is_empty() {
         let cause = say!("ZooKeeper starts without the transactions listed as lost");
-        return Some(Advice::new( cause, remedy(directory) ));
+        return Some(Advice::new(cause, remedy(directory)));
     }
     let empty = empty.map(|path| Advice::new(
         never_written(path),
@@ -134,11 +134,13 @@ fn of_order(directory: &DataDir, found: &Verification) -> Option<Advice> {
          and no repair can tell which is right"
     );
     let remedy = match (first.is_repeat(), directory.is_member()) {
-        (true, _) => RemedyKind::RepairOnly.with(say!("`repair` writes a copy without the repeated records")),
+        (true, _) => {
+            RemedyKind::RepairOnly.with(say!("`repair` writes a copy without the repeated records"))
+        }
         (false, true) => say!("{COPY}. Otherwise {compare}").into(),
         (false, false) => compare.into(),
     };
-    Some(Advice::new( first.cause(), remedy ))
+    Some(Advice::new(first.cause(), remedy))
 }
 
 fn never_written(path: &str) -> Phrase {
@@ -147,10 +149,12 @@ fn never_written(path: &str) -> Phrase {
 
 /// Returns advice for a snapshot with parts of lost transactions. `repair` may find an older snapshot without them.
 fn of_partial(directory: &DataDir, restored: &Restored) -> Option<Advice> {
-    (!restored.is_complete() && !directory.database.logs.is_empty()).then(|| Advice::new(
-        say!("the log ends before the last transaction that the snapshot has parts of"),
-        remedy(directory),
-    ))
+    (!restored.is_complete() && !directory.database.logs.is_empty()).then(|| {
+        Advice::new(
+            say!("the log ends before the last transaction that the snapshot has parts of"),
+            remedy(directory),
+        )
+    })
 }
 
 /// Whether `repair` finds a tree to start from.
@@ -197,7 +201,8 @@ fn without_snapshot(directory: &DataDir) -> Advice {
             say!(
                 "the snapshots were deleted, or an old release never wrote one; the log still has every transaction"
             ),
-            RemedyKind::RepairOnly.with(say!("`repair` adds an empty snapshot.0 so that ZooKeeper replays the log")),
+            RemedyKind::RepairOnly
+                .with(say!("`repair` adds an empty snapshot.0 so that ZooKeeper replays the log")),
         );
     }
     if directory.is_member() || directory.emptied_folder.is_some() {
@@ -259,14 +264,14 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
     let End { offset, kind } = end;
     let cause = say!("{path} is damaged at offset {offset}");
     let Some(log) = directory.database.logs.iter().find(|log| log.file.path == path) else {
-        return Advice::new( cause, remedy(directory) );
+        return Advice::new(cause, remedy(directory));
     };
     if is_unwritten(log) {
         // List every unwritten file, because each prevents startup.
         let unwritten = directory.database.logs.iter().filter(|log| is_unwritten(log));
         let paths: Vec<&str> = unwritten.map(|log| log.file.path.as_str()).collect();
         let (cause, path) = (never_written(path), paths.join(", "));
-        return Advice::new( cause, say!("delete {path}") );
+        return Advice::new(cause, say!("delete {path}"));
     }
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();
@@ -279,10 +284,11 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
         );
     }
     if *offset > 0 && flipped_bits::Search::new(directory, log).find(*offset).len() == 1 {
-        let remedy = RemedyKind::RepairOnly.with(text!("`repair` restores the flipped bit, so this record is not lost"));
-        return Advice::new( cause, remedy );
+        let remedy = RemedyKind::RepairOnly
+            .with(text!("`repair` restores the flipped bit, so this record is not lost"));
+        return Advice::new(cause, remedy);
     }
-    Advice::new( cause, remedy(directory) )
+    Advice::new(cause, remedy(directory))
 }
 
 impl DataDir {
