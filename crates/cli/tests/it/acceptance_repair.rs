@@ -101,9 +101,9 @@ fn repair_after_a_power_failure_gives_real_etcd_its_keys() {
         assert!(report["done"].to_string().contains(&format!("kept {keys} keys")), "{report}");
         let mut server = Server::launch(etcd.program, &data, "n1", &[]);
         server.wait();
-        let served = server.ctl(&["get", "", "--from-key"]);
-        assert_eq!(served["kvs"].as_array().unwrap().len(), keys, "{name}");
-        assert_eq!(served["header"]["revision"], revision, "{name}");
+        let range = server.ctl(&["get", "", "--from-key"]);
+        assert_eq!(range["kvs"].as_array().unwrap().len(), keys, "{name}");
+        assert_eq!(range["header"]["revision"], revision, "{name}");
         let theirs = &server.ctl(&["endpoint", "hashkv"])[0]["HashKV"]["hash"];
         assert!(hash.is_none_or(|hash| *theirs == hash), "{name}: {theirs}");
     }

@@ -240,12 +240,12 @@ fn recovery_leaves_out_or_names_custom_resources_that_look_finished() {
         ("Database", json!({ "state": "ready", "endpoint": "db", "lastCompletionTime": time }), ""),
         ("Database", json!({ "conditions": [{ "type": "Failed", "status": "False" }] }), ""),
     ];
-    let named = || cases.iter().zip('a'..).map(|(case, name)| (case, name.to_string()));
-    let requests = named().map(|((kind, status, _), name)| {
+    let lettered = || cases.iter().zip('a'..).map(|(case, name)| (case, name.to_string()));
+    let requests = lettered().map(|((kind, status, _), name)| {
         typed("db.test/v1", kind, &name, json!({ "status": status }))
     });
     let (names, notes) = recovered(&member("custom-work", &requests.collect::<Vec<_>>()), &[]);
-    for ((_, status, topic), name) in named() {
+    for ((_, status, topic), name) in lettered() {
         let note = notes.lines().find(|line| line.contains(&format!("shop/{name}")));
         assert_eq!(
             note.map(|it| it.contains(topic)),

@@ -136,7 +136,7 @@ impl KeyWrites {
                 let previous = guard.as_ref().filter(|guard| guard.0 == key).map(|guard| guard.1);
                 let put = write.put().cloned().map(Box::new);
                 self.add(
-                    key,
+                    &key,
                     KeyWrite {
                         index,
                         put,
@@ -174,7 +174,7 @@ impl KeyWrites {
             if last.is_none_or(|last| last.may_attach(lease)) {
                 let is_unconditional = last.is_some() && !may_refuse;
                 self.add(
-                    key,
+                    &key,
                     KeyWrite {
                         index,
                         is_unconditional,
@@ -186,14 +186,14 @@ impl KeyWrites {
         }
     }
 
-    fn add(&mut self, key: Bytes, write: KeyWrite) {
+    fn add(&mut self, key: &Bytes, write: KeyWrite) {
         let writes = self.writes.entry(key.clone()).or_default();
         let is_doubtful = |one: &KeyWrite| {
             one.put.is_none() && !one.is_unconditional && one.previous.or(one.revoked).is_none()
         };
         let lease = write.put.as_ref().map(|put| put.lease);
         if write.put.is_none() && write.is_unconditional {
-            self.present.remove(&key);
+            self.present.remove(key);
         }
         // Repeated range deletions would multiply the memory, so a run becomes one deletion of which nothing is known.
         match writes.last_mut().filter(|last| is_doubtful(last) && is_doubtful(&write)) {
@@ -201,7 +201,7 @@ impl KeyWrites {
             None => writes.push(write),
         }
         if let Some(lease) = lease {
-            self.may_exist(&key, lease);
+            self.may_exist(key, lease);
         }
     }
 }

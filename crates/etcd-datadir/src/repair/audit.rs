@@ -1,5 +1,5 @@
-//! The last check of a repair. It compares the result with every key that the input has evidence of, and uses nothing
-//! from the diagnosis: no matching, no choice of a source, and no list of damaged pages.
+//! The last check of a repair. It compares the result with every key that the input has evidence of, and finds the
+//! missing keys without the diagnosis: no matching, no choice of a source, and no list of damaged pages.
 //!
 //! The evidence is the rows in all leaf pages of every database file, whichever meta page leads to them, and the WAL's
 //! requests. A key is *behind* if the result lacks it or has an older value, and no deletion is known. The evidence is
@@ -39,6 +39,8 @@ struct Evidence {
     writes: KeyWrites,
     /// The last revision whose row a compaction may have removed.
     compacted: i64,
+    /// The last revision of the result.
+    last_kept: i64,
     /// Whether the WAL has the last entry that the result has applied.
     has_last_entry: bool,
 }
@@ -65,7 +67,9 @@ pub(super) fn check(
     let mut behind = evidence.behind(&kept);
     let has_losses = !repaired.discarded.is_empty();
     let is_certain = behind.values().any(|one| *one == Behind::Certainly);
-    if !has_losses && !is_certain {
+    let has_flaws = state.store().backend().get(Bucket::Meta, sequence::KNOWN_FLAWS).is_some();
+    // Every healthy directory has weak evidence, so it counts only beside another sign of a loss.
+    if !has_losses && !is_certain && !has_flaws {
         behind.clear();
     }
     repaired.keys = kept.live().count();
@@ -76,13 +80,10 @@ pub(super) fn check(
     if repaired.keys == 0 && has_lost_all && output.v2_keys().is_empty() {
         return Err(RepairError::Empty);
     }
-    if !behind.is_empty() && !(repaired.chosen_history.is_some() && may_be_restored(input)) {
-        compare_with_server(
-            input,
-            release.unwrap_or_else(|| release_of(input)),
-            &evidence,
-            &behind,
-        )?;
+    let is_mix = repaired.chosen_history.is_some() && may_be_restored(input);
+    if !behind.is_empty() && !is_mix {
+        let release = release.unwrap_or_else(|| release_of(input));
+        compare_with_server(input, release, &evidence, &behind)?;
     }
     report(&behind, &kept, has_losses, repaired);
     Ok(())
@@ -104,11 +105,15 @@ fn compare_with_server(
     behind: &BTreeMap<&Bytes, Behind>,
 ) -> Result<(), RepairError> {
     let Some(served) = verify::served_state(input, release) else { return Ok(()) };
-    let without_repair = evidence.behind(&NewestRows::of(served.store().backend()));
-    let certain = |keys: &BTreeMap<&Bytes, Behind>| {
-        keys.values().filter(|one| **one == Behind::Certainly).count()
+    let served = NewestRows::of(served.store().backend());
+    let without_repair = evidence.behind(&served);
+    // A write that may have been denied is certain too, if etcd serves it after the result's last row.
+    let is_later = |key: &&Bytes| {
+        !without_repair.contains_key(key)
+            && served.get(key).is_some_and(|row| row.revision.main > evidence.last_kept)
     };
-    if certain(behind) <= certain(&without_repair) {
+    let ours = behind.iter().filter(|(key, one)| **one == Behind::Certainly || is_later(key));
+    if ours.count() <= without_repair.values().filter(|one| **one == Behind::Certainly).count() {
         return Ok(());
     }
     let is_worse = |key: &&Bytes| without_repair.get(key) < behind.get(key);
@@ -167,7 +172,13 @@ impl Evidence {
         let may_refuse = may_have_refused(backend, &entries);
         let stored = rows.live().take_while(|_| !entries.is_empty());
         let writes = KeyWrites::of(entries.iter().cloned(), stored, may_refuse);
-        Evidence { rows, writes, compacted: compacted(backend), has_last_entry }
+        Evidence {
+            rows,
+            writes,
+            compacted: compacted(backend),
+            last_kept: result.store().revision(),
+            has_last_entry,
+        }
     }
 
     /// The keys that are behind in a store.

@@ -26,7 +26,7 @@ fn with_only_the_last_leaf(files: Vec<DataFile>) -> Vec<DataFile> {
     let leaf = bucket.cursor().last().unwrap().unwrap().offset / 4096;
     let pointer = [&b"key"[..], &bucket.root_page().unwrap().to_le_bytes()].concat();
     with_db_changed(without_earlier_commits(files), &pointer, |at| {
-        at[3..11].copy_from_slice(&leaf.to_le_bytes())
+        at[3..11].copy_from_slice(&leaf.to_le_bytes());
     })
 }
 

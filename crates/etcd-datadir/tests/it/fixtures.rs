@@ -156,7 +156,7 @@ pub(crate) fn without_earlier_commits(mut files: Vec<DataFile>) -> Vec<DataFile>
     let file = bolt::File::of(db).unwrap();
     let earlier = file.root_pages().filter(|page| *page != file.meta().root);
     *db = changed(db, |bytes| {
-        earlier.for_each(|page| bytes[usize::try_from(page).unwrap() * 4096..][..4096].fill(0))
+        earlier.for_each(|page| bytes[usize::try_from(page).unwrap() * 4096..][..4096].fill(0));
     });
     files
 }

@@ -46,11 +46,11 @@ fn by_stranger([mut logged, effect]: Step) -> Step {
 }
 
 /// Enables authentication, and puts `a` and `b` at revisions 2 and 3.
-fn setup() -> [Step; 5] {
+fn setup() -> Vec<Step> {
     let options = Some(etcd::proto::authpb::UserAddOptions { no_password: true });
     let add = rpc::AuthUserAddRequest { name: "root".into(), options, ..Default::default() };
     let grant = rpc::AuthUserGrantRoleRequest { user: "root".into(), role: "root".into() };
-    [
+    vec![
         by_root(|request| request.auth_user_add = Some(add)),
         by_root(|request| request.auth_user_grant_role = Some(grant)),
         by_root(|request| request.auth_enable = Some(rpc::AuthEnableRequest {})),
@@ -128,7 +128,7 @@ fn overruled_permissions_stay_overruled_when_other_damage_is_repaired() {
 #[test]
 fn overruled_permissions_are_no_damage_after_a_compaction_has_removed_the_proof() {
     for first in [denied(delete("a", "\0")), by_stranger(put("c", "applied"))] {
-        let steps = [first, put("c", "old"), put("c", "new"), put("d", "last"), compact(6)];
+        let steps = vec![first, put("c", "old"), put("c", "new"), put("d", "last"), compact(6)];
         let found = directory(files(&steps, None)).verify(None);
         assert!(found.is_clean(), "{found:#?}");
         assert_repaired(files(&steps, None), &steps, "compacted");

@@ -59,7 +59,7 @@ fn power_failure_keys_are_salvaged_after_etcd_has_overwritten_both_meta_pages() 
     let Some(restarted) = input("old-root-page-restarted") else { return };
     let right = listed(&repaired(&input("old-root-page").unwrap()).1, 0);
     let values = |rows: Vec<etcd::request::KeyValue>| {
-        Vec::from_iter(rows.into_iter().map(|row| (row.key, row.value)))
+        rows.into_iter().map(|row| (row.key, row.value)).collect::<Vec<_>>()
     };
     assert_eq!(values(listed(&repaired(&restarted).1, 0)), values(right));
 }
@@ -111,7 +111,7 @@ fn power_failure_the_best_member_has_lost_the_fewest_keys_in_any_order() {
         repaired(&directory(own.cloned().collect())).1
     });
     let best = |members: &[&DataDir]| {
-        Agreement::of(&Vec::from_iter(members.iter().copied().cloned()), None).unwrap().best
+        Agreement::of(&members.iter().copied().cloned().collect::<Vec<_>>(), None).unwrap().best
     };
     assert_eq!(listed(&c, 0).len(), 95);
     assert_eq!([best(&[&a, &b, &c]), best(&[&c, &b, &a])], [Some(2), Some(0)]);

@@ -1,12 +1,12 @@
 //! Finds pages with old contents, which a disk leaves if it loses a write that it has acknowledged (bbolt issue 562).
 //!
-//! Such a page is valid by itself, so only other evidence shows it:
+//! Such a page looks valid, so only other evidence shows it:
 //!
 //! * A commit never overwrites the tree of the previous commit. That tree plus the WAL must give the current tree.
 //! * Rows never change, so a row in any page is a write that the server has applied.
 //!
 //! A healthy file can fail the first test too, because a commit that a crash interrupts does overwrite the older tree.
-//! An earlier tree therefore replaces the current tree only if it is consistent by itself and with the WAL, and if its
+//! An earlier tree therefore replaces the current tree only if it has no damage and agrees with the WAL, and if its
 //! replay reproduces every later row in the file. See [`Tree::is_consistent`].
 
 mod last_rows;

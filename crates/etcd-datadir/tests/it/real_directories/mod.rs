@@ -76,15 +76,20 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
         let db = files.iter_mut().find(|file| file.path == DB).unwrap();
         *db = with_old_pages(db, &written.earlier_db, |page| page >= 2 && draw.chance(2 + trial));
 
-        let repaired = directory(files)
+        let repaired = directory(files.clone())
             .repair(Some(host.release()), 0, Vec::new())
             .map_err(|error| error.to_string())?;
         let served = host.serve(&repaired.files);
 
         require(served == written.truth || !repaired.discarded.is_empty(), || {
+            let kept = host.keep(&format!("damaged-{}", written.truth.hash), &files);
             format!(
-                "trial {trial}: revision {} of {}: {:?} {:?}",
-                served.revision, written.truth.revision, repaired.done, repaired.warnings
+                "{}: revision {} of {}: {:?} {:?}",
+                kept.display(),
+                served.revision,
+                written.truth.revision,
+                repaired.done,
+                repaired.warnings
             )
         })?;
     }
