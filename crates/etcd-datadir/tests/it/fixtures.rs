@@ -160,3 +160,8 @@ pub(crate) fn without_earlier_commits(mut files: Vec<DataFile>) -> Vec<DataFile>
     });
     files
 }
+
+/// The ID of a database's last commit.
+pub(crate) fn transaction(db: &DataFile) -> u64 {
+    bolt::File::of(db).unwrap().meta().transaction
+}

@@ -152,7 +152,16 @@ impl Sources<'_> {
                     break;
                 };
                 if right.first == 0 {
-                    let beyond = |loss: Loss| loss.beyond(last, last == i64::MAX);
+                    // A partial replay has only the final permissions, so it may deny writes after the last row.
+                    let is_open =
+                        made.begins_after() > 1 && may_have_refused(base.store.backend(), rest);
+                    let beyond = |loss: Loss| {
+                        if is_open && loss.may_have_last_revisions() {
+                            Some(loss)
+                        } else {
+                            loss.beyond(last, last == i64::MAX)
+                        }
+                    };
                     gone = gone.into_iter().filter_map(beyond).collect();
                 }
                 base = self.right(base, right);

@@ -11,7 +11,7 @@ use prost::Message as _;
 use super::Random;
 use super::history::Truth;
 use super::rules::{is_tombstone, main_of};
-use crate::fixtures::{DB, listed, with_old_pages};
+use crate::fixtures::{DB, listed, transaction, with_old_pages};
 use crate::machine::directory;
 
 type Keys = BTreeMap<Bytes, KeyValue>;
@@ -22,10 +22,6 @@ enum Loss {
     Interrupted,
     OneCommit,
     SeveralCommits,
-}
-
-fn transaction(db: &DataFile) -> u64 {
-    bolt::File::of(db).unwrap().meta().transaction
 }
 
 pub(super) fn true_keys(truth: &Truth, revision: i64) -> Keys {

@@ -10,9 +10,9 @@ mod writer;
 use etcd_datadir::{DataDir, Release, Verdict};
 use reference::Etcd;
 
-use self::host::Host;
+use self::host::{Host, Served};
 use self::writer::Written;
-use crate::fixtures::{DB, with_old_pages};
+use crate::fixtures::{DB, transaction, with_old_pages};
 use crate::machine::directory;
 use crate::real::requests::RequestGenerator;
 
@@ -67,6 +67,14 @@ fn check_undamaged(host: &Host, written: &Written) -> Result<(), String> {
     require(earlier.is_clean() && is_before, || format!("the earlier database: {earlier:?}"))
 }
 
+/// Whether etcd serves the same from the earlier database. Its replay applies transactions that it had rejected while a
+/// client waited (etcd issue 18667).
+fn is_replay(host: &Host, written: &Written, served: &Served) -> bool {
+    let others = written.files.iter().filter(|file| file.path != DB);
+    let files: Vec<_> = others.chain([&written.earlier_db]).cloned().collect();
+    directory(files.clone()).verify(None).is_clean() && host.serve(&files) == *served
+}
+
 /// Loses random subsets of the page writes since the earlier database.
 fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
     let mut draw = RequestGenerator::new(written.truth.revision.unsigned_abs());
@@ -74,6 +82,7 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
     for trial in 0..4 {
         let mut files = written.files.clone();
         let db = files.iter_mut().find(|file| file.path == DB).unwrap();
+        let is_one_commit = transaction(db) == transaction(&written.earlier_db) + 1;
         *db = with_old_pages(db, &written.earlier_db, |page| page >= 2 && draw.chance(2 + trial));
 
         let repaired = directory(files.clone())
@@ -81,17 +90,24 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
             .map_err(|error| error.to_string())?;
         let served = host.serve(&repaired.files);
 
-        require(served == written.truth || !repaired.discarded.is_empty(), || {
-            let kept = host.keep(&format!("damaged-{}", written.truth.hash), &files);
-            format!(
-                "{}: revision {} of {}: {:?} {:?}",
-                kept.display(),
-                served.revision,
-                written.truth.revision,
-                repaired.done,
-                repaired.warnings
-            )
-        })?;
+        // After several commits, no intact commit may be left to show which entries the rows come from.
+        let is_doubted = !is_one_commit
+            && repaired.warnings.concat().contains("not checked: the consistent index");
+        let is_reported = is_doubted || !repaired.discarded.is_empty();
+        require(
+            served == written.truth || is_reported || is_replay(host, written, &served),
+            || {
+                let kept = host.keep(&format!("damaged-{}", written.truth.hash), &files);
+                format!(
+                    "{}: revision {} of {}: {:?} {:?}",
+                    kept.display(),
+                    served.revision,
+                    written.truth.revision,
+                    repaired.done,
+                    repaired.warnings
+                )
+            },
+        )?;
     }
     Ok(())
 }
