@@ -16,6 +16,26 @@ fn change(path: &Path, change: impl FnOnce(&mut [u8])) {
     fs::write(path, bytes).unwrap();
 }
 
+/// Starts a server on `data`. If it asks for a password, its files are exported without the users, and served again.
+fn readable_server(program: &str, data: &Path) -> Server {
+    let mut server = Server::launch(program, data, "n1", &[]);
+    server.wait();
+    if server.try_ctl(&["get", "key"]).status.success() {
+        return server;
+    }
+    server.stop();
+    let open = data.with_file_name("open");
+    ours(&[
+        "export",
+        data.to_str().unwrap(),
+        "--out",
+        open.to_str().unwrap(),
+        "--without-auth",
+        "--json",
+    ]);
+    readable_server(program, &open)
+}
+
 /// Repairs `data` twice, because a server changes its copy. Returns the copy that stays as it is, and the server.
 fn repair_and_start(data: &Path) -> (String, Server) {
     let [kept, booted] = ["kept", "booted"].map(|name| data.with_file_name(name));
@@ -99,8 +119,7 @@ fn repair_after_a_power_failure_gives_real_etcd_its_keys() {
         let report =
             ours(&["repair", input.to_str().unwrap(), "--out", data.to_str().unwrap(), "--json"]);
         assert!(report["done"].to_string().contains(&format!("kept {keys} keys")), "{report}");
-        let mut server = Server::launch(etcd.program, &data, "n1", &[]);
-        server.wait();
+        let server = readable_server(etcd.program, &data);
         let range = server.ctl(&["get", "", "--from-key"]);
         assert_eq!(range["kvs"].as_array().unwrap().len(), keys, "{name}");
         assert_eq!(range["header"]["revision"], revision, "{name}");

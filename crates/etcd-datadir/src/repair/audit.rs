@@ -68,9 +68,10 @@ pub(super) fn check(
     let has_losses = !repaired.discarded.is_empty();
     let is_certain = behind.values().any(|one| *one == Behind::Certainly);
     let has_flaws = state.store().backend().get(Bucket::Meta, sequence::KNOWN_FLAWS).is_some();
-    // Every healthy directory has weak evidence, so it counts only beside another sign of a loss.
-    if !has_losses && !is_certain && !has_flaws {
-        behind.clear();
+    // Every healthy database has weak evidence, so it counts only beside another sign that rows are lost.
+    if !is_certain && !has_flaws {
+        let is_dropped = |write: &KeyWrite| has_losses && write.index > state.applied_index();
+        behind.retain(|key, _| evidence.writes.of_key(key).last().is_some_and(is_dropped));
     }
     repaired.keys = kept.live().count();
     // Clients may have deleted all keys, so an empty result needs evidence of a loss.

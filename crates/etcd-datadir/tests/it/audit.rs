@@ -82,6 +82,15 @@ fn audit_refuses_to_drop_writes_that_etcd_would_serve() {
 }
 
 #[test]
+fn audit_names_no_failed_write_beside_an_intact_database() {
+    let Some(folder) = corpus::folder() else { return };
+    let repaired =
+        corpus::open(&folder, "E02_wal_trunc_midrecord").repair(None, 0, Vec::new()).unwrap();
+    assert!(!repaired.discarded.is_empty(), "the WAL has lost its end");
+    assert!(!repaired.warnings.concat().contains("these keys"), "{:?}", repaired.warnings);
+}
+
+#[test]
 fn agreement_names_no_best_member_among_equals_that_differ() {
     let members = ["one", "two"].map(|value| {
         let mut machine = Machine::boot(&[]);
