@@ -18,7 +18,7 @@ use crate::read::leaves::{each_row_of_any_commit, revision_of};
 use crate::read::members;
 use crate::read::newest_rows::NewestRows;
 use crate::read::release::release_of;
-use crate::read::rows::{compacted, digest, excerpt_up_to};
+use crate::read::rows::{Newest, compacted, digest, excerpt_up_to};
 use crate::read::wal::log_outline;
 use crate::read::writes::{may_have_refused, named};
 use crate::verify::{self, Scan, sequence};
@@ -81,7 +81,7 @@ pub(super) fn check(
     if repaired.keys == 0 && has_lost_all && output.v2_keys().is_empty() {
         return Err(RepairError::Empty);
     }
-    let is_mix = repaired.chosen_history.is_some() && may_be_restored(input);
+    let is_mix = repaired.chosen_history.is_some() && may_be_restored(input, &evidence.writes);
     if !behind.is_empty() && !is_mix {
         let release = release.unwrap_or_else(|| release_of(input));
         compare_with_server(input, release, &evidence, &behind)?;
@@ -91,11 +91,16 @@ pub(super) fn check(
 }
 
 /// Whether the database may come from elsewhere. etcd then serves a mix of two histories, which has more keys than either
-/// and is no better. A member's own database lists it, and has applied some of a purged WAL.
-fn may_be_restored(input: &DataDir) -> bool {
+/// and is no better. A member's own database lists it, has applied some of a purged WAL, and ends with one of its writes.
+fn may_be_restored(input: &DataDir, writes: &KeyWrites) -> bool {
     let index = input.backend().and_then(|file| file.consistent_index()).unwrap_or(0);
     let first = log_outline(input).first().map_or(0, |first| first.index);
-    !(2..=index).contains(&first) || !members::is_listed(input)
+    let is_logged = input.backend().ok().and_then(|file| Newest::of(&file)).is_some_and(
+        |Newest { kv, .. }| {
+            writes.of_key(&kv.key).iter().any(|write| write.value() == Some(&kv.value))
+        },
+    );
+    !is_logged || !(2..=index).contains(&first) || !members::is_listed(input)
 }
 
 /// Fails if etcd starts from the input, and fewer of its keys are behind.
