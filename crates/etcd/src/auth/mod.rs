@@ -14,6 +14,7 @@ mod tokens;
 
 pub(crate) use password::BYTES_MAX as PASSWORD_BYTES_MAX;
 pub use password::ClearText;
+pub use ranges::Ranges;
 pub use rights::Checks;
 pub(crate) use store::is_enabled;
 pub use store::{AuthStore, Changed, is_valid_range};

@@ -45,18 +45,19 @@ impl Interval {
 }
 
 /// The ranges that a user may read, or those that a user may write.
-#[derive(Default)]
-pub(super) struct Ranges(Tree);
+#[derive(Debug, Default)]
+pub struct Ranges(Tree);
 
 impl Ranges {
     /// Adds a grant. Call it in the order of the user's roles, and of each role's permissions.
-    pub(super) fn grant(&mut self, key: &[u8], range_end: &[u8]) {
+    pub fn grant(&mut self, key: &[u8], range_end: &[u8]) {
         let mut root = inserted(self.0.take(), Interval::new(key, range_end));
         root.is_red = false;
         self.0 = Some(root);
     }
 
-    pub(super) fn allow(&self, key: &[u8], range_end: &[u8]) -> bool {
+    /// Whether the grants allow a request for this key or range.
+    pub fn allow(&self, key: &[u8], range_end: &[u8]) -> bool {
         let (root, asked) = (self.0.as_deref(), Interval::new(key, range_end));
         if asked.start < asked.end {
             *first_uncovered(root, &asked.start) >= asked.end
@@ -69,6 +70,7 @@ impl Ranges {
 /// A red-black tree, ordered by the start of each grant. A grant follows the earlier grants with the same start.
 type Tree = Option<Box<Node>>;
 
+#[derive(Debug)]
 struct Node {
     grant: Interval,
     is_red: bool,

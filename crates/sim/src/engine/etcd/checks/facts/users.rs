@@ -1,8 +1,10 @@
-//! A reference model of etcd's users, roles and permissions. It shares no code with the servers, and has no passwords.
+//! A reference model of etcd's users, roles and permissions. It has no passwords. It shares code with the servers only
+//! for an empty or reversed range, where the shape of etcd's interval tree decides.
 //!
 //! Source: etcd release-3.6, `server/auth/store.go`.
 
 use bytes::Bytes;
+use etcd::auth::Ranges;
 use etcd::mvcc::{Backend as _, Bucket, DiskBackend, Store};
 use etcd::proto::authpb::{Permission, PermissionType, Role, User};
 use etcd::proto::etcdserverpb::InternalRaftRequest;
@@ -92,10 +94,17 @@ impl Users {
         let all = roles.filter_map(|role| self.roles.get(role)).flatten();
         let granted: Vec<&Permission> = all.filter(|one| one.perm_type() != other).collect();
         let (mut reached, goal) = (access.key.clone(), end(&access.key, &access.range_end));
+        if goal.as_ref().is_some_and(|goal| *goal <= reached) {
+            let mut ranges = Ranges::default();
+            for one in granted {
+                ranges.grant(&one.key, &one.range_end);
+            }
+            return ranges.allow(&access.key, &access.range_end);
+        }
         loop {
             let mut ends = granted
                 .iter()
-                .filter(|one| one.key <= reached)
+                .filter(|one| !one.key.is_empty() && one.key <= reached)
                 .map(|one| end(&one.key, &one.range_end));
             let is_enough = |end: &Option<Bytes>| {
                 end.as_ref()
