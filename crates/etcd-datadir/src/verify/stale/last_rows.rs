@@ -39,9 +39,10 @@ pub(super) fn fit(
         let written = possible.iter().filter(|at| request.may_have_written(store, **at));
         possible = unchanged.chain(written.map(|at| at - 1)).collect();
     }
-    // If no applied entry wrote the last row, it is older than the WAL or newer than the consistent index.
-    let is_ahead = || requests(later).any(|request| request.may_have_written(store, last));
-    possible.first().is_some_and(|first| *first < last || !is_ahead())
+    // A row that no applied entry wrote is older than the WAL, or newer than the consistent index. If any request may
+    // have failed, the rows after it can have matched any earlier request, and prove nothing.
+    let is_ahead = |at| requests(later).any(|request| request.may_have_written(store, at));
+    possible.first().is_some_and(|&first| (first < last && !may_refuse) || !is_ahead(first))
 }
 
 struct Request {
