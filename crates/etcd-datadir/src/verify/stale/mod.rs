@@ -163,6 +163,11 @@ fn instead_of(earlier: &Tree<'_>, file: &BackendFile) -> Option<EarlierCommit> {
     if !earlier.reaches(applied) || !earlier.is_consistent() {
         return None;
     }
+    // Damage in a small `key` bucket hides its later rows from the replay, and no leaf has a copy of them.
+    let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok().flatten();
+    if bucket.is_some_and(|bucket| bucket.root_page().is_none()) && !tree::has_valid_pages(file) {
+        return None;
+    }
     // A tree that has shrunk to its last leaf can be consistent too.
     let own = NewestRows::of(&earlier.rows).live().count();
     let is_whole = earlier.missing_keys(&reachable_rows(file)) <= own;

@@ -186,7 +186,7 @@ fn generated_rare_continued_wals_change_no_intact_database() {
 /// Seeds in which only a compacted row, or one differing bit, shows that the histories part.
 #[test]
 fn generated_rare_damage_beside_a_continued_wal_changes_no_intact_row() {
-    for seed in [607, 628, 825, 2630, 2836, 3025, 3504, 4284, 6151, 6197, 9531] {
+    for seed in [607, 628, 825, 2630, 2836, 3025, 3504, 4284, 6151, 6197, 9531, 870_014] {
         assert_eq!(check_damaged(seed), Ok(()));
     }
 }
