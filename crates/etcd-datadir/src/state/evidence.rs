@@ -171,7 +171,7 @@ fn has_later_author(mut trial: Trial, witness: &Witness<'_>, later: &mut Remaini
     false
 }
 
-/// Whether the database's next revision is certainly not that of the next allowed write.
+/// Whether the next allowed write certainly did not create the database's next revision.
 fn lacks_other_author(mut trial: Trial, witness: &Witness<'_>, later: &mut Remaining<'_>) -> bool {
     for place in 0..LOOKAHEAD {
         let Some(next) = later.peek(place) else { return true };

@@ -51,7 +51,7 @@ impl Resource {
         self.kind == kind && self.group.is_empty()
     }
 
-    /// Returns whether the kind is known. Otherwise the resource name stands in for it.
+    /// Returns whether the kind is known. Otherwise the resource name is used as the kind.
     pub fn has_kind(&self) -> bool {
         self.kind != self.plural
     }
