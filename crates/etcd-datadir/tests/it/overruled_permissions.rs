@@ -6,7 +6,7 @@ use etcd::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
 use etcd::proto::rpc;
 use etcd_datadir::{DamageKind, DataFile};
 
-use crate::fixtures::{listed, with_db_changed};
+use crate::fixtures::{listed, with_db_changed, without_pages};
 use crate::handmade::{HandmadeDirectory, member};
 use crate::machine::directory;
 
@@ -61,8 +61,14 @@ fn setup() -> Vec<Step> {
 
 /// The server's files after the steps, without the row of revision `lost`.
 fn files(steps: &[Step], lost: Option<i64>) -> Vec<DataFile> {
+    files_after(0, steps, lost)
+}
+
+/// Like `files`, with a WAL that begins after entry `purged`.
+fn files_after(purged: u64, steps: &[Step], lost: Option<i64>) -> Vec<DataFile> {
     let [mut logged, mut effects] = [0, 1].map(|side| {
         let (mut made, own) = (HandmadeDirectory::default(), member(1, "n1", false));
+        made.begins_after = [purged, 0][side];
         made.add(&own);
         made.publish(&own);
         setup().iter().chain(steps).for_each(|step| made.request(&step[side]));
@@ -188,4 +194,15 @@ fn overruling_does_not_excuse_a_flipped_bit_that_gives_the_value_of_another_requ
         );
         assert_repaired(damaged, &steps, case);
     }
+}
+
+#[test]
+fn overruled_permissions_of_a_partial_replay_do_not_hide_a_lost_last_page() {
+    let padded = |value: &str| &*format!("{value:.<1500}").leak();
+    let allowed = ["c", "d", "e", "f", "g", "h", "i", "j"].map(|key| put(key, padded(key)));
+    // A partial replay has only the final users, and so denies the writes of a user that was deleted later.
+    let last = ["x", "y", "z"].map(|key| by_stranger(put(key, padded("lost"))));
+    let input = without_pages(files_after(100, &[&allowed[..], &last].concat(), None), b"lost...");
+    let repaired = directory(input).repair(None, 0, Vec::new()).unwrap();
+    assert!(repaired.discarded.concat().contains("and later, if any"), "{:?}", repaired.discarded);
 }
