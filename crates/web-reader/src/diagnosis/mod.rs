@@ -276,7 +276,10 @@ fn with_damage(subject: &Subject<'_>, findings: &Findings) -> Phrase {
 
 fn without_damage(directory: &Directory, findings: &Findings) -> Phrase {
     let (none, starts) = (say!("No damage was found"), starts(directory));
+    // An emptied database has no damaged byte, but its data is gone.
+    let needs_repair = findings.advice.as_ref().is_some_and(|it| it.kind != RemedyKind::Other);
     match findings.verdict {
+        Verdict::Refuses if needs_repair => say!("{}.", refuses(directory)),
         Verdict::Refuses => say!("{none}, but {}.", refuses(directory)),
         _ if findings.lost_total > 0 => say!("{starts}, but silently loses data."),
         _ if !findings.warnings.is_empty() => say!("{starts}, but read the warnings first."),
