@@ -47,6 +47,20 @@ pub(crate) fn rows_at(backend: &FileBackend, revision: i64) -> Vec<(Bytes, Bytes
     rows
 }
 
+/// Combines the revisions and compaction markers of `rows` with the remaining buckets of `others`.
+pub(crate) fn with_other_buckets(rows: &FileBackend, others: &FileBackend) -> FileBackend {
+    let mut backend = rows.clone();
+    for bucket in Bucket::ALL.into_iter().filter(|it| !matches!(it, Bucket::Key | Bucket::Meta)) {
+        for (key, _) in backend.bucket(bucket) {
+            backend.delete(bucket, &key);
+        }
+        for (key, value) in others.bucket(bucket) {
+            backend.put(bucket, &key, value);
+        }
+    }
+    backend
+}
+
 /// The last row of a database.
 pub(crate) struct Newest {
     pub(crate) revision: i64,

@@ -119,7 +119,7 @@ pub(crate) fn flaws(store: &Store<FileBackend>) -> (BTreeSet<i64>, BTreeSet<i64>
 }
 
 /// Whether a store has a flaw that no repair has reported.
-pub(super) fn has_new_flaws(store: &Store<FileBackend>) -> bool {
+pub(crate) fn has_new_flaws(store: &Store<FileBackend>) -> bool {
     !flaws_besides(store, recorded(store.backend())).0.is_empty()
 }
 

@@ -7,6 +7,7 @@ use crate::fixtures::{
     DB, after_a_restore, listed, with_db_changed, without_earlier_commits, without_pages,
 };
 use crate::machine::{Machine, directory};
+use etcd::mvcc::Bucket;
 use etcd::request::{Compact, DeleteRange, Request};
 
 /// Forty keys in several leaves, all compacted, beside a WAL that does not begin with the store.
@@ -74,9 +75,13 @@ fn audit_refuses_a_database_that_has_lost_every_leaf() {
 #[test]
 fn audit_refuses_to_drop_writes_that_etcd_would_serve() {
     let Some(folder) = reference::data("reports5") else { return };
-    // Without an intact commit, the old root page looks like a database from another cluster.
     let files =
         without_earlier_commits(corpus::open(&folder, "old-root-page-harmless").files().to_vec());
+    // Without an intact commit, and with last rows that fit no entries, the old root page looks like another cluster's.
+    let database = directory(files.iter().filter(|file| file.path == DB).cloned().collect());
+    let rows = database.state().unwrap().store().backend().bucket(Bucket::Key);
+    let (_, row) = &rows[rows.len() - 2];
+    let files = with_db_changed(files, row, |at| at[row.len() - 16] ^= 0xff);
     let error = directory(files).repair(None, 0, Vec::new()).unwrap_err();
     assert!(matches!(&error, RepairError::Worse(keys) if keys.contains("/registry/")), "{error}");
 }

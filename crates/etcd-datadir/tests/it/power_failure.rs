@@ -3,7 +3,7 @@
 use etcd_datadir::{Agreement, DamageKind, DataDir, DataFile, ExportAs, RepairError, Repaired};
 
 use crate::corpus;
-use crate::fixtures::{DB, listed};
+use crate::fixtures::{DB, listed, without_earlier_commits};
 use crate::machine::directory;
 use crate::releases::remedy;
 
@@ -52,6 +52,16 @@ fn power_failure_old_pages_are_found_and_every_key_is_restored() {
         assert_eq!(repaired.discarded, [""; 0], "{name}");
         assert!(right.is_none_or(|right| right == hash(&output)), "{name}");
     }
+}
+
+#[test]
+fn power_failure_rows_ahead_of_an_old_root_page_need_no_intact_commit() {
+    let Some(input) = input("old-root-page-harmless") else { return };
+    let input = directory(without_earlier_commits(input.files().to_vec()));
+    assert!(input.verify(None).damage.iter().any(|one| one.kind == DamageKind::StalePage));
+    let (repaired, output) = repaired(&input);
+    assert_eq!((repaired.served, hash(&output)), (Some(485), 3_180_692_929));
+    assert_eq!(repaired.discarded, [""; 0]);
 }
 
 #[test]

@@ -24,7 +24,7 @@ use crate::repair::{compaction_marks, lost_keys, misnamed_rows};
 use crate::state::alignment::join;
 use crate::state::assumed::is_contradicted;
 use crate::state::divergence::shared;
-use crate::state::loss::Loss;
+use crate::state::loss::{Loss, LostData};
 use crate::state::replaced_keys::{self, LostPuts};
 use crate::verify::{InvalidRow, sequence};
 use crate::{DamageAt, DamageKind, State, export, state};
@@ -101,6 +101,18 @@ impl Sources<'_> {
         base.replace(compaction_marks::agreed(&base.store, &is_requested));
         let revision = base.store.compact_revision().max(0);
         base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
+    }
+
+    /// Reports the compacted rows of a salvaged store if no loss explains its flaws. No gap shows that they are missing.
+    pub(super) fn with_hidden_loss(&self, base: Base) -> Base {
+        let last = compacted(base.store.backend());
+        let is_hidden =
+            last > 1 && base.discarded.is_empty() && sequence::has_new_flaws(&base.store);
+        base.without(is_hidden.then(|| Loss {
+            path: self.path.clone(),
+            held: LostData::Revisions(2, Some(last)),
+            wrong: say!("their pages may be cut off the tree"),
+        }))
     }
 
     /// Puts back the keys that a compaction has lost.

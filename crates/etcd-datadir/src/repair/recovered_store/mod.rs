@@ -2,6 +2,7 @@
 
 mod applied;
 mod corrections;
+mod realigned;
 
 use std::ops::RangeInclusive;
 
@@ -18,7 +19,7 @@ use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::leaves::{
     has_detached_rows, has_detached_start, has_foreign_root, has_uncounted_rows,
 };
-use crate::read::rows::{main_of, rows_at};
+use crate::read::rows::{main_of, rows_at, with_other_buckets};
 use crate::read::wal::until;
 use crate::read::whole_history;
 use crate::state::divergence::shared;
@@ -101,6 +102,8 @@ impl Base {
 /// Where a repaired store can come from.
 #[derive(Debug, Clone, Copy)]
 enum Source {
+    /// The rows end before or after the consistent index, and the WAL proves which rows belong to that index.
+    Realigned,
     /// The WAL is complete and only the database's revisions are damaged. Revisions come from the WAL, and everything
     /// else from the database.
     RevisionsOfLog,
@@ -117,7 +120,8 @@ enum Source {
 }
 
 /// The sources in order of preference.
-const SOURCES: [Source; 6] = [
+const SOURCES: [Source; 7] = [
+    Source::Realigned,
     Source::RevisionsOfLog,
     Source::CompleteLog,
     Source::OpenedStore,
@@ -166,6 +170,9 @@ pub(super) fn base(
     }
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
+    if verify::stale::is_ahead(directory, &base.store, base.applied) {
+        return Err(RepairError::RowsAhead(base.applied));
+    }
     base.lacks_rows = !base.discarded.is_empty();
     if sources.path != DB {
         base.done.insert(0, say!("used {} as the database", sources.path));
@@ -235,6 +242,7 @@ impl Sources<'_> {
     /// Returns the store from `source`, or `None` if that source does not apply.
     fn base(&self, source: Source) -> Option<Base> {
         match source {
+            Source::Realigned => self.realigned(),
             Source::RevisionsOfLog => self.revisions_of_log(self.complete.as_ref()?),
             Source::CompleteLog => {
                 let last = *self.log.as_ref().ok()?;
@@ -319,16 +327,7 @@ impl Sources<'_> {
             return None;
         }
         let (left, _) = salvage(self.backend.as_ref().ok()?, self.rules).ok()?;
-        let mut backend = made.store().backend().clone();
-        for bucket in Bucket::ALL.into_iter().filter(|it| !matches!(it, Bucket::Key | Bucket::Meta))
-        {
-            for (key, _) in backend.bucket(bucket) {
-                backend.delete(bucket, &key);
-            }
-            for (key, value) in left.backend().bucket(bucket) {
-                backend.put(bucket, &key, value);
-            }
-        }
+        let backend = with_other_buckets(made.store().backend(), left.backend());
         let applied = made.applied_index();
         let done = vec![say!("{}: restored all revisions from the WAL", self.path)];
         let mut store = Store::restore(backend, self.rules).ok()?;
@@ -339,10 +338,9 @@ impl Sources<'_> {
     /// Salvages the readable pages and restores the rest from the WAL. Returns `None` if more than revisions is damaged
     /// and the WAL is complete.
     fn salvaged(&self) -> Option<Base> {
-        let file = self.backend.as_ref().ok()?;
+        let file = self.backend.as_ref().ok().filter(|file| !has_foreign_root(file))?;
         let is_stale = self.is_stale();
-        let (mut store, gone) =
-            salvage_tree(file, self.rules, is_stale).ok().filter(|_| !has_foreign_root(file))?;
+        let (mut store, gone) = salvage_tree(file, self.rules, is_stale).ok()?;
         let is_index_known = has_consistent_index(&store);
         let not_checked = if is_index_known {
             self.remove_unapplied(&mut store, &gone)
@@ -391,7 +389,7 @@ impl Sources<'_> {
         if !are_revisions {
             self.add_what_the_log_has(&mut base);
         }
-        Some(base)
+        Some(self.with_hidden_loss(base))
     }
 
     /// Whether the WAL starts at the beginning, and no row in the backend's remaining pages may be from another history.

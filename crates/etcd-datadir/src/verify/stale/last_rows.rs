@@ -3,6 +3,7 @@
 //! The entries are read backward. Each one either wrote the next older revision or had no effect, and the search keeps
 //! every revision that is still possible. It needs no replay, so it does not depend on permissions or leases.
 
+use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
@@ -14,6 +15,9 @@ use crate::read::wal::until;
 use crate::read::writes::{Write, Writes, guard};
 use etcd::apply::reads_the_past;
 use etcd::mvcc::{FileBackend, Revision, Row, Store};
+
+/// Each request that may have failed adds a possible revision. Keeping only the lowest revisions makes the search linear.
+const POSSIBLE_MAX: usize = 64;
 
 /// Compares up to `count` revisions. With `may_refuse`, an alarm or a permission may have stopped any request.
 pub(super) fn fit(
@@ -35,9 +39,7 @@ pub(super) fn fit(
             Some(first) if *first <= floor => return true,
             Some(_) => {}
         }
-        let unchanged = possible.iter().copied().filter(|at| !request.must_write(store, *at));
-        let written = possible.iter().filter(|at| request.may_have_written(store, **at));
-        possible = unchanged.chain(written.map(|at| at - 1)).collect();
+        possible = request.revisions_before(store, &possible);
     }
     // A row that no applied entry wrote is older than the WAL, or newer than the consistent index. If any request may
     // have failed, the rows after it can have matched any earlier request, and prove nothing.
@@ -45,7 +47,26 @@ pub(super) fn fit(
     possible.first().is_some_and(|&first| (first < last && !may_refuse) || !is_ahead(first))
 }
 
-struct Request {
+/// Counts the revisions from `last` down that `requests`, newest first, may have written, up to `count`. Returns `None` if
+/// the requests contradict the rows.
+pub(super) fn explained(
+    store: &Store<FileBackend>,
+    mut requests: impl Iterator<Item = impl Borrow<Request>>,
+    last: i64,
+    count: i64,
+) -> Option<i64> {
+    let mut possible = BTreeSet::from([last]);
+    while last - possible.first()? < count
+        && let Some(request) = requests.next()
+    {
+        possible = request.borrow().revisions_before(store, &possible);
+    }
+    Some(last - possible.first()?)
+}
+
+pub(super) struct Request {
+    /// The index of its entry.
+    pub(super) index: u64,
     writes: Writes,
     guard: Option<(Bytes, i64)>,
     is_revocation: bool,
@@ -53,15 +74,28 @@ struct Request {
 }
 
 impl Request {
-    fn of(entry: &raft::Entry, may_refuse: bool) -> Option<Request> {
+    pub(super) fn of(entry: &raft::Entry, may_refuse: bool) -> Option<Request> {
         let request = v3_request(entry)?;
         let txn = request.txn.as_ref();
         Some(Request {
+            index: entry.index,
             guard: txn.and_then(guard).map(|(key, revision)| (key.clone(), revision)),
             is_revocation: request.lease_revoke.is_some(),
             may_refuse: may_refuse || txn.is_some_and(reads_the_past),
             writes: Writes::of(*request),
         })
+    }
+
+    /// The revisions that the store may have had before the request, given those that it may have had `after` it.
+    pub(super) fn revisions_before(
+        &self,
+        store: &Store<FileBackend>,
+        after: &BTreeSet<i64>,
+    ) -> BTreeSet<i64> {
+        let after = after.iter().copied().take(POSSIBLE_MAX);
+        let unchanged = after.clone().filter(|at| !self.must_write(store, *at));
+        let written = after.filter(|at| self.may_have_written(store, *at));
+        unchanged.chain(written.map(|at| at - 1)).collect()
     }
 
     /// Whether the request's guard holds at `revision`, if it has one.
@@ -71,7 +105,7 @@ impl Request {
     }
 
     /// Whether the request changes the store as it was at `revision`.
-    fn must_write(&self, store: &Store<FileBackend>, revision: i64) -> bool {
+    pub(super) fn must_write(&self, store: &Store<FileBackend>, revision: i64) -> bool {
         let Request { writes, may_refuse, .. } = self;
         let runs = !writes.is_conditional()
             || (writes.paths().count() == 2 && self.guard_holds(store, revision) == Some(true));
@@ -80,7 +114,7 @@ impl Request {
         !may_refuse && (writes.always_puts() || (runs && (writes.has_plain_puts() || deletes)))
     }
 
-    fn may_have_written(&self, store: &Store<FileBackend>, revision: i64) -> bool {
+    pub(super) fn may_have_written(&self, store: &Store<FileBackend>, revision: i64) -> bool {
         let is_own = |(name, row): &(Bytes, Bytes)| {
             let (Some(at), Some(row)) = (Revision::from_bytes(name), Row::read(row)) else {
                 return false;

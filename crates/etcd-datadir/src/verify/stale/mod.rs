@@ -8,8 +8,13 @@
 //! A healthy file can fail the first test too, because a commit that a crash interrupts does overwrite the older tree.
 //! An earlier tree therefore replaces the current tree only if it has no damage and agrees with the WAL, and if its
 //! replay reproduces every later row in the file. See [`Tree::is_consistent`].
+//!
+//! If several commits have lost writes, no tree may be intact. [`realign`] then compares the rows with the WAL.
 
+mod compaction;
 mod last_rows;
+mod position;
+mod realign;
 mod tree;
 
 use std::cmp::Reverse;
@@ -17,13 +22,17 @@ use std::cmp::Reverse;
 use files::report::{DamageAt, DamageKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
+pub(crate) use self::realign::{Realigned, is_ahead, realigned};
 use self::tree::Tree;
 use crate::read::leaves::{each_row, has_foreign_root, revision_of};
+use crate::read::members;
 use crate::read::newest_rows::NewestRows;
 use crate::read::rows::{compacted, main_of};
+use crate::read::wal::log_outline;
+use crate::read::whole_history;
 use crate::{BackendFile, DataDir};
 use bolt::Salvaged;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
 
 /// Each root page in a free page costs several passes over the file.
 const FREED_ROOTS_TRIED: usize = 6;
@@ -42,6 +51,8 @@ pub(crate) enum Stale {
     LastCommit(EarlierCommit),
     /// Pages outside the tree have applied revisions up to this one.
     LaterRows(i64),
+    /// The rows end before or after the consistent index.
+    Misaligned,
     /// The last two commits contradict each other, and the WAL fits both.
     Undecided,
 }
@@ -67,8 +78,31 @@ pub(crate) fn find(directory: &DataDir) -> Option<Stale> {
     let previous =
         file.file().previous_root().and_then(|root| Tree::open(directory, file.with_root(root)));
     let found = previous.and_then(|previous| compare(directory, &previous, &current));
-    let found = found.or_else(|| current.last_detached_revision().map(Stale::LaterRows))?;
+    let found = found.or_else(|| current.last_detached_revision().map(Stale::LaterRows));
+    let found = match found {
+        None | Some(Stale::Undecided) if is_misaligned(directory, &file) => Stale::Misaligned,
+        found => found?,
+    };
     file.file().check().problems.is_empty().then_some(found)
+}
+
+fn is_misaligned(directory: &DataDir, file: &BackendFile) -> bool {
+    // A restored database is also ahead of its index, but its other buckets do not belong to this WAL.
+    let is_own = |tree: &Store<FileBackend>| tree.consistent_index() > RESTORED_INDEX_MAX;
+    let Some(tree) = file.store(Rules::CURRENT).ok().filter(is_own) else { return false };
+    let is_found = match realigned(directory, file, &tree) {
+        Some(right) => right.store.revision() != tree.revision(),
+        None => is_ahead(directory, &tree, tree.consistent_index()),
+    };
+    is_found && members::is_listed(directory)
+}
+
+/// Whether another finding already makes a repair rebuild the database at `path`, and keep the WAL.
+fn is_reported(directory: &DataDir, path: &str, found: &Verification) -> bool {
+    let first = log_outline(directory).first().map(|first| first.index);
+    found.damage.iter().filter(|damage| damage.file == path).any(|damage| {
+        damage.kind != DamageKind::OtherStore || whole_history::check(directory, first).is_ok()
+    })
 }
 
 /// Adds the finding for the database at `path`.
@@ -83,6 +117,8 @@ pub(super) fn check(directory: &DataDir, path: &str, found: &mut Verification) {
         Some(Stale::Undecided) => return found.not_checked.push(say!(
             "the consistent index: the last two commits of the database contradict each other, and the WAL fits both"
         )),
+        Some(Stale::Misaligned) if is_reported(directory, path, found) => return,
+        Some(Stale::Misaligned) => say!("its last revisions do not match its consistent index"),
         Some(Stale::Root) => say!("its root page has other data instead of the buckets"),
         Some(Stale::LastCommit(EarlierCommit { index, .. })) => {
             say!("the last commit differs from an earlier commit plus the WAL after entry {index}")
@@ -104,8 +140,10 @@ pub(crate) fn earlier_commit(directory: &DataDir) -> Option<EarlierCommit> {
     match directory.stale() {
         Some(Stale::LastCommit(commit)) => Some(commit),
         Some(Stale::Undecided) => None,
-        None if tree::has_valid_pages(&file) => None,
-        Some(Stale::Root | Stale::LaterRows(_)) | None => intact_commit(directory, &file),
+        Some(Stale::Misaligned) | None if tree::has_valid_pages(&file) => None,
+        Some(Stale::Root | Stale::LaterRows(_) | Stale::Misaligned) | None => {
+            intact_commit(directory, &file)
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::last_rows;
+use super::{compaction, last_rows};
 use crate::read::backend::contents;
 use crate::read::key_writes::KeyWrites;
 use crate::read::leaves::{each_row, has_foreign_root, revision_of};
@@ -20,8 +20,9 @@ use crate::verify::{InvalidRow, sequence};
 use crate::{BackendFile, DataDir, State};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
 
-/// Clients repeat their writes, so fewer revisions can fit by chance. More would let unrelated damage reject a tree.
-const REVISIONS_COMPARED: i64 = 32;
+/// Clients repeat their writes, so fewer revisions can also match the wrong entries. With more revisions, unrelated damage
+/// could reject a tree.
+pub(super) const REVISIONS_COMPARED: i64 = 32;
 
 /// A tree whose root page is readable.
 pub(super) struct Tree<'a> {
@@ -70,7 +71,9 @@ impl<'a> Tree<'a> {
     /// Whether the tree has no damage, ends where its consistent index says, and leads to all later rows in the file.
     pub(super) fn is_consistent(&self) -> bool {
         let is_intact = |store: Store<FileBackend>| {
-            (self.index > 0 || store.revision() <= 1) && !sequence::has_new_flaws(&store)
+            (self.index > 0 || store.revision() <= 1)
+                && !sequence::has_new_flaws(&store)
+                && !compaction::lacks_last_row(&store)
         };
         has_valid_pages(&self.file)
             && self.file.store(Rules::CURRENT).is_ok_and(is_intact)

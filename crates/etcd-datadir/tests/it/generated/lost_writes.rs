@@ -24,6 +24,14 @@ enum Loss {
     SeveralCommits,
 }
 
+fn any_loss(random: &mut Random) -> Loss {
+    random.pick(&[Loss::Interrupted, Loss::OneCommit, Loss::OneCommit, Loss::SeveralCommits])
+}
+
+fn several_commits(_: &mut Random) -> Loss {
+    Loss::SeveralCommits
+}
+
 pub(super) fn true_keys(truth: &Truth, revision: i64) -> Keys {
     let mut keys = Keys::new();
     for (name, written) in truth.rows.iter().take_while(|(name, _)| main_of(name) <= revision) {
@@ -62,7 +70,7 @@ fn check(truth: &Truth, served: i64, loss: Loss, files: Vec<DataFile>) -> Result
         return Err(format!("a false finding: {found:?}"));
     }
     let repaired = match input.repair(None, 0, Vec::new()) {
-        Err(RepairError::Empty | RepairError::NothingLeft { .. })
+        Err(RepairError::Empty | RepairError::NothingLeft { .. } | RepairError::RowsAhead(_))
             if loss == Loss::SeveralCommits =>
         {
             return Ok(());
@@ -85,11 +93,9 @@ fn check(truth: &Truth, served: i64, loss: Loss, files: Vec<DataFile>) -> Result
     let holds = match loss {
         Loss::Interrupted => is_exact && !said.contains("key/"),
         Loss::OneCommit => is_exact || (unnamed.is_empty() && said.contains("the WAL fits both")),
-        // No intact commit may be left, and then nothing shows which entries the rows come from.
         Loss::SeveralCommits => {
-            unnamed.is_empty()
-                || !discarded.is_empty()
-                || said.contains("not checked: the consistent index")
+            let is_named = unnamed.is_empty() && said.contains("check these keys");
+            again.revision() <= Some(served) && (is_exact || is_named || !discarded.is_empty())
         }
     };
     if holds && again.is_clean() && keys == kept.len() {
@@ -104,15 +110,67 @@ fn check(truth: &Truth, served: i64, loss: Loss, files: Vec<DataFile>) -> Result
 #[test]
 fn generated_lost_page_writes_are_undone_or_reported() {
     super::check_histories(0..reference::by_tier(60, 1000), |truth, served, random| {
-        let loss = random.pick(&[
-            Loss::Interrupted,
-            Loss::OneCommit,
-            Loss::OneCommit,
-            Loss::SeveralCommits,
-        ]);
+        let loss = any_loss(random);
         let files = damaged(truth, loss, random)?;
         Some(
             check(truth, served, loss, files).map_err(|violation| format!("{loss:?}: {violation}")),
         )
     });
+}
+
+#[test]
+fn generated_lost_writes_of_several_commits_apply_no_entry_twice() {
+    super::check_histories(0..reference::by_tier(30, 1000), |truth, served, random| {
+        let loss = Loss::SeveralCommits;
+        Some(check(truth, served, loss, damaged(truth, loss, random)?))
+    });
+}
+
+/// The history and the damaged files of one seed.
+fn case(seed: u64, choose: fn(&mut Random) -> Loss) -> (Truth, Vec<DataFile>) {
+    let (truth, random) = (Truth::new(seed / super::CASES_PER_HISTORY), &mut Random::new(!seed));
+    let files = damaged(&truth, choose(random), random).unwrap();
+    (truth, files)
+}
+
+/// Requires a finding, and as good a result as after the loss of one commit.
+fn assert_undone(seeds: &[u64], choose: fn(&mut Random) -> Loss) {
+    for &seed in seeds {
+        let (truth, files) = case(seed, choose);
+        let served = directory(truth.files.clone()).verify(None).revision().unwrap();
+        assert!(!directory(files.clone()).verify(None).is_clean(), "seed {seed}");
+        assert_eq!(check(&truth, served, Loss::OneCommit, files), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn generated_lost_writes_rows_ahead_of_the_index_are_written_once() {
+    assert_undone(&[2220, 911_407], any_loss);
+    assert_undone(&[120, 460, 699, 991, 900_171], several_commits);
+}
+
+#[test]
+fn generated_lost_writes_rows_behind_the_index_are_completed() {
+    assert_undone(&[870_052], any_loss);
+    assert_undone(&[168, 243, 410, 586, 910_400], several_commits);
+}
+
+#[test]
+fn generated_lost_writes_a_tree_that_ends_before_its_compaction_is_not_intact() {
+    assert_undone(&[900_067, 900_147, 901_481], several_commits);
+}
+
+#[test]
+fn generated_lost_writes_rows_ahead_of_a_gap_are_refused_with_advice() {
+    let (_, files) = case(900_310, several_commits);
+    let error = directory(files).repair(None, 0, Vec::new()).unwrap_err();
+    assert!(matches!(error, RepairError::RowsAhead(_)), "{error}");
+    assert!(error.to_string().contains("copy the newest backup"), "{error}");
+}
+
+#[test]
+fn generated_lost_writes_compacted_rows_that_leave_no_gap_are_reported() {
+    let (_, files) = case(910_587, several_commits);
+    let discarded = directory(files).repair(None, 0, Vec::new()).unwrap().discarded;
+    assert!(discarded.concat().contains("revisions 2 to 92"), "{discarded:?}");
 }

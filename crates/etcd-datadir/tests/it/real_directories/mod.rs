@@ -12,7 +12,7 @@ use reference::Etcd;
 
 use self::host::{Host, Served};
 use self::writer::Written;
-use crate::fixtures::{DB, transaction, with_old_pages};
+use crate::fixtures::{DB, with_old_pages};
 use crate::machine::directory;
 use crate::real::requests::RequestGenerator;
 
@@ -82,7 +82,6 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
     for trial in 0..4 {
         let mut files = written.files.clone();
         let db = files.iter_mut().find(|file| file.path == DB).unwrap();
-        let is_one_commit = transaction(db) == transaction(&written.earlier_db) + 1;
         *db = with_old_pages(db, &written.earlier_db, |page| page >= 2 && draw.chance(2 + trial));
 
         let repaired = directory(files.clone())
@@ -90,10 +89,7 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
             .map_err(|error| error.to_string())?;
         let served = host.serve(&repaired.files);
 
-        // After several commits, no intact commit may be left to show which entries the rows come from.
-        let is_doubted = !is_one_commit
-            && repaired.warnings.concat().contains("not checked: the consistent index");
-        let is_reported = is_doubted || !repaired.discarded.is_empty();
+        let is_reported = !repaired.discarded.is_empty();
         require(
             served == written.truth || is_reported || is_replay(host, written, &served),
             || {
