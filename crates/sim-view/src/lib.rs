@@ -24,6 +24,7 @@ mod server;
 mod side;
 mod storage;
 mod story;
+mod task;
 mod trail;
 mod turns;
 mod writes;
@@ -61,6 +62,7 @@ pub use storage::{
     StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,
 };
 pub use story::{GuessView, HighlightView, NarrationView, Staging};
+pub use task::Task;
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 pub use writes::{Color, Label, WriteView};

@@ -114,6 +114,13 @@ pub fn answer_of(ended: &Ended) -> Answer {
 
 /// Returns the output for an action that gets no server response.
 fn output_of(action: &Action, world: &World) -> Answer {
+    match preview(action, world) {
+        Some(Ok(output)) => return Answer::of(output),
+        Some(Err(why)) => {
+            return Answer { error: Some(say!("{action}: skipped, {why}")), ..Answer::default() };
+        }
+        None => {}
+    }
     match action {
         Action::Fault(
             Fault::Restart(Restart { target })
@@ -146,6 +153,32 @@ fn output_of(action: &Action, world: &World) -> Answer {
     }
 }
 
+/// Tells what a job on one server will do, or why it cannot act. That is unknown if another action runs first.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other commands print only themselves")]
+fn preview(action: &Action, world: &World) -> Option<Result<Phrase, Phrase>> {
+    let Action::Fault(fault) = action else { return None };
+    let is_next = world.free_ns() == world.now_ns() + 1;
+    let node = *world.targets(*fault.targets().first()?).first().filter(|_| is_next)?;
+    Some(match fault {
+        Fault::Campaign(_) => Err(world.may_campaign(node).err()?),
+        Fault::Snapshot(_) if !world.is_serving(node) => Err(say!("{node} is not serving clients")),
+        Fault::Purge(_) => Ok(match world.machine(node).old_files().join(", ") {
+            names if names.is_empty() => say!("{action}: no file is old enough"),
+            names => say!("{action}: deleting {names}"),
+        }),
+        Fault::RepairFiles(_) => world.machine(node).repaired(world.spec()).map(|(repair, _)| {
+            let files::NewFiles { done, discarded, warnings, .. } = repair.result;
+            let lost = discarded.iter().map(|what| say!("not kept: {what}"));
+            let mut all = Phrase::from(action.to_string());
+            for note in done.into_iter().chain(lost).chain(warnings) {
+                all.push(&say!("\n  {}", note));
+            }
+            all
+        }),
+        _ => return None,
+    })
+}
+
 /// Whether all of these servers will be running when the next action runs. An action that is scheduled before it, such
 /// as a `kill`, may still stop one.
 fn is_running(world: &World, target: Target) -> bool {
@@ -175,6 +208,9 @@ fn help(spec: &ClusterSpec, topic: &str) -> Answer {
 /// The commands whose examples begin the help, as far as the engine has them.
 const FIRST_VERBS: [&str; 7] = ["put", "create", "get", "crash", "restart", "isolate", "ls"];
 
+/// The commands that only recordings use. `help COMMAND` still explains them.
+const UNLISTED_VERBS: [&str; 2] = ["call", "client"];
+
 fn overview(spec: &ClusterSpec) -> Phrase {
     let groups = [
         Group::Client,
@@ -199,7 +235,8 @@ fn overview(spec: &ClusterSpec) -> Phrase {
     // A single server has no network to break.
     for group in groups.into_iter().filter(|group| !is_standalone || *group != Group::Network) {
         all.push(&say!("\n\n{}", group.title()));
-        for verb in verbs(spec.engine.engine()).filter(|verb| verb.group == group) {
+        let is_listed = |verb: &&Verb| verb.group == group && !UNLISTED_VERBS.contains(&verb.name);
+        for verb in verbs(spec.engine.engine()).filter(is_listed) {
             all.push(&say!("\n  {:<15} {}", verb.name, verb.help));
         }
     }

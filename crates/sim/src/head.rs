@@ -130,6 +130,13 @@ impl Head {
         self.outline.format != FORMAT
     }
 
+    /// Returns the number of machines, including those that the run has gained. The outline has only the initial number.
+    pub fn nodes(&self) -> u32 {
+        let context = self.outline.spec.context();
+        let most = context.next_machine().map_or(context.nodes, |_| context.engine.nodes_max);
+        u32::try_from(self.machines.len()).unwrap_or(most).clamp(context.nodes, most)
+    }
+
     fn taken_over(mut outline: Outline) -> Head {
         // Replaying the recorded actions would give a different world, even if there were none.
         outline.recorded = outline.recorded.max(1);
@@ -152,7 +159,7 @@ impl Head {
 
     /// Checks that the head is consistent, so that resuming from it cannot fail.
     fn check(&self) -> Result<(), HeadError> {
-        let told = self.outline.spec.nodes;
+        let told = self.nodes();
         let fits = |found: usize, what| {
             if found == told as usize {
                 Ok(())
@@ -172,7 +179,7 @@ impl Head {
 
     pub(crate) fn fits_disks(&self, disks: usize) -> Result<(), HeadError> {
         self.check()?;
-        let told = self.outline.spec.nodes;
+        let told = self.nodes();
         if disks == told as usize {
             return Ok(());
         }

@@ -3,6 +3,7 @@
 //! A module imports only modules below it in this list. `tests/it/engines.rs` checks the order.
 //!
 //! ```text
+//! tasks        turns the goal behind a button into scenario lines
 //! shrink       finds a smaller scenario that violates the same invariant
 //! seed_search  runs one seed of a seed search
 //! timeline     seeks to any point in a run, and branches from there
@@ -81,6 +82,7 @@ pub mod rule;
 pub mod scenario;
 pub mod seed_search;
 pub mod shrink;
+pub mod tasks;
 pub mod timeline;
 pub mod trace;
 pub mod trails;

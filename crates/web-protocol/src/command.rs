@@ -45,6 +45,8 @@ pub enum Command {
         /// One line of the scenario language, without a time: `crash n1`, `partition n1 | n2 n3`.
         line: String,
     },
+    /// Carries out a task, stage by stage. The next frame has its stages, or says why it is not possible.
+    Task(sim_view::Task),
     /// Resumes the run at the given speed, or at the previous speed.
     Play {
         /// The ratio of virtual time to real time.

@@ -10,7 +10,7 @@ use phrase::{Phrase, Say, Text, say, text};
 use disk::{Disk, FileId, ImportError, PAGE_BYTES, PageKey};
 use sim::HeadError;
 use sim::head::{Head, head_of_disks};
-use sim::scenario::{Action, Fault, Node, Scenario};
+use sim::scenario::{Action, ClusterSpec, Fault, Node, Scenario};
 use sim::world::World;
 use thiserror::Error;
 
@@ -60,14 +60,14 @@ pub struct Revived {
 pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let head = Head::decode(&stored.head.world)?;
     let mut recovery = Recovery {
-        servers: head.outline.spec.nodes,
+        servers: head.nodes(),
         event: head.outline.event,
         now_ns: head.outline.now_ns,
         pages: u32::try_from(stored.disks.iter().map(|disk| disk.pages.len()).sum::<usize>())
             .unwrap_or(u32::MAX),
         damaged: stored
             .damaged_pages()
-            .map(|(at, damage)| named(at.node, head.outline.spec.nodes, damage))
+            .map(|(at, damage)| named(at.node, head.nodes(), damage))
             .collect(),
         actions_complete: false,
         is_taken_over: head.is_taken_over(),
@@ -113,7 +113,9 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
 
 /// Starts a new run from copies of a world's disks, with `disk` in place of the disk of `node`.
 pub fn with_disk(world: &World, node: Node, disk: &Disk) -> Result<Run, Phrase> {
-    let head = Head::decode(&head_of_disks(&world.spec().to_string())).map_err(|it| it.say())?;
+    // The new run has all machines from its start.
+    let spec = ClusterSpec { added: 0, ..world.spec().clone() };
+    let head = Head::decode(&head_of_disks(&spec.to_string())).map_err(|it| it.say())?;
     let disks = world
         .disks()
         .enumerate()

@@ -211,7 +211,7 @@ impl Session {
             Command::GoToStep { number, is_animated } => {
                 self.run.go_to_step(number as usize, is_animated);
             }
-            Command::Pause => self.run.pause(),
+            Command::Task(_) | Command::Pause => self.run.pause(),
             Command::Step { id, count } => self.run.step(id, count),
             Command::Seek { id, event } => self.run.travel(Some(id), event),
             Command::SeekTime { at_ns } => {

@@ -148,7 +148,7 @@ impl Arguments {
     }
 
     fn trace_file(&self, scenario: &Scenario) -> Result<Option<TraceFile>, Failure> {
-        let create = |path| TraceFile::create(path, self.trace_form, scenario.cluster.nodes);
+        let create = |path| TraceFile::create(path, self.trace_form, scenario.machines());
         self.trace.as_deref().map(create).transpose().map_err(|error| self.trace_failure(error))
     }
 

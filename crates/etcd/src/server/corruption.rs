@@ -200,6 +200,7 @@ impl InitialCheck {
             | Input::Dialed(_)
             | Input::Removed
             | Input::Stop
+            | Input::Campaign
             | Input::Snapshot(_)
             | Input::SnapshotStatus(_) => {}
         }

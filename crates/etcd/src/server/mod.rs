@@ -113,6 +113,8 @@ pub enum Input {
     Tick,
     /// Time has passed without a tick. The server runs any timers that are due.
     Timers,
+    /// The election timer expires now.
+    Campaign,
     /// A raft message arrived from another member.
     Message(Box<raft::Message>),
     /// A sync is done.

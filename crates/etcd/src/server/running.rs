@@ -219,6 +219,7 @@ impl Running {
                 self.run_timers(now_ns, disk, effects)?;
             }
             Input::Timers => self.run_timers(now_ns, disk, effects)?,
+            Input::Campaign => self.node.campaign().or_else(unless_fatal)?,
             Input::Stop => self.stop(now_ns)?,
             Input::Synced(ticket) => self.synced(now_ns, ticket, disk, effects)?,
             Input::SyncFailed(ticket, _) if self.config.bugs.has(Bug::SyncRetried) => {

@@ -27,7 +27,7 @@ fn batch(world: &World, known: usize) -> Result<Scenario, &'static str> {
         if let Statement::At(at_ns, _) = line.statement { Some(at_ns) } else { None }
     };
     let until_ns = new.get(ACTIONS_MAX).and_then(|line| time(line)).unwrap_or(world.now_ns());
-    let mut scenario = Scenario::new(world.spec().clone());
+    let mut scenario = Scenario::new(world.spec().initial());
     scenario.lines.extend(
         new.iter().map(AsRef::as_ref).take_while(|line| time(line) <= Some(until_ns)).cloned(),
     );

@@ -15,6 +15,7 @@ impl Exits {
 
     /// Prints the exits since the last call.
     pub(crate) fn report(&mut self, world: &World) {
+        self.0.resize(world.machines().len(), 0);
         for (reported, machine) in self.0.iter_mut().zip(world.machines()) {
             if *reported != machine.boots()
                 && let Some(exit) = message(machine)

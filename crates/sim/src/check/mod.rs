@@ -74,6 +74,9 @@ pub trait Checker {
 
     // ---- machines ----
 
+    /// The cluster gained a machine, which is off and empty.
+    fn machine_added(&mut self, _: &Machine) {}
+
     /// A server is about to start from this data. `_is_forced` means without the other members.
     fn starts_from(&mut self, _: &[Machine], _: Node, _: Data, _is_forced: bool) {}
 

@@ -87,6 +87,11 @@ pub struct Clients {
 }
 
 impl Clients {
+    /// Lets clients connect to a new machine.
+    pub(crate) fn add_machine(&mut self) {
+        self.nodes += 1;
+    }
+
     /// Returns when a request that a client sends now reaches the server.
     fn connection_arrival(&mut self, now_ns: u64, client: ClientId, node: Node) -> u64 {
         let travel_ns = self.travel_ns();

@@ -80,6 +80,9 @@ pub trait Request: fmt::Display {
     /// Whether the server checks its peer connections before it responds.
     fn is_about_members(&self) -> bool;
 
+    /// The highest machine that the command adds as a member.
+    fn joining(&self) -> Option<Node>;
+
     /// Whether the response describes the responding server without naming it.
     fn is_about_server(&self) -> bool {
         false

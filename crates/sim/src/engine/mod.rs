@@ -28,6 +28,8 @@ pub use self::contract::{
 };
 /// The state that a machine keeps about its servers outside the disk. Only etcd uses it.
 pub(crate) use self::etcd::Memory;
+/// What a compaction could remove. Only etcd compacts.
+pub(crate) use self::etcd::Retained;
 /// What an operator uses on the host. Only etcd has one.
 pub(crate) use self::etcd::{Happening, Launch, ServerLogs, defragmented};
 /// The engine-specific workloads, exported for the workload table.

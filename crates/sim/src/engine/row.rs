@@ -3,6 +3,7 @@
 use std::fmt;
 
 use disk::Disk;
+use files::DataFile;
 use ordered::Set;
 use phrase::{Phrase, Text};
 
@@ -10,8 +11,9 @@ use super::storage::Subject;
 use super::{Caches, Checks, Command, Layout, Memory, Server, Settings};
 use crate::base::Node;
 use crate::bugs::{BugId, BugInfo};
+use crate::fault::Flip;
 use crate::invariant::Invariant;
-use crate::machine::{Machine, Start};
+use crate::machine::{Machine, Repair, Start};
 use crate::rng::Stream;
 use crate::scenario::verb::Verb;
 use crate::scenario::{ClusterSpec, Expected};
@@ -50,6 +52,8 @@ pub struct Engine {
     pub(crate) write: fn(String, String, Option<Node>) -> Command,
     /// Builds the command that renews the object with this ID, if the engine has such objects.
     pub(crate) renewal: Option<fn(i64) -> Command>,
+    /// Builds the command that closes a client's session, if the engine has sessions.
+    pub(crate) close: Option<fn() -> Command>,
     /// The name for a client's long-lived stream to a server.
     pub(crate) stream: Text,
     /// The client's error messages for a request without a response.
@@ -70,6 +74,12 @@ pub struct Engine {
     pub(crate) write_past: Option<fn(&ClusterSpec, Node, &mut Disk)>,
     /// Returns the offset and mask of a bit in a log file's n-th record whose flip a server detects.
     pub(crate) rot: fn(&Disk, &str, u32) -> Option<(u64, u8)>,
+    /// Returns the flip of such a bit in the newest durable log entry.
+    pub(crate) newest_bit: fn(&Machine) -> Option<Flip>,
+    /// Runs `quorarium repair` on the files of a data directory.
+    pub(crate) repair: fn(&ClusterSpec, Vec<DataFile>) -> Result<Repair, Phrase>,
+    /// Returns the files in the log directory that an operator's purge deletes.
+    pub(crate) old_files: fn(&Disk) -> Vec<String>,
     /// Evaluates the expectations that apply only to ensembles.
     pub(crate) find: Option<Find>,
     /// Creates the invariant checks for a cluster of these machines.

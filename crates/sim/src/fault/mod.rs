@@ -21,6 +21,7 @@ mod plan;
 mod points;
 mod select;
 mod targets;
+mod upkeep;
 
 use std::fmt;
 
@@ -214,6 +215,14 @@ kinds! {
     RestartAlone = restart_alone(target),
     /// A client is isolated or reconnected.
     IsolateClient = isolate_client(from),
+    /// An election timer expires.
+    Campaign = upkeep::campaign(target),
+    /// A ZooKeeper server saves a snapshot.
+    Snapshot = upkeep::snapshot(target),
+    /// A ZooKeeper server's old files are deleted.
+    Purge = upkeep::purge(target),
+    /// A data directory is repaired.
+    RepairFiles = upkeep::repair_files(target),
 }
 
 /// Returns the names of all fault kinds and crash points. Repairs are not included.

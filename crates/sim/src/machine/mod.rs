@@ -16,6 +16,7 @@ mod storage;
 mod survivors;
 mod timers;
 mod trap;
+mod upkeep;
 
 use std::fmt;
 use std::sync::Arc;
@@ -33,6 +34,7 @@ pub use self::process::{
 };
 pub use self::status::ServerStatus;
 pub use self::survivors::Survivors;
+pub(crate) use self::upkeep::Repair;
 pub use crate::base::{Role, Timer};
 
 use self::clock::Clock;
@@ -179,6 +181,13 @@ impl Machine {
     pub(crate) fn note_sender(&mut self, from: Node, message: &Message) {
         if let Power::On(server) = &mut self.power {
             server.note_sender(from, message);
+        }
+    }
+
+    /// Tells a running process that the cluster now has this many machines.
+    pub(crate) fn set_machines(&mut self, nodes: u32) {
+        if let Power::On(server) = &mut self.power {
+            server.set_machines(nodes);
         }
     }
 

@@ -26,6 +26,8 @@ impl Pause {
             Input::Message(_) => self.messages += 1,
             Input::Tick
             | Input::Boot
+            | Input::Campaign
+            | Input::Snapshot
             | Input::Stop
             | Input::Synced(_)
             | Input::SyncFailed(..)

@@ -41,6 +41,9 @@ pub trait Process {
     /// Whether the process is still reading its disk at startup.
     fn is_booting(&self) -> bool;
 
+    /// Whether the process accepts client requests.
+    fn is_serving(&self) -> bool;
+
     /// Returns the member ID.
     fn member_id(&self) -> u64;
 
@@ -67,6 +70,9 @@ pub trait Process {
 
     /// Records the machine of a message's sender, so that responses can be routed there.
     fn note_sender(&mut self, from: Node, message: &Message);
+
+    /// Tells the process that the cluster now has this many machines.
+    fn set_machines(&mut self, nodes: u32);
 
     /// Returns the proposals in these log entries.
     fn proposals(&self, entries: Range<u64>) -> Vec<Proposed>;
@@ -110,6 +116,10 @@ pub enum Input {
     Tick,
     /// Time has passed without a tick, and other timers may be due.
     Timers,
+    /// The election timer expires now.
+    Campaign,
+    /// An operator requests a snapshot outside the client protocol.
+    Snapshot,
     /// A peer's message arrives.
     Message(Message),
     /// An fsync completed.

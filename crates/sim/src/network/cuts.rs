@@ -56,6 +56,21 @@ impl Cuts {
         self.nodes as usize
     }
 
+    /// Adds a machine to the largest group, so that it does not bridge a partition.
+    pub(crate) fn add_machine(&mut self) {
+        let largest = self.groups().into_iter().max_by_key(Vec::len);
+        let (beside, new) = (largest.map_or(0, |group| group[0].index()), self.nodes());
+        self.nodes += 1;
+        for (kind, deaf) in self.layers.iter_mut() {
+            // `cut` names single links, and none of them is the new machine's.
+            let is_copied = u128::from(*kind != CutKind::OneWay);
+            for row in &mut *deaf {
+                *row |= (*row >> beside & is_copied) << new;
+            }
+            deaf.push(deaf[beside] * is_copied);
+        }
+    }
+
     /// Validates state that was loaded from storage.
     pub(crate) fn is_sound(&self) -> bool {
         self.layers.values().all(|deaf| deaf.len() == self.nodes())

@@ -178,6 +178,11 @@ impl Network {
         self.cuts.groups()
     }
 
+    /// Connects a new machine.
+    pub(crate) fn add_machine(&mut self) {
+        self.cuts.add_machine();
+    }
+
     /// Cuts links until `mend` restores them.
     pub(crate) fn cut(&mut self, links: Links) {
         self.cuts.cut(CutKind::OneWay, |from, to| links.contain(from, to));

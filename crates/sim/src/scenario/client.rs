@@ -37,14 +37,13 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let target = words.one_target(context)?;
     let column = words.column();
     match command(words, context)? {
-        Action::Client(ClientAction { on: Some(_), .. }) => Err(Problem::new(
+        Action::Client(ClientAction { on: Some(_), .. }) | Action::Fault(_) => Err(Problem::new(
             column,
             text!("the server is named twice"),
             text!("expected" => "one server"),
         )),
         Action::Client(action) => Ok(Action::Client(ClientAction { on: Some(target), ..action })),
         other @ (Action::Load(_)
-        | Action::Fault(_)
         | Action::Expect(_)
         | Action::Bug(_)
         | Action::External(_)

@@ -57,6 +57,8 @@ pub struct ClusterSpec {
     pub engine: Settings,
     /// The number of machines, from 1 to [`NODES_MAX`].
     pub nodes: u32,
+    /// How many of these machines a run has gained since its start. The `cluster` line omits them.
+    pub added: u32,
     /// The number of initial members; see [`ClusterSpec::founders`]. The other machines wait until they are added and
     /// started.
     pub members: Count,
@@ -87,6 +89,7 @@ impl ClusterSpec {
         ClusterSpec {
             engine,
             nodes,
+            added: 0,
             members: Count::of(nodes),
             seed: 1,
             tick_ns,
@@ -135,7 +138,9 @@ impl ClusterSpec {
         let parsed = super::Scenario::parse(&format!("{} {setting}", others.join(" ")));
         let parsed =
             parsed.map_err(|error| format!("{}; expected {}", error.problem, error.expected))?;
-        Ok(ClusterSpec { logs: self.logs.clone(), ..parsed.cluster })
+        let mut spec = ClusterSpec { logs: self.logs.clone(), ..parsed.cluster };
+        spec.add_machines(self.added);
+        Ok(spec)
     }
 
     /// Returns the context for parsing this cluster's commands.
@@ -269,8 +274,8 @@ impl<'de> Deserialize<'de> for ClusterSpec {
 impl fmt::Display for ClusterSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let engine = self.engine.engine();
-        write!(f, "cluster {} nodes={}", engine.name, self.nodes)?;
-        if self.members != Count::of(self.nodes) {
+        write!(f, "cluster {} nodes={}", engine.name, self.initial_nodes())?;
+        if self.members != Count::of(self.initial_nodes()) {
             write!(f, " members={}", self.members)?;
         }
         write!(f, " seed={}", self.seed)?;

@@ -30,6 +30,7 @@ mod expect;
 mod external;
 mod fault_names;
 mod given;
+mod growth;
 pub(crate) mod host;
 mod long;
 pub(crate) mod node;
@@ -227,6 +228,8 @@ struct Reader {
     lines: Vec<Line>,
     challenge: challenge::Reader,
     last_ns: u64,
+    /// The highest machine that an action has added as a member.
+    machines: u32,
     has_statements: bool,
     ended: bool,
     number: u32,
@@ -329,7 +332,11 @@ impl Reader {
             let expected = text!("expected" => "`note`, `ask` or `meanwhile`");
             return Err(words.expect(expected)?.problem(text!("a cue cannot precede"), expected));
         }
-        match verb::parse_action(words, context)? {
+        // Cues cannot name an added machine, because they may be evaluated before it exists.
+        let context = Context { nodes: context.nodes.max(self.machines), ..context };
+        let action = verb::parse_action(words, context)?;
+        self.machines = self.machines.max(action.machines_needed());
+        match action {
             Action::Expect(expectation) if at_ns.is_none() => Ok(Statement::AtEnd(expectation)),
             action @ (Action::Client(_)
             | Action::Load(_)

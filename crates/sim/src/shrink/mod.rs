@@ -109,6 +109,11 @@ impl Shrink {
     /// Runs the next candidate. Returns false if no edit can make the scenario smaller.
     pub fn step(&mut self) -> bool {
         let Some(candidate) = self.next() else { return false };
+        // An edit may have removed the line that adds a machine, and kept a line that names it.
+        let grows = self.scenario.machines() > self.scenario.cluster.nodes;
+        if grows && Scenario::parse(&candidate.to_string()).is_err() {
+            return true;
+        }
         self.runs += 1;
         if let Some(broke) = play::run(&candidate, self.invariant) {
             self.consider(candidate, broke);

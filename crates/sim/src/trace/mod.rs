@@ -186,6 +186,8 @@ pub enum TraceEvent {
     },
     /// An action on the host failed with this message.
     HostRefused(String),
+    /// A command such as `campaign` or `repair-files` could not act on this server.
+    Skipped(Node),
 }
 
 /// Collects a record's postcard encoding. This is the fastest postcard flavor that reuses a buffer.

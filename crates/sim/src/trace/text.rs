@@ -70,6 +70,9 @@ fn describe(what: &TraceEvent, stream: Text) -> Option<Description> {
         TraceEvent::Flipped { node, ok: true } => {
             of(*node, Tone::Broken, say!("has a flipped bit on its disk"))
         }
+        TraceEvent::Skipped(node) => {
+            of(*node, Tone::Plain, say!("command skipped: not possible in this state"))
+        }
         TraceEvent::DiskTouched { node, ok: false } => {
             of(*node, Tone::Plain, say!("disk fault skipped: no such location"))
         }

@@ -275,6 +275,7 @@ fn counted(what: &TraceEvent) -> Option<&'static str> {
             _ => None,
         },
         TraceEvent::Flipped { .. } | TraceEvent::DiskTouched { .. } => Some("disk"),
+        TraceEvent::Skipped(_) => Some("skipped"),
         _ => None,
     }
 }

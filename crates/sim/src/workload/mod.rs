@@ -74,6 +74,11 @@ pub(crate) trait Running {
     /// Runs one client's turn.
     fn turn(&mut self, host: &mut dyn Host, client: u32);
 
+    /// Runs in place of a turn once the limit is reached. Returns false if the workload has scheduled another turn.
+    fn finish(&mut self, _host: &mut dyn Host, _client: u32) -> bool {
+        true
+    }
+
     /// Handles the end of a client's request. With `resends_writes`, an injected bug, the client also resends writes that may
     /// have taken effect.
     fn ended(&mut self, _host: &mut dyn Host, _client: u32, _ended: &Ended, _resends_writes: bool) {
@@ -239,7 +244,7 @@ workloads! {
          `sessions` (ZooKeeper clients that come and go)"
     ),
     /// Starts a workload that puts keys at a constant rate.
-    Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N]",
+    Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N] [on=leader]",
     /// Starts a workload of mixed operations.
     Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
         [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \

@@ -2,7 +2,7 @@
 //! operation's number.
 //!
 //! ```text
-//! load put key=user/{0..99} value=16B rate=200/s [for=10s | count=500]
+//! load put key=user/{0..99} value=16B rate=200/s [for=10s | count=500] [on=leader]
 //! ```
 
 use std::fmt;
@@ -24,6 +24,8 @@ pub const RATE_MAX: u64 = 100_000;
 /// servers' queues and logs.
 const PENDING_MAX: usize = 1_000;
 const PENDING_BYTES_MAX: usize = 16 << 20;
+/// How often a finished workload checks whether it can close its session.
+const CLOSE_RETRY_NS: u64 = SECOND_NS / 10;
 
 /// The settings of a `put` workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,9 +38,13 @@ pub struct Load {
     pub rate: u32,
     /// When the workload ends.
     pub until: LoadEnd,
+    /// Whether writes go to the leader while there is one, and not to each server in turn. It is hashed only if set, so
+    /// older runs keep their fingerprints.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_on_leader: bool,
 }
 
-const SETTINGS: [&str; 5] = ["key", "value", "rate", "for", "count"];
+const SETTINGS: [&str; 6] = ["key", "value", "rate", "for", "count", "on"];
 
 impl Workload for Load {
     type Running = RunningLoad;
@@ -49,6 +55,7 @@ impl Workload for Load {
             value_bytes: 16,
             rate: 100,
             until: LoadEnd::Never,
+            is_on_leader: false,
         };
         for (name, value, word) in words.settings("`rate=200/s`")? {
             match name.as_str() {
@@ -56,6 +63,10 @@ impl Workload for Load {
                 "value" => load.value_bytes = small(value.size(VALUE_BYTES_MAX)?),
                 "rate" => load.rate = parse_rate(&value)?,
                 "for" | "count" => load.until.set(&name, &value, &word)?,
+                "on" if value.text == "leader" => load.is_on_leader = true,
+                "on" => {
+                    return Err(value.problem(text!("problem" => "unknown value"), "`on=leader`"));
+                }
                 _ => return Err(word.unknown_setting(&name, &SETTINGS)),
             }
         }
@@ -91,7 +102,8 @@ impl fmt::Display for Load {
         let key = quoted(&format!("key={}", self.key));
         let value = print_size(u64::from(self.value_bytes));
         write!(f, "load put {key} value={value} rate={}/s", self.rate)?;
-        self.until.print(f)
+        self.until.print(f)?;
+        f.write_str(if self.is_on_leader { " on=leader" } else { "" })
     }
 }
 
@@ -127,11 +139,26 @@ impl Running for RunningLoad {
         }
         let value = value_text(self.quota.begin(), bytes);
         let key = fill(&self.load.key, host.shared_stream());
-        if let Some(node) = host.next_server() {
-            let session = host.spec().context().has_connections().then_some(node);
+        let leader = self.load.is_on_leader.then(|| host.leader()).flatten();
+        if let Some(node) = leader.or_else(|| host.next_server()) {
+            let has_many = host.spec().context().has_connections() && !self.load.is_on_leader;
+            let session = has_many.then_some(node);
             let put = (host.spec().engine.engine().write)(key, value, session);
             host.ask(client, node, put, PATIENCE_NS);
         }
+    }
+
+    /// Closes the session of `on=leader` after the last response, so that repeated loads leave no clients behind.
+    fn finish(&mut self, host: &mut dyn Host, client: u32) -> bool {
+        let close = host.spec().engine.engine().close.filter(|_| self.load.is_on_leader);
+        let Some(close) = close else { return true };
+        if let Some(leader) = host.leader().filter(|_| host.pending(client) == 0) {
+            host.ask(client, leader, close(), PATIENCE_NS);
+            return true;
+        }
+        self.next_ns = host.now_ns() + CLOSE_RETRY_NS;
+        host.turn_at(client, self.next_ns);
+        false
     }
 
     fn wake(&mut self, _now_ns: u64) -> Vec<(u32, u64)> {

@@ -20,6 +20,7 @@ impl World {
         let statement = Statement::At(self.now_ns, action.clone());
         self.recorded.push(Arc::new(Line { number: line, statement }));
         self.record(TraceEvent::Acted(Box::new(action.clone())));
+        self.grow_to(action.machines_needed());
         match action {
             Action::Client(ClientAction { on, command }) => {
                 let node = self.addressee(on, &command);

@@ -104,6 +104,11 @@ impl World {
             Fault::DiskRemove(remove) => self.remove_file(remove.node, &remove.path.0),
             Fault::DiskMend(mend) => self.on_each(mend.target, &World::repair_disk),
             Fault::Wipe(wipe) => self.on_each(wipe.target, &World::wipe),
+
+            Fault::Campaign(job) => self.on_each(job.target, &World::campaign),
+            Fault::Snapshot(job) => self.on_each(job.target, &World::take_snapshot),
+            Fault::Purge(job) => self.on_each(job.target, &World::purge),
+            Fault::RepairFiles(job) => self.on_each(job.target, &World::repair_files),
         }
     }
 

@@ -22,6 +22,7 @@ mod liveness;
 mod logs;
 mod long;
 mod machines;
+mod membership;
 mod messages;
 mod narration;
 mod outcome;
@@ -32,6 +33,7 @@ mod run;
 mod saving;
 mod session;
 mod stops;
+mod upkeep;
 mod watch;
 mod workloads;
 
@@ -229,6 +231,8 @@ impl World {
     /// Schedules a scenario's untimed expectations, starting at `at_ns`.
     pub fn judge_at_end(&mut self, scenario: &Scenario, at_ns: u64) {
         self.now_ns = self.now_ns.max(at_ns);
+        // A run that ends early may not have added a machine that an expectation names.
+        self.grow_to(scenario.machines());
         for line in &scenario.lines {
             if let Statement::AtEnd(expectation) = &line.statement {
                 self.expect(line.number, expectation.clone());

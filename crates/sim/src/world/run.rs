@@ -366,7 +366,7 @@ impl World {
             .map(|line| Line::clone(line))
             .chain(waiting)
             .chain(self.tail.iter().cloned());
-        let (heading, cluster) = (self.heading.to_vec(), (*self.spec).clone());
+        let (heading, cluster) = (self.heading.to_vec(), self.spec.initial());
         Scenario { heading, cluster, lines: self.narration.merged_with(lines), challenge: None }
     }
 }

@@ -23,7 +23,7 @@ impl World {
         Head {
             outline: Outline {
                 format: FORMAT,
-                spec: (*self.spec).clone(),
+                spec: self.spec.initial(),
                 event: self.event,
                 now_ns: self.now_ns,
                 fingerprint: self.fingerprint(),
@@ -61,11 +61,14 @@ impl World {
         let has_host = disks.len() == head.machines.len() + 1;
         let host = Host::new(disks.pop_if(|_| has_host)).ok_or(HeadError::Malformed)?;
         head.fits_disks(disks.len())?;
+        let nodes = head.nodes();
         let mut queue = Queue::default();
         for (at_ns, scheduled) in head.waiting {
             queue.push(at_ns, Due::Action(Arc::new(scheduled)));
         }
-        let Outline { spec, event, now_ns, fingerprint, recorded, next_action, .. } = head.outline;
+        let Outline { mut spec, event, now_ns, fingerprint, recorded, next_action, .. } =
+            head.outline;
+        spec.add_machines(nodes - spec.nodes);
         let machines = head.machines.iter().zip(disks).enumerate();
         let mut machines: Vec<Machine> = machines
             .map(|(index, (machine, disk))| Machine::resume(&spec, Node::at(index), machine, disk))

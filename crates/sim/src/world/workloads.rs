@@ -33,8 +33,10 @@ impl World {
         let Some(mut workload) = self.clients.workloads.take(client) else { return };
         if !workload.get_mut().quota().is_over(self.now_ns) {
             workload.get_mut().turn(self, client);
-            self.clients.workloads.insert(workload);
+        } else if workload.get_mut().finish(self, client) {
+            return;
         }
+        self.clients.workloads.insert(workload);
     }
 
     /// Notifies a workload that a client's request has ended.

@@ -137,11 +137,12 @@ fn laboratory_commands_say_what_they_did() {
 }
 
 #[test]
-fn help_lists_every_verb_and_explains_each() {
+fn help_lists_every_verb_but_those_of_recordings_and_explains_each() {
     let mut world = serving();
     let help = typed(&mut world, "help").output;
     for verb in sim::scenario::verbs(ENGINES[0]) {
-        assert!(help.contains(&format!("  {} ", verb.name)), "{}", verb.name);
+        let is_listed = !["call", "client"].contains(&verb.name);
+        assert_eq!(help.contains(&format!("\n  {} ", verb.name)), is_listed, "{}", verb.name);
         assert!(typed(&mut world, &format!("help {}", verb.name)).output.contains(verb.usage));
     }
     assert!(!typed(&mut world, "help nothing").ok);

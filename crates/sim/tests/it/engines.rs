@@ -41,6 +41,7 @@ const LAYERS: &[&[&str]] = &[
     &["timeline"],
     &["seed_search"],
     &["shrink"],
+    &["tasks"],
 ];
 
 #[test]

@@ -248,6 +248,7 @@ fn load() -> impl Strategy<Value = LoadCommand> {
         ),
         (pattern, 0..1_000_000_u32, 1..1_000_u32, until).prop_map(
             |(key, value_bytes, rate, until)| LoadCommand::Start(Load {
+                is_on_leader: rate % 2 == 0,
                 key,
                 value_bytes,
                 rate,

@@ -26,7 +26,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use phrase::Say as _;
-use sim_view::Node;
+use sim_view::{Node, Task};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
@@ -146,6 +146,17 @@ impl Actions {
     pub(crate) fn perform(&self, line: String) {
         browser::ask_to_keep();
         self.ask(|id| Command::Perform { id, line });
+    }
+
+    /// Returns a click handler that starts a task.
+    pub(crate) fn starting(&self, task: Task) -> Callback<MouseEvent> {
+        self.clicking(move |actions| actions.start(task.clone()))
+    }
+
+    /// Starts a task.
+    pub(crate) fn start(&self, task: Task) {
+        browser::ask_to_keep();
+        self.send(Command::Task(task));
     }
 
     /// Sends a request, and shows a notice if the worker rejects it.

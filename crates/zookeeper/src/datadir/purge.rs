@@ -14,6 +14,15 @@ use crate::jute::LENGTH_MAX;
 /// The minimum number of snapshots that autopurge keeps.
 const SNAPSHOTS_KEPT: usize = 3;
 
+impl DataDir {
+    /// Returns the files that autopurge deletes, whether or not recovery needs them.
+    pub fn autopurged(&self) -> Vec<String> {
+        let newest = self.database.snapshots.iter().rev().filter(|file| file.is_candidate());
+        let oldest = newest.take(SNAPSHOTS_KEPT).last();
+        oldest.map_or(Vec::new(), |oldest| before(&self.database, oldest.zxid))
+    }
+}
+
 /// Returns the files older than the third-newest readable snapshot. Returns none if the tree cannot be restored
 /// completely or the log repeats a record, because any file may be needed for a repair.
 pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec<String> {

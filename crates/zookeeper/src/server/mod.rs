@@ -82,6 +82,11 @@ pub enum Input {
     Boot,
     /// Time has passed: see [`Server::due_ns`].
     Timer,
+    /// The timer that sends an ensemble member into an election expires now.
+    Campaign,
+    /// An operator requests a snapshot of a serving server, as with the `snapshot` command of 3.9's admin server. The log
+    /// is not rolled.
+    Snapshot,
     /// A sync is done.
     Synced(Ticket),
     /// A sync failed; what it covered may or may not be durable.

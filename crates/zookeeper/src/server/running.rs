@@ -104,7 +104,8 @@ impl Running {
             self.write_snapshot(disk, effects)?;
         }
         match input {
-            Input::Boot | Input::Timer | Input::Peer { .. } => {}
+            Input::Boot | Input::Timer | Input::Campaign | Input::Peer { .. } => {}
+            Input::Snapshot => self.take_snapshot(self.config.syncs_snapshots, disk, effects)?,
             Input::Synced(ticket) => self.synced(ticket, disk, effects)?,
             Input::SyncFailed(ticket, error) if self.syncing.waits_for(ticket) => {
                 return Err(super::sync::failed(&error));

@@ -17,9 +17,11 @@ mod message;
 mod past;
 mod print;
 mod process;
+mod repair;
 mod request;
 mod responses;
 mod restore;
+mod retained;
 mod rot;
 mod server_log;
 mod settings;
@@ -52,6 +54,7 @@ pub(crate) use request::watched;
 pub(crate) use responses::{renewed_s, reply, seen};
 pub use restore::RestoreOptions;
 pub(crate) use restore::defragmented;
+pub(crate) use retained::Retained;
 pub(crate) use server_log::{Happening, ServerLogs};
 pub use server_log::{
     Histogram, Level, Metrics, ServerLog, exit_status, json, json_list, log_line, timestamp,
@@ -88,6 +91,7 @@ pub(super) static ENGINE: Engine = Engine {
     verbs: command::FAMILIES,
     write: |key, value, _| Command::Put(Put { key, value, ..Put::default() }).into(),
     renewal: Some(|id| Command::Lease(LeaseCommand::KeepAlive { id, once: false }).into()),
+    close: None,
     stream: text!("what a client listens on" => "watch"),
     no_answer: NoAnswer {
         refused: ClientError::Etcd(RequestError::ConnectionRefused),
@@ -102,6 +106,9 @@ pub(super) static ENGINE: Engine = Engine {
     start: process::start,
     write_past: Some(past::write),
     rot: rot::choose,
+    newest_bit: rot::newest,
+    repair: repair::repair,
+    old_files: |_| Vec::new(),
     find: None,
     refine_summary: |_, _, _, _| {},
     inside: |caches, _, machine, query| view::inside(caches, machine, query),

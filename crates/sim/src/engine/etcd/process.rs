@@ -124,6 +124,8 @@ impl Server {
             Input::Boot => EtcdInput::Boot,
             Input::Tick => EtcdInput::Tick,
             Input::Timers => EtcdInput::Timers,
+            Input::Campaign => EtcdInput::Campaign,
+            Input::Snapshot => unreachable!("only ZooKeeper has this command"),
             Input::Stop => EtcdInput::Stop,
             Input::Message(message) => message_input(message),
             Input::Synced(ticket) => EtcdInput::Synced(ticket),
@@ -307,6 +309,14 @@ impl Process for Server {
 
     fn reseed(&mut self, seed: u64) {
         self.etcd.reseed(seed);
+    }
+
+    fn set_machines(&mut self, nodes: u32) {
+        self.nodes = nodes;
+    }
+
+    fn is_serving(&self) -> bool {
+        self.etcd.view().phase() == Phase::Serving
     }
 
     fn is_booting(&self) -> bool {

@@ -6,7 +6,10 @@
 
 use bytes::Bytes;
 use disk::Disk;
-use etcd::wal::{Decoder, Segment, SegmentName, frame_at};
+use etcd::wal::{Decoder, RecordKind, Segment, SegmentName, frame_at};
+
+use crate::fault::Flip;
+use crate::machine::Machine;
 
 /// The maximum padding at the end of a record, in bytes.
 const PADDING_MAX: u64 = 7;
@@ -16,24 +19,48 @@ struct Data {
     end: u64,
     length: u64,
     looks_torn: bool,
+    is_entry: bool,
 }
 
 /// Returns the file offset and mask of a data bit in a segment's n-th record. The count wraps around, and unsuitable
 /// records are skipped. Returns `None` if no record is suitable.
 pub(crate) fn choose(disk: &Disk, path: &str, record: u32) -> Option<(u64, u8)> {
-    let name = SegmentName::parse(path.rsplit('/').next()?)?;
-    let file = disk.open(path).ok()?;
-    let bytes = disk.read_range(file, 0..disk.data_end(file)).ok()?;
-    let segment = Segment::new(name, &Bytes::from(bytes.clone()), disk.len(file));
-    let all = data_of_records(segment);
+    let (bytes, all) = read(disk, path)?;
     let count = u32::try_from(all.len()).ok().filter(|count| *count > 0)?;
     let first = usize::try_from(record % count).ok()?;
     let mut from_first = all[first..].iter().chain(&all[..first]);
     let data = from_first.find(|data| !data.looks_torn)?;
     let offset = data.end - 1 - u64::from(record / count) % data.length;
-    // No byte becomes zero.
-    let mask = if *bytes.get(usize::try_from(offset).ok()?)? == 1 { 2 } else { 1 };
-    Some((offset, mask))
+    Some((offset, 1 << bit_at(&bytes, offset)?))
+}
+
+/// Returns the flip of a bit in the newest suitable entry that is durable.
+pub(super) fn newest(machine: &Machine) -> Option<Flip> {
+    let (disk, path) = (&machine.disk, machine.log_file(0)?);
+    let (file, (bytes, all)) = (disk.open(&path).ok()?, read(disk, &path)?);
+    let is_durable =
+        |data: &Data| disk.is_durable(file, data.end - data.length..data.end + PADDING_MAX);
+    let offset =
+        all.iter().rfind(|data| data.is_entry && !data.looks_torn && is_durable(data))?.end - 1;
+    Some(Flip {
+        node: machine.node(),
+        path: "wal".to_owned(),
+        offset,
+        bit: bit_at(&bytes, offset)?,
+    })
+}
+
+/// Chooses a bit whose flip does not make the byte zero.
+fn bit_at(bytes: &[u8], offset: u64) -> Option<u8> {
+    Some(u8::from(*bytes.get(usize::try_from(offset).ok()?)? == 1))
+}
+
+fn read(disk: &Disk, path: &str) -> Option<(Vec<u8>, Vec<Data>)> {
+    let name = SegmentName::parse(path.rsplit('/').next()?)?;
+    let file = disk.open(path).ok()?;
+    let bytes = disk.read_range(file, 0..disk.data_end(file)).ok()?;
+    let segment = Segment::new(name, &Bytes::from(bytes.clone()), disk.len(file));
+    Some((bytes, data_of_records(segment)))
 }
 
 fn data_of_records(segment: Segment) -> Vec<Data> {
@@ -46,7 +73,13 @@ fn data_of_records(segment: Segment) -> Vec<Data> {
         if length > PADDING_MAX {
             let frame = frame_at(&segments[0], from).ok().flatten();
             let looks_torn = frame.is_none_or(|frame| frame.has_zero_sector());
-            all.push(Data { end: end - PADDING_MAX, length: length - PADDING_MAX, looks_torn });
+            let is_entry = record.kind == RecordKind::Entry;
+            all.push(Data {
+                end: end - PADDING_MAX,
+                length: length - PADDING_MAX,
+                looks_torn,
+                is_entry,
+            });
         }
         from = end;
     }
@@ -55,7 +88,7 @@ fn data_of_records(segment: Segment) -> Vec<Data> {
 
 #[cfg(test)]
 mod tests {
-    use etcd::wal::{Encoder, RecordKind};
+    use etcd::wal::Encoder;
 
     use super::*;
 

@@ -15,6 +15,7 @@ mod process;
 mod quorum;
 mod rot;
 mod settings;
+mod upkeep;
 mod view;
 mod wording;
 mod words;
@@ -56,6 +57,7 @@ pub(super) static ENGINE: Engine = Engine {
     verbs: command::FAMILIES,
     write: command::write,
     renewal: None,
+    close: Some(|| Command { client: None, ask: Ask::Close }.into()),
     stream: text!("what a client listens on" => "connection"),
     no_answer: NoAnswer {
         refused: ClientError::ConnectionLoss,
@@ -70,6 +72,9 @@ pub(super) static ENGINE: Engine = Engine {
     start: process::start,
     write_past: None,
     rot: rot::choose,
+    newest_bit: rot::newest,
+    repair: upkeep::repair,
+    old_files: upkeep::old_files,
     find: Some(ensemble::find),
     refine_summary: view::summary::member,
     inside: view::inside,

@@ -119,6 +119,8 @@ impl Server {
     ) -> Result<Vec<ServerInput>, Fatal> {
         Ok(match input {
             Input::Boot => vec![ServerInput::Boot],
+            Input::Campaign => vec![ServerInput::Campaign],
+            Input::Snapshot => vec![ServerInput::Snapshot],
             Input::Tick | Input::Timers if self.is_standalone() => self.clients.pings(now_ns),
             Input::Tick | Input::Timers => vec![ServerInput::Timer],
             Input::Synced(ticket) => vec![ServerInput::Synced(ticket)],
@@ -214,6 +216,14 @@ impl Process for Server {
             revision: applied,
             ..role
         }
+    }
+
+    fn set_machines(&mut self, nodes: u32) {
+        self.nodes = nodes;
+    }
+
+    fn is_serving(&self) -> bool {
+        self.zookeeper.view().phase() == Phase::Serving
     }
 
     fn is_booting(&self) -> bool {

@@ -31,6 +31,8 @@ pub struct Settings {
     pub enforces_quota: bool,
     /// `skipACL`: whether ACL checks are disabled.
     pub skips_acl: bool,
+    /// `superDigest`: the user whom no ACL restricts, as `USER:DIGEST`.
+    pub super_digest: Option<String>,
     /// The number of observers. They are the highest-numbered servers.
     pub observers: u32,
     /// `initLimit`: the timeout in ticks for each step of discovery and synchronization.
@@ -64,6 +66,7 @@ impl Default for Settings {
             syncs_snapshots: true,
             enforces_quota: false,
             skips_acl: false,
+            super_digest: None,
             observers: 0,
             init_limit: 10,
             sync_limit: 5,
@@ -100,6 +103,7 @@ pub(super) const KEYS: &[&str] = &[
     "commitLogCount",
     "reconfigEnabled",
     "skipACL",
+    "superDigest",
     "clientAddresses",
     "extendedTypesEnabled",
     "startTime",
@@ -112,7 +116,7 @@ pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N]
                                 [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
                                 [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false] \
                                 [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS] \
-                                [containerCheckInterval=T]";
+                                [containerCheckInterval=T] [superDigest=USER:DIGEST]";
 
 /// Every server of an election talks to every other one, and real ensembles seldom have more than seven voters.
 pub(super) const NODES_MAX: u32 = 25;
@@ -142,6 +146,7 @@ impl Settings {
             force_sync: self.force_sync,
             enforces_quota: self.enforces_quota,
             skips_acl: self.skips_acl,
+            super_digest: self.super_digest.clone(),
             extended_types: self.extended_types.unwrap_or(true),
             started_at_ms: start_ms.unwrap_or(default.started_at_ms),
             session_id_offset_ms: start_ms.unwrap_or(0),
@@ -157,7 +162,9 @@ impl Settings {
     /// about to be added.
     fn ensemble(&self, spec: &ClusterSpec, own: Node, rejoins: bool) -> EnsembleConfig {
         let listed = (1..=spec.founders()).map(Node).chain([own]);
-        let line = |node: Node| (node.0.into(), member(node, node.0 + self.observers > spec.nodes));
+        let last = spec.initial_nodes();
+        let is_observer = |node: Node| node.0 <= last && node.0 + self.observers > last;
+        let line = |node: Node| (node.0.into(), member(node, is_observer(node)));
         let members = Members { servers: listed.map(line).collect(), ..Members::default() };
         EnsembleConfig {
             init_limit: self.init_limit.cast_signed(),
@@ -185,6 +192,15 @@ fn switch(word: &Word) -> Result<bool, Problem> {
     }
 }
 
+/// Parses a user and a base64 digest. The `cluster` line prints them without quotes.
+fn digest(word: &Word) -> Result<String, Problem> {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "+/=:_-.".contains(letter);
+    if word.text.contains(':') && word.text.chars().all(is_plain) {
+        return Ok(word.text.clone());
+    }
+    Err(word.problem(text!("problem" => "unknown value"), "`superDigest=USER:DIGEST`"))
+}
+
 impl Flags for Settings {
     fn set(&mut self, key: &str, value: &Word) -> Result<bool, Problem> {
         match key {
@@ -204,6 +220,7 @@ impl Flags for Settings {
             "syncSnapshots" => self.syncs_snapshots = yes_or_no(value)?,
             "enforceQuota" => self.enforces_quota = yes_or_no(value)?,
             "skipACL" => self.skips_acl = switch(value)?,
+            "superDigest" => self.super_digest = Some(digest(value)?),
             "observers" => {
                 self.observers =
                     small(value.number_in(0, NODES_MAX.into(), text!("expected" => "a number"))?);
@@ -256,6 +273,7 @@ impl Flags for Settings {
             ("syncSnapshots", self.syncs_snapshots.to_string()),
             ("enforceQuota", self.enforces_quota.to_string()),
             ("skipACL", self.skips_acl.to_string()),
+            ("superDigest", self.super_digest.clone().unwrap_or_default()),
             ("observers", self.observers.to_string()),
             ("initLimit", self.init_limit.to_string()),
             ("syncLimit", self.sync_limit.to_string()),

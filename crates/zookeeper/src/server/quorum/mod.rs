@@ -29,6 +29,7 @@
 //! Source: release-3.8, `QuorumPeer.java`.
 
 mod broadcast;
+mod campaign;
 mod catch_up;
 mod channels;
 mod commit;
@@ -128,6 +129,8 @@ pub(super) struct Peer {
     last_sync: Option<SyncKind>,
     /// The epoch in which this learner must request a `SNAP`.
     wants_snapshot_in: Option<i64>,
+    /// Whether an [`Input::Campaign`] has yet to be handled.
+    owes_campaign: bool,
     next_link: u64,
     random: Random,
     metrics: Metrics,
@@ -179,6 +182,7 @@ impl Peer {
             waiting: Waiting::default(),
             last_sync: None,
             wants_snapshot_in: None,
+            owes_campaign: false,
             next_link: u64::from(server.server_id) << 56 | (seed & 0xffff_ffff) << 24,
             random: Random::new(!seed.cast_signed()),
             metrics: Metrics::default(),
@@ -201,7 +205,12 @@ impl Peer {
                 self.io_failed(&error, io)?;
                 Input::Timer
             }
+            Input::Campaign => {
+                self.owes_campaign = true;
+                Input::Timer
+            }
             Input::Boot
+            | Input::Snapshot
             | Input::Timer
             | Input::Synced(_)
             | Input::SyncFailed(..)
@@ -219,6 +228,8 @@ impl Peer {
             }
             if let Some((from, segment)) = self.inbox.pop_front() {
                 self.receive(from, segment, io)?;
+            } else if std::mem::take(&mut self.owes_campaign) {
+                self.campaign(io);
             } else if self.due_ms() <= self.now_ms() {
                 self.time_out(io);
             } else {

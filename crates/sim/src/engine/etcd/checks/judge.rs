@@ -133,7 +133,10 @@ impl Checker for Checks {
     }
 
     fn resumed(&mut self, drawn: &FaultNames) {
-        self.clusters.values_mut().for_each(|cluster| cluster.every.history.goes_on());
+        for cluster in self.clusters.values_mut() {
+            cluster.every.history.goes_on();
+            cluster.facts.is_resumed = true;
+        }
         if !drawn.is_empty() {
             let why = say!("a fault from before the run was resumed may explain a server exit");
             self.results.inconclusive(Invariant::Fatal, why);
@@ -153,6 +156,11 @@ impl Checker for Checks {
     }
 
     // ---- machines ----
+
+    fn machine_added(&mut self, machine: &Machine) {
+        self.lineage.add_machine();
+        self.clusters.values_mut().for_each(|cluster| cluster.facts.shadows.add(machine));
+    }
 
     fn starts_from(&mut self, machines: &[Machine], node: Node, data: Data, is_forced: bool) {
         let (machine, now_ns) = (&machines[node.index()], self.results.now_ns);

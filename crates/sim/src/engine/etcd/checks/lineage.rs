@@ -62,6 +62,12 @@ impl Lineage {
         }
     }
 
+    /// A new machine belongs to the newest history in use.
+    pub(super) fn add_machine(&mut self) {
+        let history = self.servers.iter().map(|server| server.history).max().unwrap_or(0);
+        self.servers.push(Server { history, ..Server::default() });
+    }
+
     pub(super) fn of(&self, node: Node) -> u32 {
         self.servers[node.index()].history
     }

@@ -115,9 +115,15 @@ impl Membership {
 /// Checks C1: the quorums of consecutive configurations intersect.
 fn came_into_force(node: Node, index: u64, facts: &Facts, results: &mut CheckResults) {
     let Facts { shadows, configurations, .. } = facts;
-    let (before, now) = (configurations.at(index - 1), configurations.at(index));
+    let (before, now) = (configurations.change_at(index - 1), configurations.at(index));
     // The initial members are added one by one during bootstrap, before the cluster exists.
-    let (Some(before), Some(conf)) = (before, now) else { return };
+    let (Some((since, before)), Some(conf)) = (before, now) else { return };
+    // After a resume, a server replays many old changes in one step, and the configurations between them are unknown.
+    let may_be_change =
+        |between| shadows.of(node).log.get(between).is_none_or(|entry| entry.is_change);
+    if facts.is_resumed && (since + 1..index).any(may_be_change) {
+        return;
+    }
     results.check(Invariant::C1, intersect(before, conf), &[node], index, || {
         let (before, now) = (describe::members(shadows, before), describe::members(shadows, conf));
         say!("entry {index} changed the configuration from {before} to {now}")

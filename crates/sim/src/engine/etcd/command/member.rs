@@ -85,7 +85,7 @@ fn member(words: &mut Words, context: Context) -> Result<MemberCommand, Problem>
     Ok(match name.text.as_str() {
         "list" => MemberCommand::List,
         "add" => {
-            let node = words.node(context)?;
+            let node = words.node(context.for_joining())?;
             let arguments = Arguments::read(words, &["--learner"], &[])?;
             arguments.at_most(0)?;
             MemberCommand::Add { node, learner: arguments.has("--learner") }

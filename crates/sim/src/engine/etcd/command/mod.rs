@@ -208,6 +208,10 @@ impl Request for Command {
         matches!(self, Command::Call(call) if call::request(call).is_none())
     }
 
+    fn joining(&self) -> Option<Node> {
+        if let Command::Member(MemberCommand::Add { node, .. }) = self { Some(*node) } else { None }
+    }
+
     fn is_about_members(&self) -> bool {
         matches!(self, Command::Member(_)) || self.called().is_some_and(call::is_about_members)
     }

@@ -101,6 +101,10 @@ impl ServerLogs {
         ServerLogs(vec![ServerLog::default(); machines])
     }
 
+    pub(crate) fn add_machine(&mut self) {
+        self.0.push(ServerLog::default());
+    }
+
     pub(crate) fn of(&self, node: Node) -> Option<&ServerLog> {
         self.0.get(node.index())
     }

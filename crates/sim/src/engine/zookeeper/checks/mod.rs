@@ -341,6 +341,10 @@ impl Checker for Checks {
         self.in_ensemble(|ensemble, _| ensemble.resumed());
     }
 
+    fn machine_added(&mut self, _: &Machine) {
+        self.in_ensemble(|ensemble, _| ensemble.add_machine());
+    }
+
     fn booted(&mut self, machine: &Machine) {
         let config = machine.server().map(|server| server.zookeeper().server().view().config());
         self.shared.skips_syncs = config.is_some_and(|config| !config.force_sync);

@@ -75,7 +75,7 @@ fn reconfig(words: &mut Words, context: Context) -> Result<Action, Problem> {
     arguments.at_most(0)?;
     let list = |option| servers(arguments.values(option), context);
     let reconfig = Reconfig {
-        joining: list("-add")?,
+        joining: servers(arguments.values("-add"), context.for_joining())?,
         leaving: list("-remove")?,
         members: list("-members")?,
         version: arguments.value("-v").map(version).transpose()?,
@@ -138,6 +138,13 @@ fn server(word: &Word, context: Context) -> Result<Named, Problem> {
 }
 
 impl Reconfig {
+    /// The highest machine that `-add` names.
+    pub(super) fn last_joining(&self) -> Option<Node> {
+        let machine =
+            |one: &Named| if let Named::Machine { node, .. } = one { Some(*node) } else { None };
+        self.joining.iter().filter_map(machine).max()
+    }
+
     /// What zkCli sends.
     pub(in crate::engine::zookeeper) fn request(&self) -> Request {
         let list = |servers: &[Named], text: fn(&Named) -> String| {

@@ -10,6 +10,7 @@ mod nodes;
 mod others;
 mod quota;
 mod session;
+mod upkeep;
 
 use std::sync::Arc;
 
@@ -186,8 +187,15 @@ pub struct ReadArguments {
 }
 
 /// The families of commands, in the order in which `help` lists them.
-pub(super) const FAMILIES: &[&[Verb]] =
-    &[nodes::VERBS, others::VERBS, quota::VERBS, ensemble::VERBS, session::VERBS, call::VERBS];
+pub(super) const FAMILIES: &[&[Verb]] = &[
+    nodes::VERBS,
+    others::VERBS,
+    quota::VERBS,
+    ensemble::VERBS,
+    session::VERBS,
+    call::VERBS,
+    upkeep::VERBS,
+];
 
 type Parse = fn(&mut Words) -> Result<Ask, Problem>;
 
@@ -292,6 +300,10 @@ impl Request for Command {
 
     fn keeps_alive(&self) -> Option<i64> {
         None
+    }
+
+    fn joining(&self) -> Option<Node> {
+        if let Ask::Reconfig(reconfig) = &self.ask { reconfig.last_joining() } else { None }
     }
 
     fn is_about_members(&self) -> bool {

@@ -53,7 +53,14 @@ fn other_client(words: &mut Words, context: Context) -> Result<Action, Problem> 
     let on = words.take_if("on").then(|| words.one_target(context)).transpose()?;
     let expected = text!("a client command such as `create` or `get`");
     let verb = words.expect(expected)?;
-    let known = || super::FAMILIES.iter().copied().flatten().filter(|known| known.name != "as");
+    let known = || {
+        super::FAMILIES
+            .iter()
+            .copied()
+            .flatten()
+            .filter(|known| known.group != Group::Disks)
+            .filter(|known| known.name != "as")
+    };
     let found = known().find(|known| known.name == verb.text).ok_or_else(|| {
         verb.problem(text!("not a client command:"), expected)
             .suggest(&verb.text, known().map(|known| known.name))

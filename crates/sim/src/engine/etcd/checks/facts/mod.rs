@@ -43,6 +43,8 @@ pub(super) struct Facts {
     pub(super) past: Past,
     /// The number of the [history](super::lineage) that these facts describe.
     pub(super) history: u32,
+    /// Whether the servers' logs have entries from before these checks began.
+    pub(super) is_resumed: bool,
 }
 
 /// The minimum number of committed entries to remember. Older entries are dropped periodically once all servers have
@@ -73,6 +75,7 @@ impl Facts {
             replay: Replay::new(),
             past: Past::default(),
             history: 0,
+            is_resumed: false,
         }
     }
 

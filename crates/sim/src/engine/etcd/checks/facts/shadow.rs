@@ -318,6 +318,10 @@ impl Shadows {
         Shadows { all, unseen, first_kept: None, committed, marks: SharedList::new() }
     }
 
+    pub(crate) fn add(&mut self, machine: &Machine) {
+        self.all.push(Shadow::new(machine.node(), machine.member_id()));
+    }
+
     /// The last index that is at least `far` below the commit index, and is durable on every server that ever ran.
     pub(super) fn everywhere(&self, far: u64) -> u64 {
         let has = |shadow: &Shadow| shadow.log.last_index().min(shadow.durable.last_index());

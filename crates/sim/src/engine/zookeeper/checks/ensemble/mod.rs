@@ -164,6 +164,10 @@ impl Ensemble {
 
     // ---- machines ----
 
+    pub(super) fn add_machine(&mut self) {
+        self.all.push(Member::default());
+    }
+
     pub(super) fn resumed(&mut self) {
         for member in &mut self.all {
             (member.may_be_removed, member.owes_epoch) = (true, true);

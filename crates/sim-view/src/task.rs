@@ -1,0 +1,45 @@
+//! What a button of the workbench asks for. `sim::tasks` turns a task into scenario lines.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::Node;
+
+/// A goal of the user, which may need several scenario lines.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Task {
+    /// Sets a key, or creates or sets a znode.
+    Write {
+        /// The key or path, as the user typed it.
+        key: String,
+        /// The value, as the user typed it.
+        value: String,
+    },
+    /// Reads a key or znode.
+    Read(String),
+    /// Deletes a key or znode.
+    Delete(String),
+    /// Writes a key or znode 100 times.
+    WriteMany(String),
+    /// Makes a server save a snapshot.
+    Snapshot(Node),
+    /// Drops old entries from a server's Raft log.
+    CompactLog(Node),
+    /// Drops the old revisions of all keys.
+    CompactKeys,
+    /// Rewrites a server's database without its free pages.
+    Defragment(Node),
+    /// Deletes a ZooKeeper server's old snapshots and log files.
+    Purge(Node),
+    /// Flips a bit in a server's log, and restarts the server so that it reads the damage.
+    FlipBit(Node),
+    /// Makes a server start an election.
+    Campaign(Node),
+    /// Adds a member, and starts it.
+    AddServer,
+    /// Removes a member.
+    RemoveServer(Node),
+    /// Repairs a server's files, and starts it.
+    Repair(Node),
+    /// Starts a server with an empty disk, as a new member if the engine requires that.
+    Replace(Node),
+}

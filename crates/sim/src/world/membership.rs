@@ -1,0 +1,47 @@
+//! Tells which machines take part in the cluster, and adds machines in mid-run.
+
+use std::sync::Arc;
+
+use super::World;
+use crate::base::Node;
+use crate::machine::{Blame, Machine, Power};
+
+impl World {
+    /// Whether a server runs and accepts client requests.
+    pub fn is_serving(&self, node: Node) -> bool {
+        self.is_running(node)
+            && self.machine(node).server().is_some_and(|server| server.is_serving())
+    }
+
+    /// Whether a machine is known not to be a member: it was removed, or was never added.
+    ///
+    /// A starting server may have an old member list. While no server serves, only the machine's own state counts.
+    pub fn is_outside(&self, node: Node) -> bool {
+        if self.witness().is_some_and(|witness| self.is_serving(witness)) {
+            return !self.members().contains(&node);
+        }
+        let machine = self.machine(node);
+        let was_removed =
+            matches!(machine.power(), Power::Failed(fatal) if fatal.blames == Blame::Removed);
+        was_removed || node.0 > self.founders && machine.boots() == 0
+    }
+
+    /// Adds machines that are off and empty, until there are `nodes`.
+    pub(super) fn grow_to(&mut self, nodes: u32) {
+        for node in (self.spec.nodes + 1..=nodes).map(Node) {
+            Arc::make_mut(&mut self.spec).add_machines(1);
+            let mut machine = Machine::new(&self.spec, node);
+            if self.given.is_some() {
+                machine.keep_starts();
+            }
+            self.checks.machine_added(&machine);
+            self.machines.push(machine);
+            self.machines.iter_mut().for_each(|machine| machine.set_machines(node.0));
+            self.network.add_machine();
+            self.clients.add_machine();
+            if let Some(logs) = &mut self.logs {
+                logs.add_machine();
+            }
+        }
+    }
+}

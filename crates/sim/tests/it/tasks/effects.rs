@@ -1,0 +1,194 @@
+//! Plays each task on each preset, and checks its effect on the servers.
+
+use sim::machine::{Blame, Power};
+use sim::view::Task;
+use sim::{Node, World};
+
+use super::bench::{assert_sound, follower, play, presets, refusal, reload, started, write};
+use crate::support::{run_for, typed, world};
+
+pub(super) fn all_tasks(node: Node) -> Vec<Task> {
+    let of_key = [Task::Read, Task::Delete, Task::WriteMany].map(|task| task("/pet".to_owned()));
+    let of_node = [
+        Task::Snapshot,
+        Task::CompactLog,
+        Task::Defragment,
+        Task::Purge,
+        Task::FlipBit,
+        Task::Campaign,
+        Task::RemoveServer,
+        Task::Repair,
+        Task::Replace,
+    ];
+    [
+        &[write("/pet", "dog"), Task::CompactKeys, Task::AddServer][..],
+        &of_key,
+        &of_node.map(|task| task(node)),
+    ]
+    .concat()
+}
+
+fn is_etcd(world: &World) -> bool {
+    world.spec().engine.engine().name == "etcd"
+}
+
+fn is_supported(world: &World, task: &Task) -> bool {
+    let needs_etcd = matches!(task, Task::CompactLog(_) | Task::CompactKeys | Task::Defragment(_));
+    let needs_peers = matches!(
+        task,
+        Task::Campaign(_) | Task::AddServer | Task::RemoveServer(_) | Task::Replace(_)
+    );
+    let is_foreign = if is_etcd(world) { matches!(task, Task::Purge(_)) } else { needs_etcd };
+    !(is_foreign || needs_peers && world.spec().nodes == 1)
+}
+
+pub(super) fn value(world: &World, key: &str) -> Option<Vec<u8>> {
+    world.machine(world.leader()?).server()?.value(key.as_bytes())
+}
+
+pub(super) fn etcd_view(world: &World, node: Node) -> etcd::server::View<'_> {
+    world.machine(node).server().unwrap().etcd().server().view()
+}
+
+fn snapshots(world: &World, node: Node) -> Vec<String> {
+    let folder =
+        if is_etcd(world) { "/var/lib/etcd/member/snap" } else { "/var/lib/zookeeper/version-2" };
+    let names =
+        world.disk(node).list(folder).unwrap_or_default().into_iter().map(|entry| entry.name);
+    names.filter(|name| name.contains("snap") && name != "snapshot.0").collect()
+}
+
+fn has_effect(before: &World, after: &World, task: &Task) -> bool {
+    let is_member = |node: Node| after.is_serving(node) && !after.is_outside(node);
+    match *task {
+        Task::Write { ref key, value: ref wanted } => {
+            value(after, key) == Some(wanted.clone().into())
+        }
+        Task::Read(_) => true,
+        Task::Delete(ref key) => value(after, key).is_none(),
+        Task::WriteMany(ref key) => value(after, key).is_some_and(|value| value.ends_with(b"0100")),
+        Task::Snapshot(node) => snapshots(after, node).len() > snapshots(before, node).len(),
+        Task::CompactLog(node) => etcd_view(after, node).log().first_index > 3,
+        Task::CompactKeys => {
+            let store = etcd_view(after, after.leader().unwrap()).store().unwrap();
+            store.compact_revision() == store.revision()
+        }
+        Task::Defragment(node) => {
+            etcd_view(after, node).status_reply().unwrap().db_size_bytes < 32_768
+        }
+        Task::Purge(node) => {
+            snapshots(after, node).len() == 3
+                && !after.disk(node).exists("/var/lib/zookeeper/version-2/snapshot.0")
+        }
+        Task::FlipBit(node) => {
+            matches!(after.machine(node).power(), Power::Failed(fatal) if fatal.blames == Blame::Checksum)
+        }
+        Task::Campaign(node) if is_etcd(after) => after.leader() == Some(node),
+        Task::Campaign(node) => {
+            after.status(node).unwrap().term > before.machine(node).last_status().term
+        }
+        Task::AddServer => is_member(Node(before.spec().nodes + 1)),
+        Task::RemoveServer(node) => after.is_outside(node) && !after.machine(node).is_up(),
+        Task::Repair(node) | Task::Replace(node) => {
+            is_member(node) && after.machine(node).boots() > before.machine(node).boots()
+        }
+    }
+}
+
+/// Plays a task twice, unless its first effect rules that out.
+fn check(start: &World, task: &Task) {
+    let mut world = start.clone();
+    let is_final = matches!(task, Task::FlipBit(_) | Task::RemoveServer(_))
+        || is_etcd(start) && matches!(task, Task::Campaign(_));
+    for round in 0..2 {
+        if !is_supported(start, task) || round == 1 && is_final {
+            refusal(&world, task);
+            break;
+        }
+        let before = world.clone();
+        let answer = play(&mut world, task).unwrap();
+        if matches!(task, Task::Repair(_)) {
+            // A follower of a crashed ZooKeeper leader votes only after `syncLimit`, which is 2.5 s.
+            run_for(&mut world, 2);
+        }
+        let is_answered =
+            answer.error.as_ref().is_none_or(|error| error.to_string().contains("not exist"));
+        assert!(
+            is_answered && has_effect(&before, &world, task),
+            "{task:?}: {answer:?}\n{}",
+            world.recorded()
+        );
+    }
+    assert_sound(world);
+}
+
+#[test]
+fn tasks_work_on_a_new_cluster_of_each_kind() {
+    for preset in &presets()[..3] {
+        let start = world(preset);
+        for task in all_tasks(Node(1)).iter().filter(|task| is_supported(&start, task)) {
+            let mut world = start.clone();
+            play(&mut world, task);
+            assert!(has_effect(&start, &world, task), "{task:?}\n{}", world.recorded());
+            assert_sound(world);
+        }
+    }
+}
+
+#[test]
+#[ignore = "long tier: slow"]
+fn tasks_work_before_the_first_event() {
+    for preset in presets() {
+        all_tasks(Node(1)).iter().for_each(|task| check(&world(&preset), task));
+    }
+}
+
+#[test]
+#[ignore = "long tier: slow"]
+fn tasks_work_right_after_a_reload() {
+    for preset in presets() {
+        let mut world = started(&preset);
+        play(&mut world, &write("/pet", "cat"));
+        reload(&mut world);
+        all_tasks(Node(1)).iter().for_each(|task| check(&world, task));
+    }
+}
+
+#[test]
+#[ignore = "long tier: slow"]
+fn tasks_work_on_the_leader() {
+    for preset in &presets()[..3] {
+        let world = started(preset);
+        for task in all_tasks(world.leader().unwrap()) {
+            if is_etcd(&world) && matches!(task, Task::Campaign(_)) {
+                assert!(refusal(&world, &task).contains("already the leader"));
+                check(&world, &Task::Campaign(follower(&world)));
+            } else {
+                check(&world, &task);
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "long tier: slow"]
+fn tasks_work_right_after_the_leader_crashed_or_name_it() {
+    for mut world in presets().iter().map(|text| started(text)).filter(|one| one.spec().nodes > 1) {
+        let down = world.leader().unwrap();
+        typed(&mut world, "crash leader");
+        let advice = format!("{down} is down. Restart it first.");
+        assert_eq!(refusal(&world, &Task::Snapshot(down)), advice);
+        for task in all_tasks(follower(&world)) {
+            let changes_members =
+                matches!(task, Task::AddServer | Task::RemoveServer(_) | Task::Replace(_));
+            if changes_members && world.spec().nodes == 3 {
+                assert_eq!(refusal(&world, &task), advice, "{task:?}");
+            } else {
+                check(&world, &task);
+            }
+        }
+        for task in [Task::RemoveServer, Task::Replace, Task::Repair] {
+            check(&world, &task(down));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Tests `campaign`, `repair-files`, and ZooKeeper's `snapshot` and `purge`.
+
+use sim::{Node, World};
+
+use crate::support::{conditions, played, run_for, transcript, typed};
+
+#[test]
+fn campaign_wins_without_a_leader_and_is_ignored_within_the_lease() {
+    let world = played("cluster etcd\n100ms campaign n3\n3s campaign n1");
+    assert_eq!((world.leader(), world.status(Node(1)).unwrap().term), (Some(Node(3)), 2));
+}
+
+#[test]
+fn campaign_starts_an_epoch_only_on_the_leader_of_an_ensemble() {
+    let epoch = |line| {
+        let world = played(&format!("cluster zookeeper nodes=3\n2s {line}"));
+        assert!(world.checks().results().violations().is_empty());
+        world.status(Node(1)).unwrap().term
+    };
+    assert_eq!(["campaign n1", "campaign leader"].map(epoch), [1, 2]);
+}
+
+#[test]
+fn upkeep_commands_say_why_they_cannot_act() {
+    let mut world = played("cluster zookeeper nodes=3\n1s crash n1");
+    for (line, why) in [
+        ("campaign n1", "not running"),
+        ("snapshot n1", "not serving"),
+        ("repair-files n2", "stopped"),
+    ] {
+        assert!(typed(&mut world, line).error.unwrap().to_string().contains(why), "{line}");
+    }
+    assert!(transcript("cluster etcd\n2s repair-files n1").contains("command skipped"));
+}
+
+#[test]
+fn purge_keeps_three_snapshots_and_all_data_through_a_power_cut() {
+    let mut world = played(
+        "cluster zookeeper snapCount=10\n1s load put key=a value=2B rate=5/s count=60\n15s end",
+    );
+    let count = |world: &World, prefix| {
+        let entries = world.disk(Node(1)).list(sim::engine::zookeeper::LOG_DIR).unwrap();
+        entries.iter().filter(|entry| entry.name.starts_with(prefix)).count()
+    };
+    assert!(typed(&mut world, "purge n1").output.to_string().contains("log.1,"));
+    typed(&mut world, "crash n1");
+    assert_eq!(count(&world, "snapshot."), 3);
+    assert!(count(&world, "log.") <= 4);
+    typed(&mut world, "restart n1");
+    run_for(&mut world, 1);
+    assert_eq!(world.machine(Node(1)).server().unwrap().value(b"/a").unwrap(), b"60");
+}
+
+#[test]
+fn repair_files_corrects_bit_rot_for_good() {
+    let mut world = played("cluster etcd\n3s crash n2\n3s disk rot n2 7\n4s restart n2");
+    assert_eq!(conditions(&world), "ufu");
+    assert!(
+        typed(&mut world, "repair-files n2").output.to_string().contains("corrected flipped bit")
+    );
+    typed(&mut world, "disk repair n2");
+    typed(&mut world, "reload");
+    run_for(&mut world, 3);
+    assert_eq!(conditions(&world), "uuu");
+}
