@@ -3,16 +3,15 @@
 use web_protocol::FIRST_VISIT;
 
 /// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
-/// Two clients have sessions on different servers: one owns a node, and the other watches it.
+/// `commitLogCount` is scaled down, so that a follower that misses 100 writes needs a snapshot. The superuser, whose
+/// password is `test`, lets `sim::tasks` change the members.
 macro_rules! ensemble {
     ($nodes:literal) => {
         concat!(
             "cluster zookeeper nodes=",
             $nodes,
-            " seed=42 tickTime=500ms latency=6ms..18ms sync=2ms..8ms snapCount=100\n",
-            "700ms as watcher on n1 addWatch /worker\n",
-            "800ms as worker on n2 connect -t 4s\n",
-            "1s as worker create -e /worker ready\n",
+            " seed=42 tickTime=500ms latency=6ms..18ms sync=2ms..8ms snapCount=100 commitLogCount=50",
+            " reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n",
         )
     };
 }
@@ -25,7 +24,9 @@ pub fn welcome(name: &str) -> Option<&'static str> {
             "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=1MB \
             version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n",
         ),
-        "zookeeper" => Some(include_str!("../../../www/scenarios/zookeeper.scn")),
+        "zookeeper" => Some(
+            "cluster zookeeper nodes=1 seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms snapCount=20\n",
+        ),
         "ensemble-3" => Some(ensemble!(3)),
         "ensemble-5" => Some(ensemble!(5)),
         _ => None,
