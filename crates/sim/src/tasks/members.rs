@@ -102,6 +102,13 @@ impl Trial {
     fn join(&mut self, node: Node) -> Planned {
         let verb = if self.is_etcd() { "member add" } else { "reconfig -add" };
         self.change_members(&format!("{verb} {node}"))?;
+        // The new server may ask any member for the member list. A member that is cut off is not waited for longer.
+        let spec = self.world.spec();
+        let span_ns = 2 * (spec.latency.high_ns + spec.sync.high_ns);
+        self.run_within(span_ns, &|world| {
+            let mut servers = world.machines().iter().filter_map(Machine::server);
+            servers.all(|server| server.members().contains(&(node, true)))
+        });
         self.start(node)
     }
 

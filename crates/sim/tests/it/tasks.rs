@@ -271,6 +271,7 @@ fn tasks_in_random_order_keep_the_invariants_and_replay() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn tasks_that_changed_members_raise_no_false_alarm_after_a_reload() {
-    play_randomly(135);
+    [135, 238, 252].into_iter().for_each(play_randomly);
 }

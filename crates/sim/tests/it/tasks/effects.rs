@@ -1,11 +1,12 @@
 //! Plays each task on each preset, and checks its effect on the servers.
 
 use sim::machine::{Blame, Power};
+use sim::scenario::SECOND_NS;
 use sim::view::Task;
 use sim::{Node, World};
 
 use super::bench::{assert_sound, follower, play, presets, refusal, reload, started, write};
-use crate::support::{run_for, typed, world};
+use crate::support::{typed, world};
 
 pub(super) fn all_tasks(node: Node) -> Vec<Task> {
     let of_key = [Task::Read, Task::Delete, Task::WriteMany].map(|task| task("/pet".to_owned()));
@@ -107,9 +108,9 @@ fn check(start: &World, task: &Task) {
         }
         let before = world.clone();
         let answer = play(&mut world, task).unwrap();
-        if matches!(task, Task::Repair(_)) {
-            // A follower of a crashed ZooKeeper leader votes only after `syncLimit`, which is 2.5 s.
-            run_for(&mut world, 2);
+        if let Task::Repair(node) = task {
+            // After its leader has crashed, an ensemble may need `syncLimit` and `initLimit`, together 7.5 s.
+            world.run_while(world.now_ns() + 8 * SECOND_NS, |world| !world.is_serving(*node));
         }
         let is_answered =
             answer.error.as_ref().is_none_or(|error| error.to_string().contains("not exist"));

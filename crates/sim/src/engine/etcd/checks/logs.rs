@@ -175,7 +175,9 @@ fn commit_is_durable(facts: &Facts, leader: &Shadow, results: &mut CheckResults)
 fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, results: &mut CheckResults) {
     let index = shadows.committed.last_index();
     let is_change = |index| shadows.committed.get(index).is_some_and(|entry| entry.is_change);
-    let knows_all = !(shadows.of(node).now.applied + 1..=index).any(is_change);
+    // Any entry before the snapshots of a resumed run may be a change.
+    let applied = shadows.of(node).now.applied;
+    let knows_all = applied >= shadows.unseen && !(applied + 1..=index).any(is_change);
     // If the run began without some members' data directories, those members are on no machine and may have any log.
     let are_all_here = conf.voters.len() <= shadows.iter().count();
     let is_founded = shadows.committed.term(index) > FOUNDING_TERM && !conf.voters.is_empty();
