@@ -37,7 +37,7 @@ async function welcome({ page }) {
   await shows(page, "workbench");
   // The address follows the layout by a moment.
   await until("the address of the workbench", async () => (await hash(page)) === "#workbench");
-  same(await page.locator(".server .who").innerText(), "n3", "the selected server");
+  same(await page.locator(".server .who").innerText(), "Inside n3", "the selected server");
   await page.locator("[data-drawer=console]").click();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
   await page.getByText("Speed ×1/10").waitFor();
@@ -183,7 +183,7 @@ async function restored(visitor) {
     await until("the console", async () => (await reader.page.locator(".transcript .said").count()) === 2);
     const texts = (selector) => reader.page.locator(selector).allInnerTexts();
     const seen = [await texts(".server .who"), await texts("[role=tab][aria-selected=true]"), await texts(".transcript .said")];
-    same([...seen, (await reader.state()).event], [["n3"], ["WAL"], ["OK", "greeting\nhello"], event], "what the link restores");
+    same([...seen, (await reader.state()).event], [["Inside n3"], ["WAL"], ["OK", "greeting\nhello"], event], "what the link restores");
   });
 }
 

@@ -91,14 +91,15 @@ export const pictures = [
         await visitor.hurry();
         for (const value of ["one", "two", "three"]) await visitor.output(`put greeting ${value}`);
         await visitor.show("Raft");
-        await page.getByRole("button", { name: "Snapshot now" }).click();
+        await visitor.output(`snapshot take ${await page.locator(".server").getAttribute("aria-label")}`);
+        await page.locator(".ents .entry.covered").last().click();
         const compact = page.getByRole("button", { name: /^Compact to [1-9]/ });
         await until("a snapshot", () => compact.isEnabled());
         const index = (await compact.innerText()).split(" ").at(-1);
         await compact.click();
         await page.locator(".went", { hasText: `Compact(${index})` }).waitFor();
         check((await page.locator(".sentinel").innerText()).includes(index), "the sentinel has moved there");
-        check(await compact.isDisabled(), "nothing is left to compact");
+        same(await compact.count(), 0, "nothing is left to compact");
       }),
   },
   {
@@ -190,8 +191,9 @@ export const pictures = [
         await page.locator(".hero h1:not(.quiet)").waitFor();
         await page.getByRole("button", { name: "Back to the cluster" }).click();
 
-        await visitor.choose("faults", "Next fsync lies");
-        await visitor.choose("faults", "Torn write and power cut");
+        await visitor.show("Storage");
+        await visitor.choose("damage", "Next fsync lies");
+        await visitor.choose("damage", "Torn write and power cut");
         await until("a server without power", async () => (await visitor.state()).nodes.every(({ up }) => !up));
         const done = (await visitor.call("marks")).map(({ text }) => text);
         check(done.includes("disk lie n1") && done.includes("crash n1 torn"), `what is recorded: ${done.join("; ")}`);

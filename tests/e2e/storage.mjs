@@ -5,7 +5,7 @@ import { accessible, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const PETS = `cluster etcd nodes=3 seed=50 latency=1ms sync=4ms
-1.5s on n1 del nothing
+1.5s on n1 lease grant 3600
 2s snapshot take n1
 2.5s raft compact n1 9
 3s on n1 put cup tea
@@ -16,7 +16,10 @@ const PETS = `cluster etcd nodes=3 seed=50 latency=1ms sync=4ms
 5s restart all
 `;
 
-/** Waits until a part of the picture has exactly these followed writes. */
+/** A window with room for every write of these tests. */
+const WIDE = { viewport: { width: 1680, height: 900 } };
+
+/** Waits until a part of the picture has exactly these writes. */
 const holds = (page, part, labels) =>
   until(`${labels} in ${part}`, async () => String(await page.locator(`.inside ${part} .tile.hue code`).allTextContents()) === String(labels));
 
@@ -29,20 +32,87 @@ async function powerCut(visitor) {
   await holds(page, ".database", ["cup=tea", "pet=cat"]);
   await visitor.goTo(4_500);
   await page.locator(".inside.off .torn", { hasText: "torn" }).waitFor();
-  await holds(page, ".log", []);
+  await holds(page, ".memory-log", []);
+  await page.locator(".inside .after-cut", { hasText: /pet=fox.*torn in the power cut/ }).waitFor();
 }
 
 async function recovery(visitor) {
   const { page } = visitor;
   await powerCut(visitor);
-  await visitor.call("step", 60);
-  for (const verb of ["load", "replay", "rebuild", "apply"]) await page.locator(".inside .verb", { hasText: verb }).waitFor();
-  await page.getByRole("button", { name: "Replay the startup" }).press("Enter");
-  await page.locator(".stages").getByRole("button", { name: "replay" }).press("Enter");
-  await page.locator(".inside .ghost", { hasText: "cut off" }).waitFor();
-  await holds(page, ".log", ["cup=tea", "pet=cat", "pet=dog"]);
-  await page.locator(".inside .log .tile", { hasText: "pet=cat" }).click();
+  await visitor.goTo(5_500);
+  await holds(page, ".memory-log", ["cup=tea", "pet=cat", "pet=dog"]);
+  await holds(page, ".cache", []);
+  await page.locator(".inside .memory-log .tile", { hasText: "pet=cat" }).click();
   await page.locator(".server-body[data-tab=raft]", { hasText: "put pet = cat" }).waitFor();
+}
+
+async function startup({ page }) {
+  for (const [at, verb] of ["load", "replay", "rebuild", "apply"].entries()) {
+    await page.evaluate((step) => (location.hash = `#power-cut/${step}`), 4 + at);
+    await page.locator(".inside .verb", { hasText: verb }).waitFor();
+    await holds(page, ".memory-log", verb === "load" ? [] : ["cup=tea", "pet=cat", "pet=dog"]);
+    if (verb === "replay") await page.locator(".inside .ghost", { hasText: "cut off" }).waitFor();
+  }
+}
+
+async function reloaded(visitor) {
+  const { page } = visitor;
+  const drawn = async () => {
+    await holds(page, ".database", ["pet=otter", "city=oslo"]);
+    await until("the circles", async () => String(await page.locator(".node .value").allTextContents()) === "oslo,oslo,oslo");
+    return page.locator(".inside :is(.database, .index) .tile").evaluateAll((all) => all.map((one) => [one.title, getComputedStyle(one).backgroundColor]));
+  };
+  await visitor.hurry();
+  for (const line of ["put pet otter", "put city oslo"]) await visitor.output(line);
+  const before = await drawn();
+  await page.reload();
+  same(await drawn(), before, "the values and colors");
+}
+
+async function armed(visitor) {
+  const { page } = visitor;
+  await visitor.call("load", "cluster etcd nodes=1 seed=1\n2s crash n1 during wal-append\n3s put pet dog\n");
+  await page.locator(".inside:not(.off) .memory", { hasText: "not started" }).waitFor();
+  await visitor.goTo(2_500);
+  await page.locator("#server-n1 .bolt").waitFor();
+  await page.locator(".inside .armed").waitFor();
+  await visitor.goTo(3_500);
+  await page.locator(".inside .after-cut", { hasText: /pet=dog.*lost in the power cut/ }).waitFor();
+}
+
+/** Lists the texts that are too small, leave their box or overlap another text. Runs in the page. */
+function illegible() {
+  const walker = document.createTreeWalker(document.querySelector(".inside"), NodeFilter.SHOW_TEXT);
+  const [found, drawn] = [[], []];
+  while (walker.nextNode()) {
+    const { data, parentElement: parent } = walker.currentNode;
+    const range = new Range();
+    range.selectNode(walker.currentNode);
+    if (parseFloat(getComputedStyle(parent).fontSize) < 13 && parent.checkVisibility()) found.push(`${data} is small`);
+    const box = parent.closest(".place, .band").getBoundingClientRect();
+    for (const one of range.getClientRects()) {
+      if (one.left < box.left || one.right > box.right || one.bottom > box.bottom) found.push(`${data} is cut`);
+      const overlaps = (other) => one.left + 1 < other.right && other.left + 1 < one.right && one.top + 3 < other.bottom && other.top + 3 < one.bottom;
+      if (drawn.some(overlaps)) found.push(`${data} covers a text`);
+      drawn.push(one);
+    }
+  }
+  return found;
+}
+
+async function legible(visitor, state) {
+  await accessible(visitor, state);
+  same(await visitor.page.evaluate(illegible), [], state);
+}
+
+async function compacted(visitor) {
+  const { page } = visitor;
+  const lines = ["1s load put key=k/{0..3} rate=200/s count=100", "2s put a-rather-long-key a-rather-long-value", "3s snapshot take n1", "3.5s raft compact n1 100"];
+  await visitor.call("load", `cluster etcd nodes=1 seed=1\n${lines.join("\n")}\n`);
+  await visitor.goTo(3_700);
+  const gauge = page.locator(".inside .memory-log .gauge", { hasText: "5 entries, down from 105" });
+  same([await gauge.locator(".used").getAttribute("width"), await gauge.locator(".removed").getAttribute("width")], ["4.8%", "100.0%"], "the gauge");
+  await legible(visitor, "a compacted log");
 }
 
 async function texts(visitor) {
@@ -50,9 +120,9 @@ async function texts(visitor) {
   await visitor.call("load", "cluster etcd nodes=1 seed=1\n1s load put key=k/{100..399} rate=1000/s count=300\n");
   await visitor.goTo(2_000);
   await visitor.output("put 'z<b>' '<img>&'");
-  await holds(page, ".logfile", ["z<b>=<img>&"]);
+  await until("the newest entry", async () => (await page.locator(".inside .logfile .tile code").last().textContent()) === "z<b>=<img>&");
   same(await page.locator(".inside :is(img, code b)").count(), 0, "elements from a key or value");
-  await page.locator(".inside .index .tile.hue").click();
+  await page.locator(".inside .key", { hasText: "z<b>" }).locator(".tile.hue").click();
   await until("the key's row", () => page.locator(".keys-table tr.pointed", { hasText: "z<b>" }).isVisible());
 }
 
@@ -67,11 +137,12 @@ async function tree(visitor) {
 async function looks(visitor, screen) {
   const { page } = visitor;
   await powerCut(visitor);
-  await accessible(visitor, "a server without power");
+  await legible(visitor, "a server without power");
+  await compacted(visitor);
   await visitor.call("load", `# A write\n${PETS}4.045s look storage n1 note 'n1 has applied the write.'\n`.split("\n").sort(byTime).join("\n"));
   await page.getByRole("button", { name: /^Next/ }).click();
   await page.locator(".whole .verb", { hasText: "apply" }).waitFor();
-  await accessible(visitor, "a story");
+  await legible(visitor, "a story");
   await page.screenshot({ path: `screenshots/${screen}-storage.png` });
   check(await page.locator(".server.whole").evaluate((panel) => panel.scrollWidth <= panel.clientWidth), "the picture fits the width");
 }
@@ -79,8 +150,11 @@ async function looks(visitor, screen) {
 const byTime = (one, other) => (parseFloat(one) || 0) - (parseFloat(other) || 0);
 
 export const storage = [
-  { claim: "Storage shows a write, a torn record and the recovery, and a tile opens its entry", journey: true, test: (place) => visit(place, recovery) },
+  { claim: "Storage shows a write, a torn record and the recovery, and a tile opens its entry", journey: true, test: (place) => visit(place, recovery, WIDE) },
+  { claim: "Storage shows the stages of a startup", test: (place) => visit(place, startup) },
+  { claim: "Storage and the servers show the same values and colors after a reload", test: (place) => visit(place, reloaded) },
+  { claim: "Storage marks a server that has not started, an armed server and a lost record", test: (place) => visit(place, armed) },
   { claim: "Storage keeps keys and values as text, and opens a key far down the list", test: (place) => visit(place, texts) },
-  { claim: "Storage shows ZooKeeper's log and tree", test: (place) => visit(place, tree) },
+  { claim: "Storage shows ZooKeeper's log and tree", test: (place) => visit(place, tree, WIDE) },
   ...onEveryScreen("Storage fits the screen and breaks no accessibility rule", looks),
 ];

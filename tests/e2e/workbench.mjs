@@ -88,7 +88,7 @@ async function storyBetween({ page }) {
   await page.locator("[data-arrived=true]").waitFor();
   await page.evaluate(() => (location.hash = "#workbench"));
   await page.locator(".server-body[data-tab=wal] .wal-list", { hasText: "put a = 1" }).waitFor();
-  same([await page.locator(".server .who").innerText(), await page.locator("#server-n1.down").count()], ["n3", 1], "the selected and the crashed server");
+  same([await page.locator(".server .who").innerText(), await page.locator("#server-n1.down").count()], ["Inside n3", 1], "the selected and the crashed server");
   same(await page.locator(".notice").count(), 0, "notices");
   await enter(page, "put b 2");
   await page.locator(".wal-list", { hasText: "put b = 2" }).waitFor();

@@ -116,6 +116,11 @@ impl Disk {
         self.power.operations_left = Some(operations.max(1) - 1);
     }
 
+    /// Whether [`Disk::arm_crash`] is counting operations.
+    pub fn is_counting_down(&self) -> bool {
+        self.power.operations_left.is_some()
+    }
+
     /// Cancels the armed crash and all watches.
     pub fn disarm_crash(&mut self) {
         self.power = PowerLossTrigger::default();

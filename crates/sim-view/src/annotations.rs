@@ -17,8 +17,10 @@ pub struct Annotations {
     pub remarks: Vec<Phrase>,
     /// The few clients that were active last, in a fixed order.
     pub clients: Vec<ClientView>,
-    /// The votes of the candidates, and of the leaders that they became.
+    /// The votes of the candidates, and of a leader that has just won. Stories and challenges keep a leader's votes.
     pub tallies: Vec<Tally>,
+    /// The running servers that will lose power at a crash point or a disk operation.
+    pub armed: Vec<Node>,
 }
 
 /// A value of a key.
@@ -26,7 +28,7 @@ pub struct Annotations {
 pub struct Value {
     /// The start of the value, with unprintable bytes escaped.
     pub text: String,
-    /// The color of the followed write that set it, or the color that it names.
+    /// Its color.
     pub color: Option<Color>,
 }
 

@@ -58,8 +58,8 @@ pub use server::{
 };
 pub use side::SideView;
 pub use storage::{
-    DatabaseView, DiskLog, IndexRow, MemoryLog, NodeSample, Revisions, Stage, StateView,
-    StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,
+    DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Revisions, Stage,
+    StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample, Trees,
 };
 pub use story::{GuessView, HighlightView, NarrationView, Staging};
 pub use task::Task;

@@ -1,7 +1,7 @@
 //! The inside of a server: its log and its state, each in memory and on disk.
 //!
-//! Every place is a row of [`Tile`]s. A followed write has its own tile, and everything between two such tiles or
-//! markers is one tile, so the view's size does not depend on the amount of data.
+//! Every place is a row of [`Tile`]s, which are read from the server's memory and disk. The newest commands have their
+//! own tiles, and everything before or between them is one tile, so the view's size does not depend on the amount of data.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,8 +26,19 @@ pub struct StorageView {
     pub stage: Option<Stage>,
 }
 
+/// The size of a place, in entries, revisions, nodes or bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Gauge {
+    /// The current size.
+    pub size: u64,
+    /// The larger size before something was just removed.
+    pub before: Option<u64>,
+    /// The largest size so far in this run, which is the scale.
+    pub largest: u64,
+}
+
 /// One entry or revision, or several that follow each other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tile {
     /// The first index, zxid or revision.
     pub first: u64,
@@ -35,10 +46,26 @@ pub struct Tile {
     pub last: u64,
     /// The number of entries or rows.
     pub count: u64,
-    /// The request of the followed write that this tile stands for.
-    pub write: Option<u64>,
+    /// The command or row, if the tile has only one. The cluster's own bookkeeping has no label.
+    pub label: Option<Label>,
     /// Whether the contents are safe.
     pub state: TileState,
+}
+
+impl Tile {
+    /// Creates the tile of one entry or row.
+    pub fn one(position: u64, label: Option<Label>, state: TileState) -> Tile {
+        Tile { first: position, last: position, count: 1, label, state }
+    }
+
+    /// Extends the tile by a neighbor. It keeps its state only if that is true of both.
+    pub fn join(&mut self, other: &Tile) {
+        (self.first, self.last) = (self.first.min(other.first), self.last.max(other.last));
+        (self.count, self.label) = (self.count + other.count, None);
+        if self.state != other.state {
+            self.state = TileState::Plain;
+        }
+    }
 }
 
 /// Whether a tile's contents are safe.
@@ -54,6 +81,10 @@ pub enum TileState {
     Torn,
     /// A damaged record.
     Corrupt,
+    /// Not synced when the power failed, and no startup will read it.
+    Lost,
+    /// Not synced when the power failed, but it reached the disk.
+    Kept,
 }
 
 /// The log in memory.
@@ -67,6 +98,8 @@ pub struct MemoryLog {
     pub committed: Option<u64>,
     /// The last applied entry.
     pub applied: Option<u64>,
+    /// The number of entries.
+    pub gauge: Gauge,
 }
 
 /// The log on disk.
@@ -76,12 +109,18 @@ pub struct DiskLog {
     pub synced: Vec<Tile>,
     /// The entries that are written but not synced.
     pub unsynced: Vec<Tile>,
+    /// While the power is off: the entries that were not synced when it failed, each kept, torn or lost.
+    pub at_power_cut: Vec<Tile>,
     /// The record at which a startup would stop reading.
     pub damaged: Option<Tile>,
     /// The number of log files.
     pub files: u64,
     /// The last entry that the newest snapshot file covers.
     pub snapshot: Option<u64>,
+    /// The entry that triggers the next snapshot, if the server is running and does not choose it at random.
+    pub next_snapshot: Option<u64>,
+    /// The bytes of the records in all log files.
+    pub gauge: Gauge,
 }
 
 /// The keys and values of a server.
@@ -90,19 +129,29 @@ pub enum StateView {
     /// An index in memory, and revisions in a database file.
     Revisions(Revisions),
     /// A tree in memory, and a copy in a snapshot file.
-    Trees {
-        /// The tree in memory.
-        memory: Option<TreeSample>,
-        /// The tree in the newest readable snapshot.
-        snapshot: Option<TreeSample>,
-    },
+    Trees(Trees),
+}
+
+/// A tree and its snapshots.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trees {
+    /// The tree in memory.
+    pub memory: Option<TreeSample>,
+    /// The number of its nodes, without the root and the server's own nodes.
+    pub nodes: Gauge,
+    /// The tree in the newest readable snapshot.
+    pub snapshot: Option<TreeSample>,
+    /// The number of snapshot files.
+    pub files: u64,
+    /// The size of those files.
+    pub bytes: Gauge,
 }
 
 /// The revisions of a key-value store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revisions {
-    /// The key index: a row for each followed key, and one for all other keys.
-    pub index: Option<Vec<IndexRow>>,
+    /// The key index.
+    pub index: Option<IndexView>,
     /// The rows in the open batch.
     pub batch: Option<Vec<Tile>>,
     /// The time between batch commits.
@@ -113,16 +162,25 @@ pub struct Revisions {
     pub database: Option<DatabaseView>,
 }
 
-/// The revisions of one key, or of all keys that are not followed.
+/// A key index.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexView {
+    /// The keys that changed last, the newest at the end.
+    pub rows: Vec<IndexRow>,
+    /// The number of keys, including deleted keys that still have revisions.
+    pub keys: u64,
+    /// The number of revisions.
+    pub gauge: Gauge,
+}
+
+/// The revisions of one key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexRow {
-    /// The key, or `None` for the other keys.
-    pub key: Option<String>,
-    /// The position of the (last) key among all keys, from 0.
+    /// The key.
+    pub key: String,
+    /// The position of the key among all keys, from 0.
     pub position: u64,
-    /// The number of keys.
-    pub keys: u64,
-    /// Their revisions.
+    /// Its revisions, with the labels of the rows that they point to.
     pub revisions: Vec<Tile>,
 }
 
@@ -133,18 +191,16 @@ pub struct DatabaseView {
     pub rows: Vec<Tile>,
     /// The last entry that the file reflects.
     pub consistent_index: u64,
-    /// The revision of the last compaction, or 0.
-    pub compact_revision: u64,
-    /// The size, including free pages.
-    pub bytes: u64,
+    /// The size in bytes, including free pages.
+    pub gauge: Gauge,
     /// The size of the free pages.
     pub free_bytes: u64,
 }
 
-/// The followed nodes of a tree.
+/// The newest nodes of a tree.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TreeSample {
-    /// The followed nodes that exist, ordered by path.
+    /// The nodes that changed last, the newest at the end.
     pub nodes: Vec<NodeSample>,
     /// The number of other nodes, without the root and the server's own nodes.
     pub others: u64,
@@ -159,11 +215,9 @@ pub struct NodeSample {
     pub position: u64,
     /// The transaction that set the data.
     pub zxid: u64,
-    /// The request of that transaction, if it is followed.
-    pub write: Option<u64>,
 }
 
-/// A movement of data between two places. The number is the request of a followed write.
+/// A movement of data between two places. The number is the position of the tile where it arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Transfer {
     /// From the log in memory to the log file.

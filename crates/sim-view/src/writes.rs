@@ -41,6 +41,11 @@ impl Label {
         if let Label::Put { key, .. } = self { Some(key) } else { None }
     }
 
+    /// Returns the color in every picture.
+    pub fn color(&self) -> Color {
+        if let Label::Put { value, .. } = self { Color::of(value) } else { Color::Slate }
+    }
+
     /// Whether the command is etcd's `del`, whose revision is a tombstone.
     pub fn is_deletion(&self) -> bool {
         matches!(self, Label::Other(text) if text.starts_with("del "))
@@ -61,7 +66,7 @@ impl fmt::Display for Label {
     }
 }
 
-/// The color of a followed write.
+/// The color of a value. It depends on nothing else, so it is the same on every server and after a reload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the names are the colors")]
 pub enum Color {
@@ -73,12 +78,24 @@ pub enum Color {
     Violet,
     Red,
     Green,
+    Slate,
 }
 
 impl Color {
-    /// The colors that writes get in turn.
-    pub const IN_TURN: [Color; 6] =
+    /// The colors of values that name none.
+    const HASHED: [Color; 6] =
         [Color::Teal, Color::Amber, Color::Blue, Color::Pink, Color::Lime, Color::Violet];
+
+    /// Returns the color of a value in the form of [`Label::value`].
+    pub fn of(value: &str) -> Color {
+        // A workload's counters would flash through all colors, and hide the writes between them.
+        if value.starts_with('…') {
+            return Color::Slate;
+        }
+        // These numbers give the values of each lesson different colors.
+        let hash = value.bytes().fold(0, |hash, byte| (hash * 7 + usize::from(byte)) % 1021);
+        Color::named(value).unwrap_or(Color::HASHED[hash % Color::HASHED.len()])
+    }
 
     /// Returns the color that a value names, if any.
     pub fn named(value: &str) -> Option<Color> {
@@ -96,10 +113,10 @@ impl Color {
     }
 }
 
-/// A write that has its own tile and color in every picture: one of the newest from the console or a scenario line.
+/// A write whose progress the pictures follow: one of the newest from the console or a scenario line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WriteView {
-    /// The request ID, by which tiles refer to the write.
+    /// The request ID.
     pub request: u64,
     /// What it writes.
     pub label: Label,

@@ -1,13 +1,16 @@
-//! What the pictures need to remember of a run: roles, partitions, votes and each client's latest request.
+//! What the pictures need to remember of a run: roles, partitions, votes, sizes and each client's latest request.
 //!
 //! Only a timeline keeps this. It is for display: nothing in the world depends on it, and a reload discards it.
+
+mod storage;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use ordered::Map;
 
-use crate::base::{ClientId, Node, Role};
+pub(crate) use self::storage::{PowerCut, StoragePast};
+use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
 use crate::engine::{Ballot, Command, Ended};
 use crate::scenario::{Action, ClientCall, ExternalAction};
 use crate::trace::{Record, TraceEvent};
@@ -15,6 +18,8 @@ use crate::view::Client;
 
 /// The number of role changes kept for each server, of partitions, and of clients.
 const KEPT: usize = 32;
+/// How long an election lasts after it is won, for the late votes and for the reader.
+const VICTORY_NS: u64 = 300 * MILLISECOND_NS;
 
 /// The recent past of a run.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +38,7 @@ pub(crate) struct Activity {
     pub(crate) loads: Map<u32, u32>,
     /// The bytes that `flip` has changed, oldest first.
     flips: VecDeque<Flipped>,
+    pub(crate) storage: StoragePast,
     /// Whether the current event is an action.
     has_acted: bool,
 }
@@ -51,7 +57,8 @@ pub(crate) struct Flipped {
 pub(crate) struct Campaign {
     pub(crate) is_pre_vote: bool,
     term: u64,
-    is_won: bool,
+    /// Once it is won: when the election is over. An action ends it early, because it may change the voters.
+    over_ns: Option<u64>,
     /// The votes in order of arrival, with the candidate's own first.
     pub(crate) votes: Vec<(Node, bool)>,
 }
@@ -98,8 +105,9 @@ impl Activity {
     /// Notes a record.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the pictures need only these")]
     pub(crate) fn observe(&mut self, record: &Record) {
+        self.storage.observe(&record.what);
         match &record.what {
-            TraceEvent::Acted(action) => self.acted(action),
+            TraceEvent::Acted(action) => self.acted(record.at_ns, action),
             TraceEvent::Booted(node, _) => {
                 self.take_role(record.at_ns, *node, Some((Role::Follower, 0)));
             }
@@ -133,8 +141,11 @@ impl Activity {
         }
     }
 
-    fn acted(&mut self, action: &Action) {
+    fn acted(&mut self, at_ns: u64, action: &Action) {
         self.has_acted = true;
+        for over_ns in self.campaigns.values_mut().filter_map(|one| one.over_ns.as_mut()) {
+            *over_ns = at_ns;
+        }
         if let Action::External(ExternalAction { client, does: ClientCall::Lost(request) }) = action
             && let Some(requests) =
                 self.clients.iter_mut().find(|one| one.client == Client::External(*client))
@@ -153,14 +164,14 @@ impl Activity {
                 let is_pre_vote = role == Role::PreCandidate;
                 self.campaigns.insert(
                     node,
-                    Campaign { is_pre_vote, term, is_won: false, votes: vec![(node, true)] },
+                    Campaign { is_pre_vote, term, over_ns: None, votes: vec![(node, true)] },
                 );
             }
-            Some((Role::Leader, _)) => self
-                .campaigns
-                .get_mut(&node)
-                .into_iter()
-                .for_each(|campaign| campaign.is_won = true),
+            Some((Role::Leader, _)) => {
+                self.campaigns.get_mut(&node).into_iter().for_each(|campaign| {
+                    campaign.over_ns = campaign.over_ns.or(Some(at_ns + VICTORY_NS))
+                })
+            }
             Some((Role::Follower, _)) | None => drop(self.campaigns.remove(&node)),
         }
     }
@@ -227,12 +238,16 @@ impl Activity {
 }
 
 impl Campaign {
+    pub(crate) fn is_over(&self, now_ns: u64) -> bool {
+        self.over_ns.is_some_and(|over_ns| over_ns <= now_ns)
+    }
+
     /// Counts a vote that has arrived. An ensemble member's later vote replaces its earlier one.
     fn count(&mut self, voter: Node, ballot: Ballot) {
         let is_mine = ballot.is_pre_vote == self.is_pre_vote
             && ballot.term.is_none_or(|term| term == self.term);
         // A member that joins an ensemble later first votes for itself, which refuses nothing.
-        let is_joining = self.is_won && ballot.term.is_none() && !ballot.is_granted;
+        let is_joining = self.over_ns.is_some() && ballot.term.is_none() && !ballot.is_granted;
         if is_mine && !is_joining && !self.votes.contains(&(voter, ballot.is_granted)) {
             self.votes.retain(|(known, _)| *known != voter);
             self.votes.push((voter, ballot.is_granted));

@@ -16,12 +16,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::base::{Node, RequestKind};
-use crate::engine::storage::Followed;
 use crate::engine::{Command, LogStep, Message, ServerEvent};
 use crate::machine::{Compactions, Proposed};
 use crate::rule::MessageKind;
 use crate::trace::{Record, TraceEvent};
-use crate::view::{Color, Ending, Label, Trail, TrailKind, TrailStep, WriteView};
+use crate::view::{Ending, Trail, TrailKind, TrailStep, WriteView};
 
 const TRAILS_KEPT: usize = 16;
 const WRITES_FOLLOWED: usize = 4;
@@ -42,8 +41,12 @@ pub(crate) type Unwritten<'a> = &'a dyn Fn(u64) -> Option<(u64, u64)>;
 #[derive(Clone, Debug, Default)]
 pub struct Trails {
     trails: VecDeque<Arc<Growing>>,
-    /// The number of writes that got the next color in turn.
-    colored: usize,
+}
+
+/// A followed write.
+pub(crate) struct Followed {
+    pub(crate) view: WriteView,
+    pub(crate) command: Arc<Command>,
 }
 
 /// A request trace, with the state needed to extend it.
@@ -51,8 +54,6 @@ pub struct Trails {
 struct Growing {
     trail: Trail,
     command: Arc<Command>,
-    /// The color of a write that changes keys.
-    color: Option<Color>,
     /// The highest revision before the request's entry. A write that changes nothing creates no revision.
     revision_before: i64,
     /// The proposal ID stored in the entry.
@@ -82,10 +83,8 @@ impl Trails {
             let oldest = self.trails.iter().position(|one| !followed.contains(&one.trail.request));
             self.trails.remove(oldest.unwrap_or(0));
         }
-        let color = self.color(command);
         self.trails.push_back(Arc::new(Growing {
             command: Arc::clone(command),
-            color,
             revision_before: revision,
             trail: Trail {
                 request,
@@ -106,30 +105,15 @@ impl Trails {
         }));
     }
 
-    /// Chooses a color for a command that changes keys.
-    fn color(&mut self, command: &Command) -> Option<Color> {
-        let changes_keys = command.key().is_some() || command.compacts().is_some();
-        if command.kind() != RequestKind::Write || !changes_keys {
-            return None;
-        }
-        if let Label::Put { value, .. } = command.label()
-            && let Some(color) = Color::named(&value)
-        {
-            return Some(color);
-        }
-        self.colored += 1;
-        Some(Color::IN_TURN[(self.colored - 1) % Color::IN_TURN.len()])
-    }
-
     /// Returns the followed writes, newest first.
     fn writes(&self) -> impl Iterator<Item = &Arc<Growing>> {
-        self.trails.iter().rev().filter(|one| one.color.is_some()).take(WRITES_FOLLOWED)
+        self.trails.iter().rev().filter(|one| one.changes_keys()).take(WRITES_FOLLOWED)
     }
 
     /// Returns the followed writes, oldest first.
     pub(crate) fn followed(&self, unwritten: Unwritten<'_>) -> Vec<Followed> {
         let mut writes: Vec<Followed> =
-            self.writes().filter_map(|write| write.followed(unwritten)).collect();
+            self.writes().map(|write| write.followed(unwritten)).collect();
         writes.reverse();
         writes
     }
@@ -203,14 +187,19 @@ impl Trails {
 }
 
 impl Growing {
-    fn followed(&self, unwritten: Unwritten<'_>) -> Option<Followed> {
+    fn changes_keys(&self) -> bool {
+        self.trail.kind == RequestKind::Write
+            && (self.command.key().is_some() || self.trail.compacts.is_some())
+    }
+
+    fn followed(&self, unwritten: Unwritten<'_>) -> Followed {
         let created = self.trail.revision.filter(|revision| *revision > self.revision_before);
         let appended = self.trail.steps.iter().filter(|step| step.kind == TrailKind::Appended);
         let appended = appended.filter_map(|step| step.node);
         let view = WriteView {
             request: self.trail.request,
             label: self.command.label(),
-            color: self.color?,
+            color: self.command.label().color(),
             entry: self.entry().or_else(|| {
                 unwritten(self.proposal.filter(|_| self.left > 0 && self.trail.index.is_none())?)
             }),
@@ -218,9 +207,7 @@ impl Growing {
             outcome: self.trail.outcome,
             copies: appended.map(|node| (node, self.has(node, TrailKind::Synced, None))).collect(),
         };
-        let records =
-            self.trail.steps.iter().filter_map(|step| step.node.zip(step.record)).collect();
-        Some(Followed { view, command: Arc::clone(&self.command), records })
+        Followed { view, command: Arc::clone(&self.command) }
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "most events belong to no chain")]

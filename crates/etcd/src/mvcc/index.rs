@@ -35,6 +35,7 @@ pub struct Index {
     first: Arc<Keys>,
     others: Arc<Chunk<Arc<Keys>>>,
     len: usize,
+    revisions: usize,
 }
 
 impl PartialEq for Index {
@@ -49,7 +50,8 @@ impl Eq for Index {}
 impl Index {
     /// Builds an index from unique keys in ascending order.
     pub fn from_sorted(keys: impl IntoIterator<Item = (Bytes, KeyIndex)>) -> Self {
-        let mut keys = keys.into_iter();
+        let mut revisions = 0;
+        let mut keys = keys.into_iter().inspect(|(_, history)| revisions += history.len());
         // Three quarters full, so that the first puts split nothing.
         let mut chunk = || Chunk::new(keys.by_ref().take(CHUNK_KEYS * 3 / 4).collect());
         let first: Keys = chunk();
@@ -60,12 +62,17 @@ impl Index {
             len += next.len();
             others.push((bound.clone(), Arc::new(next)));
         }
-        Self { first: Arc::new(first), others: Arc::new(Chunk::new(others)), len }
+        Self { first: Arc::new(first), others: Arc::new(Chunk::new(others)), len, revisions }
     }
 
     /// How many keys have a revision left, deleted ones included.
     pub fn len(&self) -> usize {
         self.len
+    }
+
+    /// How many revisions all keys have, tombstones included.
+    pub fn revisions(&self) -> usize {
+        self.revisions
     }
 
     /// Whether there is no key.
@@ -117,6 +124,7 @@ impl Index {
 
     /// Records a put and returns the key's previous state.
     pub fn put(&mut self, key: &Bytes, revision: Revision) -> Option<KeyVersion> {
+        self.revisions += 1;
         let place = self.place_of(key);
         let chunk = self.chunk_mut(place);
         match chunk.find(key) {
@@ -146,7 +154,10 @@ impl Index {
         let chunk = self.chunk(place);
         let Ok(at) = chunk.find(key) else { return false };
         // Check first, to avoid copying a shared chunk unnecessarily.
-        chunk.rows()[at].1.exists() && self.chunk_mut(place).value_mut(at).tombstone(revision)
+        let is_deleted =
+            chunk.rows()[at].1.exists() && self.chunk_mut(place).value_mut(at).tombstone(revision);
+        self.revisions += usize::from(is_deleted);
+        is_deleted
     }
 
     /// Compacts at revision `at`, starting with the chunk that contains `from` and stopping once `limit` keys have been
@@ -181,17 +192,19 @@ impl Index {
     fn cut_chunk(&mut self, place: usize, cuts: Vec<(usize, Cut)>) -> bool {
         let chunk = self.chunk_mut(place);
         let before = chunk.len();
-        let mut has_empty = false;
+        let (mut has_empty, mut removed) = (false, 0);
         for (position, cut) in cuts {
             let history = chunk.value_mut(position);
-            *history = history.after(&cut);
+            let after = history.after(&cut);
+            removed += history.len() - after.len();
+            *history = after;
             has_empty |= history.is_empty();
         }
-        if !has_empty {
-            return true;
+        if has_empty {
+            chunk.retain(|history| !history.is_empty());
         }
-        chunk.retain(|history| !history.is_empty());
         let left = chunk.len();
+        self.revisions -= removed;
         self.len -= before - left;
         if left == 0 && place > 0 {
             Arc::make_mut(&mut self.others).remove(place - 1);

@@ -152,6 +152,14 @@ impl KeyIndex {
         self.modified
     }
 
+    /// The number of changes that are left, tombstones too.
+    pub fn len(&self) -> usize {
+        match &self.lives {
+            KeyHistory::Once { .. } => 1,
+            KeyHistory::Many(all) => all.iter().map(|generation| generation.revisions.len()).sum(),
+        }
+    }
+
     /// Whether the key has no revisions left.
     pub fn is_empty(&self) -> bool {
         match &self.lives {

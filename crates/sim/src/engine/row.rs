@@ -7,7 +7,7 @@ use files::DataFile;
 use ordered::Set;
 use phrase::{Phrase, Text};
 
-use super::storage::Subject;
+use super::storage::Readers;
 use super::{Caches, Checks, Command, Layout, Memory, Server, Settings};
 use crate::base::Node;
 use crate::bugs::{BugId, BugInfo};
@@ -17,7 +17,7 @@ use crate::machine::{Machine, Repair, Start};
 use crate::rng::Stream;
 use crate::scenario::verb::Verb;
 use crate::scenario::{ClusterSpec, Expected};
-use crate::view::{Inside, LogView, NodeView, Query, Stage, StorageView, WalView};
+use crate::view::{Inside, LogView, NodeView, Query, Stage, WalView};
 
 /// Checks an expectation against the machines. The error describes the actual state.
 type Find = fn(&[Machine], &Expected) -> Result<(), Phrase>;
@@ -90,8 +90,8 @@ pub struct Engine {
     pub(crate) refine_summary: fn(&ClusterSpec, u64, &Machine, &mut NodeView),
     /// Builds a server's panel data.
     pub(crate) inside: fn(&mut Caches, &ClusterState<'_>, &Machine, &Query) -> (WalView, Inside),
-    /// Describes where a server keeps its data. The caller adds what the trace knows.
-    pub(crate) storage: fn(&mut Caches, &Subject<'_>) -> StorageView,
+    /// Describes where a server keeps its data.
+    pub(crate) storage: Readers,
     /// The stages of a startup.
     pub(crate) stages: &'static [Stage],
     /// The outline of a server's log; `None` if servers have no common log.

@@ -1,12 +1,34 @@
-//! What the engines share to describe where a server keeps its data.
+//! What the engines share to describe where a server keeps its data. They read only its memory and its disk.
 
-use std::sync::Arc;
+mod level;
 
-use disk::Disk;
+use disk::{Disk, FileId, PAGE_BYTES};
 
-use super::{Command, Server};
-use crate::base::{Node, RecordPosition};
-use crate::view::{Stage, Tile, TileState, WriteView};
+pub(crate) use self::level::{Level, Levels};
+use super::{Caches, Layout, Server};
+use crate::base::Node;
+use crate::view::{Gauge, Label, Stage, StorageView, Tile, TileState};
+
+/// The most labels in a row, which is as many as a wide screen shows.
+pub(crate) const LABELS: usize = 8;
+/// The number of newest entries in which a row looks for commands.
+const SEARCHED: usize = 256;
+/// A row with this many tiles puts all older entries into one tile, whatever their states.
+const TILES: usize = 3 * LABELS;
+
+/// An engine's functions that read a server's storage.
+pub(crate) struct Readers {
+    /// Builds the view. The caller adds what only the run knows.
+    pub(crate) view: fn(&mut Caches, &Subject<'_>) -> StorageView,
+    /// Compares a disk before and after a power cut, and returns the fates of the unsynced entries.
+    pub(crate) fates: fn(&Disk, &Disk) -> Vec<Tile>,
+    /// Measures the log and the state in memory, once they are loaded. This runs after most events.
+    pub(crate) memory_sizes: fn(&Server) -> Option<[u64; 2]>,
+    /// Measures the log and the state on a disk.
+    pub(crate) file_sizes: fn(&Disk) -> [u64; 2],
+    /// Returns the key that changed last.
+    pub(crate) newest_key: fn(&Server) -> Option<Vec<u8>>,
+}
 
 /// The server whose storage an engine describes.
 pub(crate) struct Subject<'a> {
@@ -16,113 +38,106 @@ pub(crate) struct Subject<'a> {
     pub(crate) disk: &'a Disk,
     /// The number of startups, and whether the machine has power. If either changes, so may written bytes.
     pub(crate) power: (u32, bool),
-    /// The followed writes, oldest first.
-    pub(crate) writes: &'a [Followed],
+    /// An entry that gets a label however old it is.
+    pub(crate) selected: Option<u64>,
+    pub(crate) now_ns: u64,
+    /// The earlier sizes.
+    pub(crate) levels: Levels,
     /// If the process has just started: the stage to show, and the disk before the startup. The engine holds back what
     /// later stages do.
     pub(crate) startup: Option<(Stage, &'a Disk)>,
 }
 
-/// A followed write.
-pub(crate) struct Followed {
-    pub(crate) view: WriteView,
-    pub(crate) command: Arc<Command>,
-    /// The records that each server has appended along with its entry.
-    pub(crate) records: Vec<(Node, RecordPosition)>,
-}
-
 impl Subject<'_> {
-    /// Returns the followed keys in order, each once.
-    pub(crate) fn keys(&self) -> Vec<&str> {
-        let mut keys: Vec<&str> =
-            self.writes.iter().filter_map(|write| write.command.key()).collect();
-        ordered::sort_by_key(&mut keys, |key| *key);
-        keys.dedup();
-        keys
+    pub(crate) fn stage(&self) -> Option<Stage> {
+        self.startup.map(|(stage, _)| stage)
     }
 
-    /// Starts a row in which each followed entry gets its own tile. Tiles also end at the `markers`.
-    pub(crate) fn log_row(&self, markers: &[u64]) -> Row {
-        Row::new(self.writes.iter().filter_map(|write| Some(write.view.entry?.0)), markers)
-    }
-
-    /// Names the followed write of each tile that has one. `term_at` returns the term of an entry in this row.
-    pub(crate) fn name_entries(&self, tiles: &mut [Tile], term_at: impl Fn(u64) -> Option<u64>) {
-        for write in self.writes {
-            let Some((index, term)) = write.view.entry else { continue };
-            let tile = tiles.iter_mut().find(|tile| (tile.first, tile.last) == (index, index));
-            if let Some(tile) = tile.filter(|_| term_at(index) == Some(term)) {
-                tile.write = Some(write.view.request);
-            }
-        }
-    }
-
-    /// Returns the tile of the damaged record that follows entry `last`. `start` is the record's file and offset.
-    pub(crate) fn damaged(&self, last: u64, start: (u64, u64), state: TileState) -> Tile {
-        let has_record = |(node, place): &(Node, RecordPosition)| {
-            (*node, place.segment) == (self.node, start.0)
-                && (place.offset..place.offset + place.length).contains(&start.1)
-        };
-        let entries = self.writes.iter().filter(|write| write.records.iter().any(has_record));
-        let mut entries =
-            entries.filter_map(|write| Some((write.view.entry?.0, write.view.request)));
-        // A new epoch's first zxid does not follow the last zxid.
-        let write = entries.find(|(index, _)| *index == last + 1 || index >> 32 > last >> 32);
-        let index = write.map_or(last + 1, |(index, _)| index);
-        Tile {
-            first: index,
-            last: index,
-            count: 1,
-            write: write.map(|(_, request)| request),
-            state,
-        }
+    /// Returns the gauge of a place that has this size now.
+    pub(crate) fn gauge(&self, mut level: Level, size: u64) -> Gauge {
+        level.set(self.now_ns, size);
+        // A stage is smaller than the state after it, although nothing was removed.
+        Gauge { before: level.gauge.before.filter(|_| self.startup.is_none()), ..level.gauge }
     }
 }
 
-/// Sorts positions into tiles. A position is an index, a zxid or a revision.
-#[derive(Clone)]
+/// Sorts entries or rows into tiles, from the newest to the oldest.
+#[derive(Default)]
 pub(crate) struct Row {
-    /// The highest position of each tile, ascending.
-    ends: Vec<u64>,
+    selected: Option<u64>,
     tiles: Vec<Tile>,
-    /// The tile that got the previous position. Most positions come in order.
-    current: usize,
+    added: usize,
+    labels: usize,
 }
 
 impl Row {
-    /// Creates a row in which each of the `single` positions has its own tile. Tiles also end at the `markers`.
-    pub(crate) fn new(single: impl Iterator<Item = u64>, markers: &[u64]) -> Row {
-        let around = single.flat_map(|position| [position.saturating_sub(1), position]);
-        let mut ends: Vec<u64> = around.chain(markers.iter().copied()).chain([u64::MAX]).collect();
-        ordered::sort_by_key(&mut ends, |end| *end);
-        ends.dedup();
-        let empty =
-            Tile { first: u64::MAX, last: 0, count: 0, write: None, state: TileState::Plain };
-        Row { tiles: vec![empty; ends.len()], ends, current: 0 }
+    /// Creates a row that also labels this position.
+    pub(crate) fn selecting(selected: Option<u64>) -> Row {
+        Row { selected, ..Row::default() }
     }
 
-    pub(crate) fn add(&mut self, position: u64) {
-        let is_below = self.current > 0 && position <= self.ends[self.current - 1];
-        if is_below || position > self.ends[self.current] {
-            self.current = self.ends.partition_point(|end| *end < position);
+    /// Adds the next older index, zxid or revision. `read` is called only for the newest few.
+    pub(crate) fn prepend(
+        &mut self,
+        position: u64,
+        state: TileState,
+        read: impl FnOnce() -> Option<Label>,
+    ) {
+        let is_new = self.labels < LABELS && self.added < SEARCHED;
+        let is_read = is_new || self.selected == Some(position) || state == TileState::Torn;
+        let tile = Tile::one(position, is_read.then(read).flatten(), state);
+        self.added += 1;
+        self.labels += usize::from(tile.label.is_some());
+        let is_full = self.tiles.len() >= TILES;
+        match self.tiles.last_mut().filter(|run| run.label.is_none() && tile.label.is_none()) {
+            Some(run) if run.state == state || is_full => run.join(&tile),
+            _ => self.tiles.push(tile),
         }
-        let tile = &mut self.tiles[self.current];
-        (tile.first, tile.last) = (tile.first.min(position), tile.last.max(position));
-        tile.count += 1;
     }
 
-    /// Adds more positions, and returns the tiles in order.
-    pub(crate) fn with(mut self, positions: impl IntoIterator<Item = u64>) -> Vec<Tile> {
-        positions.into_iter().for_each(|position| self.add(position));
-        self.tiles.retain(|tile| tile.count > 0);
+    /// Returns the tiles, oldest first.
+    pub(crate) fn tiles(mut self) -> Vec<Tile> {
+        self.tiles.reverse();
         self.tiles
     }
 }
 
-/// Marks the tiles after a position as not synced.
-pub(crate) fn unsynced_after(position: u64, mut tiles: Vec<Tile>) -> Vec<Tile> {
-    for tile in tiles.iter_mut().filter(|tile| tile.first > position) {
-        tile.state = TileState::Unsynced;
+/// Returns the state of an entry in memory, in a log that is synced up to `synced`.
+pub(crate) fn state_in_memory(position: u64, synced: u64) -> TileState {
+    if position > synced { TileState::Unsynced } else { TileState::Plain }
+}
+
+/// Returns what a power cut did to an unsynced record.
+pub(crate) fn fate(is_readable: bool, is_damaged: bool) -> TileState {
+    match (is_readable, is_damaged) {
+        (true, _) => TileState::Kept,
+        (false, true) => TileState::Torn,
+        (false, false) => TileState::Lost,
     }
-    tiles
+}
+
+/// Returns the items with the highest positions, in ascending order.
+pub(crate) fn newest<T>(items: impl Iterator<Item = (u64, T)>) -> Vec<(u64, T)> {
+    let mut kept: Vec<(u64, T)> = Vec::new();
+    for item in items {
+        kept.insert(kept.partition_point(|(position, _)| *position <= item.0), item);
+        if kept.len() > LABELS {
+            kept.remove(0);
+        }
+    }
+    kept
+}
+
+/// Returns the size of each log file, without its preallocated zeros.
+pub(crate) fn log_sizes(layout: &Layout, disk: &Disk) -> impl Iterator<Item = u64> {
+    let files = disk.list(layout.log_dir).unwrap_or_default().into_iter();
+    files.filter(|entry| (layout.is_log)(&entry.name)).map(|entry| written(disk, entry.file))
+}
+
+/// An unreadable last page counts as full.
+fn written(disk: &Disk, file: FileId) -> u64 {
+    let end = disk.data_end(file);
+    let page =
+        disk.read_range(file, end.saturating_sub(PAGE_BYTES as u64)..end).unwrap_or_default();
+    end - page.iter().rev().take_while(|byte| **byte == 0).count() as u64
 }

@@ -3,10 +3,10 @@
 use files::report::excerpt;
 
 use crate::activity::{Activity, Campaign, Requests};
-use crate::base::{MILLISECOND_NS, Node, Outcome, Role};
+use crate::base::{MILLISECOND_NS, Node, Role};
 use crate::engine::Ended;
-use crate::engine::storage::Followed;
 use crate::machine::Machine;
+use crate::trails::Followed;
 use crate::view::{Annotations, Client, ClientView, Color, Label, NodeView, Reply, Tally, Value};
 use crate::world::World;
 
@@ -18,63 +18,79 @@ const SETTLED_REQUESTS: u64 = 12;
 /// A workload that has had no reply for this long is waiting.
 const STALLED_NS: u64 = 250 * MILLISECOND_NS;
 
-/// `named` is the key that a story's step waits for.
+/// `named` is the key that a story's step waits for. A story or a challenge `is_guided`.
 pub(super) fn annotations(
     world: &World,
     nodes: &[NodeView],
     writes: &[Followed],
     named: Option<&str>,
+    is_guided: bool,
 ) -> Annotations {
     let activity = world.activity.as_deref();
-    let of_load = || {
-        let mut clients = activity.into_iter().flat_map(|activity| &activity.clients).rev();
-        clients.find_map(|one| one.command.key().filter(|_| one.has_one_key))
-    };
-    let key = named
-        .or_else(|| writes.iter().rev().find_map(|write| write.command.key()))
-        .or_else(of_load);
-    let value = |key: &str, machine: &Machine| {
-        let text = Label::value(&machine.server()?.value(key.as_bytes())?);
-        Some(colored(Some(key), text, writes))
+    let key = named.map(Vec::from).or_else(|| followed_key(world, writes, is_guided));
+    let value =
+        |key: &[u8], machine: &Machine| Some(colored(Label::value(&machine.server()?.value(key)?)));
+    let is_armed = |machine: &&Machine| {
+        machine.is_up() && (machine.is_armed() || machine.disk.is_counting_down())
     };
     Annotations {
-        key: key.map(|key| excerpt(key.as_bytes())),
+        key: key.as_deref().map(excerpt),
         values: key
             .iter()
             .flat_map(|key| world.machines().iter().map(|machine| value(key, machine)))
             .collect(),
         remarks: Vec::new(),
-        clients: activity.map(|activity| clients(world, activity, writes)).unwrap_or_default(),
-        tallies: activity.map(|activity| tallies(world, activity, nodes)).unwrap_or_default(),
+        clients: activity.map(|activity| clients(world, activity)).unwrap_or_default(),
+        tallies: activity
+            .map(|activity| tallies(world, activity, nodes, is_guided))
+            .unwrap_or_default(),
+        armed: world.machines().iter().filter(is_armed).map(Machine::node).collect(),
     }
 }
 
-/// Gives a value the color of the last followed write that set it, preferring one that was acknowledged.
-fn colored(key: Option<&str>, text: String, writes: &[Followed]) -> Value {
-    let sets_it = |write: &&Followed| {
-        write.command.key() == key
-            && matches!(&write.view.label, Label::Put { value, .. } if *value == text)
-    };
-    let setters = || writes.iter().filter(sets_it);
-    let setter = setters()
-        .rfind(|write| write.view.outcome == Some(Outcome::Acknowledged))
-        .or_else(|| setters().next_back());
-    let color = setter.map(|write| write.view.color).or_else(|| Color::named(&text));
-    Value { text, color }
+/// Chooses the key whose values the servers show. In a cluster at rest it depends only on the stored data, so a reload
+/// keeps it. Under load, the newest stored key would change with every frame.
+fn followed_key(world: &World, writes: &[Followed], is_guided: bool) -> Option<Vec<u8>> {
+    let is_writing = writes
+        .last()
+        .is_some_and(|write| write.view.outcome.is_none() && write.command.key().is_some());
+    let is_at_rest = !is_guided && !is_writing && world.clients().workloads().next().is_none();
+    let stored = is_at_rest.then(|| stored_key(world)).flatten();
+    stored.or_else(|| requested_key(world, writes).map(Vec::from))
+}
+
+/// Returns the key that changed last on the server that has applied the most.
+fn stored_key(world: &World) -> Option<Vec<u8>> {
+    let servers = world.machines().iter().filter_map(Machine::server);
+    servers
+        .max_by_key(|server| server.status().applied)
+        .and_then(world.spec().engine.engine().storage.newest_key)
+}
+
+/// Returns the key of the last followed write, or else of a client that uses only one key.
+fn requested_key<'a>(world: &'a World, writes: &'a [Followed]) -> Option<&'a str> {
+    writes.iter().rev().find_map(|write| write.command.key()).or_else(|| {
+        let mut clients = world.activity.as_ref()?.clients.iter().rev();
+        clients.find_map(|one| one.command.key().filter(|_| one.has_one_key))
+    })
+}
+
+fn colored(text: String) -> Value {
+    Value { color: Some(Color::of(&text)), text }
 }
 
 /// Returns what a client knows about a request that has ended.
-pub(super) fn reply(ended: &Ended, writes: &[Followed]) -> Reply {
+pub(super) fn reply(ended: &Ended) -> Reply {
     let reply = ended.answer.body.reply(ended.outcome);
     let Reply::Read(Some(value)) = reply else { return reply };
     // `--keys-only` returns no value.
     if value.text.is_empty() {
         return Reply::Ok;
     }
-    Reply::Read(Some(colored(ended.operation.command.key(), value.text, writes)))
+    Reply::Read(Some(colored(value.text)))
 }
 
-fn clients(world: &World, activity: &Activity, writes: &[Followed]) -> Vec<ClientView> {
+fn clients(world: &World, activity: &Activity) -> Vec<ClientView> {
     let is_shown = |one: &&Requests| match one.client {
         Client::Load(load) if one.count > FEW_REQUESTS => {
             world.clients().workloads().any(|own| own.client == load)
@@ -90,17 +106,16 @@ fn clients(world: &World, activity: &Activity, writes: &[Followed]) -> Vec<Clien
     });
     shown.truncate(CLIENTS_SHOWN);
     ordered::sort_by_key(&mut shown, |one| one.client);
-    shown.into_iter().map(|one| client(world, one, writes)).collect()
+    shown.into_iter().map(|one| client(world, one)).collect()
 }
 
-fn client(world: &World, requests: &Requests, writes: &[Followed]) -> ClientView {
+fn client(world: &World, requests: &Requests) -> ClientView {
     let is_busy = matches!(requests.client, Client::Load(_)) && requests.count > FEW_REQUESTS;
     let is_current = |ended: &&Ended| {
         ended.operation.request == requests.request
             || is_busy && ended.at_ns + STALLED_NS > world.now_ns()
     };
-    let reply = match requests.ended.as_deref().filter(is_current).map(|ended| reply(ended, writes))
-    {
+    let reply = match requests.ended.as_deref().filter(is_current).map(reply) {
         Some(_) if requests.is_lost => Reply::Lost,
         Some(Reply::Read(_)) if is_busy => Reply::Ok,
         reply => reply.unwrap_or(Reply::Waiting),
@@ -119,7 +134,7 @@ fn client(world: &World, requests: &Requests, writes: &[Followed]) -> ClientView
     }
 }
 
-fn tallies(world: &World, activity: &Activity, nodes: &[NodeView]) -> Vec<Tally> {
+fn tallies(world: &World, activity: &Activity, nodes: &[NodeView], is_guided: bool) -> Vec<Tally> {
     let voters = super::voters(world);
     let tally = |(candidate, campaign): (&Node, &Campaign)| {
         let counted = campaign.votes.iter().filter(|(voter, _)| voters.contains(voter));
@@ -136,5 +151,7 @@ fn tallies(world: &World, activity: &Activity, nodes: &[NodeView]) -> Vec<Tally>
         voters.len() > 1
             && (node.phase.is_none() || node.role == Role::Leader || node.vote == Some(**candidate))
     };
-    activity.campaigns.iter().filter(is_standing).map(tally).collect()
+    let shown =
+        activity.campaigns.iter().filter(|(_, one)| is_guided || !one.is_over(world.now_ns()));
+    shown.filter(is_standing).map(tally).collect()
 }

@@ -8,7 +8,6 @@ use super::annotations::reply;
 use super::messages::{class_of, client_message};
 use crate::activity::Activity;
 use crate::base::{Node, Outcome};
-use crate::engine::storage::Followed;
 use crate::engine::{Command, Message, Progress};
 use crate::network::{HELD_NS, LossReason};
 use crate::rule::MessageKind;
@@ -34,7 +33,7 @@ enum Payload<'a> {
 /// Builds the diagram of a world that belongs to a timeline.
 pub fn diagram(world: &World) -> DiagramView {
     let Some(activity) = world.activity.as_deref() else { return DiagramView::default() };
-    let mut hops = Hops::of(world, activity, &[]).shown();
+    let mut hops = Hops::of(world, activity).shown();
     let first_ns = world.trace().latest().last().map_or(world.now_ns(), |record| record.at_ns);
     let begun_ns = world.lesson_begins_ns().filter(|begun_ns| *begun_ns <= world.now_ns());
     let early = hops.iter().take_while(|hop| Some(hop.sent_ns) < begun_ns).count();
@@ -57,11 +56,8 @@ pub fn diagram(world: &World) -> DiagramView {
 
 /// Puts a recent message into words.
 pub fn card(world: &World, id: u64) -> Option<MessageCard> {
-    let writes = &world.trails().followed(&|_| None);
-    let found = Hops::of(world, world.activity.as_deref()?, writes)
-        .all
-        .into_iter()
-        .find(|(hop, _)| hop.id == id);
+    let found =
+        Hops::of(world, world.activity.as_deref()?).all.into_iter().find(|(hop, _)| hop.id == id);
     // The trace omits the responses to heartbeats, and forgets a message that is held for long.
     let (hop, payload) = found.or_else(|| {
         let (_, flight) = world.network().flights().find(|(own, _)| *own == id)?;
@@ -134,15 +130,14 @@ fn fate(reason: LossReason) -> Fate {
 struct Hops<'a> {
     world: &'a World,
     activity: &'a Activity,
-    writes: &'a [Followed],
     all: Vec<(Hop, Payload<'a>)>,
     /// The position of each ID in `all`.
     places: BTreeMap<u64, usize>,
 }
 
 impl<'a> Hops<'a> {
-    fn of(world: &'a World, activity: &'a Activity, writes: &'a [Followed]) -> Hops<'a> {
-        let mut hops = Hops { world, activity, writes, all: Vec::new(), places: BTreeMap::new() };
+    fn of(world: &'a World, activity: &'a Activity) -> Hops<'a> {
+        let mut hops = Hops { world, activity, all: Vec::new(), places: BTreeMap::new() };
         let records: Vec<&Record> = world.trace().latest().collect();
         records.into_iter().rev().for_each(|record| hops.observe(record));
         hops.update_flights();
@@ -209,7 +204,7 @@ impl<'a> Hops<'a> {
     }
 
     fn ended(&mut self, request: u64, at_ns: u64, outcome: Outcome) {
-        let (world, writes) = (self.world, self.writes);
+        let world = self.world;
         let Some(hop) = self.end(client_message(request, true), at_ns, Fate::Arrives) else {
             return;
         };
@@ -217,7 +212,7 @@ impl<'a> Hops<'a> {
             let known =
                 world.clients().ended().rev().find(|ended| ended.operation.request == request);
             let plain = if outcome == Outcome::Acknowledged { Reply::Ok } else { Reply::Failed };
-            hop.tag = Some(Tag::Reply(known.map_or(plain, |ended| reply(ended, writes))));
+            hop.tag = Some(Tag::Reply(known.map_or(plain, |ended| reply(ended))));
         }
     }
 

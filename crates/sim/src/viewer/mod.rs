@@ -37,9 +37,10 @@ const LOG_LINES_SHOWN: usize = 40;
 #[derive(Clone, Debug, Default)]
 pub struct Viewer {
     caches: Caches,
-    startup: storage::Cache,
+    storage: storage::Cache,
     /// The key whose values the servers show, whatever was written last.
     key: Option<String>,
+    is_challenge: bool,
 }
 
 impl Viewer {
@@ -48,9 +49,9 @@ impl Viewer {
         Viewer::default()
     }
 
-    /// Makes the servers show their values of a key.
+    /// Prepares for a challenge: the servers show their values of its key, and a leader keeps its votes.
     pub fn follow(&mut self, key: Option<&str>) {
-        self.key = key.map(str::to_owned);
+        (self.key, self.is_challenge) = (key.map(str::to_owned), true);
     }
 
     /// Builds the view that the query asks for.
@@ -65,15 +66,20 @@ impl Viewer {
         let trail = world.trails().changes().last().cloned();
         let writes = world.trails().followed(&|proposal| unwritten(world, proposal));
         let storage = node.filter(|_| query.has_storage).map(|node| {
-            let stage =
-                query.stage.and_then(|stage| self.startup.view(world, node, &writes, stage));
-            stage.unwrap_or_else(|| storage::current(&mut self.caches, world, node, &writes))
+            self.storage.view(
+                &mut self.caches,
+                world,
+                node,
+                query,
+                writes.last().map(|write| &write.view),
+            )
         });
         let named = self.key.as_deref().or_else(|| {
             let story = cluster.narration.as_ref()?;
             story.staging.follow.as_deref().or(story.look.as_ref()?.key.as_deref())
         });
-        let annotations = annotations(world, &cluster.nodes, &writes, named);
+        let is_guided = self.is_challenge || cluster.narration.is_some();
+        let annotations = annotations(world, &cluster.nodes, &writes, named, is_guided);
         let diagram = query.has_diagram.then(|| diagram(world));
         let card = query.message.and_then(|id| card(world, id));
         let writes = writes.into_iter().map(|write| write.view).collect();
@@ -103,7 +109,7 @@ impl Viewer {
         SideView {
             branch,
             is_behind: false,
-            annotations: annotations(world, &nodes, &writes, None),
+            annotations: annotations(world, &nodes, &writes, None, world.narration().is_some()),
             nodes,
             logs: self.logs(world, None),
             operations: [operations.acknowledged, operations.failed, operations.unknown],

@@ -8,44 +8,123 @@ use std::sync::Arc;
 
 use disk::Disk;
 
+use crate::activity::PowerCut;
 use crate::base::{MILLISECOND_NS, Node};
-use crate::engine::storage::{Followed, Subject};
+use crate::engine::storage::Subject;
 use crate::engine::{Caches, Server};
 use crate::machine::{Effects, Input, Machine, Started};
 use crate::trace::{Record, TraceEvent};
-use crate::view::{Stage, StateView, StorageView, Tile, Transfer, WriteView};
+use crate::view::{
+    DiskLog, Query, Stage, StateView, StorageView, Tile, TileState, Transfer, WriteView,
+};
 use crate::world::World;
 
 /// How long the view shows a change or a completed transfer.
 const RECENT_NS: u64 = 500 * MILLISECOND_NS;
 
-/// Describes a server's current state.
-pub(super) fn current(
+/// What was built last from a copy of a disk. That takes too long for every frame.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cache {
+    startup: Option<(Arc<Started>, Option<u64>, StorageView)>,
+    power_cut: Option<(Arc<PowerCut>, Vec<Tile>)>,
+}
+
+impl Cache {
+    /// Describes a server at the query's stage, if its last startup had that stage, or else now.
+    pub(super) fn view(
+        &mut self,
+        caches: &mut Caches,
+        world: &World,
+        node: Node,
+        query: &Query,
+        write: Option<&WriteView>,
+    ) -> StorageView {
+        let subject = subject(world, node, query.entry);
+        let stage = query.stage.and_then(|stage| self.stage(world, &subject, stage));
+        let mut view = stage.unwrap_or_else(|| current(caches, world, &subject, write));
+        view.stages = stages(world, world.machine(node)).to_vec();
+        if subject.server.is_none() || view.stage == Some(Stage::Load) {
+            self.show_power_cut(world, world.machine(node), &mut view.wal);
+        }
+        view
+    }
+
+    fn stage(&mut self, world: &World, now: &Subject<'_>, stage: Stage) -> Option<StorageView> {
+        let machine = world.machine(now.node);
+        let started = machine.started().filter(|_| stages(world, machine).contains(&stage))?;
+        if let Some((of, selected, view)) = &self.startup
+            && Arc::ptr_eq(of, started)
+            && (view.stage, *selected) == (Some(stage), now.selected)
+        {
+            return Some(view.clone());
+        }
+        let (server, disk) = start_again(started)?;
+        let startup = Some((stage, &started.disk));
+        let subject = Subject { server: Some(&server), disk: &disk, startup, ..*now };
+        let view = (world.spec().engine.engine().storage.view)(&mut Caches::default(), &subject);
+        self.startup = Some((Arc::clone(started), now.selected, view.clone()));
+        Some(view)
+    }
+
+    /// Adds the entries that were not synced when the power failed. A torn record keeps its label until a startup reads it.
+    fn show_power_cut(&mut self, world: &World, machine: &Machine, wal: &mut DiskLog) {
+        let cut =
+            world.activity.as_ref().and_then(|past| past.storage.last_power_cut(machine.node()));
+        let Some(cut) =
+            cut.filter(|cut| cut.boots + u32::from(machine.has_power()) == machine.boots())
+        else {
+            return;
+        };
+        self.power_cut.take_if(|(known, _)| !Arc::ptr_eq(known, cut));
+        let compare = world.spec().engine.engine().storage.fates;
+        let (_, fates) = self
+            .power_cut
+            .get_or_insert_with(|| (Arc::clone(cut), compare(&cut.before, &cut.after)));
+        // After a flip, the first damaged record may be another one.
+        let is_same_damage = machine.disk.corruptions() == cut.after.corruptions();
+        let torn = fates.iter().rfind(|tile| is_same_damage && tile.state == TileState::Torn);
+        if let Some((damaged, torn)) = wal.damaged.as_mut().zip(torn) {
+            *damaged = Tile { state: damaged.state, ..torn.clone() };
+        }
+        if !machine.has_power() && machine.has_log() {
+            wal.at_power_cut.clone_from(fates);
+        }
+    }
+}
+
+fn subject(world: &World, node: Node, selected: Option<u64>) -> Subject<'_> {
+    let machine = world.machine(node);
+    Subject {
+        node,
+        server: machine.server().filter(|server| !server.is_booting()),
+        disk: &machine.disk,
+        power: (machine.boots(), machine.has_power()),
+        selected,
+        now_ns: world.now_ns(),
+        levels: world.activity.as_ref().map(|past| past.storage.levels(node)).unwrap_or_default(),
+        startup: None,
+    }
+}
+
+/// Describes a server's current state, and the last move of the newest followed write.
+fn current(
     caches: &mut Caches,
     world: &World,
-    node: Node,
-    writes: &[Followed],
+    subject: &Subject<'_>,
+    write: Option<&WriteView>,
 ) -> StorageView {
-    let machine = world.machine(node);
-    let (server, power) = (running(machine), (machine.boots(), machine.has_power()));
-    let subject = Subject { node, server, disk: &machine.disk, power, writes, startup: None };
-    let mut view = (world.spec().engine.engine().storage)(caches, &subject);
-    view.stages = stages(world, machine).to_vec();
-    if server.is_some() {
+    let (mut view, node) =
+        ((world.spec().engine.engine().storage.view)(caches, subject), subject.node);
+    if subject.server.is_some() {
         let started = recent(world)
             .take_while(|record| !matches!(record.what, TraceEvent::Booted(own, _) if own == node));
         view.changes.extend(started.filter_map(|record| {
             let TraceEvent::Reported(own, event) = &record.what else { return None };
             event.storage_change().filter(|_| *own == node)
         }));
-        view.transfer =
-            view.transfer.or_else(|| transfer(world, node, &view, &writes.last()?.view));
+        view.transfer = view.transfer.or_else(|| transfer(world, node, &view, write?));
     }
     view
-}
-
-fn running(machine: &Machine) -> Option<&Server> {
-    machine.server().filter(|server| !server.is_booting())
 }
 
 /// Returns the recent notable records, newest first.
@@ -53,10 +132,10 @@ fn recent(world: &World) -> impl Iterator<Item = &Record> {
     world.trace().notable().rev().take_while(|record| record.at_ns + RECENT_NS > world.now_ns())
 }
 
-/// Returns the stages of a running server's last startup, if it found a log then.
+/// Returns the stages of a starting or running server's last startup, if it found a log then.
 fn stages(world: &World, machine: &Machine) -> &'static [Stage] {
     let engine = world.spec().engine.engine();
-    let started = machine.started().filter(|_| running(machine).is_some());
+    let started = machine.started().filter(|_| machine.is_up());
     let files = started
         .and_then(|started| started.disk.list(engine.layout.log_dir).ok())
         .unwrap_or_default();
@@ -74,65 +153,32 @@ fn transfer(world: &World, node: Node, view: &StorageView, write: &WriteView) ->
     if step.at_ns + RECENT_NS <= world.now_ns() || recent(world).any(is_restarted) {
         return None;
     }
-    let has = |tiles: &[Tile]| tiles.iter().any(|tile| tile.write == Some(write.request));
-    let (is_applied, is_saved) = match &view.state {
-        StateView::Revisions(state) => (
-            state.batch.as_deref().is_some_and(has),
-            has(&state.unsynced)
-                || state.database.as_ref().is_some_and(|database| has(&database.rows)),
-        ),
-        StateView::Trees { memory, .. } => (
-            memory
-                .iter()
-                .flat_map(|tree| &tree.nodes)
-                .any(|node| node.write == Some(write.request)),
-            false,
-        ),
-    };
-    let transfer = match () {
-        () if is_saved => Transfer::Commit,
-        () if is_applied => Transfer::Apply,
-        () if has(&view.wal.unsynced) => Transfer::Append,
-        () if has(&view.wal.synced) && Some(write.entry?.0) > view.log.as_ref()?.applied => {
-            Transfer::Fsync
-        }
-        () => return None,
-    };
-    Some(transfer(write.request))
+    furthest_move(node, view, write)
 }
 
-/// The startup stage that was viewed last.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Cache(Option<(Arc<Started>, Vec<WriteView>, StorageView)>);
-
-impl Cache {
-    /// Describes a stage of a server's last startup. Returns `None` if there is no such stage.
-    pub(super) fn view(
-        &mut self,
-        world: &World,
-        node: Node,
-        writes: &[Followed],
-        stage: Stage,
-    ) -> Option<StorageView> {
-        let (machine, views) = (world.machine(node), writes.iter().map(|write| &write.view));
-        let stages = stages(world, machine);
-        let started = machine.started().filter(|_| stages.contains(&stage))?;
-        if let Some((of, known, view)) = &self.0
-            && Arc::ptr_eq(of, started)
-            && view.stage == Some(stage)
-            && known.iter().eq(views.clone())
-        {
-            return Some(view.clone());
+fn furthest_move(node: Node, view: &StorageView, write: &WriteView) -> Option<Transfer> {
+    let (index, _) = write.entry?;
+    let is_applied = Some(index) <= view.log.as_ref()?.applied;
+    match &view.state {
+        StateView::Revisions(state) if is_applied => {
+            let revision = write.revision?;
+            let is_in_batch = has(state.batch.as_ref()?, revision);
+            Some(if is_in_batch { Transfer::Apply(revision) } else { Transfer::Commit(revision) })
         }
-        let (server, disk) = start_again(started)?;
-        let startup = Some((stage, &started.disk));
-        let subject =
-            Subject { node, server: Some(&server), disk: &disk, power: (0, true), writes, startup };
-        let view = (world.spec().engine.engine().storage)(&mut Caches::default(), &subject);
-        let view = StorageView { stages: stages.to_vec(), ..view };
-        self.0 = Some((Arc::clone(started), views.cloned().collect(), view.clone()));
-        Some(view)
+        StateView::Trees(trees) if is_applied => {
+            let is_in_tree = trees.memory.as_ref()?.nodes.iter().any(|node| node.zxid == index);
+            is_in_tree.then_some(Transfer::Apply(index))
+        }
+        _ if !write.copies.iter().any(|(own, _)| *own == node) => None,
+        _ if has(&view.wal.unsynced, index) => Some(Transfer::Append(index)),
+        StateView::Revisions(_) | StateView::Trees(_) => {
+            has(&view.wal.synced, index).then_some(Transfer::Fsync(index))
+        }
     }
+}
+
+fn has(tiles: &[Tile], position: u64) -> bool {
+    tiles.iter().any(|tile| (tile.first..=tile.last).contains(&position))
 }
 
 /// Starts a copy of a server, completing every fsync at once. Returns it and its disk at the end of the startup.

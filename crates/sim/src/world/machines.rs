@@ -211,7 +211,11 @@ impl World {
     pub(super) fn cut_power(&mut self, node: Node, survivors: Survivors) {
         self.queue.forget_machine(node);
         self.checks.power_cut(node);
+        let before = self.activity.is_some().then(|| self.machine(node).disk.clone());
         let report = self.machine_mut(node).cut_power(survivors);
+        if let Some((activity, before)) = self.activity.as_mut().zip(before) {
+            activity.storage.power_cut(before, &self.machines[node.index()]);
+        }
         let (survived, lost) = (report.survived.len() as u64, report.lost.len() as u64);
         self.record(TraceEvent::PowerCut { node, survived, lost });
         if self.has_connections() {

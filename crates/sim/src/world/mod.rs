@@ -278,6 +278,7 @@ impl World {
         }
         if let Some(activity) = &mut self.activity {
             activity.end_event(self.now_ns, || self.network.groups());
+            activity.storage.measure(self.now_ns, self.spec.engine.engine(), &self.machines);
         }
         self.poll_expectations();
         if !self.narration.is_empty() {

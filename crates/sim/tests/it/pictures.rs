@@ -2,7 +2,7 @@
 
 use sim::base::MILLISECOND_NS;
 use sim::timeline::Timeline;
-use sim::view::{Client, Fate, MessageClass, Party, Query, Reply, Role, View};
+use sim::view::{Client, Fate, Inside, MessageClass, Party, Query, Reply, Role, View};
 use sim::viewer::Viewer;
 use sim::{Node, World};
 
@@ -69,14 +69,16 @@ fn pictures_draw_a_workload_as_one_client() {
 }
 
 #[test]
-fn pictures_keep_a_leaders_votes_and_they_are_a_quorum_of_real_votes() {
+fn pictures_of_a_challenge_keep_a_leaders_votes_and_they_are_a_quorum_of_real_votes() {
     for seed in seeds(1..11) {
         let mut world = watched(&format!(
             "cluster etcd nodes=5 seed={seed}\n3s crash leader\n7s isolate leader\n"
         ));
-        let mut leaders = 0;
+        let (mut leaders, mut viewer) = (0, Viewer::new());
+        viewer.follow(None);
         for at_ms in (0..12_000).step_by(50) {
-            let View { cluster, annotations, .. } = view_at(&mut world, at_ms);
+            world.run_until(at_ms * MILLISECOND_NS);
+            let View { cluster, annotations, .. } = viewer.view(&world, &Query::default());
             for leader in cluster
                 .nodes
                 .iter()
@@ -129,4 +131,54 @@ fn pictures_leave_the_run_as_it_is() {
         plain.run_until(10_000 * MILLISECOND_NS);
         assert_eq!(plain.fingerprint(), shown.fingerprint(), "{cluster}");
     }
+}
+
+#[test]
+fn pictures_hide_the_votes_after_the_election() {
+    let mut world = watched(&format!("{CLUSTER}3s crash n1\n"));
+    let tallies =
+        [2_900, 4_400, 5_000].map(|at_ms| view_at(&mut world, at_ms).annotations.tallies.len());
+    assert_eq!(tallies, [0, 1, 0]);
+}
+
+#[test]
+fn pictures_name_the_operation_of_a_client() {
+    let lines = [
+        ("raft compact n1 2", "raft compact"),
+        ("member list", "member list"),
+        ("call KV/Put CgFhEgEx", "put a"),
+    ];
+    for (line, label) in lines {
+        let view = view_at(&mut watched(&format!("{CLUSTER}2s {line}\n")), 2_500);
+        assert_eq!(view.annotations.clients[0].label.to_string(), label);
+    }
+}
+
+fn inside_at(text: &str, at_ms: u64) -> Inside {
+    let mut world = watched(text);
+    world.run_until(at_ms * MILLISECOND_NS);
+    Viewer::new()
+        .view(&world, &Query { node: Some(Node(1)), ..Query::default() })
+        .server
+        .unwrap()
+        .inside
+}
+
+#[test]
+fn pictures_name_the_entries_of_a_new_cluster() {
+    let Inside::Etcd(inside) = inside_at("cluster etcd nodes=1 version=3.6.14\n", 3_000) else {
+        panic!()
+    };
+    let entries: Vec<String> =
+        inside.raft.entries.into_iter().map(|entry| entry.summary.into_english()).collect();
+    for summary in ["publish n1", "cluster version 3.6.0"] {
+        assert!(entries.iter().any(|entry| entry == summary), "{entries:?}");
+    }
+}
+
+#[test]
+fn pictures_count_the_transactions_since_a_snapshot_across_a_restart() {
+    let text = "cluster zookeeper nodes=3 seed=1\n2s create /a 1\n3s crash n1\n4s restart n1\n";
+    let Inside::Zookeeper(inside) = inside_at(text, 6_000) else { panic!() };
+    assert_eq!((inside.snapshots.files.last().unwrap().zxid, inside.snapshots.since), (0, 2));
 }

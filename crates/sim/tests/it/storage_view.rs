@@ -7,22 +7,23 @@ use std::fmt::Write as _;
 use bytes::Bytes;
 use disk::Disk;
 use etcd::mvcc::{Revision, Row};
-use etcd::proto::raftpb;
+use etcd::proto::{LoggedRequest, raftpb};
 use etcd::wal::{Decoder, RecordKind};
 use prost::Message as _;
 use sim::base::MILLISECOND_NS;
 use sim::timeline::Timeline;
 use sim::view::{
-    Color, Label, Outcome, Query, Revisions, Stage, StateView, StorageChange, StorageView, Tile,
-    TileState, Transfer, View, Window, WriteView,
+    Color, Gauge, Label, Query, Revisions, Stage, StateView, StorageChange, StorageView, Tile,
+    TileState, Transfer, Trees, View, Window, WriteView,
 };
 use sim::viewer::Viewer;
 use sim::{Node, World};
+use zookeeper::txn::{Create, Txn};
 
 use crate::support::{scenario, seeds, world};
 
-/// Positions, each with the bytes that are stored there.
-type Contents = Vec<(u64, Bytes)>;
+/// Positions, each with the key and value that are set there.
+type Contents = Vec<(u64, Option<Label>)>;
 
 fn view(
     viewer: &mut Viewer,
@@ -48,35 +49,34 @@ fn after_power_cut(disk: &Disk) -> Disk {
     disk
 }
 
-/// A write can stay in a run if its client got no reply and no server reported its entry.
-fn is_traced(write: &WriteView) -> bool {
-    write.entry.is_some() || write.outcome != Some(Outcome::Unknown)
-}
-
-/// Compares a row of tiles with the truth. A tile that names a write must hold its value, and returns how many do.
-fn compare(tiles: &[Tile], truth: &Contents, writes: &[WriteView], what: &str) -> usize {
+/// Compares a row of tiles with the truth, and returns the number of labels that set a value.
+fn compare(tiles: &[Tile], truth: &Contents, what: &str) -> usize {
     let counted: u64 = tiles.iter().map(|tile| tile.count).sum();
     assert_eq!(counted, truth.len() as u64, "{what}: {tiles:?}");
-    let (mut rest, mut named) = (&truth[..], 0);
-    for tile in tiles {
+    let mut rest = &truth[..];
+    for (place, tile) in tiles.iter().enumerate() {
         let own = rest.split_off(..usize::try_from(tile.count).unwrap()).unwrap();
         assert_eq!((tile.first, tile.last), (own[0].0, own[own.len() - 1].0), "{what}: {tiles:?}");
-        for write in writes.iter().filter(|write| is_traced(write)) {
-            let Label::Put { value, .. } = &write.label else { continue };
-            let has_it = |(_, bytes): &(u64, Bytes)| {
-                bytes.windows(value.len()).any(|part| part == value.as_bytes())
-            };
-            let is_named = tile.write == Some(write.request);
-            assert_eq!(
-                is_named,
-                own.iter().any(has_it),
-                "{what}: {write:?} in {tile:?}, {:?}",
-                own[0]
-            );
-            named += usize::from(is_named);
+        if let Some(label) = &tile.label {
+            assert_eq!(own, [(tile.last, label.key().map(|_| label.clone()))], "{what}");
+        } else if own.iter().any(|(_, put)| put.is_some()) {
+            let newer = tiles[place..].iter().filter(|tile| tile.label.is_some()).count();
+            assert!(newer >= 8, "{what}: a new write is inside {tile:?}");
         }
     }
-    named
+    tiles.iter().filter_map(|tile| tile.label.as_ref()?.key()).count()
+}
+
+fn put_in_entry(data: &Bytes) -> Option<Label> {
+    let LoggedRequest::V3(request) = LoggedRequest::decode(data).ok()? else { return None };
+    request.put.map(|put| Label::put(&put.key, &put.value))
+}
+
+fn put_in_transaction(txn: &Txn) -> Option<Label> {
+    let (Txn::SetData { path, data, .. } | Txn::Create(Create { path, data, .. })) = txn else {
+        return None;
+    };
+    Some(Label::put(path.as_bytes(), data.as_ref()?))
 }
 
 /// Reads the entries in a WAL up to the first error.
@@ -89,7 +89,7 @@ fn wal_entries(disk: &Disk) -> Contents {
         if record.kind == RecordKind::Entry {
             let entry = raftpb::Entry::decode(record.data.unwrap()).unwrap();
             entries.split_off(&entry.index);
-            entries.insert(entry.index, entry.data.unwrap_or_default());
+            entries.insert(entry.index, put_in_entry(&entry.data.unwrap_or_default()));
         }
     }
     entries.into_iter().collect()
@@ -102,10 +102,11 @@ fn database_rows(disk: &Disk) -> Option<Contents> {
     let (mut cursor, mut rows) = (bucket.cursor(), Vec::new());
     let mut next = cursor.first().unwrap();
     while let Some(item) = next {
-        let revision = Revision::from_bytes(&item.key).unwrap().revision.main;
+        let (name, row) =
+            (Revision::from_bytes(&item.key).unwrap(), Row::read(&item.value).unwrap());
         rows.push((
-            revision.cast_unsigned(),
-            Bytes::copy_from_slice(Row::read(&item.value).unwrap().value),
+            name.revision.main.cast_unsigned(),
+            (!name.tombstone).then(|| Label::put(row.key, row.value)),
         ));
         next = cursor.next().unwrap();
     }
@@ -123,16 +124,16 @@ struct Seen {
 }
 
 fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, what: &str) {
-    let ((view, writes), machine) = (view(viewer, world, node, None), world.machine(node));
+    let ((view, _), machine) = (view(viewer, world, node, None), world.machine(node));
     let (live, cut) = (wal_entries(&machine.disk), after_power_cut(&machine.disk));
     // A power cut can bring back a deleted file, and takes a new WAL that is not yet renamed.
     let mut durable = wal_entries(&cut);
     durable.retain(|(index, _)| live.first().is_some_and(|(first, _)| index >= first));
-    seen.named += compare(&view.wal.synced, &durable, &writes, &format!("{what}, WAL"));
+    seen.named += compare(&view.wal.synced, &durable, &format!("{what}, WAL"));
     let written = live
         .into_iter()
         .filter(|(index, _)| view.wal.unsynced.first().is_some_and(|tile| *index >= tile.first));
-    compare(&view.wal.unsynced, &written.collect(), &writes, &format!("{what}, unsynced"));
+    compare(&view.wal.unsynced, &written.collect(), &format!("{what}, unsynced"));
     let state = revisions(&view);
     let path = format!("{}/member/snap/db", sim::engine::etcd::DATA_DIR);
     if let Some((database, rows)) = state
@@ -141,7 +142,7 @@ fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, w
         .zip(database_rows(&cut))
         .filter(|_| machine.disk.is_name_durable(&path))
     {
-        seen.named += compare(&database.rows, &rows, &writes, &format!("{what}, database"));
+        seen.named += compare(&database.rows, &rows, &format!("{what}, database"));
     }
     seen.unsynced += view.wal.unsynced.len();
     seen.snapshots += usize::from(view.wal.snapshot.is_some());
@@ -154,9 +155,11 @@ fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, w
         );
     };
     let (server, log) = (server.etcd().server().view(), view.log.as_ref().unwrap());
-    let entries =
-        server.entries(0..u64::MAX - 1).into_iter().map(|entry| (entry.index, entry.data));
-    seen.named += compare(&log.entries, &entries.collect(), &writes, &format!("{what}, log"));
+    let entries = server
+        .entries(0..u64::MAX - 1)
+        .into_iter()
+        .map(|entry| (entry.index, put_in_entry(&entry.data)));
+    seen.named += compare(&log.entries, &entries.collect(), &format!("{what}, log"));
     let own = server.log();
     assert_eq!(
         [log.sentinel, log.committed, log.applied],
@@ -175,15 +178,25 @@ fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, w
         .flat_map(|(_, key)| key.revisions())
         .map(|revision| revision.main.cast_unsigned())
         .collect();
-    let (rows, count) = (state.index.as_ref().unwrap(), |tiles: &[Tile]| {
-        tiles.iter().map(|tile| tile.count).sum::<u64>()
-    });
-    assert_eq!(rows.iter().map(|row| row.keys).sum::<u64>(), index.len() as u64, "{what}");
+    let count = |tiles: &[Tile]| tiles.iter().map(|tile| tile.count).sum::<u64>();
+    let shown = state.index.as_ref().unwrap();
     assert_eq!(
-        rows.iter().map(|row| count(&row.revisions)).sum::<u64>(),
-        indexed.len() as u64,
+        [shown.keys, shown.gauge.size, index.revisions() as u64, shown.rows.len() as u64],
+        [index.len(), indexed.len(), indexed.len(), index.len().min(8)].map(|size| size as u64),
         "{what}"
     );
+    assert_eq!(log.gauge.size, count(&log.entries), "{what}");
+    for row in &shown.rows {
+        let key = row.key.as_bytes();
+        assert_eq!(
+            count(&row.revisions),
+            index.key(key).unwrap().revisions().len() as u64,
+            "{what}"
+        );
+        let value = machine.server().unwrap().value(key);
+        let newest = value.map_or(Label::of_key("del", key), |value| Label::put(key, &value));
+        assert_eq!(row.revisions.last().unwrap().label, Some(newest), "{what}");
+    }
     let saved =
         state.database.as_ref().and_then(|file| file.rows.last()).map_or(0, |tile| tile.last);
     let newer = indexed.iter().filter(|revision| **revision > saved).count() as u64;
@@ -196,7 +209,7 @@ fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, w
 }
 
 fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, what: &str) {
-    let ((view, writes), machine) = (view(viewer, world, node, None), world.machine(node));
+    let ((view, _), machine) = (view(viewer, world, node, None), world.machine(node));
     let open = |disk: &Disk| {
         zookeeper::datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR).ok()
     };
@@ -207,14 +220,13 @@ fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Se
             .filter(|record| record.is_reached)
             .filter_map(|record| record.what.ok());
         reached
-            .map(|logged| (logged.header.zxid.0.cast_unsigned(), logged.txn.to_string().into()))
+            .map(|logged| (logged.header.zxid.0.cast_unsigned(), put_in_transaction(&logged.txn)))
             .collect()
     };
     let all = [&view.wal.synced[..], &view.wal.unsynced].concat();
-    seen.named +=
-        compare(&all, &transactions(&machine.disk), &writes, &format!("{what}, log files"));
+    seen.named += compare(&all, &transactions(&machine.disk), &format!("{what}, log files"));
     seen.unsynced += view.wal.unsynced.len();
-    let StateView::Trees { memory, snapshot } = &view.state else { panic!("{what}") };
+    let StateView::Trees(Trees { memory, snapshot, .. }) = &view.state else { panic!("{what}") };
     let restored = open(&machine.disk).and_then(|directory| directory.database().restore().ok());
     if let Some(restored) = restored {
         assert_eq!(
@@ -230,10 +242,9 @@ fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Se
     };
     for node in memory.iter().flat_map(|tree| &tree.nodes) {
         let Label::Put { key, value } = &node.label else { panic!("{what}") };
-        assert_eq!(server.value(key.as_bytes()).as_deref(), Some(value.as_bytes()), "{what}");
-        let write =
-            writes.iter().filter(|write| is_traced(write)).find(|write| write.label == node.label);
-        assert_eq!(node.write, write.map(|write| write.request), "{what}");
+        assert_eq!(Label::value(&server.value(key.as_bytes()).unwrap()), *value, "{what}");
+        let tree = &server.zookeeper().server().view().database().unwrap().tree;
+        assert_eq!(node.zxid, tree.node(key).unwrap().stat.mzxid.0.cast_unsigned(), "{what}");
     }
 }
 
@@ -318,9 +329,9 @@ fn run_to(timeline: &mut Timeline, milliseconds: u64) {
 }
 
 /// Writes a row as the labels of its writes and the sizes of its runs.
-fn row(tiles: &[Tile], writes: &[WriteView]) -> String {
-    let name = |tile: &Tile| match writes.iter().find(|write| Some(write.request) == tile.write) {
-        Some(write) => write.label.to_string(),
+fn row(tiles: &[Tile]) -> String {
+    let name = |tile: &Tile| match &tile.label {
+        Some(label) => label.to_string(),
         None => format!("×{}", tile.count),
     };
     tiles.iter().map(name).collect::<Vec<_>>().join(" ")
@@ -337,8 +348,8 @@ fn storage_shows_each_move_of_a_write_in_order() {
     }
     moves.dedup();
     let (_, writes) = view(&mut viewer, timeline.shown(), Node(1), None);
-    let expected = [Transfer::Append, Transfer::Fsync, Transfer::Apply, Transfer::Commit]
-        .map(|it| it(writes[3].request));
+    let expected =
+        [Transfer::Append(12), Transfer::Fsync(12), Transfer::Apply(4), Transfer::Commit(4)];
     assert_eq!(
         (moves.last(), moves.iter().flatten().copied().collect::<Vec<_>>()),
         (Some(&None), expected.to_vec())
@@ -356,27 +367,31 @@ fn storage_shows_a_torn_record_and_the_stages_of_the_recovery() {
     let text = format!("{PETS}4.05s on n1 put pet fox\n4.053s crash all torn\n5s restart all\n");
     let (mut timeline, mut viewer) = (Timeline::new(world(&text)), Viewer::new());
     run_to(&mut timeline, 4_500);
-    let (down, writes) = view(&mut viewer, timeline.shown(), Node(1), None);
-    assert_eq!(row(&down.wal.synced, &writes), "×9 cup=tea pet=cat pet=dog");
+    let (down, _) = view(&mut viewer, timeline.shown(), Node(1), None);
+    assert_eq!(row(&down.wal.synced), "×8 del nothing cup=tea pet=cat pet=dog");
     assert_eq!(
-        (row(down.wal.damaged.as_slice(), &writes), down.wal.damaged.unwrap().state),
+        (row(down.wal.damaged.as_slice()), down.wal.damaged.unwrap().state),
         ("pet=fox".into(), TileState::Torn)
     );
     assert_eq!(down.stages, []);
 
     run_to(&mut timeline, 8_000);
     let stages = [Stage::Load, Stage::Replay, Stage::Rebuild, Stage::Apply].map(|stage| {
-        let (view, writes) = view(&mut viewer, timeline.shown(), Node(1), Some(stage));
+        let (view, _) = view(&mut viewer, timeline.shown(), Node(1), Some(stage));
         let (log, state) = (view.log.as_ref().unwrap(), revisions(&view));
-        assert_eq!(row(&state.database.as_ref().unwrap().rows, &writes), "cup=tea pet=cat");
+        assert_eq!(row(&state.database.as_ref().unwrap().rows), "cup=tea pet=cat");
         assert_eq!(
             (view.wal.damaged.is_some(), view.changes == [StorageChange::TornRecordCut]),
             (stage == Stage::Load, stage == Stage::Replay)
         );
-        let index: Vec<Tile> =
-            state.index.iter().flatten().flat_map(|row| row.revisions.clone()).collect();
+        let index: Vec<Tile> = state
+            .index
+            .iter()
+            .flat_map(|index| &index.rows)
+            .flat_map(|row| row.revisions.clone())
+            .collect();
         let rows = [&log.entries, &index, &state.batch.clone().unwrap_or_default()]
-            .map(|tiles| row(tiles, &writes));
+            .map(|tiles| row(tiles));
         format!("{:?} {}", log.applied, rows.join("|"))
     });
     assert_eq!(
@@ -394,8 +409,7 @@ fn storage_shows_a_torn_record_and_the_stages_of_the_recovery() {
 fn storage_names_a_write_whose_server_lost_power_while_appending_it() {
     let torn = (1..=8).filter_map(|seed| {
         let text = format!("cluster etcd nodes=1 seed={seed}\n2s crash n1 during wal-append torn\n2.1s put pet {}\n3s end\n", "x".repeat(2_000));
-        let (view, writes) = view(&mut Viewer::new(), &crate::support::played(&text), Node(1), None);
-        Some(view.wal.damaged?.write == Some(writes[0].request))
+        Some(storage_at(&mut watched(&text), 3_000).wal.damaged?.label == Some(Label::put(b"pet", &[b'x'; 2_000])))
     });
     let named: Vec<bool> = torn.collect();
     assert!(!named.is_empty() && !named.contains(&false), "{named:?}");
@@ -422,7 +436,7 @@ fn storage_reports_compactions_snapshots_and_defragmentation() {
             .flat_map(|file| &file.rows)
             .any(|tile| tile.state == TileState::Compacted);
         was_defragmented |= third.transfer == Some(Transfer::Defragment);
-        sizes.extend(database.map(|file| (file.bytes, file.free_bytes)));
+        sizes.extend(database.map(|file| (file.gauge.size, file.free_bytes)));
     }
     for change in
         [StorageChange::SnapshotSaved, StorageChange::LogCompacted, StorageChange::FileDeleted]
@@ -453,8 +467,8 @@ fn followed_writes_outlast_reads_and_take_the_color_that_they_name() {
         writes.iter().map(|write| (write.label.to_string(), write.color)).collect();
     let expected = [
         ("a=RED", Color::Red),
-        ("b=2", Color::Amber),
-        ("del a", Color::Blue),
+        ("b=2", Color::Blue),
+        ("del a", Color::Slate),
         ("c=3", Color::Pink),
     ];
     assert_eq!(found, expected.map(|(label, color)| (label.to_owned(), color)));
@@ -464,14 +478,182 @@ fn followed_writes_outlast_reads_and_take_the_color_that_they_name() {
 fn storage_of_100_000_entries_is_a_few_tiles() {
     let count = reference::by_tier(3_000, 100_000);
     let text = format!(
-        "cluster etcd nodes=1 seed=1\n1s load put key=user/{{0..999}} rate=10000/s count={count}\n1.2s put pet dog\n12s end\n"
+        "cluster etcd nodes=1 seed=1\n1s load put key=user/{{0..999}} rate=10000/s count={count}\n11.5s put pet dog\n12s end\n"
     );
-    let (view, writes) = view(&mut Viewer::new(), &crate::support::played(&text), Node(1), None);
+    let (view, _) = view(&mut Viewer::new(), &crate::support::played(&text), Node(1), None);
     let rows = &revisions(&view).database.as_ref().unwrap().rows;
     assert_eq!(rows.iter().map(|tile| tile.count).sum::<u64>(), count + 1);
-    assert!(
-        row(rows, &writes).contains(" pet=dog ")
-            && row(&view.wal.synced, &writes).contains(" pet=dog ")
+    assert!(row(rows).ends_with(" pet=dog") && row(&view.wal.synced).ends_with(" pet=dog"));
+    let index = revisions(&view).index.as_ref().unwrap();
+    assert_eq!([rows.len(), view.wal.synced.len(), index.rows.len()], [9, 9, 8]);
+    assert!(postcard::to_allocvec(&view).unwrap().len() < 3_000, "{view:?}");
+}
+
+/// Returns a world that remembers what the pictures need, as in the web app.
+fn watched(text: &str) -> World {
+    Timeline::new(world(text)).shown().clone()
+}
+
+fn view_at(world: &mut World, milliseconds: u64) -> View {
+    world.run_until(milliseconds * MILLISECOND_NS);
+    Viewer::new().view(world, &Query { node: Some(Node(1)), has_storage: true, ..Query::default() })
+}
+
+fn storage_at(world: &mut World, milliseconds: u64) -> StorageView {
+    view_at(world, milliseconds).storage.unwrap()
+}
+
+/// Each kind of cluster, and the start of its command that writes a new key.
+const CLUSTERS: [(&str, &str); 3] = [
+    ("etcd nodes=3", "put /"),
+    ("zookeeper nodes=1", "create /"),
+    ("zookeeper nodes=3", "create /"),
+];
+
+#[test]
+fn storage_colors_tell_the_values_of_the_lessons_and_the_workbench_apart() {
+    let groups =
+        ["cat dog fox owl elk ant", "tea cat dog fox", "1 2 3 4 5", "ready moved still", "A B"];
+    for group in groups {
+        let colors: Vec<Color> = group.split(' ').map(Color::of).collect();
+        assert!(
+            (1..colors.len()).all(|at| !colors[..at].contains(&colors[at])),
+            "{group}: {colors:?}"
+        );
+    }
+}
+
+#[test]
+fn storage_and_the_circles_show_writes_that_have_no_request_trace() {
+    for (cluster, _) in CLUSTERS {
+        let text = format!(
+            "cluster {cluster} seed=1\n3s load put key=/k{{1..3}} value=16B rate=10/s count=9\n6s crash all\n7s restart all\n"
+        );
+        let mut world = watched(&text);
+        let [before, down, after] = [5_000, 6_500, 12_000].map(|at| view_at(&mut world, at));
+        let labels = |view: &View| -> Vec<Label> {
+            view.storage
+                .iter()
+                .flat_map(|view| &view.wal.synced)
+                .filter_map(|tile| tile.label.clone())
+                .collect()
+        };
+        let Some(Label::Put { key, value }) = labels(&before).pop() else { panic!("{cluster}") };
+        assert_eq!(
+            [labels(&down), labels(&after)],
+            [labels(&before), labels(&before)],
+            "{cluster}"
+        );
+        assert_eq!((after.writes.len(), after.annotations.key), (0, Some(key)), "{cluster}");
+        assert_eq!(after.annotations.values[0].as_ref().unwrap().text, value, "{cluster}");
+    }
+}
+
+/// Arms a crash, writes, and returns the fate of the record. Checks it against what a startup then reads.
+fn fate_of(cluster: &str, write: &str, crash: &str) -> Option<TileState> {
+    let value = "x".repeat(700);
+    let text = format!(
+        "cluster {cluster}\n3s on n1 {write}cup tea\n4s crash n1 {crash}\n4.1s on n1 {write}pet {value}\n4.6s crash all\n5s restart n1\n"
     );
-    assert!(postcard::to_allocvec(&view).unwrap().len() < 400, "{view:?}");
+    let (mut world, label) = (watched(&text), Some(Label::put(b"/pet", value.as_bytes())));
+    assert_eq!(view_at(&mut world, 4_050).annotations.armed, [Node(1)], "{cluster} {crash}");
+    let fate = storage_at(&mut world, 4_500).wal.at_power_cut.pop()?;
+    assert_eq!(fate.label, label, "{cluster} {crash}");
+    let View { storage, annotations, .. } = view_at(&mut world, 5_500);
+    let wal = storage.unwrap().wal;
+    assert_eq!(
+        wal.synced.iter().any(|tile| tile.label == label),
+        fate.state == TileState::Kept,
+        "{cluster} {crash}"
+    );
+    assert!(wal.at_power_cut.is_empty() && annotations.armed.is_empty(), "{cluster} {crash}");
+    Some(fate.state)
+}
+
+#[test]
+fn storage_marks_an_armed_server_and_then_the_fate_of_its_unsynced_record() {
+    for (cluster, write) in CLUSTERS {
+        for crash in ["during wal-append", "at disk-operation 2"] {
+            assert_eq!(fate_of(cluster, write, crash), Some(TileState::Lost), "{cluster} {crash}");
+        }
+        let mut missing = vec![TileState::Lost, TileState::Torn, TileState::Kept];
+        let has_all = (1..60).any(|seed| {
+            let fate = fate_of(&format!("{cluster} seed={seed}"), write, "torn during wal-append")
+                .unwrap();
+            missing.retain(|state| *state != fate);
+            missing.is_empty()
+        });
+        assert!(has_all, "{cluster}: {missing:?}");
+    }
+}
+
+/// Returns the gauges of the log, the index, the WAL and the database.
+fn gauges(view: &StorageView) -> [Gauge; 4] {
+    let state = revisions(view);
+    [
+        view.log.as_ref().unwrap().gauge,
+        state.index.as_ref().unwrap().gauge,
+        view.wal.gauge,
+        state.database.as_ref().unwrap().gauge,
+    ]
+}
+
+#[test]
+fn storage_gauges_fall_only_in_the_place_that_was_compacted() {
+    let mut world = watched(
+        "cluster etcd nodes=1 seed=1\n1s load put key=pet value=500B rate=200/s count=100\n3s snapshot take n1\n\
+         3.5s raft compact n1 100\n5s compact 101\n7s defrag\n",
+    );
+    let [full, log, keys, file] =
+        [2_900, 4_900, 6_900, 9_000].map(|at| gauges(&storage_at(&mut world, at)));
+    assert!(
+        full.iter().all(|gauge| gauge.before.is_none() && gauge.size == gauge.largest),
+        "{full:?}"
+    );
+    assert_eq!(log[0], Gauge { size: full[0].size - 100, before: Some(full[0].size), ..full[0] });
+    assert_eq!(keys[1], Gauge { size: 1, before: Some(100), largest: 100 });
+    assert_eq!(
+        [log[1], log[2], log[3], keys[0], keys[2], keys[3]].map(|gauge| gauge.before),
+        [None; 6]
+    );
+    assert!(file[3].before == Some(keys[3].size) && file[3].size * 2 < file[3].largest, "{file:?}");
+    let segments = view_at(&mut world, 9_000).server.unwrap().wal.segments;
+    assert_eq!(file[2].size, segments.iter().map(|segment| segment.used_bytes).sum::<u64>());
+}
+
+#[test]
+fn storage_is_the_same_after_going_back_in_time() {
+    for (cluster, write) in CLUSTERS {
+        let text = format!(
+            "cluster {cluster} seed=1\n3s {write}a 1\n4s {write}b 2\n5s crash n1 during wal-append\n5.1s {write}c 3\n"
+        );
+        let (mut timeline, mut viewer) = (Timeline::new(world(&text)), Viewer::new());
+        let seen = [3_900, 4_900, 5_900].map(|milliseconds| {
+            run_to(&mut timeline, milliseconds);
+            (timeline.shown().clone(), view(&mut viewer, timeline.shown(), Node(1), None).0)
+        });
+        for (earlier, expected) in seen.iter().rev() {
+            assert_eq!(&view(&mut viewer, earlier, Node(1), None).0, expected, "{cluster}");
+        }
+    }
+}
+
+#[test]
+fn storage_predicts_the_next_snapshot_also_after_a_restart() {
+    let mut world = watched(
+        "cluster etcd nodes=1 seed=1 snapshot-count=20\n2s load put key=k rate=20/s count=20\n4s crash n1\n4.1s restart n1\n\
+         7s load put key=k rate=20/s count=20\n",
+    );
+    let [first, second, third] = [1_900, 6_900, 9_000].map(|at| storage_at(&mut world, at).wal);
+    assert_eq!([first.next_snapshot, second.next_snapshot], [Some(21), Some(42)]);
+    assert_eq!([second.snapshot, third.snapshot], [Some(21), Some(42)]);
+}
+
+#[test]
+fn storage_shows_the_stages_of_a_startup_that_is_still_running() {
+    let mut world = watched(&format!("{PETS}4.5s crash n1\n5s restart n1\n"));
+    assert_eq!(storage_at(&mut world, 5_001).stages.len(), 4);
+    assert!(world.machine(Node(1)).server().unwrap().is_booting());
+    let (replay, _) = view(&mut Viewer::new(), &world, Node(1), Some(Stage::Replay));
+    assert_eq!(row(&replay.log.unwrap().entries), "cup=tea pet=cat pet=dog");
 }

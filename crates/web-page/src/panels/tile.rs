@@ -23,17 +23,22 @@ pub(crate) fn hue(color: Color) -> &'static str {
         Color::Violet => "hue violet",
         Color::Red => "hue red",
         Color::Green => "hue green",
+        Color::Slate => "hue slate",
     }
+}
+
+pub(crate) fn short_key(key: &str) -> String {
+    shortened(key, KEY_CHARS)
 }
 
 pub(crate) fn short_value(value: &str) -> String {
     shortened(value, VALUE_CHARS)
 }
 
-/// Returns a command's color: the followed write's color, or else the color that its value names.
+/// Returns a command's color, if it sets a value or is a followed write.
 pub(crate) fn color_of(label: &Label, writes: &[WriteView]) -> Option<Color> {
-    let named = || if let Label::Put { value, .. } = label { Color::named(value) } else { None };
-    writes.iter().rfind(|write| write.label == *label).map(|write| write.color).or_else(named)
+    (label.key().is_some() || writes.iter().any(|write| write.label == *label))
+        .then(|| label.color())
 }
 
 /// Draws a value on its color.
@@ -45,7 +50,7 @@ pub(crate) fn pill(value: &str, color: Option<Color>) -> Html {
 pub(crate) fn command(label: &Label, color: Option<Color>) -> Html {
     match label {
         Label::Put { key, value } => html! {
-            <span class="command"><span class="subject">{ shortened(key, KEY_CHARS) }{ "=" }</span>{ pill(value, color) }</span>
+            <span class="command"><span class="subject">{ short_key(key) }{ "=" }</span>{ pill(value, color) }</span>
         },
         Label::Other(_) => {
             html! { <span class="command"><span class="subject other">{ halves(label).concat() }</span></span> }
@@ -61,9 +66,7 @@ pub(crate) fn tint(term: u64) -> String {
 /// Shortens a label, and splits it where it may wrap.
 pub(crate) fn halves(label: &Label) -> [String; 2] {
     match label {
-        Label::Put { key, value } => {
-            [shortened(key, KEY_CHARS), format!("={}", short_value(value))]
-        }
+        Label::Put { key, value } => [short_key(key), format!("={}", short_value(value))],
         Label::Other(text) => {
             let text = shortened(text, COMMAND_CHARS);
             let (verb, rest) = text.split_at(text.find(' ').unwrap_or(text.len()));
@@ -108,8 +111,7 @@ pub(crate) fn ems(text: &str) -> f64 {
     text.chars().map(width).sum()
 }
 
-/// Returns the first text that fits in a width, or else the last.
-pub(crate) fn fitting<const N: usize>(texts: [String; N], width: f64) -> String {
-    let at = texts.iter().position(|text| ems(text) <= width).unwrap_or(N - 1);
-    texts.into_iter().nth(at).unwrap_or_default()
+/// Estimates the width of a text in a monospace font, in ems.
+pub(crate) fn code_ems(text: &str) -> f64 {
+    text.chars().map(|character| if character >= '\u{2e80}' { 1.0 } else { 0.61 }).sum()
 }

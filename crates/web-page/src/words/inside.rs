@@ -1,5 +1,4 @@
-//! UI text for the picture of a server's storage. A list has the longest form first, and the panel shows the first that
-//! fits.
+//! UI text for the picture of a server's storage.
 
 use phrase::{Text, text};
 use sim_view::{Stage, StateView, StorageChange, StorageView, TileState, Transfer};
@@ -7,18 +6,18 @@ use sim_view::{Stage, StateView, StorageChange, StorageView, TileState, Transfer
 use super::SLOT;
 use super::quantity::{count, size, span};
 use crate::model::engine::Consensus;
-use crate::model::storage::Gap;
 
 /// The three bands, each with what a crash does to it.
 pub(crate) const MEMORY: [Text; 2] = [text!("Memory"), text!("lost in a crash")];
 pub(crate) const NOT_SYNCED: [Text; 2] = [text!("Not synced"), text!("may be lost")];
 pub(crate) const DISK: [Text; 2] = [text!("Disk"), text!("survives")];
+pub(crate) const SAVED_DISK: [Text; 2] = [DISK[0], text!("survives, also a reload of this page")];
 
 /// A part's name, and its name in the upstream source.
 pub(crate) type Name = (Text, &'static str);
 
 pub(crate) const KEY_INDEX: Name = (text!("Key index"), "treeIndex");
-pub(crate) const BATCH: Name = (text!("storage" => "Batch"), "batchTx");
+pub(crate) const BATCH: Text = text!("storage" => "Batch");
 pub(crate) const DATABASE: Name = (text!("Database"), "bbolt");
 pub(crate) const DATA_TREE: Name = (text!("Data tree"), "DataTree");
 pub(crate) const TREE_SNAPSHOT: Name = (text!("Snapshot"), "FileSnap");
@@ -28,15 +27,34 @@ pub(crate) const NO_VALUES: Text = text!("Keys, no values");
 pub(crate) const KEYS_AND_VALUES: Text = text!("Keys and values");
 pub(crate) const WHOLE_TREE: Text = text!("The whole tree, saved rarely");
 pub(crate) const SENTINEL: Text = text!("sentinel");
-pub(crate) const NOT_SAVED: Text = text!("not saved");
-pub(crate) const QUEUED: Text = text!("queued");
 pub(crate) const NO_SNAPSHOT: Text = text!("No snapshot yet");
 pub(crate) const NO_DATABASE: Text = text!("Missing or unreadable");
-pub(crate) const REVISIONS_REMOVED: Text = text!("old revisions removed");
 pub(crate) const FROM_LEADER: Text = text!("from the leader");
-pub(crate) const STARTUP: Text = text!("Last startup");
-pub(crate) const REPLAY_STARTUP: Text = text!("Replay the startup");
-pub(crate) const BACK_TO_NOW: Text = text!("Back to now");
+pub(crate) const CUT_OFF: Text = text!("record" => "cut off");
+pub(crate) const TOMBSTONE: Text = text!("tombstone");
+pub(crate) const ARMED: Text = text!("server" => "about to crash");
+
+pub(crate) const COMPACT_LOG: Text = text!("Compact the log");
+pub(crate) const COMPACT_KEYS: Text = text!("Compact keys");
+pub(crate) const TAKE_SNAPSHOT: Text = text!("button" => "Snapshot");
+pub(crate) const DEFRAGMENT: Text = text!("Defragment");
+pub(crate) const PURGE: Text = text!("button" => "Purge");
+pub(crate) const DAMAGE: Text = text!("button" => "Damage");
+
+pub(crate) const COMPACT_LOG_TITLE: Text =
+    text!("Drop the entries that a snapshot covers from memory");
+pub(crate) const COMPACT_KEYS_TITLE: Text =
+    text!("Drop the old revisions of all keys, on every server");
+pub(crate) const SAVE_TREE_TITLE: Text = text!("Save the whole tree to a new snapshot file");
+pub(crate) const PURGE_TITLE: Text = text!("Delete old snapshots and log files");
+pub(crate) const FLIP_TITLE: Text = text!("Flip a bit in the log, and restart the server");
+
+/// The names of the boxes' menus on a narrow screen.
+pub(crate) const LOG_MENU: Text = text!("Actions for the Raft log");
+pub(crate) const INDEX_MENU: Text = text!("Actions for the key index");
+pub(crate) const LOG_FILES_MENU: Text = text!("Actions for the log files");
+pub(crate) const DATABASE_MENU: Text = text!("Actions for the database");
+pub(crate) const SNAPSHOT_MENU: Text = text!("Actions for the snapshots");
 
 pub(crate) const CLIENT: Text = text!("Client");
 
@@ -57,24 +75,18 @@ pub(crate) fn logs(consensus: Consensus) -> [Name; 2] {
     }
 }
 
-pub(crate) fn entry(index: u64) -> [String; 2] {
-    [said!("entry {index}"), index.to_string()]
+pub(crate) fn entry(index: u64) -> String {
+    said!("entry {index}")
 }
 
-pub(crate) fn revision(revision: u64) -> [String; 2] {
-    [said!("rev {revision}"), revision.to_string()]
+pub(crate) fn revision(revision: u64) -> String {
+    said!("rev {revision}")
 }
 
-pub(crate) fn tombstone(revision: u64) -> [String; 3] {
-    [said!("tombstone"), format!("del {revision}"), "del".to_owned()]
-}
-
-/// Formats a zxid, in full and without the zeros between epoch and counter.
-pub(crate) fn zxid(zxid: u64) -> [String; 2] {
+/// Formats a zxid without the zeros between epoch and counter.
+pub(crate) fn zxid(zxid: u64) -> String {
     let (epoch, counter) = (zxid >> 32, zxid & u64::from(u32::MAX));
-    let short =
-        if epoch == 0 { format!("{counter:#x}") } else { format!("{epoch:#x}…{counter:x}") };
-    [short, format!("{counter:x}")]
+    if epoch == 0 { format!("{counter:#x}") } else { format!("{epoch:#x}…{counter:x}") }
 }
 
 /// What a run consists of.
@@ -87,10 +99,9 @@ pub(crate) enum Unit {
     Nodes,
 }
 
-/// Counts a run. The first form has a space at which it may wrap.
-pub(crate) fn run(unit: Unit, number: u64) -> [String; 3] {
+pub(crate) fn counted(unit: Unit, number: u64) -> String {
     let all = count(number);
-    let counted = match (unit, number) {
+    match (unit, number) {
         (Unit::Entries, 1) => said!("1 entry"),
         (Unit::Entries, _) => said!("{all} entries"),
         (Unit::Transactions, 1) => said!("1 txn"),
@@ -99,15 +110,13 @@ pub(crate) fn run(unit: Unit, number: u64) -> [String; 3] {
         (Unit::Rows, _) => said!("{all} rows"),
         (Unit::Revisions, 1) => said!("1 revision"),
         (Unit::Revisions, _) => said!("{all} revisions"),
-        (Unit::Nodes, 1) => said!("1 other"),
-        (Unit::Nodes, _) => said!("{all} others"),
-    };
-    let rounded = match number {
-        0..1_000 => all.clone(),
-        1_000..10_000 => format!("{}.{}k", number / 1_000, number / 100 % 10),
-        _ => format!("{}k", number / 1_000),
-    };
-    [counted, format!("×{all}"), rounded]
+        (Unit::Nodes, 1) => said!("1 znode"),
+        (Unit::Nodes, _) => said!("{all} znodes"),
+    }
+}
+
+pub(crate) fn older(number: u64) -> String {
+    said!("{} older", count(number))
 }
 
 pub(crate) fn committed() -> String {
@@ -118,38 +127,67 @@ pub(crate) fn applied() -> String {
     said!("applied {SLOT}")
 }
 
-pub(crate) fn entries_up_to() -> [String; 2] {
-    [said!("Has entries up to {SLOT}"), said!("Up to {SLOT}")]
+pub(crate) fn entries_up_to() -> String {
+    said!("Has entries up to {SLOT}")
 }
 
-pub(crate) fn snapshot_at() -> [String; 2] {
-    [said!("Snapshot at entry {SLOT}"), said!("Snapshot at {SLOT}")]
+pub(crate) fn snapshot_at() -> String {
+    said!("Snapshot at entry {SLOT}")
 }
 
-pub(crate) fn saved_every(interval_ns: u64) -> String {
-    said!("Saved every {}", span(interval_ns))
+pub(crate) fn next_snapshot_at() -> String {
+    said!("Next snapshot at entry {SLOT}")
 }
 
-pub(crate) fn files(files: u64) -> String {
-    said!("{files} files")
+pub(crate) fn empty_batch(interval_ns: u64) -> String {
+    said!("empty; saved every {}", span(interval_ns))
+}
+
+pub(crate) fn revisions_of(revisions: u64, keys: u64) -> String {
+    let revisions = counted(Unit::Revisions, revisions);
+    if keys == 1 {
+        said!("{revisions} of 1 key")
+    } else {
+        said!("{revisions} of {} keys", count(keys))
+    }
+}
+
+pub(crate) fn in_files(bytes: u64, files: u64) -> String {
+    if files == 1 {
+        said!("{} in 1 file", size(bytes))
+    } else {
+        said!("{} in {files} files", size(bytes))
+    }
 }
 
 pub(crate) fn space(bytes: u64, free_bytes: u64) -> String {
-    said!("{}, {} free", size(bytes), size(free_bytes))
+    said!("{}, of which {} are free", size(bytes), size(free_bytes))
+}
+
+/// Adds the size before a removal to the caption of a gauge.
+pub(crate) fn down_from(now: String, before: Option<String>) -> String {
+    match before {
+        Some(before) => said!("{now}, down from {before}"),
+        None => now,
+    }
+}
+
+pub(crate) fn unchanged(now: &str) -> String {
+    said!("{now}, unchanged")
+}
+
+/// Says what a power cut did to unsynced entries.
+pub(crate) fn fate(state: TileState) -> Option<Text> {
+    match state {
+        TileState::Lost => Some(text!("lost in the power cut")),
+        TileState::Torn => Some(text!("torn in the power cut")),
+        TileState::Kept => Some(text!("kept: it reached the disk")),
+        TileState::Plain | TileState::Unsynced | TileState::Compacted | TileState::Corrupt => None,
+    }
 }
 
 pub(crate) fn damage(state: TileState) -> Text {
     if state == TileState::Torn { text!("record" => "torn") } else { text!("record" => "corrupt") }
-}
-
-pub(crate) fn gap(gap: Gap) -> String {
-    match gap {
-        Gap::Dropped => said!("dropped from memory"),
-        Gap::FilesDeleted(1) => said!("1 file deleted"),
-        Gap::FilesDeleted(files) => said!("{files} files deleted"),
-        Gap::CutOff => said!("record" => "cut off"),
-        Gap::FreeSpace => said!("free space"),
-    }
 }
 
 pub(crate) fn transfer(transfer: Transfer) -> Text {

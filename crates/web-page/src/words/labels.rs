@@ -167,7 +167,9 @@ pub(crate) fn log_span(oldest: u64, newest: u64) -> String {
 /// Describes when the next snapshot of a tree is due.
 pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
     let (since, next) = (count(since), count(next));
-    said!("{since} transactions since the last snapshot; the next is due after at most {next}")
+    said!(
+        "{since} transactions since the last snapshot; a running server takes one after at most {next}"
+    )
 }
 
 /// Describes how far a snapshot reaches.

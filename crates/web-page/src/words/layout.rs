@@ -32,7 +32,6 @@ pub(crate) const START_EMPTY: (Text, Text) = (
 );
 pub(crate) const DISK_FAULTS: Text = text!("Disk faults");
 pub(crate) const SELECTED_RECORD: Text = text!("Selected record");
-pub(crate) const THIS_DISK: Text = text!("This disk");
 
 pub(crate) const MINE: Text = text!("My cluster");
 pub(crate) const UNSAVED: Text = text!("Unsaved cluster");

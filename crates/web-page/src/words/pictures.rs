@@ -21,7 +21,6 @@ pub(crate) const SENTINEL: Text =
 pub(crate) const COVERED: Text = text!("covered by the snapshot");
 /// The button that deselects an entry and follows the log again.
 pub(crate) const FOLLOW: Text = text!("Jump to newest");
-pub(crate) const SNAPSHOT_NOW: Text = text!("Snapshot now");
 pub(crate) const SNAPSHOT_TITLE: Text =
     text!("Take a snapshot at the last applied entry, as the server does periodically");
 pub(crate) const COMPACT_TITLE: Text =
@@ -270,11 +269,6 @@ fn quota(bytes: u64) -> String {
     let units = [(1 << 30, "GiB"), (1_000_000_000, "GB"), (1 << 20, "MiB")];
     let unit = units.into_iter().find(|(unit, _)| bytes >= *unit && bytes.is_multiple_of(*unit));
     unit.map_or_else(|| size(bytes), |(unit, name)| format!("{} {name}", bytes / unit))
-}
-
-/// The button that defragments the database.
-pub(crate) fn defrag(room: &SpaceView) -> String {
-    format!("defrag: −{}", size(room.size_bytes - room.in_use_bytes))
 }
 
 /// Explains the current keys and revisions.

@@ -168,7 +168,9 @@ impl Run {
     /// Makes the next frame and the next news complete, for a UI that has shown another run.
     pub fn forget_what_was_told(&mut self) {
         (self.viewer, self.told) = (Viewer::new(), None);
-        self.viewer.follow(self.game.as_ref().and_then(|game| game.attempt.key.as_deref()));
+        if let Some(game) = &self.game {
+            self.viewer.follow(game.attempt.key.as_deref());
+        }
         self.journal.forget_what_was_told();
     }
 

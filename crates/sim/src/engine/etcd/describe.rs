@@ -2,6 +2,7 @@
 
 use ::etcd::membership::promote_context;
 use ::etcd::proto::LoggedRequest;
+use ::etcd::proto::etcdserverpb::InternalRaftRequest;
 use ::etcd::server::{HashBody, HashMessage, SnapshotMessage};
 use bytes::Bytes;
 use files::report::excerpt;
@@ -153,5 +154,17 @@ fn request(data: &Bytes) -> (Phrase, Phrase) {
     if let Some(compaction) = &request.compaction {
         return row("compact", format!("compact {}", compaction.revision));
     }
-    (say!("kind of entry" => "request"), excerpt(logged.to_string().as_bytes()).into())
+    (say!("kind of entry" => "request"), operation(request).into())
+}
+
+/// Names any other request. etcd's own text starts with the header, which would fill the line.
+fn operation(request: &InternalRaftRequest) -> String {
+    let published = request.cluster_member_attr_set.as_ref();
+    if let Some(member) = published.and_then(|set| set.member_attributes.as_ref()) {
+        format!("publish {}", excerpt(&member.name))
+    } else if let Some(set) = &request.cluster_version_set {
+        format!("cluster version {}", excerpt(&set.ver))
+    } else {
+        excerpt(InternalRaftRequest { header: None, ..request.clone() }.to_text().as_bytes())
+    }
 }

@@ -112,7 +112,7 @@ pub(super) static ENGINE: Engine = Engine {
     find: None,
     refine_summary: |_, _, _, _| {},
     inside: |caches, _, machine, query| view::inside(caches, machine, query),
-    storage: view::storage,
+    storage: view::READERS,
     stages: &[Stage::Load, Stage::Replay, Stage::Rebuild, Stage::Apply],
     log: Some(view::outline),
     checks: |machines| super::Checks::Etcd(Box::new(Checks::new(machines))),

@@ -78,6 +78,8 @@ pub(super) fn content_of(entry_type: i32, term: u64, data: &Bytes) -> Content {
         Content::Command(Label::put(&put.key, &put.value))
     } else if let Some(delete) = &request.delete_range {
         Content::Command(Label::of_key("del", &delete.key))
+    } else if request.txn.is_some() {
+        Content::Command(Label::Other("txn".to_owned()))
     } else if request.cluster_version_set.is_some() || request.cluster_member_attr_set.is_some() {
         Content::Internal
     } else {

@@ -78,7 +78,7 @@ pub(super) static ENGINE: Engine = Engine {
     find: Some(ensemble::find),
     refine_summary: view::summary::member,
     inside: view::inside,
-    storage: view::storage,
+    storage: view::READERS,
     stages: &[Stage::Load, Stage::Replay],
     log: None,
     checks: |machines| super::Checks::Zookeeper(Box::new(Checks::new(machines))),

@@ -22,7 +22,7 @@ use files::report::{Field, Piece};
 use ordered::Map;
 use phrase::{Phrase, say};
 
-pub(super) use self::storage::storage;
+pub(super) use self::storage::READERS;
 use super::checks::TxnOutcome;
 use super::layout::LOG_DIR;
 use crate::base::Node;
@@ -122,7 +122,7 @@ pub(super) fn inside(
         transactions: log.transactions(&machine.disk, query, &state),
         tree: view.map(|view| state::tree(view, query)).unwrap_or_default(),
         sessions: sessions::view(cluster),
-        snapshots: view.map(|view| state::snapshots(&machine.disk, view)).unwrap_or_default(),
+        snapshots: view.map(|view| state::snapshots(&machine.disk, view, log)).unwrap_or_default(),
         ensemble,
     };
     (log.records(&machine.disk, query), Inside::Zookeeper(inside))
@@ -147,10 +147,20 @@ impl Log {
                     && known.name == found.name
                     && known.end <= disk.data_end(found.file)
             });
-        if !is_same {
+        if !is_same || !self.has_last_transaction(disk) {
             *self = Log { faults, ..Log::default() };
         }
         self.read(disk, found);
+    }
+
+    /// Whether the last known transaction is still there. Going back in time can remove it and leave its page.
+    fn has_last_transaction(&self, disk: &Disk) -> bool {
+        let read = |record: &Record<'_>| {
+            (record.what.as_ref().ok().map(|logged| logged.header.zxid), record.length)
+        };
+        self.transactions
+            .last()
+            .is_none_or(|last| self.record(disk, last, read) == Some((last.zxid, last.length)))
     }
 
     fn read(&mut self, disk: &Disk, found: Vec<KnownFile>) {

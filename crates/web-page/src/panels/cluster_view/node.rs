@@ -30,6 +30,8 @@ pub(super) struct DiscState {
     key: Option<String>,
     /// The server's own value of that key.
     value: Option<Value>,
+    /// Whether a crash waits for the server.
+    is_armed: bool,
 }
 
 impl DiscState {
@@ -47,6 +49,7 @@ impl DiscState {
             applied: view.applied,
             key: annotations.key.clone(),
             value: annotations.values.get(view.node.index()).cloned().flatten(),
+            is_armed: annotations.armed.contains(&view.node),
         }
     }
 }
@@ -110,6 +113,9 @@ fn disc(props: &Props) -> Html {
                 <path class="body" d={role_path(standing.part, radius * 1.12)} />
             } else {
                 <circle class="body" r={px(*radius)} />
+            }
+            if standing.is_armed {
+                <path class="bolt" d="M4-13-8 2h7l-3 11L8-2H1z" transform={format!("translate({0} -{0})", px(radius * 0.75))}><title>{ words::inside::ARMED.spoken() }</title></path>
             }
         </>
     }

@@ -185,7 +185,7 @@ pub(crate) fn database(pages: &PagesView, damaged: &[usize], open: &Callback<u64
     }
 }
 
-/// Draws the menu of faults for the selected record and for the whole disk.
+/// Draws the menu of faults for the selected record. Storage has the faults of the whole disk.
 pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
     let record = wal.record.as_ref().map(|(_, record)| record);
     let segment =
@@ -204,11 +204,6 @@ pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
         heading(words::SELECTED_RECORD),
         fault(words::FLIP_BIT, flip),
         fault(words::LOSE_PAGE, lose),
-        heading(words::THIS_DISK),
-        fault(words::FAIL_SYNC, Some(format!("disk fail-sync {node}"))),
-        fault(words::FAKE_SYNC, Some(format!("disk lie {node}"))),
-        fault(words::TEAR, Some(format!("crash {node} torn"))),
-        fault(words::BEFORE_FSYNC, Some(format!("crash {node} torn during wal-append"))),
     ];
     menu("faults-menu", "", None, dropping(words::DISK_FAULTS), items)
 }

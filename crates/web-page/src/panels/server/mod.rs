@@ -97,7 +97,11 @@ pub(crate) fn Server(props: &Props) -> Html {
     let head = match props.is_story {
         true if matches!(tab, Panel::Logs | Panel::Messages) => Html::default(),
         true => around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))]),
-        false => around("div", "server-head", vec![who(node), tabs(&actions, engine, tab)]),
+        false => around(
+            "div",
+            "server-head",
+            vec![within("h2", "who", words::inside_of(node.node)), tabs(&actions, engine, tab)],
+        ),
     };
     html! {
         <section class="server" aria-label={node.name.clone()}>

@@ -16,7 +16,7 @@ use crate::panels::text::ToHtml as _;
 use crate::words::{self, EngineText};
 use web_protocol::{Answer, Command};
 
-use super::{Props as Picture, Storage};
+use super::{Props as Picture, Setting, Storage};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -41,7 +41,7 @@ pub(crate) fn Both(props: &Props) -> Html {
     });
     html! {
         <section class="server whole both" tabindex="0" aria-label={engine.panel(crate::model::inspected::Panel::Storage).spoken()}>
-            { side(engine, Picture { is_paired: true, ..props.own.clone() }) }
+            { side(engine, Picture { setting: Setting::Paired, ..props.own.clone() }) }
             if let Some((engine, picture)) = (*other).clone() {
                 <ContextProvider<&'static EngineText> context={engine}>{ side(engine, picture) }</ContextProvider<&'static EngineText>>
             }
@@ -50,7 +50,7 @@ pub(crate) fn Both(props: &Props) -> Html {
 }
 
 fn side(engine: &EngineText, picture: Picture) -> Html {
-    let motto = words::keeps_values(matches!(picture.view.state, StateView::Trees { .. }));
+    let motto = words::keeps_values(matches!(picture.view.state, StateView::Trees(_)));
     html! { <div><h3><b>{ EngineText::name_of(engine.facts.name) }</b>{ " " }{ motto.html() }</h3><Storage ..picture /></div> }
 }
 
@@ -64,20 +64,19 @@ async fn picture(
     let text = story.text.clone();
     let answer = actions.request(|id| Command::StoryStep { id, text, number }).await;
     let Answer::View(view) = answer.map_err(|refusal| refusal.say())? else { return Ok(None) };
-    let View { cluster, server, storage, writes, .. } = *view;
+    let View { cluster, server, storage, annotations, .. } = *view;
     let engine = EngineText::of(Engine::of(story.engine(), cluster.nodes.len() > 1));
     Ok(server.zip(storage).map(|(server, storage)| {
-        let server = (server.node.0, Part::of(&server.summary));
-        (
-            engine,
-            Picture {
-                view: Rc::new(storage),
-                writes: Rc::new(writes),
-                server,
-                is_loaded: false,
-                has_links: false,
-                is_paired: true,
-            },
-        )
+        let picture = Picture {
+            view: Rc::new(storage),
+            node: server.node,
+            part: Part::of(&server.summary),
+            setting: Setting::Paired,
+            pinned: None,
+            is_loaded: false,
+            is_armed: annotations.armed.contains(&server.node),
+            is_saved: false,
+        };
+        (engine, picture)
     }))
 }

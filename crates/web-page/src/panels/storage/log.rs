@@ -1,165 +1,142 @@
-//! The left side of the picture: the log in memory, in the page cache and on disk.
+//! The left side of the picture: the log in memory and on disk.
 
-use sim_view::{DiskLog, MemoryLog, Stage, StorageChange, Tile, TileState, Transfer};
+use sim_view::{MemoryLog, Stage, StorageChange, Tile, Transfer};
+use web_protocol::quantity::{count, size};
 use yew::prelude::*;
 
-use crate::model::engine::Consensus;
 use crate::model::inspected::{Detail, Panel};
-use crate::model::storage::Gap;
-use crate::panels::text::{ToHtml as _, slotted};
+use crate::model::sentence::Reference;
+use crate::model::storage::Room;
+use crate::model::view_model::Part;
+use crate::panels::text::{ToHtml as _, counted};
 use crate::panels::tile::{code, ems, hue};
-use crate::words::inside::{self as words, Unit};
+use crate::words::inside as words;
 
-use super::parts::{Canvas, Row, Side, at, position, title, whole, with_number};
+use super::arrows::{self, Lane};
+use super::canvas::{Canvas, vacant};
+use super::row::{INSET, Row, opening};
+use super::{buttons, gauge};
 
-pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
-    let view = &canvas.picture.view;
-    let arrives = |tile: &Tile| canvas.moves(tile, Transfer::Append);
-    html! {
-        <>
-            { memory(canvas, view.log.as_ref()) }
-            <div class="pending left">{ tiles(canvas, Panel::Wal, &view.wal.unsynced, true, &arrives) }</div>
-            <div class="files left">
-                { disk(canvas, &view.wal) }
-                if canvas.consensus == Consensus::Raft { { snapshot(canvas, view.wal.snapshot) } }
-            </div>
-        </>
-    }
+/// The room that the log files keep for a damaged record, in ems.
+const DAMAGE_EMS: f64 = 6.5;
+
+fn detail(panel: Panel, tile: &Tile) -> Detail {
+    Detail { panel, entry: Some(tile.last), key: None }
 }
 
-fn unit(canvas: &Canvas<'_>) -> Unit {
-    if canvas.consensus == Consensus::Raft { Unit::Entries } else { Unit::Transactions }
-}
-
-fn tiles(
+/// Draws entries. A click on one opens it in a panel.
+pub(super) fn tiles(
     canvas: &Canvas<'_>,
     panel: Panel,
+    room: Room,
     tiles: &[Tile],
-    is_flat: bool,
     arrives: &dyn Fn(&Tile) -> bool,
 ) -> Html {
-    let detail = |tile: &Tile| Detail { entry: Some(tile.last), ..whole(panel) };
-    canvas.tiles(
-        &Row { side: Side::Log, unit: unit(canvas), is_flat, arrives, detail: &detail },
-        tiles,
-    )
+    let detail = &|tile: &Tile| detail(panel, tile);
+    Row { canvas, unit: canvas.log_unit(), room, is_flat: false, arrives, detail }.draw(tiles)
 }
 
-fn memory(canvas: &Canvas<'_>, log: Option<&MemoryLog>) -> Html {
-    let is_changed = canvas.has_changed(StorageChange::LogCompacted);
-    let class = classes!(
-        "part",
-        "log",
-        "left",
-        log.is_none().then_some("vacant"),
-        is_changed.then_some("changed")
-    );
-    let hint = (canvas.consensus == Consensus::Raft).then(|| words::IN_ORDER.to_string());
+pub(super) fn memory(canvas: &Canvas<'_>) -> Html {
+    let [name, _] = words::logs(canvas.consensus);
+    let Some(log) = &canvas.view.log else { return vacant("memory-log", name) };
+    let taken = log.sentinel.map_or(0.0, |_| ems(words::SENTINEL.spoken()) + INSET);
+    let room = Room { taken, ..canvas.size.room };
+    let entries = words::counted(canvas.log_unit(), log.gauge.size);
     html! {
-        <div {class} onclick={canvas.opening(whole(Panel::Raft))}>
-            { title(words::logs(canvas.consensus)[0], hint) }
-            if let Some(log) = log {
-                { markers(canvas, log) }
-                { canvas.gaps(Side::Log, |gap| gap == Gap::Dropped) }
+        <div class={classes!("place", "memory-log", canvas.has_changed(StorageChange::LogCompacted).then_some("changed"))}>
+            { canvas.heading(name, canvas.is_raft().then_some(words::IN_ORDER), buttons::raft_log(canvas)) }
+            <div class="tiles">
                 { log.sentinel.map(|index| sentinel(canvas, index)) }
-                { tiles(canvas, Panel::Raft, &log.entries, false, &|_| canvas.is_at(Stage::Replay)) }
-            }
+                { tiles(canvas, Panel::Raft, room, &log.entries, &|_| canvas.is_at(Stage::Replay)) }
+            </div>
+            <div class="notes">{ progress(canvas, log) }{ arrows::draw(canvas.view, Lane::Across) }</div>
+            { gauge::draw(log.gauge, 0, &words::down_from(entries, log.gauge.before.map(count))) }
         </div>
     }
 }
 
 fn sentinel(canvas: &Canvas<'_>, index: u64) -> Html {
-    let (at, width) = canvas.span(Side::Log, index, index);
-    let has_room = ems(words::SENTINEL.spoken()) <= width;
     html! {
-        <p class={classes!("tile", "sentinel", canvas.is_at(Stage::Load).then_some("arrives"))} data-at={at} title={words::SENTINEL.spoken()}>
-            <i>{ position(Unit::Entries, index, width) }</i>
-            <span class={classes!((!has_room).then_some("outside"))}>{ words::SENTINEL.html() }</span>
+        <p class={classes!("tile", "sentinel", canvas.is_at(Stage::Load).then_some("arrives"))}>
+            <i>{ words::SENTINEL.html() }</i><b>{ index }</b>
         </p>
     }
 }
 
-/// Draws the commit index and the applied index, and names the entries that still wait.
-fn markers(canvas: &Canvas<'_>, log: &MemoryLog) -> Html {
-    let columns = &canvas.picture.log;
-    let all = columns.widths.len();
-    // The word `sentinel` may be above its tile.
-    let is_crowded = |edge| columns.ems(0..edge) < 11.0;
-    let flag = |class: &'static str, sentence: String, index: u64| {
-        let edge = columns.span(index, index).end;
-        // The text is left of the line, unless there is more room on the right.
-        let is_flipped = columns.ems(0..edge)
-            < (ems(&sentence) + ems(&index.to_string())).min(columns.ems(edge..all));
-        let span = if is_flipped { edge..all } else { 0..edge };
-        html! {
-            <p class={classes!("flag", class, is_flipped.then_some("flipped"), is_crowded(edge).then_some("early"))} data-at={at(Side::Log, &span)}>
-                <span>{ slotted(&sentence, html! { <b>{ index }</b> }) }</span>
-            </p>
-        }
-    };
-    let waits = |tile: &&Tile| match canvas.consensus {
-        Consensus::Raft => tile.state == TileState::Unsynced,
-        Consensus::Standalone | Consensus::Zab => Some(tile.first) > log.applied,
-    };
-    let word = if canvas.consensus == Consensus::Raft { words::NOT_SAVED } else { words::QUEUED };
-    let waiting =
-        log.entries.iter().find(waits).map(|tile| columns.span(tile.first, tile.first).start..all);
+/// Draws the commit index and the last applied entry.
+fn progress(canvas: &Canvas<'_>, log: &MemoryLog) -> Html {
+    let applied =
+        log.applied.map(|at| if canvas.is_raft() { at.to_string() } else { words::zxid(at) });
     html! {
-        <>
-            if let Some((committed, applied)) = log.committed.zip(log.applied) {
-                { flag("committed", words::committed(), committed) }
-                { flag("applied", words::applied(), applied) }
-            }
-            if let Some(span) = waiting { <p class="waiting" data-at={at(Side::Log, &span)}>{ word.html() }</p> }
-        </>
+        <p class="note progress">
+            if let Some(index) = log.committed { { counted(&words::committed(), index) }{ " · " } }
+            { applied.map(|applied| counted(&words::applied(), applied)) }
+        </p>
     }
 }
 
-fn disk(canvas: &Canvas<'_>, wal: &DiskLog) -> Html {
-    let class = classes!(
-        "file",
-        "logfile",
-        canvas.has_changed(StorageChange::FileDeleted).then_some("changed")
-    );
-    let last = wal.synced.last().filter(|_| canvas.consensus == Consensus::Raft);
+pub(super) fn disk(canvas: &Canvas<'_>) -> Html {
+    let ([_, name], wal) = (words::logs(canvas.consensus), &canvas.view.wal);
+    if canvas.props.part == Part::New && wal.files == 0 {
+        return vacant("logfile", name);
+    }
+    let ([menu, button], end) = (buttons::log_files(canvas), damaged_end(canvas));
+    let room = Room { taken: if end.is_some() { DAMAGE_EMS } else { 0.0 }, ..canvas.size.room };
     html! {
-        <div {class} onclick={canvas.opening(whole(Panel::Wal))}>
-            { title(words::logs(canvas.consensus)[1], (wal.files > 1).then(|| words::files(wal.files))) }
-            { canvas.gaps(Side::Log, |gap| matches!(gap, Gap::FilesDeleted(_) | Gap::CutOff)) }
-            { tiles(canvas, Panel::Wal, &wal.synced, false, &|tile| canvas.moves(tile, Transfer::Fsync)) }
-            { wal.damaged.map(|tile| damaged(canvas, tile)) }
-            if let Some(tile) = last {
-                <p class="note">{ with_number(words::entries_up_to(), &tile.last.to_string(), canvas.width(Side::Log)) }</p>
-            }
+        <div class={classes!("place", "logfile", canvas.has_changed(StorageChange::FileDeleted).then_some("changed"))}>
+            { canvas.heading(name, None, menu) }
+            <div class="tiles">{ tiles(canvas, Panel::Wal, room, &wal.synced, &|tile| canvas.moves(tile, Transfer::Fsync)) }{ end }</div>
+            <div class="notes">if canvas.is_raft() { { snapshots(canvas) } }{ button }</div>
+            { gauge::draw(wal.gauge, 0, &files(canvas)) }
         </div>
     }
 }
 
-fn damaged(canvas: &Canvas<'_>, tile: Tile) -> Html {
-    let write = canvas.write(tile.write);
-    let detail = Detail { entry: Some(tile.last), ..whole(Panel::Wal) };
-    html! {
-        <p class={classes!("tile", "torn", write.map(|write| hue(write.color)))} data-at={canvas.span(Side::Log, tile.first, tile.last).0} onclick={canvas.opening(detail)}>
-            <svg viewBox="0 0 100 50" preserveAspectRatio="none" aria-hidden="true"><path d="M1 1H80l8 8-10 8 12 8-11 8 9 8-7 8H1z" /></svg>
-            <i>{ words::damage(tile.state).html() }</i>
-            { write.map(|write| code(&write.label)) }
-        </p>
+/// Returns the size of the log files. After a log compaction, it points out that they have not shrunk.
+fn files(canvas: &Canvas<'_>) -> String {
+    let wal = &canvas.view.wal;
+    let now = words::in_files(wal.gauge.size, wal.files);
+    let is_idle = !canvas.props.is_loaded && canvas.view.transfer.is_none();
+    match wal.gauge.before {
+        None if is_idle && canvas.has_changed(StorageChange::LogCompacted) => {
+            words::unchanged(&now)
+        }
+        before => words::down_from(now, before.map(size)),
     }
 }
 
-fn snapshot(canvas: &Canvas<'_>, index: Option<u64>) -> Html {
-    let Some(index) = index else {
-        return html! { <p class="snap none">{ words::NO_SNAPSHOT.html() }</p> };
+/// Draws the damaged record, or the place where the startup has just cut it off.
+fn damaged_end(canvas: &Canvas<'_>) -> Option<Html> {
+    let Some(tile) = &canvas.view.wal.damaged else {
+        let is_cut =
+            canvas.view.stage.is_some() && canvas.has_changed(StorageChange::TornRecordCut);
+        return is_cut.then(|| html! { <p class="tile ghost">{ words::CUT_OFF.html() }</p> });
     };
-    let is_new = [StorageChange::SnapshotSaved, StorageChange::SnapshotInstalled]
-        .into_iter()
-        .any(|change| canvas.has_changed(change));
-    html! {
-        <p class={classes!("snap", (is_new || canvas.is_at(Stage::Load)).then_some("changed"))} onclick={canvas.opening(whole(Panel::Wal))}>
-            <span>{ with_number(words::snapshot_at(), &index.to_string(), canvas.width(Side::Log) - 1.0) }</span>
-            <small>{ SNAPSHOT_FILE }</small>
+    let label = tile.label.as_ref();
+    Some(html! {
+        <p class={classes!("tile", "torn", label.map(|label| hue(label.color())))} onclick={opening(canvas, detail(Panel::Wal, tile))}>
+            <svg viewBox="0 0 100 50" preserveAspectRatio="none" aria-hidden="true"><path d="M1 1H90l8 8-9 8 10 8-10 8 9 8-7 8H1z" /></svg>
+            <i>{ words::damage(tile.state).html() }</i>
+            { label.map(code) }
         </p>
-    }
+    })
 }
 
-const SNAPSHOT_FILE: &str = ".snap";
+/// Says where the last snapshot is and, in the workbench, when the next one is due.
+fn snapshots(canvas: &Canvas<'_>) -> Html {
+    let wal = &canvas.view.wal;
+    let next = wal.next_snapshot.filter(|_| canvas.actions.is_some());
+    let is_new = canvas.has_changed(StorageChange::SnapshotSaved)
+        || canvas.has_changed(StorageChange::SnapshotInstalled)
+        || canvas.is_at(Stage::Load);
+    html! {
+        <div>
+            if let Some(index) = wal.snapshot {
+                <p class={classes!("note", "snap", is_new.then_some("marked"))} data-name={Reference::Entry(index).id()}>{ counted(&words::snapshot_at(), index) }</p>
+            } else if next.is_none() {
+                <p class="note">{ words::NO_SNAPSHOT.html() }</p>
+            }
+            if let Some(index) = next { <p class="note next-snapshot">{ counted(&words::next_snapshot_at(), index) }</p> }
+        </div>
+    }
+}

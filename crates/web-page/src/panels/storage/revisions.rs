@@ -1,111 +1,142 @@
-//! The right side of the picture for a store with revisions: the key index, the batch and the database.
+//! The right side of the picture for a store with revisions: the key index with the batch, and the database.
 
 use sim_view::{
-    DatabaseView, IndexRow, Revisions, Stage, StorageChange, Tile, TileState, Transfer,
+    DatabaseView, IndexRow, Label, Revisions, Stage, StorageChange, Tile, TileState, Transfer,
 };
+use web_protocol::quantity::{count, size};
 use yew::prelude::*;
 
 use crate::model::inspected::{Detail, Panel};
 use crate::model::sentence::Reference;
-use crate::model::storage::Gap;
-use crate::panels::text::ToHtml as _;
+use crate::model::storage::{Room, newest_keys};
+use crate::model::view_model::Part;
+use crate::panels::text::{ToHtml as _, counted};
+use crate::panels::tile::{code_ems, ems, short_key};
 use crate::words::inside::{self as words, Unit};
 
-use super::parts::{Canvas, Row, Side, title, whole, with_number};
+use super::canvas::{Canvas, vacant};
+use super::row::{INSET, Row};
+use super::{buttons, gauge};
 
 const CONSISTENT_INDEX: &str = "consistent_index";
 
-pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions) -> Html {
-    let rows = |tiles: &[Tile], is_flat, arrives: &dyn Fn(&Tile) -> bool| {
-        let detail = |tile: &Tile| detail(state, tile);
-        canvas.tiles(
-            &Row { side: Side::State, unit: Unit::Rows, is_flat, arrives, detail: &detail },
-            tiles,
-        )
-    };
-    let is_applied =
-        |tile: &Tile| canvas.moves(tile, Transfer::Apply) || canvas.is_at(Stage::Apply);
-    let is_committed = |tile: &Tile| canvas.moves(tile, Transfer::Commit);
-    let saved = state.database.as_ref().map_or(&[][..], |file| &file.rows);
-    let is_compacting = saved.iter().any(|tile| tile.state == TileState::Compacted);
-    let keys = || canvas.opening(whole(Panel::Keys));
+/// Draws the box in memory and the box on disk.
+pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions) -> [Html; 2] {
+    [index(canvas, state), database(canvas, state)]
+}
+
+fn index(canvas: &Canvas<'_>, state: &Revisions) -> Html {
+    let Some(index) = &state.index else { return vacant("index", words::KEY_INDEX) };
+    let mut saved = state.database.iter().flat_map(|file| &file.rows);
+    let is_compacting = saved.any(|tile| tile.state == TileState::Compacted);
+    let revisions = words::revisions_of(index.gauge.size, index.keys);
     html! {
-        <>
-            <div class="state right">
-                <div class={classes!("part", "index", state.index.is_none().then_some("vacant"), is_compacting.then_some("changed"))} onclick={keys()}>
-                    { title(words::KEY_INDEX, Some(words::NO_VALUES.to_string())) }
-                    if canvas.has_changed(StorageChange::KeysCompacted) || is_compacting { <p class="tile ghost flat">{ words::REVISIONS_REMOVED.html() }</p> }
-                    { for state.index.iter().flatten().map(|row| key(canvas, row)) }
-                </div>
-                <div class={classes!("part", "batch", state.batch.is_none().then_some("vacant"))} onclick={keys()}>
-                    { title(words::BATCH, Some(words::saved_every(state.batch_interval_ns))) }
-                    { rows(state.batch.as_deref().unwrap_or_default(), false, &is_applied) }
-                </div>
-            </div>
-            <div class="pending right">{ rows(&state.unsynced, true, &is_committed) }</div>
-            <div class="files right">
-                <div class={classes!("file", "database", is_changed(canvas).then_some("changed"))} onclick={keys()}>
-                    { title(words::DATABASE, canvas.has_changed(StorageChange::SnapshotInstalled).then(|| words::FROM_LEADER.to_string())) }
-                    { canvas.gaps(Side::State, |gap| gap == Gap::FreeSpace) }
-                    { rows(saved, false, &is_committed) }
-                    { facts(canvas, state.database.as_ref()) }
-                </div>
-            </div>
-        </>
-    }
-}
-
-fn is_changed(canvas: &Canvas<'_>) -> bool {
-    canvas.has_changed(StorageChange::KeysCompacted)
-        || canvas.has_changed(StorageChange::SnapshotInstalled)
-        || canvas.picture.view.transfer == Some(Transfer::Defragment)
-}
-
-fn detail_of(row: &IndexRow) -> Detail {
-    Detail { key: Some((row.position, row.key.clone())), ..whole(Panel::Keys) }
-}
-
-/// Finds the key of a tile's last revision.
-fn detail(state: &Revisions, tile: &Tile) -> Detail {
-    let has_it = |row: &&IndexRow| row.revisions.iter().any(|own| own.last == tile.last);
-    state.index.iter().flatten().find(has_it).map_or(whole(Panel::Keys), detail_of)
-}
-
-fn key(canvas: &Canvas<'_>, row: &IndexRow) -> Html {
-    let arrives = |tile: &Tile| canvas.is_at(Stage::Rebuild) || canvas.moves(tile, Transfer::Apply);
-    let style = Row {
-        side: Side::State,
-        unit: Unit::Revisions,
-        is_flat: true,
-        arrives: &arrives,
-        detail: &|_| detail_of(row),
-    };
-    let [others, ..] = words::run(Unit::Nodes, row.keys);
-    html! {
-        <div class="key" key={format!("{:?}", row.key)}>
-            if let Some(key) = &row.key { <code title={key.clone()}>{ key }</code> } else { <span>{ others }</span> }
-            { canvas.tiles(&style, &row.revisions) }
+        <div class={classes!("place", "index", is_compacting.then_some("changed"))}>
+            { canvas.heading(words::KEY_INDEX, Some(words::NO_VALUES), buttons::index(canvas)) }
+            <div class="key-rows">{ for newest_keys(&index.rows, canvas.size.keys).into_iter().map(|row| key(canvas, row)) }</div>
+            <div class="batch">{ state.batch.as_ref().map(|tiles| batch(canvas, state, tiles)) }</div>
+            { gauge::draw(index.gauge, 0, &words::down_from(revisions, index.gauge.before.map(count))) }
         </div>
     }
 }
 
-fn facts(canvas: &Canvas<'_>, database: Option<&DatabaseView>) -> Html {
-    let Some(DatabaseView { consistent_index, bytes, free_bytes, .. }) = database else {
-        return html! { <p class="note">{ words::NO_DATABASE.html() }</p> };
+/// Returns the room on one line, after a name of this width.
+fn after(canvas: &Canvas<'_>, name_ems: f64) -> Room {
+    Room { lines: 1, taken: name_ems + INSET / 2.0, ..canvas.size.room }
+}
+
+fn key(canvas: &Canvas<'_>, row: &IndexRow) -> Html {
+    let name = short_key(&row.key);
+    let style = Row {
+        canvas,
+        unit: Unit::Revisions,
+        room: after(canvas, code_ems(&name)),
+        is_flat: true,
+        arrives: &|tile| canvas.is_at(Stage::Rebuild) || canvas.moves(tile, Transfer::Apply),
+        detail: &|_| detail_of(Some(row)),
     };
-    let up_to = with_number(
-        words::entries_up_to(),
-        &consistent_index.to_string(),
-        canvas.width(Side::State) + 2.0,
-    );
-    let space = words::space(*bytes, *free_bytes);
+    html! { <div class="key"><code title={row.key.clone()}>{ name }</code>{ style.draw(&row.revisions) }</div> }
+}
+
+fn batch(canvas: &Canvas<'_>, state: &Revisions, tiles: &[Tile]) -> Html {
+    let style = Row {
+        canvas,
+        unit: Unit::Rows,
+        room: after(canvas, ems(words::BATCH.spoken()) * 1.1),
+        is_flat: true,
+        arrives: &|tile| canvas.is_at(Stage::Apply) || canvas.moves(tile, Transfer::Apply),
+        detail: &|tile| detail(state, tile),
+    };
     html! {
         <>
-            <p class="note" data-name={Reference::Entry(*consistent_index).id()}><span class={classes!(canvas.is_at(Stage::Apply).then_some("marked"))}>{ up_to }</span><small>{ CONSISTENT_INDEX }</small></p>
-            <p class="usage">
-                <progress aria-hidden="true" max={bytes.to_string()} value={(bytes - free_bytes).to_string()} />
-                <span class={classes!(is_changed(canvas).then_some("marked"))}>{ space }</span>
-            </p>
+            <b>{ words::BATCH.html() }</b>
+            if tiles.is_empty() { <span>{ words::empty_batch(state.batch_interval_ns) }</span> }
+            { style.draw(tiles) }
         </>
     }
+}
+
+/// Draws rows that are in the database file, or are being written to it.
+pub(super) fn rows(canvas: &Canvas<'_>, state: &Revisions, room: Room, tiles: &[Tile]) -> Html {
+    let arrives = &|tile: &Tile| canvas.moves(tile, Transfer::Commit);
+    let detail = &|tile: &Tile| detail(state, tile);
+    Row { canvas, unit: Unit::Rows, room, is_flat: false, arrives, detail }.draw(tiles)
+}
+
+fn database(canvas: &Canvas<'_>, state: &Revisions) -> Html {
+    if canvas.props.part == Part::New && state.database.is_none() {
+        return vacant("database", words::DATABASE);
+    }
+    let is_changed = canvas.has_changed(StorageChange::KeysCompacted)
+        || canvas.has_changed(StorageChange::SnapshotInstalled)
+        || canvas.view.transfer == Some(Transfer::Defragment);
+    html! {
+        <div class={classes!("place", "database", is_changed.then_some("changed"))}>
+            { canvas.heading(words::DATABASE, None, buttons::database(canvas)) }
+            if let Some(file) = &state.database {
+                <div class="tiles">{ rows(canvas, state, canvas.size.room, &file.rows) }</div>
+                { consistent_index(canvas, file.consistent_index) }
+                { gauge::draw(file.gauge, file.free_bytes, &space(file)) }
+            } else if canvas.props.part != Part::Booting {
+                <p class="note">{ words::NO_DATABASE.html() }</p>
+            }
+        </div>
+    }
+}
+
+fn consistent_index(canvas: &Canvas<'_>, index: u64) -> Html {
+    html! {
+        <div class="notes">
+            <p class={classes!("note", canvas.is_at(Stage::Apply).then_some("marked"))} data-name={Reference::Entry(index).id()}>{ counted(&words::entries_up_to(), index) }</p>
+            if canvas.has_changed(StorageChange::SnapshotInstalled) {
+                <p class="note marked">{ words::FROM_LEADER.html() }</p>
+            } else if canvas.size.is_large() {
+                <small>{ CONSISTENT_INDEX }</small>
+            }
+        </div>
+    }
+}
+
+fn space(DatabaseView { gauge, free_bytes, .. }: &DatabaseView) -> String {
+    match gauge.before {
+        Some(before) => words::down_from(size(gauge.size), Some(size(before))),
+        None => words::space(gauge.size, *free_bytes),
+    }
+}
+
+fn detail_of(row: Option<&IndexRow>) -> Detail {
+    Detail {
+        panel: Panel::Keys,
+        entry: None,
+        key: row.map(|row| (row.position, Some(row.key.clone()))),
+    }
+}
+
+/// Finds the key of a tile.
+fn detail(state: &Revisions, tile: &Tile) -> Detail {
+    let mut rows = state.index.iter().flat_map(|index| &index.rows);
+    detail_of(rows.find(|row| match tile.label.as_ref().and_then(Label::key) {
+        Some(key) => row.key == key,
+        None => row.revisions.iter().any(|own| own.last == tile.last),
+    }))
 }

@@ -26,7 +26,7 @@ pub(crate) fn draw(
         let copy = moving
             .and_then(|write| Some((write, write.copies.iter().find(|(own, _)| *own == node)?.1)));
         html! {
-            <button class={classes!((!part.is_up()).then_some("off"))} data-name={node.to_string()} aria-pressed={(node == selected).to_string()} onclick={actions.changing(move || PageEvent::Select(node))}>
+            <button class={classes!(part.is_gone().then_some("off"))} data-name={node.to_string()} aria-pressed={(node == selected).to_string()} onclick={actions.changing(move || PageEvent::Select(node))}>
                 { role_inline(part) }<b>{ &view.name }</b>
                 if node == selected {
                     <span>{ engine.part(part).html() }</span>

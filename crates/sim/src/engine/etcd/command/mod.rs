@@ -137,6 +137,9 @@ impl Request for Command {
         match self {
             Command::Put(put) => Label::put(put.key.as_bytes(), put.value.as_bytes()),
             Command::Compact { revision, .. } => Label::Other(format!("compact {revision}")),
+            Command::Lease(_) | Command::Member(_) | Command::Maintenance(_) | Command::Call(_) => {
+                Label::Other(self.in_words().split(' ').take(2).collect::<Vec<_>>().join(" "))
+            }
             _ => match self.key() {
                 Some(key) => Label::of_key(self.verb(), key.as_bytes()),
                 None => Label::Other(self.verb().to_owned()),

@@ -2,6 +2,7 @@
 
 mod directory;
 mod history;
+mod key_index;
 mod outline;
 mod raft_log;
 mod recovery;
@@ -13,7 +14,7 @@ mod wal;
 
 pub use history::history_view;
 pub(super) use outline::outline;
-pub(super) use storage::storage;
+pub(super) use storage::READERS;
 pub use store::{key_with_values, store_view};
 pub(crate) use wal::Cache;
 pub use wal::{named_snapshot, tick_kind, ticks, wal_row_without_fields};

@@ -2,27 +2,42 @@
 
 use ::etcd::mvcc::backend::Busy;
 use ::etcd::server::View;
+use disk::Disk;
 
-use super::revisions;
-use crate::engine::Caches;
-use crate::engine::storage::{Subject, unsynced_after};
-use crate::view::{MemoryLog, Stage, StateView, StorageChange, StorageView, TileState, Transfer};
+use super::{key_index, revisions, wal};
+use crate::engine::etcd::layout::LAYOUT;
+use crate::engine::etcd::wording::content;
+use crate::engine::storage::{Readers, Row, Subject, log_sizes, state_in_memory};
+use crate::engine::{Caches, Server};
+use crate::view::{
+    Content, DiskLog, Label, MemoryLog, Stage, StateView, StorageChange, StorageView, TileState,
+    Transfer,
+};
 
-pub(crate) fn storage(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
-    let server = subject.server.map(|server| server.etcd().server().view());
-    let stage = subject.startup.map(|(stage, _)| stage);
-    let before = subject.startup.map(|(_, disk)| caches.etcd.disk_log(subject, disk));
-    let was_torn = before
-        .as_ref()
-        .and_then(|wal| wal.damaged)
-        .is_some_and(|tile| tile.state == TileState::Torn);
+pub(crate) const READERS: Readers = Readers {
+    view,
+    fates: wal::fates,
+    memory_sizes,
+    file_sizes: |disk| [wal_bytes(disk), revisions::database_bytes(disk)],
+    newest_key: |server| key_index::newest_key(server.etcd().server().view().store()?),
+};
+
+fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
+    let (server, stage) =
+        (subject.server.map(|server| server.etcd().server().view()), subject.stage());
+    let mut read = |disk| DiskLog {
+        next_snapshot: server.map(next_snapshot),
+        gauge: subject.gauge(subject.levels.log_files, wal_bytes(disk)),
+        ..caches.etcd.disk_log(subject, disk)
+    };
+    let before = subject.startup.map(|(_, disk)| read(disk));
+    let was_torn =
+        before.iter().flat_map(|wal| &wal.damaged).any(|tile| tile.state == TileState::Torn);
     let is_defragmenting = server.and_then(View::store).and_then(|store| store.backend().busy())
         == Some(Busy::Defragmentation);
     StorageView {
-        log: server.map(|server| memory_log(subject, server, stage)),
-        wal: before
-            .filter(|_| stage == Some(Stage::Load))
-            .unwrap_or_else(|| caches.etcd.disk_log(subject, subject.disk)),
+        log: server.map(|server| memory_log(subject, server)),
+        wal: before.filter(|_| stage == Some(Stage::Load)).unwrap_or_else(|| read(subject.disk)),
         state: StateView::Revisions(revisions::view(&mut caches.etcd.rows, subject, server)),
         transfer: is_defragmenting.then_some(Transfer::Defragment),
         changes: Vec::from_iter(
@@ -33,22 +48,50 @@ pub(crate) fn storage(caches: &mut Caches, subject: &Subject<'_>) -> StorageView
     }
 }
 
-fn memory_log(subject: &Subject<'_>, server: View<'_>, stage: Option<Stage>) -> MemoryLog {
+fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
+    let view = server.etcd().server().view();
+    let (revisions, log) = (view.store()?.index().revisions(), view.log());
+    Some([log.last_index.saturating_sub(log.sentinel.index), revisions as u64])
+}
+
+/// A record is padded with zeros to a multiple of 8 bytes.
+fn wal_bytes(disk: &Disk) -> u64 {
+    log_sizes(&LAYOUT, disk).map(|bytes| bytes.next_multiple_of(8)).sum()
+}
+
+/// etcd takes a snapshot when more than `snapshot-count` entries follow the last one.
+fn next_snapshot(server: View<'_>) -> u64 {
+    let log = server.log();
+    (log.being_saved.unwrap_or(log.snapshot) + 1).saturating_add(server.config().snapshot_count)
+}
+
+/// Returns the label of an entry's tile. The picture has no place for leases, so their entries stay in the runs.
+pub(super) fn label(content: Content) -> Option<Label> {
+    match content {
+        Content::Command(Label::Other(text)) if text.starts_with("lease") => None,
+        Content::Command(label) => Some(label),
+        Content::Empty | Content::Internal => None,
+    }
+}
+
+fn memory_log(subject: &Subject<'_>, server: View<'_>) -> MemoryLog {
     let log = server.log();
     let sentinel = log.sentinel.index;
-    let applied = match stage {
-        Some(Stage::Load) => return MemoryLog { sentinel: Some(sentinel), ..MemoryLog::default() },
-        Some(Stage::Replay | Stage::Rebuild) => sentinel,
-        Some(Stage::Apply) | None => log.applied,
+    let (last, applied) = match subject.stage() {
+        Some(Stage::Load) => (sentinel, None),
+        Some(Stage::Replay | Stage::Rebuild) => (log.last_index, Some(sentinel)),
+        Some(Stage::Apply) | None => (log.last_index, Some(log.applied)),
     };
-    let stable = log.unstable_offset.saturating_sub(1);
-    let row = subject.log_row(&[applied, log.committed, stable]);
-    let mut entries = unsynced_after(stable, row.with(log.first_index..=log.last_index));
-    subject.name_entries(&mut entries, |index| server.term_at(index));
+    let mut row = Row::selecting(subject.selected);
+    for index in (log.first_index..=last).rev() {
+        let state = state_in_memory(index, log.unstable_offset.saturating_sub(1));
+        row.prepend(index, state, || label(content(server.entries(index..index + 1).first()?)));
+    }
     MemoryLog {
         sentinel: Some(sentinel),
-        entries,
-        committed: Some(log.committed),
-        applied: Some(applied),
+        entries: row.tiles(),
+        committed: applied.and(Some(log.committed)),
+        applied,
+        gauge: subject.gauge(subject.levels.log, last.saturating_sub(sentinel)),
     }
 }

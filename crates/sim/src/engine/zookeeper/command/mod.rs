@@ -266,9 +266,10 @@ impl Request for Command {
         {
             return Label::put(path.as_bytes(), data.as_bytes());
         }
+        let verb = if let Ask::Call(call) = &self.ask { call.name() } else { self.verb() };
         match self.key() {
-            Some(path) => Label::of_key(self.verb(), path.as_bytes()),
-            None => Label::Other(self.verb().to_owned()),
+            Some(path) => Label::of_key(verb, path.as_bytes()),
+            None => Label::Other(verb.to_owned()),
         }
     }
 

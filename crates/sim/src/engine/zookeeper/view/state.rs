@@ -7,7 +7,7 @@ use disk::Disk;
 use files::report::excerpt;
 use phrase::say;
 
-use super::{LOG_DIR, number};
+use super::{LOG_DIR, Log, number};
 use crate::view::{Query, SnapshotView, SnapshotsView, TreeView, ZnodeView};
 
 /// Builds the requested znodes in tree order.
@@ -49,7 +49,7 @@ fn znode(path: &str, node: &Znode) -> ZnodeView {
 }
 
 /// Lists the snapshots on disk and the snapshot being written, whose file gets its name only at the end.
-pub(super) fn snapshots(disk: &Disk, view: View<'_>) -> SnapshotsView {
+pub(super) fn snapshots(disk: &Disk, view: View<'_>, log: &Log) -> SnapshotsView {
     let under_way = view.snapshot();
     let is_under_way = |zxid: Zxid| under_way.is_some_and(|one| one.zxid == zxid);
     let entries = disk.list(LOG_DIR).unwrap_or_default();
@@ -64,5 +64,8 @@ pub(super) fn snapshots(disk: &Disk, view: View<'_>) -> SnapshotsView {
     });
     let mut files: Vec<SnapshotView> = done.chain(next).collect();
     ordered::sort_by_key(&mut files, |one| one.zxid);
-    SnapshotsView { files, since: view.since_snapshot(), count: view.config().snapshot_count }
+    // The server's own counter starts again at each startup, so the log is counted.
+    let newest = files.last().map(|one| one.zxid);
+    let since = log.transactions.iter().rev().take_while(|place| place.zxid.map(number) > newest);
+    SnapshotsView { since: since.count() as u64, files, count: view.config().snapshot_count }
 }

@@ -1,25 +1,31 @@
 //! Describes where a ZooKeeper server keeps its data: transactions in memory and in log files, and the tree in memory and
 //! in a snapshot file.
 
-use std::sync::Arc;
-
 use ::zookeeper::jute::LENGTH_MAX;
 use ::zookeeper::server::View;
 use ::zookeeper::snapshot::SnapshotFile;
-use ::zookeeper::tree::Tree;
+use ::zookeeper::tree::{Node as Znode, Tree};
+use ::zookeeper::txn::Txn;
 use ::zookeeper::txnlog::EndKind;
 use ::zookeeper::{FileKind, Zxid};
 use bytes::Bytes;
 use disk::{DirEntry, Disk};
 use files::DataFile;
 
-use super::{LOG_DIR, Log, TxnPosition, number};
-use crate::engine::Caches;
-use crate::engine::storage::{Subject, unsynced_after};
+use super::{LOG_DIR, Log, TxnPosition, is_torn, number, parts};
+use crate::engine::storage::{Readers, Row, Subject, fate, log_sizes, newest, state_in_memory};
+use crate::engine::zookeeper::layout::LAYOUT;
+use crate::engine::zookeeper::wording;
+use crate::engine::{Caches, Server};
 use crate::view::{
-    DiskLog, Label, MemoryLog, NodeSample, Stage, StateView, StorageView, Tile, TileState,
-    TreeSample,
+    DiskLog, Gauge, Label, MemoryLog, NodeSample, Stage, StateView, StorageView, Tile, TileState,
+    TreeSample, Trees,
 };
+
+pub(crate) const READERS: Readers = Readers { view, fates, memory_sizes, file_sizes, newest_key };
+
+/// The nodes that every tree has, starting with the root.
+const OWN_NODES: [&str; 4] = ["", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 
 /// A snapshot ends with its checksum and a separator, so these bytes identify it.
 const SEAL_BYTES: u64 = 16;
@@ -28,31 +34,27 @@ const SEAL_BYTES: u64 = 16;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
     files: (Vec<(Zxid, Vec<u8>)>, u32),
-    newest: Option<(Zxid, Arc<Tree>)>,
+    newest: Option<(Zxid, TreeSample)>,
 }
 
-pub(crate) fn storage(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
-    let stage = subject.startup.map(|(stage, _)| stage);
+fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
+    let stage = subject.stage();
     // A standalone server ends its startup with a new snapshot, which would hide the one that it loaded.
     let disk = subject.startup.map_or(subject.disk, |(_, before)| before);
-    let snapshot = caches.zookeeper.snapshot.newest(disk);
+    let (zxid, snapshot) = caches.zookeeper.snapshot.newest(disk).unzip();
     let log = caches.zookeeper.logs.get_or_default(subject.node);
     log.follow_disk(disk, subject.power);
-    let wal = DiskLog {
-        snapshot: snapshot.as_ref().map(|(zxid, _)| number(*zxid)),
-        ..log.tiles(subject, disk)
-    };
+    let wal = DiskLog { snapshot: zxid.map(number), ..log.on_disk(subject, disk) };
     let server = subject.server.map(|server| server.zookeeper().server().view());
     let server = server.filter(|_| stage != Some(Stage::Load));
-    let snapshot = snapshot.map(|(_, tree)| sample(subject, &tree));
     let memory = match stage {
         Some(Stage::Load) => snapshot.clone(),
-        _ => server.and_then(View::database).map(|database| sample(subject, &database.tree)),
+        _ => server.and_then(View::database).map(|database| sample(&database.tree)),
     };
     StorageView {
         log: server.and_then(|server| memory_log(subject, server, &wal)),
         wal,
-        state: StateView::Trees { memory, snapshot },
+        state: StateView::Trees(trees(subject, disk, memory, snapshot)),
         transfer: None,
         changes: Vec::new(),
         stages: Vec::new(),
@@ -60,73 +62,154 @@ pub(crate) fn storage(caches: &mut Caches, subject: &Subject<'_>) -> StorageView
     }
 }
 
+fn trees(
+    subject: &Subject<'_>,
+    disk: &Disk,
+    memory: Option<TreeSample>,
+    snapshot: Option<TreeSample>,
+) -> Trees {
+    let nodes = memory.as_ref().map_or(0, |tree| tree.nodes.len() as u64 + tree.others);
+    Trees {
+        memory,
+        nodes: subject.gauge(subject.levels.state, nodes),
+        snapshot,
+        files: snapshots(disk).len() as u64,
+        bytes: subject.gauge(subject.levels.state_files, snapshot_bytes(disk)),
+    }
+}
+
+fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
+    let view = server.zookeeper().server().view();
+    let database = view.database()?;
+    let transactions = match view.peer() {
+        Some(peer) => peer.recent().chain(peer.uncommitted()).count() as u64,
+        None => number(view.last_prepared()).saturating_sub(number(database.last_processed)),
+    };
+    Some([transactions, database.tree.len().saturating_sub(OWN_NODES.len()) as u64])
+}
+
+fn file_sizes(disk: &Disk) -> [u64; 2] {
+    [log_sizes(&LAYOUT, disk).sum(), snapshot_bytes(disk)]
+}
+
+fn snapshot_bytes(disk: &Disk) -> u64 {
+    snapshots(disk).iter().map(|(_, entry)| entry.len).sum()
+}
+
+/// Lists the snapshot files, oldest first.
+fn snapshots(disk: &Disk) -> Vec<(Zxid, DirEntry)> {
+    let entries = disk.list(LOG_DIR).unwrap_or_default().into_iter();
+    let mut files: Vec<_> =
+        entries.filter_map(|entry| Some((FileKind::Snapshot.zxid(&entry.name)?, entry))).collect();
+    ordered::sort_by_key(&mut files, |(zxid, _)| *zxid);
+    files
+}
+
+fn newest_key(server: &Server) -> Option<Vec<u8>> {
+    let tree = &server.zookeeper().server().view().database()?.tree;
+    let nodes = tree.nodes().filter(|(path, _)| !OWN_NODES.contains(path));
+    nodes.max_by_key(|(_, node)| node.stat.mzxid).map(|(path, _)| path.into())
+}
+
+/// Returns the label of a transaction's tile. Sessions and failed requests stay in the runs.
+fn label(txn: &Txn) -> Option<Label> {
+    (txn.path().is_some() || matches!(txn, Txn::Multi(_))).then(|| wording::label(txn))
+}
+
 /// Lists the transactions in memory: those that wait to be applied and, in an ensemble, the last applied ones.
 fn memory_log(subject: &Subject<'_>, server: View<'_>, wal: &DiskLog) -> Option<MemoryLog> {
     let applied = number(server.database()?.last_processed);
     let synced = wal.synced.last().map_or(0, |tile| tile.last).max(wal.snapshot.unwrap_or(0));
-    let row = subject.log_row(&[applied, synced]);
-    let tiles = match server.peer() {
-        Some(peer) => {
-            row.with(peer.recent().chain(peer.uncommitted()).map(|one| number(one.header.zxid)))
+    let mut row = Row::selecting(subject.selected);
+    if let Some(peer) = server.peer() {
+        for logged in peer.recent().chain(peer.uncommitted()).rev() {
+            let zxid = number(logged.header.zxid);
+            row.prepend(zxid, state_in_memory(zxid, synced), || label(&logged.txn));
         }
-        None => row.with(applied + 1..=number(server.last_prepared())),
-    };
-    let entries = named(subject, unsynced_after(synced, tiles));
-    Some(MemoryLog { sentinel: None, entries, committed: None, applied: Some(applied) })
+    } else {
+        for zxid in (applied + 1..=number(server.last_prepared())).rev() {
+            let read = || label(&server.pending_transaction(Zxid(zxid.cast_signed()))?.txn);
+            row.prepend(zxid, state_in_memory(zxid, synced), read);
+        }
+    }
+    let entries = row.tiles();
+    let size = entries.iter().map(|tile| tile.count).sum();
+    // Transactions leave these queues all the time, which is no removal to point out.
+    let gauge = Gauge { before: None, ..subject.gauge(subject.levels.log, size) };
+    Some(MemoryLog { sentinel: None, entries, committed: None, applied: Some(applied), gauge })
 }
 
-/// Names the followed writes. A zxid alone identifies a transaction.
-fn named(subject: &Subject<'_>, mut tiles: Vec<Tile>) -> Vec<Tile> {
-    subject.name_entries(&mut tiles, |_| Some(0));
-    tiles
+fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
+    let (mut written, mut left) = (Log::default(), Log::default());
+    written.read(before, parts(before));
+    left.read(after, parts(after));
+    written.tiles(before, written.split(before).1, None, &|place| {
+        let start = written.start(place);
+        let found = left.transactions.binary_search_by_key(&start, |place| left.start(place));
+        fate(found.is_ok(), left.stops.iter().any(|(stop, _)| left.start(stop) == start))
+    })
 }
 
 impl Log {
-    fn tiles(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
+    fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
+        let (synced, unsynced) = self.split(disk);
+        DiskLog {
+            synced: self.tiles(disk, synced, subject.selected, &|_| TileState::Plain),
+            unsynced: self.tiles(disk, unsynced, subject.selected, &|_| TileState::Unsynced),
+            damaged: self.damaged_end(),
+            files: self.files.len() as u64,
+            gauge: subject.gauge(subject.levels.log_files, log_sizes(&LAYOUT, disk).sum()),
+            ..DiskLog::default()
+        }
+    }
+
+    /// Returns a record's file and offset.
+    fn start(&self, place: &TxnPosition) -> (Zxid, u64) {
+        (self.files[place.part].first, place.offset)
+    }
+
+    /// Splits the transactions after the last synced one.
+    fn split(&self, disk: &Disk) -> (&[TxnPosition], &[TxnPosition]) {
         let is_synced = |place: &TxnPosition| {
             disk.is_durable(self.files[place.part].file, place.offset..place.offset + place.length)
         };
-        let first_unsynced =
-            self.transactions.iter().rposition(is_synced).map_or(0, |last| last + 1);
-        let (synced, unsynced) = self.transactions.split_at(first_unsynced);
-        let tiles = |places: &[TxnPosition]| {
-            named(
-                subject,
-                subject.log_row(&[]).with(places.iter().filter_map(|place| place.zxid.map(number))),
-            )
-        };
-        // A server skips the damaged end of a file and continues with the next file.
-        let last = self.transactions.last();
-        let stop = self
-            .stops
-            .last()
-            .filter(|(stop, _)| last.is_none_or(|last| last.start() < stop.start()));
-        let damaged = stop.map(|(stop, kind)| {
-            let is_torn =
-                matches!(kind, EndKind::Zeros | EndKind::Cut { .. } | EndKind::Partial { .. });
-            let state = if is_torn { TileState::Torn } else { TileState::Corrupt };
-            let last = last.and_then(|last| last.zxid).map_or(0, number);
-            subject.damaged(last, (number(self.files[stop.part].first), stop.offset), state)
-        });
-        let files = self.files.len() as u64;
-        DiskLog {
-            synced: tiles(synced),
-            unsynced: unsynced_after(0, tiles(unsynced)),
-            damaged,
-            files,
-            snapshot: None,
+        self.transactions
+            .split_at(self.transactions.iter().rposition(is_synced).map_or(0, |last| last + 1))
+    }
+
+    fn tiles(
+        &self,
+        disk: &Disk,
+        places: &[TxnPosition],
+        selected: Option<u64>,
+        state: &dyn Fn(&TxnPosition) -> TileState,
+    ) -> Vec<Tile> {
+        let mut row = Row::selecting(selected);
+        for place in places.iter().rev() {
+            let read =
+                || self.record(disk, place, |record| label(&record.what.as_ref().ok()?.txn))?;
+            row.prepend(place.zxid.map_or(0, number), state(place), read);
         }
+        row.tiles()
+    }
+
+    /// Returns the damage after the last transaction. A server skips the damaged end of an earlier file.
+    fn damaged_end(&self) -> Option<Tile> {
+        let (last, (stop, kind)) = (self.transactions.last(), self.stops.last()?);
+        let state = if is_torn(kind) || *kind == EndKind::Zeros {
+            TileState::Torn
+        } else {
+            TileState::Corrupt
+        };
+        let zxid = last.and_then(|last| last.zxid).map_or(0, number) + 1;
+        last.is_none_or(|last| last.start() < stop.start()).then(|| Tile::one(zxid, None, state))
     }
 }
 
 impl Cache {
     /// Returns the snapshot that a startup would load. The files are read again only after they have changed.
-    fn newest(&mut self, disk: &Disk) -> Option<(Zxid, Arc<Tree>)> {
-        let entries = disk.list(LOG_DIR).unwrap_or_default();
-        let named =
-            entries.iter().filter_map(|entry| Some((FileKind::Snapshot.zxid(&entry.name)?, entry)));
-        let mut snapshots: Vec<(Zxid, &DirEntry)> = named.collect();
-        ordered::sort_by_key(&mut snapshots, |(zxid, _)| *zxid);
+    fn newest(&mut self, disk: &Disk) -> Option<(Zxid, TreeSample)> {
+        let snapshots = snapshots(disk);
         let read = |entry: &DirEntry, from: u64| {
             disk.read_range(entry.file, from..entry.len).unwrap_or_default()
         };
@@ -138,7 +221,7 @@ impl Cache {
             let newest = snapshots.iter().rev().find_map(|(zxid, entry)| {
                 let file =
                     DataFile::new(entry.name.as_str(), Bytes::from(read(entry, 0)), entry.len);
-                Some((*zxid, Arc::new(SnapshotFile::of(&file)?.read(LENGTH_MAX).ok()?.tree)))
+                Some((*zxid, sample(&SnapshotFile::of(&file)?.read(LENGTH_MAX).ok()?.tree)))
             });
             *self = Cache { files, newest };
         }
@@ -146,20 +229,16 @@ impl Cache {
     }
 }
 
-/// Picks the followed nodes from a tree.
-fn sample(subject: &Subject<'_>, tree: &Tree) -> TreeSample {
-    let node = |path: &str| {
-        let node = tree.node(path)?;
-        let zxid = number(node.stat.mzxid);
-        let write = subject
-            .writes
-            .iter()
-            .find(|write| write.view.entry.is_some_and(|(own, _)| own == zxid));
+/// Picks the nodes that changed last.
+fn sample(tree: &Tree) -> TreeSample {
+    let all = (0..).zip(tree.walk()).filter(|(_, (path, _))| !OWN_NODES.contains(path));
+    let changed =
+        all.map(|(position, (path, node))| (number(node.stat.mzxid), (position, path, node)));
+    let sample = |(zxid, (position, path, node)): (u64, (u64, &str, &Znode))| {
         let label = Label::put(path.as_bytes(), node.data.as_deref().unwrap_or_default());
-        let position = tree.walk().position(|(other, _)| other == path).unwrap_or(0) as u64;
-        Some(NodeSample { label, position, zxid, write: write.map(|write| write.view.request) })
+        NodeSample { label, position, zxid }
     };
-    let nodes: Vec<NodeSample> = subject.keys().into_iter().filter_map(node).collect();
-    let others = tree.len().saturating_sub(Tree::new().len() + nodes.len()) as u64;
+    let nodes: Vec<NodeSample> = newest(changed).into_iter().map(sample).collect();
+    let others = tree.len().saturating_sub(OWN_NODES.len() + nodes.len()) as u64;
     TreeSample { nodes, others }
 }

@@ -88,7 +88,7 @@ pub(super) fn went(dropped: &DroppedView) -> Html {
     }
 }
 
-/// Draws the log's actions and explanation.
+/// Draws the explanation, and the button that compacts the log up to the selected entry.
 pub(super) fn acts(
     actions: &Actions,
     node: Node,
@@ -96,14 +96,11 @@ pub(super) fn acts(
     picked: Option<u64>,
     follows: bool,
 ) -> Html {
-    let to = picked.unwrap_or(raft.snapshot_index).min(raft.snapshot_index);
-    let is_news = raft.applied > raft.snapshot_index && raft.being_saved.is_none();
-    let take = is_news.then(|| format!("snapshot take {node}"));
-    let compact = (to > raft.sentinel_index).then(|| format!("raft compact {node} {to}"));
+    let to =
+        picked.map(|index| index.min(raft.snapshot_index)).filter(|to| *to > raft.sentinel_index);
     html! {
         <div class="picture-acts">
-            { doing(actions, words::SNAPSHOT_NOW.spoken(), words::SNAPSHOT_TITLE, take) }
-            { doing(actions, &words::compact_to(to), words::COMPACT_TITLE, compact) }
+            { to.map(|to| doing(actions, &words::compact_to(to), words::COMPACT_TITLE, Some(format!("raft compact {node} {to}")))) }
             if !follows {
                 <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW.html() }</button>
             }

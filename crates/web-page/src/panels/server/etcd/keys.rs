@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use ordered::Set;
-use sim_view::{HistoryView, KeyRevision, KeyView, Node, StoreView, Window};
+use sim_view::{HistoryView, KeyRevision, KeyView, StoreView, Window};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
@@ -13,6 +13,7 @@ use crate::actions::{Actions, use_actions};
 use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
 use crate::panels::server::acts::{doing, explained};
+use crate::panels::size::use_size;
 use crate::panels::text::{ToHtml as _, counted, slotted, within};
 use crate::words;
 use web_protocol::quantity::count;
@@ -22,7 +23,6 @@ use super::space;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    pub(super) node: Node,
     pub(super) store: Rc<StoreView>,
     pub(super) open: Set<String>,
     pub(super) pointed: Option<String>,
@@ -54,7 +54,7 @@ pub(super) fn Keys(props: &Props) -> Html {
             } else {
                 <Revisions store={store.clone()} open={props.open.clone()} pointed={props.pointed.clone()} at={props.at} {asks} />
             }
-            { space::room(&actions, props.node, history) }
+            { space::room(history) }
             <div class="picture-acts">{ explained(&words::explain_keys(store, history)) }</div>
         </>
     }
@@ -114,7 +114,8 @@ pub(crate) struct RevisionsProps {
 #[component]
 pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
     use_language();
-    let lit = use_state_eq(|| None);
+    let (lit, root) = (use_state_eq(|| None), use_node_ref());
+    let (width, _) = use_size(&root);
     let store = &props.store;
     let Some(history) = &store.history else { return html! {} };
     let light = {
@@ -125,7 +126,7 @@ pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
     let lit = lit.or_else(|| store.keys.iter().position(is_pointed)).unwrap_or(0);
     html! {
         <>
-            { table(props, history, light) }
+            { table((props, history, revisions::column_width(history, width)), &root, light) }
             if let Some((key, row)) = store.keys.get(lit).zip(history.rows.get(lit)) {
                 <p class="fate">{ slotted(&words::fate(row, history.at, store.compact_revision), within("code", "", &key.key)) }</p>
             }
@@ -133,8 +134,11 @@ pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
     }
 }
 
+/// The chart: its properties, its history and the width of a column.
+type Chart<'a> = (&'a RevisionsProps, &'a HistoryView, usize);
+
 /// Draws the table, and reports the hovered or focused row.
-fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) -> Html {
+fn table(chart @ (props, ..): Chart<'_>, root: &NodeRef, light: Callback<usize>) -> Html {
     let RevisionsProps { store, open, show_more, asks, .. } = props;
     let pointed = move |target: Option<web_sys::EventTarget>| {
         let row =
@@ -146,11 +150,11 @@ fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) 
     };
     let focused = pointed.clone();
     html! {
-        <div class="history" onmouseover={move |event: MouseEvent| pointed(event.target())}
+        <div class="history" ref={root} onmouseover={move |event: MouseEvent| pointed(event.target())}
             onfocusin={move |event: FocusEvent| focused(event.target())}>
             <Scroll at={props.at} class="keys-list" label={words::KEYS} total={store.total} first={store.first} rows={store.keys.len()}
                 ask={asks.rows.clone()}>
-                { rows(&store.keys, Some((props, history)), open, *show_more, &asks.toggle) }
+                { rows(&store.keys, Some(chart), open, *show_more, &asks.toggle) }
             </Scroll>
         </div>
     }
@@ -165,18 +169,18 @@ pub(crate) fn how_many(store: &StoreView) -> Html {
 /// Revision numbers are omitted while the chart is shown.
 pub(crate) fn rows(
     keys: &[KeyView],
-    history: Option<(&RevisionsProps, &HistoryView)>,
+    history: Option<Chart<'_>>,
     open: &Set<String>,
     show_more: bool,
     toggle: &Callback<String>,
 ) -> Html {
-    let pointed = history.and_then(|(props, _)| props.pointed.as_ref());
+    let pointed = history.and_then(|(props, ..)| props.pointed.as_ref());
     html! {
         <table class="keys-table">
             <thead><tr>
                 <th>{ "key" }</th><th>{ "value" }</th>
-                if let Some((props, history)) = history {
-                    <th class="revisions">{ revisions::axis(&props.asks.cut, history, props.store.compact_revision) }</th>
+                if let Some((props, history, step)) = history {
+                    <th class="revisions">{ revisions::axis(&props.asks.cut, history, props.store.compact_revision, step) }</th>
                 } else {
                     <th class="number">{ "create" }</th><th class="number">{ "mod" }</th><th class="number">{ "version" }</th>
                 }
@@ -185,7 +189,7 @@ pub(crate) fn rows(
                 { for keys.iter().enumerate().map(|(row, key)| html! {
                     <Key key={key.key.clone()} {row} view={key.clone()} open={open.contains(&key.key)} {show_more} toggle={toggle.clone()}
                         is_pointed={pointed == Some(&key.key)}
-                        strip={history.and_then(|(_, history)| Some(Strip::of(history, history.rows.get(row)?)))} />
+                        strip={history.and_then(|(_, history, step)| Some(Strip::of(history, history.rows.get(row)?, step)))} />
                 }) }
             </tbody>
         </table>

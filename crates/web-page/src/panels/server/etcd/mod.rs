@@ -34,7 +34,7 @@ pub(super) fn draw(
         _ if Part::of(node) == Part::Booting => empty(&[words::RESTORING]),
         Panel::Loop => turns::draw(actions, node, &etcd.turns, etcd.raft.consistent_index),
         Panel::Keys => {
-            html! { <Keys node={node.node} store={etcd.store.clone()} open={inspected.open_keys.clone()} pointed={inspected.key.clone()} at={inspected.key_row} /> }
+            html! { <Keys store={etcd.store.clone()} open={inspected.open_keys.clone()} pointed={inspected.key.clone()} at={inspected.key_row} /> }
         }
         Panel::Storage
         | Panel::Logs

@@ -1,26 +1,20 @@
 //! Shows the current or last compaction and the database size, below the keys.
 
-use sim_view::{HistoryView, Node, SpaceView};
+use sim_view::{HistoryView, SpaceView};
 use yew::prelude::*;
 
-use crate::actions::Actions;
 use crate::panels::glyph::drawn;
-use crate::panels::server::acts::doing;
 use crate::panels::text::with_code;
 use crate::words;
 
-/// Draws the compaction, the size, and the space that `defrag` would free.
-pub(super) fn room(actions: &Actions, node: Node, history: &HistoryView) -> Html {
+/// Draws the compaction and the size.
+pub(super) fn room(history: &HistoryView) -> Html {
     let room = &history.room;
-    let line = (room.free_pages > 0).then(|| format!("on {node} defrag"));
     html! {
         <div class="room">
             <p>{ with_code(&words::compaction(history.compaction.as_ref())) }</p>
             { bar(room) }
-            <p>
-                <span>{ words::room(room) }</span>
-                { doing(actions, &words::defrag(room), words::DEFRAG_TITLE, line) }
-            </p>
+            <p>{ words::room(room) }</p>
         </div>
     }
 }

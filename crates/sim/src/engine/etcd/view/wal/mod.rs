@@ -18,6 +18,7 @@ use etcd::wal::{Frame, FrameError, RecordKind, Segment, SegmentName, frame_at, r
 use files::report::Piece;
 use prost::Message as _;
 
+pub(super) use self::tiles::fates;
 use super::directory::{self, Pages};
 use super::{recovery, revisions};
 use crate::base::Node;
@@ -83,17 +84,13 @@ struct KnownRecord {
     kind: TickKind,
     /// The index of an entry; 0 for other records.
     index: u64,
-    /// The term of an entry.
-    term: u64,
 }
 
 impl Cache {
     /// Returns what an entry holds in the WAL that [`Cache::outline`] has read.
     pub(super) fn content(&self, node: Node, disk: &Disk, index: u64) -> Option<Content> {
         let log = self.logs.get(&node)?;
-        let record = log.record(disk, log.places.iter().rfind(|place| place.index == index)?)?;
-        let entry = raftpb::Entry::decode(record.data?).ok()?;
-        Some(content_of(entry.r#type, entry.term, &entry.data.unwrap_or_default()))
+        log.content(disk, log.places.iter().rfind(|place| place.index == index)?)
     }
 
     /// Outlines the log that a startup would read: the entries after the newest snapshot that is committed and has a
@@ -320,25 +317,16 @@ impl Log {
                 self.marks.push((index, mark, name.term));
             }
             let (segment, chain) = (index, self.crc);
-            let (index, term) = self.note(&record).unwrap_or_default();
-            self.places.push(KnownRecord {
-                segment,
-                offset,
-                length,
-                chain,
-                crc,
-                kind,
-                index,
-                term,
-            });
+            let index = self.note(&record).unwrap_or_default();
+            self.places.push(KnownRecord { segment, offset, length, chain, crc, kind, index });
             self.crc = crc;
             at += length;
         }
         self.segments[index].end = start + at;
     }
 
-    /// Adds the next record to the outline. Returns its index and term if it is an entry before any damage.
-    fn note(&mut self, record: &walpb::Record) -> Option<(u64, u64)> {
+    /// Adds the next record to the outline. Returns its index if it is an entry before any damage.
+    fn note(&mut self, record: &walpb::Record) -> Option<u64> {
         if !self.outline.is_damaged && !is_chained(record, self.crc) {
             (self.outline.is_damaged, self.first_damaged) = (true, Some(self.places.len()));
         }
@@ -347,7 +335,7 @@ impl Log {
             TickKind::Entry => {
                 let entry = raftpb::Entry::decode(data).ok()?;
                 self.outline.append(entry.index, entry.term);
-                return Some((entry.index, entry.term));
+                return Some(entry.index);
             }
             TickKind::State => {
                 self.outline.committed =
@@ -382,6 +370,11 @@ impl Log {
     fn record(&self, disk: &Disk, place: &KnownRecord) -> Option<walpb::Record> {
         let frame = self.frame(disk, place)?;
         decode(&frame)
+    }
+
+    fn content(&self, disk: &Disk, place: &KnownRecord) -> Option<Content> {
+        let entry = raftpb::Entry::decode(self.record(disk, place)?.data?).ok()?;
+        Some(content_of(entry.r#type, entry.term, &entry.data.unwrap_or_default()))
     }
 
     /// `read` makes the row of the frame, as [`wal_row`] does.

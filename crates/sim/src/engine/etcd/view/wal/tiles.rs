@@ -3,7 +3,8 @@
 use disk::Disk;
 
 use super::{Cache, KnownRecord, Log, wal_row_without_fields};
-use crate::engine::storage::{Subject, unsynced_after};
+use crate::engine::etcd::view::storage::label;
+use crate::engine::storage::{Row, Subject, fate};
 use crate::view::{DiskLog, Tile, TileState};
 
 impl Cache {
@@ -11,20 +12,65 @@ impl Cache {
     pub(in super::super) fn disk_log(&mut self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
         let snapshot = Some(self.outline(subject.node, disk).sentinel.0).filter(|index| *index > 0);
         let log = self.logs.get_or_default(subject.node);
-        let is_synced =
-            |place: &KnownRecord| disk.is_durable(log.segments[place.segment].file, place.range());
-        let intact = &log.places[..log.first_damaged.unwrap_or(log.places.len())];
-        let (synced, unsynced) =
-            intact.split_at(intact.iter().rposition(is_synced).map_or(0, |last| last + 1));
-        let (synced, unsynced) =
-            (tiles(subject, synced), unsynced_after(0, tiles(subject, unsynced)));
+        let (synced, unsynced) = log.split(disk);
+        let synced = log.tiles(disk, synced, subject.selected, &|_| TileState::Plain);
+        let unsynced = log.tiles(disk, unsynced, subject.selected, &|_| TileState::Unsynced);
         let last = unsynced.last().or(synced.last()).map_or(0, |tile| tile.last);
-        let damaged = log.damaged(disk).map(|(start, state)| subject.damaged(last, start, state));
-        DiskLog { synced, unsynced, damaged, files: log.segments.len() as u64, snapshot }
+        let damaged = log.damaged(disk).map(|(_, state)| Tile::one(last + 1, None, state));
+        let files = log.segments.len() as u64;
+        DiskLog { synced, unsynced, damaged, files, snapshot, ..DiskLog::default() }
     }
 }
 
+/// Returns what a power cut did to the unsynced entries.
+pub(in super::super) fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
+    let (mut written, mut left) = (Log::default(), Log::default());
+    written.follow(before);
+    left.follow(after);
+    let damaged = left.damaged(after).map(|(start, _)| start);
+    written.tiles(before, written.split(before).1, None, &|place| {
+        let start = written.start(place);
+        let found = left.intact().binary_search_by_key(&start, |place| left.start(place));
+        fate(found.is_ok(), damaged == Some(start))
+    })
+}
+
 impl Log {
+    /// Returns the records before the first damaged one.
+    fn intact(&self) -> &[KnownRecord] {
+        &self.places[..self.first_damaged.unwrap_or(self.places.len())]
+    }
+
+    /// Returns a record's segment and offset.
+    fn start(&self, place: &KnownRecord) -> (u64, u64) {
+        (self.segments[place.segment].name.sequence, place.offset)
+    }
+
+    /// Splits the intact records after the last synced one.
+    fn split(&self, disk: &Disk) -> (&[KnownRecord], &[KnownRecord]) {
+        let is_synced =
+            |place: &KnownRecord| disk.is_durable(self.segments[place.segment].file, place.range());
+        self.intact().split_at(self.intact().iter().rposition(is_synced).map_or(0, |last| last + 1))
+    }
+
+    /// Sorts the entries of these records into tiles, without those that a later record overwrites.
+    fn tiles(
+        &self,
+        disk: &Disk,
+        records: &[KnownRecord],
+        selected: Option<u64>,
+        state: &dyn Fn(&KnownRecord) -> TileState,
+    ) -> Vec<Tile> {
+        let (mut row, mut next) = (Row::selecting(selected), u64::MAX);
+        for place in records.iter().rev() {
+            if (1..next).contains(&place.index) {
+                row.prepend(place.index, state(place), || label(self.content(disk, place)?));
+                next = place.index;
+            }
+        }
+        row.tiles()
+    }
+
     /// Returns the segment and offset of the first damaged record, and the kind of damage.
     fn damaged(&self, disk: &Disk) -> Option<((u64, u64), TileState)> {
         let state = |is_torn| if is_torn { TileState::Torn } else { TileState::Corrupt };
@@ -37,25 +83,4 @@ impl Log {
             self.segments.iter().find(|segment| segment.name.to_string() == damage.file)?;
         Some(((segment.name.sequence, damage.offset), state(self.is_cut_short)))
     }
-}
-
-/// Sorts the entries of these records into tiles, without those that a later record overwrites.
-fn tiles(subject: &Subject<'_>, records: &[KnownRecord]) -> Vec<Tile> {
-    let entries = || {
-        let mut next = u64::MAX;
-        records.iter().rev().filter(move |record| {
-            let is_current = (1..next).contains(&record.index);
-            next = if is_current { record.index } else { next };
-            is_current
-        })
-    };
-    // The leader's snapshot leaves a gap in the log.
-    let gaps =
-        entries().zip(entries().skip(1)).filter(|(next, before)| before.index + 1 < next.index);
-    let gaps: Vec<u64> = gaps.map(|(_, before)| before.index).collect();
-    let mut tiles = subject.log_row(&gaps).with(entries().map(|entry| entry.index));
-    subject.name_entries(&mut tiles, |index| {
-        entries().find(|entry| entry.index == index).map(|entry| entry.term)
-    });
-    tiles
 }

@@ -1,0 +1,125 @@
+//! What a server's state does not tell about its storage: its earlier sizes, and its disk before the last power cut.
+//!
+//! This is part of the world and not of a viewer, so it rewinds with the run, and does not depend on which frames were
+//! drawn. Memory is measured after every event that may change it. Listing files takes longer, so they are measured at
+//! the next tick, action or storage change.
+
+use std::fmt;
+use std::sync::Arc;
+
+use disk::Disk;
+use ordered::Map;
+
+use crate::base::Node;
+use crate::engine::Engine;
+use crate::engine::storage::Levels;
+use crate::machine::Machine;
+use crate::trace::TraceEvent;
+
+/// The past of each server's storage.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct StoragePast {
+    servers: Map<Node, ServerPast>,
+    /// What to measure at the end of the current event.
+    due: Vec<(Node, Medium)>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct ServerPast {
+    levels: Levels,
+    /// Whether the server has worked since its files were measured.
+    has_worked: bool,
+    power_cut: Option<Arc<PowerCut>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Medium {
+    Memory,
+    Files,
+}
+
+/// A disk just before and after a power cut.
+pub(crate) struct PowerCut {
+    pub(crate) before: Disk,
+    pub(crate) after: Disk,
+    /// The number of startups until then.
+    pub(crate) boots: u32,
+}
+
+impl fmt::Debug for PowerCut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PowerCut").field("boots", &self.boots).finish_non_exhaustive()
+    }
+}
+
+impl StoragePast {
+    pub(crate) fn levels(&self, node: Node) -> Levels {
+        self.servers.get(&node).map(|past| past.levels).unwrap_or_default()
+    }
+
+    pub(crate) fn last_power_cut(&self, node: Node) -> Option<&Arc<PowerCut>> {
+        self.servers.get(&node)?.power_cut.as_ref()
+    }
+
+    /// Notes that a machine has just lost power.
+    pub(crate) fn power_cut(&mut self, before: Disk, machine: &Machine) {
+        let cut = PowerCut { before, after: machine.disk.clone(), boots: machine.boots() };
+        self.servers.get_or_default(machine.node()).power_cut = Some(Arc::new(cut));
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others change no size")]
+    pub(super) fn observe(&mut self, event: &TraceEvent) {
+        match event {
+            TraceEvent::Acted(_) => {
+                self.due.extend(self.servers.iter().map(|(node, _)| (*node, Medium::Files)))
+            }
+            TraceEvent::Ticked(node) if self.servers.get_or_default(*node).has_worked => {
+                self.due.push((*node, Medium::Files));
+            }
+            TraceEvent::Reported(node, event) if event.storage_change().is_none() => {
+                self.due.push((*node, Medium::Memory));
+            }
+            TraceEvent::Synced(node, _) => self.due.push((*node, Medium::Memory)),
+            TraceEvent::Reported(node, _)
+            | TraceEvent::Booted(node, _)
+            | TraceEvent::Died(node, _)
+            | TraceEvent::PowerCut { node, .. } => {
+                self.due.extend([(*node, Medium::Memory), (*node, Medium::Files)]);
+            }
+            _ => {}
+        }
+    }
+
+    /// Measures what the current event may have changed.
+    pub(crate) fn measure(&mut self, now_ns: u64, engine: &Engine, machines: &[Machine]) {
+        self.due.dedup();
+        for (node, medium) in self.due.drain(..) {
+            let (past, machine) = (self.servers.get_or_default(node), &machines[node.index()]);
+            match medium {
+                Medium::Memory => {
+                    past.set_memory(now_ns, machine.server().and_then(engine.storage.memory_sizes))
+                }
+                Medium::Files => past.set_files(now_ns, (engine.storage.file_sizes)(&machine.disk)),
+            }
+        }
+    }
+}
+
+impl ServerPast {
+    fn set_memory(&mut self, now_ns: u64, sizes: Option<[u64; 2]>) {
+        self.has_worked = true;
+        if let Some([log, state]) = sizes {
+            self.levels.log.set(now_ns, log);
+            self.levels.state.set(now_ns, state);
+        } else {
+            self.levels.log.clear();
+            self.levels.state.clear();
+        }
+    }
+
+    fn set_files(&mut self, now_ns: u64, [log, state]: [u64; 2]) {
+        self.has_worked = false;
+        self.levels.log_files.set(now_ns, log);
+        self.levels.state_files.set(now_ns, state);
+    }
+}

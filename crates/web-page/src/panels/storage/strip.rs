@@ -1,0 +1,47 @@
+//! The strip between memory and disk: what is written but not synced, and what a power cut did to it.
+
+use sim_view::{StateView, Tile, Transfer};
+use yew::prelude::*;
+
+use crate::model::inspected::Panel;
+use crate::model::storage::Room;
+use crate::model::view_model::Part;
+use crate::panels::text::ToHtml as _;
+use crate::words::inside as words;
+
+use super::arrows::{self, Lane};
+use super::canvas::Canvas;
+use super::{legend, log, revisions, row};
+
+pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
+    let view = canvas.view;
+    // The band's name and the arrows need the rest.
+    let room = Room { width: canvas.size.room.width / 2.0, lines: 1, taken: 0.0 };
+    let is_appended = |tile: &Tile| canvas.moves(tile, Transfer::Append);
+    let fates = view.wal.at_power_cut.chunk_by(|one, next| one.state == next.state);
+    html! {
+        <div class={classes!("band", "cache", (canvas.props.part == Part::Down).then_some("powerless"))}>
+            { legend(words::NOT_SYNCED, None) }
+            <div class="pending left">
+                { log::tiles(canvas, Panel::Wal, room, &view.wal.unsynced, &is_appended) }
+                { for fates.map(|tiles| outcome(canvas, room, tiles)) }
+                { arrows::draw(view, Lane::Log) }
+            </div>
+            <div class="pending right">
+                if let StateView::Revisions(state) = &view.state { { revisions::rows(canvas, state, room, &state.unsynced) } }
+                { arrows::draw(view, Lane::State) }
+            </div>
+        </div>
+    }
+}
+
+/// Draws entries that have the same fate, and names it.
+fn outcome(canvas: &Canvas<'_>, room: Room, tiles: &[Tile]) -> Html {
+    let state = tiles[0].state;
+    html! {
+        <div class="after-cut" data-fate={row::state(state)}>
+            { log::tiles(canvas, Panel::Wal, room, tiles, &|_| false) }
+            if let Some(fate) = words::fate(state) { <strong>{ fate.html() }</strong> }
+        </div>
+    }
+}
