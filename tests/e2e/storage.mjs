@@ -71,7 +71,7 @@ async function reloaded(visitor) {
 
 async function armed(visitor) {
   const { page } = visitor;
-  await visitor.call("load", "cluster etcd nodes=1 seed=1\n2s crash n1 during wal-append\n3s put pet dog\n");
+  await visitor.call("load", "cluster etcd nodes=1 seed=1\n2s crash n1 during wal-append\n3s put pet dog\n4s restart n1\n");
   await page.locator(".inside:not(.off) .memory", { hasText: "not started" }).waitFor();
   await visitor.goTo(2_500);
   await page.locator("#server-n1 .bolt").waitFor();

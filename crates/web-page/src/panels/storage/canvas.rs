@@ -13,11 +13,16 @@ use crate::words::inside::{Name, Unit};
 
 use super::{Props, Setting};
 
+/// The gap after a tile in ems, which the last tile of a line does not need.
+const GAP: f64 = 0.3;
+
 /// A size of the picture. The fonts and margins are those of its class in `storage.css`.
 #[derive(Clone, Copy)]
 pub(super) struct Size {
     pub(super) class: &'static str,
-    /// The room for the tiles of a box.
+    /// The room for the tiles of a box on the left.
+    pub(super) log_room: Room,
+    /// The room in a box on the right, which is never wider.
     pub(super) room: Room,
     /// The number of keys that the index has room for.
     pub(super) keys: usize,
@@ -34,10 +39,15 @@ impl Size {
             Setting::Workbench | Setting::Guided | Setting::Paired => ("tight", 13.0, 2.8),
         };
         let lines = if class == "tight" { 2 } else { 1 };
-        let room = Room { width: (width / font - margins) / 2.0, lines, taken: 0.0 };
+        let log_share = if class == "paired" { 0.545 } else { 0.5 };
+        let [log_room, room] = [log_share, 1.0 - log_share].map(|share| Room {
+            width: (width / font - margins) * share + GAP,
+            lines,
+            taken: 0.0,
+        });
         // Each key needs less height than it takes to get one more, so a growing picture settles.
-        let more = [34.0, 41.0, 48.0, 55.0].into_iter().filter(|ems| height / font >= *ems);
-        Size { class, room, keys: if lines > 1 { 2 } else { 2 + more.count() } }
+        let more = [32.0, 39.0, 46.0, 53.0].into_iter().filter(|ems| height / font >= *ems);
+        Size { class, log_room, room, keys: if lines > 1 { 2 } else { 2 + more.count() } }
     }
 
     /// Whether the boxes are too narrow for buttons.

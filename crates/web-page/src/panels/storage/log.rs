@@ -40,7 +40,7 @@ pub(super) fn memory(canvas: &Canvas<'_>) -> Html {
     let [name, _] = words::logs(canvas.consensus);
     let Some(log) = &canvas.view.log else { return vacant("memory-log", name) };
     let taken = log.sentinel.map_or(0.0, |_| ems(words::SENTINEL.spoken()) + INSET);
-    let room = Room { taken, ..canvas.size.room };
+    let room = Room { taken, ..canvas.size.log_room };
     let entries = words::counted(canvas.log_unit(), log.gauge.size);
     html! {
         <div class={classes!("place", "memory-log", canvas.has_changed(StorageChange::LogCompacted).then_some("changed"))}>
@@ -81,7 +81,7 @@ pub(super) fn disk(canvas: &Canvas<'_>) -> Html {
         return vacant("logfile", name);
     }
     let ([menu, button], end) = (buttons::log_files(canvas), damaged_end(canvas));
-    let room = Room { taken: if end.is_some() { DAMAGE_EMS } else { 0.0 }, ..canvas.size.room };
+    let room = Room { taken: if end.is_some() { DAMAGE_EMS } else { 0.0 }, ..canvas.size.log_room };
     html! {
         <div class={classes!("place", "logfile", canvas.has_changed(StorageChange::FileDeleted).then_some("changed"))}>
             { canvas.heading(name, None, menu) }
