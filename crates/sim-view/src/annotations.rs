@@ -21,6 +21,8 @@ pub struct Annotations {
     pub tallies: Vec<Tally>,
     /// The running servers that will lose power at a crash point or a disk operation.
     pub armed: Vec<Node>,
+    /// The servers that have run, and are no longer members.
+    pub removed: Vec<Node>,
 }
 
 /// A value of a key.

@@ -22,6 +22,7 @@ mod logs;
 mod recovery;
 mod server;
 mod side;
+mod stages;
 mod storage;
 mod story;
 mod task;
@@ -57,6 +58,7 @@ pub use server::{
     Inside, KeyRevision, KeyView, RaftView, SegmentView, ServerView, StoreView, WalRow, WalView,
 };
 pub use side::SideView;
+pub use stages::{ActionView, Call, Picture, Remedy, StageView};
 pub use storage::{
     DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Revisions, Stage,
     StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample, Trees,
@@ -98,8 +100,6 @@ pub struct View {
     pub writes: Vec<WriteView>,
     /// The trace of the last console request.
     pub trail: Option<Trail>,
-    /// At an earlier point in a run, that request's complete trace. Uses the first request if none was sent by then.
-    pub whole_trail: Option<Trail>,
 }
 
 /// Selects the server to show, and a window of each long list.

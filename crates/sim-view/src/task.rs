@@ -24,8 +24,8 @@ pub enum Task {
     Snapshot(Node),
     /// Drops old entries from a server's Raft log.
     CompactLog(Node),
-    /// Drops the old revisions of all keys.
-    CompactKeys,
+    /// Asks this server to drop the old revisions of all keys, on all servers.
+    CompactKeys(Node),
     /// Rewrites a server's database without its free pages.
     Defragment(Node),
     /// Deletes a ZooKeeper server's old snapshots and log files.

@@ -1,4 +1,4 @@
-//! The notable events of a run, and the differences between its branches.
+//! The notable events of a run, and the requests of its external clients.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
@@ -67,15 +67,4 @@ impl RequestRow {
         let has_words = |text: &String| text.to_ascii_lowercase().contains(words);
         has_words(&self.request) || self.error.as_ref().is_some_and(has_words)
     }
-}
-
-/// One difference between two worlds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Difference {
-    /// What differs: `n1`, `key a`, `n1 member/snap/db` or `clients`.
-    pub what: Phrase,
-    /// The value in the first world, or empty if it is absent.
-    pub here: Phrase,
-    /// The value in the second world, or empty if it is absent.
-    pub there: Phrase,
 }

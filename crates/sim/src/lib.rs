@@ -6,6 +6,7 @@
 //! tasks        turns the goal behind a button into scenario lines
 //! shrink       finds a smaller scenario that violates the same invariant
 //! seed_search  runs one seed of a seed search
+//! stages       the stages of a user's action, found by running ahead
 //! timeline     seeks to any point in a run, and branches from there
 //! transcript   a run as text
 //! console      executes a typed command
@@ -82,6 +83,7 @@ pub mod rule;
 pub mod scenario;
 pub mod seed_search;
 pub mod shrink;
+pub mod stages;
 pub mod tasks;
 pub mod timeline;
 pub mod trace;

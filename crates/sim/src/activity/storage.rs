@@ -62,9 +62,17 @@ impl StoragePast {
     }
 
     /// Notes that a machine has just lost power.
-    pub(crate) fn power_cut(&mut self, before: Disk, machine: &Machine) {
+    pub(crate) fn power_cut(
+        &mut self,
+        now_ns: u64,
+        engine: &Engine,
+        before: Disk,
+        machine: &Machine,
+    ) {
+        let past = self.servers.get_or_default(machine.node());
+        past.set_files(now_ns, (engine.storage.file_sizes)(&before));
         let cut = PowerCut { before, after: machine.disk.clone(), boots: machine.boots() };
-        self.servers.get_or_default(machine.node()).power_cut = Some(Arc::new(cut));
+        past.power_cut = Some(Arc::new(cut));
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others change no size")]

@@ -9,6 +9,7 @@
 
 mod contract;
 mod layout;
+pub(crate) mod narrator;
 mod operation;
 mod recovery;
 mod row;

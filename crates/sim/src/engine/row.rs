@@ -84,6 +84,8 @@ pub struct Engine {
     pub(crate) find: Option<Find>,
     /// Creates the invariant checks for a cluster of these machines.
     pub(crate) checks: fn(&[Machine]) -> Checks,
+    /// Describes the stages of an action.
+    pub(crate) narrator: &'static dyn super::narrator::Narrator,
     /// The invariants for each kind of cluster that the engine supports, in table order.
     pub invariants: fn() -> Vec<Vec<Invariant>>,
     /// Adds the details that a server's status does not contain to its summary, at a virtual time.

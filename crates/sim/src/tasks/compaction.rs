@@ -46,15 +46,16 @@ impl Trial {
         self.ask(&format!("raft compact {node} {index}"))
     }
 
-    pub(super) fn compact_keys(&mut self) -> Planned {
+    pub(super) fn compact_keys(&mut self, node: Node) -> Planned {
         self.require_etcd()?;
+        self.await_startup_end(node)?;
         let leader = self.await_leader()?;
         let server = self.world.machine(leader).server();
         if !server.is_some_and(|server| server.etcd().has_old_revisions()) {
             self.because(say!("No key has an old revision to drop, so 100 writes come first."));
             self.write_many_fillers()?;
         }
-        self.compact_history()
+        self.compact_history(node)
     }
 
     pub(super) fn defragment(&mut self, node: Node) -> Planned {
@@ -72,17 +73,24 @@ impl Trial {
         self.free_and_shorten(node)
     }
 
-    fn compact_history(&mut self) -> Planned {
+    /// Sends the request to the server that the user watches, if that server can commit it.
+    fn compact_history(&mut self, node: Node) -> Planned {
         let leader = self.await_leader()?;
         let revision = self.world.machine(leader).last_status().revision;
-        self.ask(&self.addressed(leader, &format!("compact {revision}")))
+        let is_able = self.world.is_running(node)
+            && self.world.is_serving(node)
+            && self.world.reaches_majority(node)
+            && self.world.machine(node).last_status().leader == Some(leader);
+        self.ask(
+            &self.addressed(if is_able { node } else { leader }, &format!("compact {revision}")),
+        )
     }
 
     fn free_and_shorten(&mut self, node: Node) -> Planned {
         self.because(say!(
             "Defragmentation gives back only free pages, so a key compaction frees some first."
         ));
-        self.compact_history()?;
+        self.compact_history(node)?;
         self.await_applied(node)?;
         self.shorten_file(node)
     }

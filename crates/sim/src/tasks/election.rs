@@ -28,7 +28,13 @@ impl Trial {
 
     fn raft_election(&mut self, node: Node) -> Planned {
         if self.world.may_campaign(node).is_err() {
-            return Err(say!("{node} is already the leader. Choose another server."));
+            let mut members = self.world.members().into_iter();
+            let other =
+                members.find(|other| self.world.may_campaign(*other).is_ok()).ok_or_else(|| {
+                    say!("{node} is already the leader, and no other voter is running.")
+                })?;
+            self.because(say!("{node} is already the leader, so {other} starts the election."));
+            return self.raft_election(other);
         }
         if self.world.reaches_majority(node) && self.attempt(|trial| trial.take_over(node)).is_ok()
         {

@@ -44,7 +44,7 @@ pub fn plan(world: &World, task: &Task) -> Result<Vec<Step>, Phrase> {
         Task::Snapshot(node) if trial.is_etcd() => trial.snapshot(*node),
         Task::Snapshot(node) => trial.snapshot_tree(*node),
         Task::CompactLog(node) => trial.compact_log(*node),
-        Task::CompactKeys => trial.compact_keys(),
+        Task::CompactKeys(node) => trial.compact_keys(*node),
         Task::Defragment(node) => trial.defragment(*node),
         Task::FlipBit(node) => trial.flip_bit(*node),
         Task::AddServer => trial.add_server(),

@@ -177,6 +177,7 @@ impl History {
     pub(super) fn cut(&mut self, last: &World) {
         self.moments.retain(|moment| moment.event() <= last.event());
         self.marks.retain(|mark| mark.event <= last.event());
+        self.resumed = self.resumed.min(last.event() + 1);
         self.requests.retain(|row| row.event <= last.event());
         self.violations = last.checks().results().violations().len();
     }

@@ -7,7 +7,6 @@
 //! A timeline does not affect the run: a scenario has the same fingerprint with and without it.
 
 mod beside;
-mod compare;
 mod find;
 mod history;
 
@@ -16,12 +15,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 pub use beside::Beside;
-pub use compare::compare;
 pub use find::Wanted;
 pub use history::{History, MOMENTS_MAX};
 
 use crate::scenario::Scenario;
-pub use crate::view::timeline::{Difference, MAIN, Mark, MarkKind, RequestRow};
+pub use crate::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
 use crate::world::World;
 
 /// One run in a timeline.
@@ -189,14 +187,46 @@ impl Timeline {
     /// Applies `act` to the displayed world. If that world is in the past and an action was performed, a new branch
     /// starts there.
     pub fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
-        let Some(earlier) = &self.earlier else { return act(self.newest_mut()) };
-        let mut world = earlier.clone();
+        if !self.is_earlier() {
+            return act(self.newest_mut());
+        }
+        let mut world = self.start_of_branch();
         let done = world.given().len();
         let result = act(&mut world);
         if world.given().len() > done {
             self.begin_branch(world);
         }
         result
+    }
+
+    /// Starts a branch at the displayed world, for an action that comes later.
+    pub fn branch_here(&mut self) {
+        self.begin_branch(self.start_of_branch());
+    }
+
+    fn start_of_branch(&self) -> World {
+        let mut world = self.shown().clone();
+        // A restored run replays the user's actions as scheduled lines. They belong to the branch that is left.
+        if world.event() < self.branch().history.resumed() {
+            world.drop_future();
+        }
+        world
+    }
+
+    /// Starts a branch at the displayed world, without any of the actions that follow it.
+    pub fn branch_without_future(&mut self) {
+        let mut world = self.shown().clone();
+        world.drop_future();
+        self.begin_branch(world);
+    }
+
+    /// Replays the last world at or before a time.
+    #[must_use]
+    pub fn world_at(&self, at_ns: u64) -> World {
+        let (Branch { newest, history, .. }, wanted) = (self.branch(), Wanted::Time(at_ns));
+        let mut world = World::clone(history.last(|world| wanted.is_ahead_of(world)));
+        while wanted.is_ahead_of(&world) && world.step_again(newest).is_some() {}
+        world
     }
 
     fn begin_branch(&mut self, world: World) {
@@ -232,22 +262,10 @@ impl Timeline {
             let Ok(scenario) = Scenario::parse(&lines) else { continue };
             let mut world = World::of_scenario(&scenario);
             world.begin_timeline();
-            let history = History::new(&world, 0);
+            let history = History::new(&world, left_at.0);
             self.add(name, began, world, history);
             self.branches.last_mut().expect("it was added").left_at = left_at;
         }
-    }
-
-    /// Compares the displayed world with another branch at the same event, or at that branch's latest event if it is
-    /// earlier.
-    pub fn compare(&self, id: u32) -> Option<(u64, Vec<Difference>)> {
-        let branch = self.branches.iter().find(|branch| branch.id == id)?;
-        let there = branch.history.last(|world| world.event() <= self.shown().event());
-        let mut there = World::clone(there);
-        while there.event() < self.shown().event().min(branch.newest.event()) {
-            there.step_again(&branch.newest)?;
-        }
-        Some((there.event(), compare(self.shown(), &there)))
     }
 
     /// Switches to the latest world of another branch. Returns false if there is no such branch.

@@ -276,6 +276,11 @@ impl Trace {
         self.chunks.clear();
     }
 
+    /// Stores all of the latest records from now on.
+    pub(crate) fn keep_records(&mut self) {
+        self.keeps = Keeps::Records;
+    }
+
     pub(crate) fn take_marks(&mut self) -> Vec<Mark> {
         std::mem::take(&mut self.marks)
     }

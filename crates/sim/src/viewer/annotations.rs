@@ -45,6 +45,11 @@ pub(super) fn annotations(
             .map(|activity| tallies(world, activity, nodes, is_guided))
             .unwrap_or_default(),
         armed: world.machines().iter().filter(is_armed).map(Machine::node).collect(),
+        removed: nodes
+            .iter()
+            .filter(|one| one.boots > 0 && world.is_outside(one.node))
+            .map(|one| one.node)
+            .collect(),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Builds [views](crate::view) of a world.
 //!
-//! The cost of building a view is proportional to what it shows: long lists are limited to a [`Window`], and a
+//! The cost of building a view is proportional to what it shows: long lists are limited to a [`Window`](crate::view::Window), and a
 //! [`Viewer`] caches decoded log records between views.
 
 mod annotations;
@@ -10,12 +10,10 @@ mod messages;
 mod server;
 mod storage;
 
-use files::report::Piece;
-
 use self::annotations::annotations;
 use self::clients::clients;
 use self::messages::{losses, messages};
-use crate::base::{Node, RecordPosition};
+use crate::base::Node;
 use crate::engine::Caches;
 use crate::invariant::{Invariant, State};
 use crate::judge::Judgement;
@@ -23,7 +21,7 @@ use crate::machine::{Machine, Power};
 use crate::trace::log_lines;
 use crate::view::{
     ClusterView, Condition, ExpectationView, InvariantView, LogView, NodeView, Query, SideView,
-    View, Window,
+    View,
 };
 use crate::world::World;
 
@@ -96,7 +94,6 @@ impl Viewer {
             storage,
             writes,
             trail,
-            whole_trail: None,
         }
     }
 
@@ -119,30 +116,6 @@ impl Viewer {
                 .map(|invariant| invariant.id)
                 .collect(),
         }
-    }
-
-    /// Finds the record of an entry among those that a server appended together.
-    pub fn record(
-        &mut self,
-        world: &World,
-        node: Node,
-        place: RecordPosition,
-        index: u64,
-    ) -> Option<Piece> {
-        let (machine, hidden) = (world.machines().get(node.index())?, Window { first: 0, rows: 0 });
-        let mut query =
-            Query { log: hidden, wal: hidden, keys: hidden, steps: hidden, ..Query::default() };
-        let mut offset = place.offset;
-        while offset < place.offset + place.length {
-            query.record = Some((place.segment, offset));
-            let (wal, _) = server::inside(&mut self.caches, world, machine, &query);
-            let (_, row) = wal.record.filter(|(_, row)| row.piece.offset == offset)?;
-            if row.index == Some(index) {
-                return Some(row.piece);
-            }
-            offset += row.piece.length;
-        }
-        None
     }
 
     /// Summarizes all logs, with the contents of the newest entries and of `entry`.

@@ -214,7 +214,12 @@ impl World {
         let before = self.activity.is_some().then(|| self.machine(node).disk.clone());
         let report = self.machine_mut(node).cut_power(survivors);
         if let Some((activity, before)) = self.activity.as_mut().zip(before) {
-            activity.storage.power_cut(before, &self.machines[node.index()]);
+            activity.storage.power_cut(
+                self.now_ns,
+                self.spec.engine.engine(),
+                before,
+                &self.machines[node.index()],
+            );
         }
         let (survived, lost) = (report.survived.len() as u64, report.lost.len() as u64);
         self.record(TraceEvent::PowerCut { node, survived, lost });

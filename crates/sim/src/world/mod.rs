@@ -121,7 +121,8 @@ struct RequestOptions {
 pub(crate) struct GivenAction {
     event: u64,
     at_ns: u64,
-    action: Action,
+    /// `None` cancels the scheduled actions.
+    action: Option<Action>,
 }
 
 /// A handle to a scheduled action.
@@ -200,20 +201,28 @@ impl World {
     /// Schedules an action for the next nanosecond, ahead of all other events.
     pub fn perform(&mut self, action: Action) -> Performed {
         let at_ns = if self.event == 0 { 0 } else { self.now_ns + 1 };
-        self.give(GivenAction { event: self.event, at_ns, action })
+        self.give(at_ns, action)
     }
 
     /// Performs an action at the time at which another world performed it. Replays from earlier points repeat it.
     pub fn perform_at(&mut self, at_ns: u64, action: Action) {
-        self.give(GivenAction { event: self.event, at_ns, action });
+        self.give(at_ns, action);
     }
 
-    fn give(&mut self, given: GivenAction) -> Performed {
-        let at_ns = given.at_ns;
+    /// Cancels the scheduled actions. Replays from earlier points repeat that.
+    pub(crate) fn drop_future(&mut self) {
         if let Some(all) = &mut self.given {
-            all.push(given.clone());
+            all.push(GivenAction { event: self.event, at_ns: self.now_ns, action: None });
         }
-        let action = self.schedule(at_ns, given.action, 0);
+        self.cancel_actions();
+        self.narration = Narration::default();
+    }
+
+    fn give(&mut self, at_ns: u64, action: Action) -> Performed {
+        if let Some(all) = &mut self.given {
+            all.push(GivenAction { event: self.event, at_ns, action: Some(action.clone()) });
+        }
+        let action = self.schedule(at_ns, action, 0);
         // The scenario's narration may no longer apply.
         self.narration = Narration::default();
         Performed { at_ns, action }
@@ -292,7 +301,10 @@ impl World {
         while let Some(given) = later.given().get(self.given().len())
             && given.event == self.event
         {
-            self.give(given.clone());
+            match given.action.clone() {
+                Some(action) => self.perform_at(given.at_ns, action),
+                None => self.drop_future(),
+            }
         }
         self.step()
     }

@@ -167,6 +167,11 @@ impl World {
         self.given = Some(Vec::new());
     }
 
+    /// Stores all trace records again, for a copy of a timeline's world.
+    pub(crate) fn keep_records(&mut self) {
+        self.trace.keep_records();
+    }
+
     /// Collects the marks since the last call.
     pub(crate) fn take_marks(&mut self) -> Vec<Mark> {
         self.trace.take_marks()

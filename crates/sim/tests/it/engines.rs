@@ -39,6 +39,7 @@ const LAYERS: &[&[&str]] = &[
     &["console"],
     &["transcript"],
     &["timeline"],
+    &["stages"],
     &["seed_search"],
     &["shrink"],
     &["tasks"],

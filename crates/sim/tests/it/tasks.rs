@@ -79,7 +79,7 @@ fn tasks_keep_any_key_and_value_as_text_or_refuse() {
             refusal(&world, &write(key, text));
         }
         refusal(&world, &Task::WriteMany("k{0..9}".to_owned()));
-        for task in [Node(0), Node(9)].iter().flat_map(|node| all_tasks(*node).split_off(6)) {
+        for task in [Node(0), Node(9)].iter().flat_map(|node| all_tasks(*node).split_off(5)) {
             refusal(&world, &task);
         }
         assert_sound(world);
@@ -128,8 +128,8 @@ fn tasks_shrink_the_log_then_the_history_then_the_file() {
     play(&mut world, &Task::CompactLog(node));
     let (log, full) = (etcd_view(&world, node).log(), sizes(&world));
     assert_eq!(log.first_index + 1, log.last_index);
-    assert_eq!(lines(&world, &Task::CompactKeys).len(), 1);
-    play(&mut world, &Task::CompactKeys);
+    assert_eq!(lines(&world, &Task::CompactKeys(node)).len(), 1);
+    play(&mut world, &Task::CompactKeys(node));
     let compacted = sizes(&world);
     assert!(2 * compacted.0 < full.0 && compacted.1 >= full.1, "{full:?} {compacted:?}");
     assert_eq!(lines(&world, &Task::Defragment(node)), ["on n1 defrag"]);

@@ -70,15 +70,6 @@ fn who_acts_at_an_earlier_moment_begins_a_branch() {
     }
     assert_eq!(again.fingerprint(), new.newest().fingerprint());
 
-    let (event, differences) = timeline.compare(0).unwrap();
-    assert_eq!(event, 12_000);
-    let of = |what: &str| differences.iter().find(|one| one.what == what);
-    let key = of("key instead").unwrap();
-    assert_eq!((key.here.english(), key.there.english()), ("1", ""));
-    assert!(of("n1").is_some() && of("clients").is_some());
-    assert!(differences.iter().any(|one| one.here.contains("differs from")));
-    assert!(timeline.compare(1).unwrap().1.is_empty(), "nothing differs from itself");
-
     assert!(timeline.switch(0));
     assert_eq!(timeline.shown().fingerprint(), before);
     to(&mut timeline, 3_500);

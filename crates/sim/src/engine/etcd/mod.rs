@@ -14,6 +14,7 @@ mod launch;
 mod layout;
 mod load;
 mod message;
+mod narrator;
 mod past;
 mod print;
 mod process;
@@ -100,6 +101,7 @@ pub(super) static ENGINE: Engine = Engine {
     },
     loads: &["mix", "operator"],
     bugs: bugs::BUGS,
+    narrator: &narrator::Narrator,
     layout: layout::LAYOUT,
     member_id: identity::member_id,
     may_start: identity::may_start,

@@ -10,6 +10,7 @@ mod exit;
 mod layout;
 mod load;
 mod message;
+mod narrator;
 mod print;
 mod process;
 mod quorum;
@@ -66,6 +67,7 @@ pub(super) static ENGINE: Engine = Engine {
     },
     loads: &["sessions"],
     bugs: bugs::BUGS,
+    narrator: &narrator::Narrator,
     layout: layout::LAYOUT,
     member_id: |_, node, _, _| node.0.into(),
     may_start: |_, _| Ok(()),

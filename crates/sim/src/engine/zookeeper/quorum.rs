@@ -135,8 +135,9 @@ fn elected(state: PeerState, leader: ServerId, took_ms: Option<i64>) -> Phrase {
     }
 }
 
-fn synchronizing(learner: ServerId, last: Zxid, reason: SyncReason, transactions: usize) -> Phrase {
-    let why = match reason {
+/// Says why the leader chose a way to synchronize a learner.
+pub(super) fn sync_reason(reason: SyncReason) -> phrase::Text {
+    match reason {
         SyncReason::Equal => text!("it is up to date"),
         SyncReason::InMemory => text!("the missing transactions are in memory"),
         SyncReason::OnDisk => text!("the missing transactions are in the log on disk"),
@@ -149,7 +150,11 @@ fn synchronizing(learner: ServerId, last: Zxid, reason: SyncReason, transactions
             text!("the missing part of the log is large compared with a snapshot")
         }
         SyncReason::NotInLog => text!("the leader's log has no such zxid"),
-    };
+    }
+}
+
+fn synchronizing(learner: ServerId, last: Zxid, reason: SyncReason, transactions: usize) -> Phrase {
+    let why = sync_reason(reason);
     let (kind, learner) = (reason.kind().name(), name_of(learner));
     if transactions == 0 {
         return say!("sends {kind} to {learner}, which is at {last} ({why})");

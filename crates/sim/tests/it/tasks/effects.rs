@@ -13,6 +13,7 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
     let of_node = [
         Task::Snapshot,
         Task::CompactLog,
+        Task::CompactKeys,
         Task::Defragment,
         Task::Purge,
         Task::FlipBit,
@@ -21,12 +22,8 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
         Task::Repair,
         Task::Replace,
     ];
-    [
-        &[write("/pet", "dog"), Task::CompactKeys, Task::AddServer][..],
-        &of_key,
-        &of_node.map(|task| task(node)),
-    ]
-    .concat()
+    [&[write("/pet", "dog"), Task::AddServer][..], &of_key, &of_node.map(|task| task(node))]
+        .concat()
 }
 
 fn is_etcd(world: &World) -> bool {
@@ -34,7 +31,8 @@ fn is_etcd(world: &World) -> bool {
 }
 
 fn is_supported(world: &World, task: &Task) -> bool {
-    let needs_etcd = matches!(task, Task::CompactLog(_) | Task::CompactKeys | Task::Defragment(_));
+    let needs_etcd =
+        matches!(task, Task::CompactLog(_) | Task::CompactKeys(_) | Task::Defragment(_));
     let needs_peers = matches!(
         task,
         Task::Campaign(_) | Task::AddServer | Task::RemoveServer(_) | Task::Replace(_)
@@ -70,7 +68,7 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
         Task::WriteMany(ref key) => value(after, key).is_some_and(|value| value.ends_with(b"0100")),
         Task::Snapshot(node) => snapshots(after, node).len() > snapshots(before, node).len(),
         Task::CompactLog(node) => etcd_view(after, node).log().first_index > 3,
-        Task::CompactKeys => {
+        Task::CompactKeys(_) => {
             let store = etcd_view(after, after.leader().unwrap()).store().unwrap();
             store.compact_revision() == store.revision()
         }
@@ -162,7 +160,15 @@ fn tasks_work_on_the_leader() {
         let world = started(preset);
         for task in all_tasks(world.leader().unwrap()) {
             if is_etcd(&world) && matches!(task, Task::Campaign(_)) {
-                assert!(refusal(&world, &task).contains("already the leader"));
+                let lines = |task| {
+                    sim::tasks::plan(&world, task).unwrap().into_iter().map(|step| step.line)
+                };
+                let first =
+                    Task::Campaign(world.up().find(|node| Some(*node) != world.leader()).unwrap());
+                assert!(
+                    lines(&task).eq(lines(&first)),
+                    "a follower campaigns in place of the leader"
+                );
                 check(&world, &Task::Campaign(follower(&world)));
             } else {
                 check(&world, &task);

@@ -1,0 +1,113 @@
+//! The stages of the user's last action: the moments at which playback holds, and what it says there.
+
+use phrase::{Phrase, Text};
+use serde::{Deserialize, Serialize};
+
+use crate::base::Node;
+use crate::{Label, Stage};
+
+/// One moment of an action.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StageView {
+    /// A name of one to four words.
+    pub name: Phrase,
+    /// What has happened and why, in at most 20 words.
+    pub sentence: Phrase,
+    /// The write that the sentence names.
+    pub label: Option<Label>,
+    /// The upstream call that does this.
+    pub call: Option<Call>,
+    /// The server that acts, which a power cut at this stage hits.
+    pub node: Option<Node>,
+    /// What the pictures show.
+    pub picture: Picture,
+}
+
+/// A call of an upstream function.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Call {
+    /// The function, as `www/sources.txt` names it.
+    pub function: String,
+    /// Its arguments in this run.
+    pub arguments: String,
+    /// The branch that it takes, or its result.
+    pub branch: Phrase,
+}
+
+/// What the pictures show at a stage. One event can have several stages, and an earlier one must not show a later one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Picture {
+    /// The cluster after the event. Storage stays with the selected server.
+    Cluster,
+    /// The stage's server after the event.
+    Server,
+    /// That server, with its log files as they were before the event.
+    BeforeWrite,
+    /// That server, with its keys as they were before the event.
+    BeforeApply,
+    /// That server at a stage of its startup.
+    Startup(Stage),
+}
+
+impl StageView {
+    /// Creates a stage that happens inside a server.
+    #[must_use]
+    pub fn inside(node: Node, name: Text, sentence: Phrase) -> StageView {
+        StageView { picture: Picture::Server, ..StageView::of_cluster(Some(node), name, sentence) }
+    }
+
+    /// Creates a stage that the cluster picture shows.
+    #[must_use]
+    pub fn of_cluster(node: Option<Node>, name: Text, sentence: Phrase) -> StageView {
+        let (name, picture) = (name.into(), Picture::Cluster);
+        StageView { name, sentence, label: None, call: None, node, picture }
+    }
+
+    /// Adds the upstream call.
+    #[must_use]
+    pub fn calling(
+        self,
+        function: &str,
+        arguments: impl Into<String>,
+        branch: Phrase,
+    ) -> StageView {
+        let call = Call { function: function.to_owned(), arguments: arguments.into(), branch };
+        StageView { call: Some(call), ..self }
+    }
+
+    /// Chooses another picture.
+    #[must_use]
+    pub fn showing(self, picture: Picture) -> StageView {
+        StageView { picture, ..self }
+    }
+}
+
+/// The user's last action, as far as it has played.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ActionView {
+    /// Tells one action from the next.
+    pub number: u32,
+    /// The scenario line that ran last.
+    pub line: String,
+    /// The names of all stages.
+    pub names: Vec<Phrase>,
+    /// The last stage that was reached, and its position from 0.
+    pub stage: Option<(usize, StageView)>,
+    /// Whether the action has played to its end.
+    pub is_over: bool,
+    /// Why the last task was not possible.
+    pub refusal: Option<Phrase>,
+    /// The line that *Undo* has just taken back.
+    pub undone: Option<String>,
+    /// The servers that are not running, each with what would bring it back.
+    pub remedies: Vec<(Node, Remedy)>,
+}
+
+/// What brings back a server that is not running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Remedy {
+    /// A restart.
+    Restart,
+    /// A repair or a replacement, because the server refuses its files.
+    Repair,
+}
