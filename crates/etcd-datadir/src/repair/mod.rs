@@ -135,14 +135,17 @@ pub enum RepairError {
          copy of the directory, check its keys, and run `etcdctl snapshot save`"
     )]
     Worse(Phrase),
-    /// The database has rows from entries after this consistent index, and the state at the index cannot be rebuilt.
+    /// The database has rows from entries after its consistent index, and the state at that index cannot be rebuilt.
     #[say(
-        "the database has revisions from entries after its consistent index {0}, and a repair would apply those \
+        "the database has revisions from entries after its consistent index {index}, and a repair would apply those \
          entries twice, so nothing was written. Instead, {}. Without a backup, repair only the file member/snap/db: \
          `quorarium log` prints the later writes",
         verify::USE_BACKUP
     )]
-    RowsAhead(u64),
+    RowsAhead {
+        /// The consistent index.
+        index: u64,
+    },
     /// The result fails verification.
     #[say("etcd still refuses to start after the repair: {0}")]
     NotRepaired(Phrase),

@@ -171,7 +171,7 @@ pub(super) fn base(
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
     if verify::stale::is_ahead(directory, &base.store, base.applied) {
-        return Err(RepairError::RowsAhead(base.applied));
+        return Err(RepairError::RowsAhead { index: base.applied });
     }
     base.lacks_rows = !base.discarded.is_empty();
     if sources.path != DB {

@@ -70,9 +70,9 @@ fn check(truth: &Truth, served: i64, loss: Loss, files: Vec<DataFile>) -> Result
         return Err(format!("a false finding: {found:?}"));
     }
     let repaired = match input.repair(None, 0, Vec::new()) {
-        Err(RepairError::Empty | RepairError::NothingLeft { .. } | RepairError::RowsAhead(_))
-            if loss == Loss::SeveralCommits =>
-        {
+        Err(
+            RepairError::Empty | RepairError::NothingLeft { .. } | RepairError::RowsAhead { .. },
+        ) if loss == Loss::SeveralCommits => {
             return Ok(());
         }
         other => other.map_err(|error| format!("refused: {error}"))?,
@@ -164,7 +164,7 @@ fn generated_lost_writes_a_tree_that_ends_before_its_compaction_is_not_intact() 
 fn generated_lost_writes_rows_ahead_of_a_gap_are_refused_with_advice() {
     let (_, files) = case(900_310, several_commits);
     let error = directory(files).repair(None, 0, Vec::new()).unwrap_err();
-    assert!(matches!(error, RepairError::RowsAhead(_)), "{error}");
+    assert!(matches!(error, RepairError::RowsAhead { .. }), "{error}");
     assert!(error.to_string().contains("copy the newest backup"), "{error}");
 }
 
