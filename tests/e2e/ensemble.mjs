@@ -4,13 +4,15 @@ import { check, moment, same, until } from "./harness.mjs";
 import { accessible, fits, onEveryScreen, picture } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
-/** Begins a session with an ensemble, as people do, and waits for its first clients. */
+/** Begins a session with an ensemble, as people do, and adds two clients: one owns a node, and the other watches it. */
 async function choose(visitor, servers) {
   await visitor.leader();
   await visitor.choose("cluster", `ZooKeeper, ${servers} servers`);
   await visitor.page.getByRole("tab", { name: "Ensemble" }).waitFor();
   await visitor.hurry();
   await visitor.drawer("console");
+  await until("the ensemble to serve", async () => (await visitor.state()).virtual_ns > 700_000_000n);
+  for (const line of ["as watcher on n1 addWatch /worker", "as worker on n2 connect -t 4s", "as worker create -e /worker ready"]) await visitor.output(line);
   await visitor.page.locator(".watches", { hasText: "NodeCreated" }).waitFor({ state: "attached" });
 }
 
@@ -31,9 +33,10 @@ async function journey(visitor) {
   await page.locator(`#server-${leader}`, { hasText: "LEADING · epoch 1" }).waitFor();
   await page.locator(".guest", { hasText: "owns /worker" }).waitFor();
 
-  await visitor.drawer("write");
-  await visitor.output(`on ${follower} create /greeting hello`);
-  await page.locator(".steps li", { hasText: `REQUEST to ${leader}` }).waitFor();
+  await visitor.type(`on ${follower} create /greeting hello`);
+  await visitor.stage("Sent");
+  await visitor.says(`forwards writes to the leader, ${leader}`);
+  await page.getByRole("button", { name: "Back to now" }).click();
   const { stages } = await visitor.call("trail");
   const way = ["request", "forwarded", "entry", "record", "synced", "committed", "revision", "reply"];
   same(stages.filter(({ passed }) => passed).map(({ stage }) => stage), way, "the way of the write");

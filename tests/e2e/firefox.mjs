@@ -32,8 +32,6 @@ class Guest extends Visitor {
     await this.drawer("console");
     const before = await this.page.$$eval(".exchange", (all) => all.length);
     await this.page.type("#prompt", `${line}\n`);
-    // The first write opens the write path in place of the console.
-    await this.drawer("console");
     return until(`an answer to ${line}`, () =>
       this.page.$$eval(".exchange", (all, at) => all[at]?.querySelector(".said")?.innerText, before),
     );

@@ -190,8 +190,8 @@ export const moment = (milliseconds = 20) =>
   new Promise((passed) => setTimeout(passed, milliseconds));
 
 /** Awaits a condition of our own; says what was missing. */
-export async function until(what, condition) {
-  const ends = Date.now() + PATIENCE_MS;
+export async function until(what, condition, patience = PATIENCE_MS) {
+  const ends = Date.now() + patience;
   for (;;) {
     const found = await condition();
     if (found) return found;
@@ -287,11 +287,24 @@ export class Visitor {
     await this.call("seek", before);
   }
 
-  /** Opens a drawer of the workbench: `console`, `events`, `write` or `invariants`. */
+  /** Opens a drawer of the workbench: `console`, `events` or `invariants`. */
   async drawer(name) {
     const button = this.page.locator(`[data-drawer=${name}]`);
     if ((await button.getAttribute("aria-expanded")) === "false") await button.click();
     await this.page.locator(`[data-drawer=${name}][aria-expanded=true]`).waitFor();
+  }
+
+  /** Goes to a stage of the last action. */
+  async stage(name) {
+    const stage = this.page.locator(".play-stages li").getByRole("button", { name, exact: true }).last();
+    await stage.click();
+    await this.page.locator(".timeline .play.strong").waitFor();
+    await stage.and(this.page.locator("[aria-current]")).waitFor();
+  }
+
+  /** Waits until the sentence of the stage has a text. */
+  says(hasText) {
+    return this.page.locator(".play-stages .sentence", { hasText }).waitFor({ timeout: PATIENCE_MS });
   }
 
   /** Chooses an item of a menu: `cluster`, `page`, `speed`, `server`, `internals` or `faults`. */

@@ -73,7 +73,7 @@ async function etcd(visitor, screen) {
   await page.locator("#server-n1").click();
   check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
   await tabs(visitor, screen, { logs: "日志对比", raft: "Raft", loop: "Ready 循环", wal: "WAL", keys: "键值", recovery: "启动恢复" });
-  for (const drawer of ["write", "console", "events", "invariants"]) {
+  for (const drawer of ["console", "events", "invariants"]) {
     await visitor.drawer(drawer);
     await looked(visitor, screen, drawer);
   }

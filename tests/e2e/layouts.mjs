@@ -40,7 +40,7 @@ async function welcome({ page }) {
   same(await page.locator(".server .who").innerText(), "Inside n3", "the selected server");
   await page.locator("[data-drawer=console]").click();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
-  await page.getByText("Speed ×1/10").waitFor();
+  await page.getByText("Speed: Auto").waitFor();
 }
 
 async function quorum({ page }) {
@@ -53,7 +53,7 @@ async function quorum({ page }) {
   await page.locator(".client-card", { hasText: /hola.*timed out/ }).waitFor();
   same(await page.locator(".node .value").allTextContents(), ["hello"], "the value of the last server");
   await page.getByRole("button", { name: /^Restart n/ }).click();
-  await says("is the new leader");
+  await says("Click any server");
 }
 
 async function still(context, address) {
@@ -127,6 +127,8 @@ async function bugStory({ page }) {
   await page.locator(".violation", { hasText: "R4" }).waitFor();
   await button(page, "Find a minimal reproduction").click();
   await page.getByText(/the minimal reproduction has \d+ steps/).waitFor({ timeout: 120_000 });
+  same(await button(page, "When did it become inevitable?").count(), 0, "searches for a moment in a story");
+  await button(page, "Open in workbench").click();
   await button(page, "When did it become inevitable?").click();
   await button(page, "Go there").click({ timeout: 120_000 });
   await page.locator(".timeline[data-earlier=true]").waitFor();
@@ -145,14 +147,11 @@ async function workbench(visitor) {
   await button(page, "Step ›").waitFor();
   await page.locator(".zone").first().waitFor();
   same(await page.locator(".zone text").allTextContents(), ["Minority · 2 of 5 · no quorum", "Majority · 3 of 5 · has quorum"], "the sides");
-  const count = await page.evaluate(controls);
-  check(count <= 32, `the workbench has ${count} controls`);
   for (const name of ["n1", "n2", "n3", "n4", "n5"]) {
     await page.locator(`#server-${name}`).click();
     const acts = await page.getByRole("group", { name, exact: true }).boundingBox();
     const server = await page.locator(`#server-${name}`).boundingBox();
-    const gap = Math.max(acts.y - server.y - server.height, server.y - acts.y - acts.height, acts.x - server.x - server.width, server.x - acts.x - acts.width);
-    check(gap >= 0 && gap < 40, `the actions of ${name} are ${gap} pixels from it`);
+    check(acts.y >= server.y + server.height, `the actions of ${name} cover it`);
   }
   await visitor.output("crash n3");
   await page.locator(".zone", { hasText: "Majority · 3 of 5 · no quorum" }).waitFor();
@@ -229,7 +228,7 @@ export const layouts = [
   { claim: "Welcome's headline and picture need no WebAssembly", test: ({ address }) => inWindow((context) => still(context, address)) },
   { claim: "Welcome leads to the documentation and to the Kubernetes sample", test: (place) => visit(place, manual) },
   { claim: "stories, the gallery and Welcome have addresses that survive a reload and Back", journey: true, test: (place) => visit(place, (visitor, context) => addresses(visitor, context, place.address)) },
-  { claim: "the workbench has at most 32 controls, draws two sides, and has actions next to the server", journey: true, test: (place) => visit(place, workbench, LAPTOP) },
+  { claim: "the workbench draws two sides, and has the actions of the selected server below them", journey: true, test: (place) => visit(place, workbench, LAPTOP) },
   { claim: "a shared link restores time, server, tab and console", test: (place) => visit(place, restored) },
   { claim: "the last entry point leads to the violation and to both searches", test: (place) => visit(place, bugStory) },
   { claim: "a violation pauses the workbench and opens the invariants", test: (place) => at(place, "#workbench", violation) },

@@ -60,8 +60,6 @@ function misplaced() {
   const seen = (selector) =>
     [...document.querySelectorAll(selector)].filter((one) => one.checkVisibility({ visibilityProperty: true }));
   for (const one of seen("button, input, select")) {
-    // The steps of the write path scroll sideways.
-    if (one.closest(".steps")) one.scrollIntoView({ block: "nearest", inline: "center" });
     const { left, right } = one.getBoundingClientRect();
     // The handle over the revisions reaches over columns that there is no room for.
     if ((left < 0 && one.type !== "range") || right > width) found.push(`${name(one)} is cut`);
@@ -198,3 +196,28 @@ export const looks = [
     test: (place) => visit(place, (visitor) => everySize(visitor)),
   },
 ];
+
+/** Lists the texts below a selector that are cut or covered, and those in Storage that are small. Runs in the page. */
+export function illegible(selector) {
+  const found = [];
+  for (const root of document.querySelectorAll(selector)) {
+    const [walker, drawn] = [document.createTreeWalker(root, NodeFilter.SHOW_TEXT), []];
+    while (walker.nextNode()) {
+      const { data, parentElement: parent } = walker.currentNode;
+      if (!data.trim() || getComputedStyle(parent).fill === "none" || !parent.checkVisibility({ opacityProperty: true, visibilityProperty: true })) continue;
+      // Messages in flight pass over each other.
+      if (parent.closest(".msg")) continue;
+      const range = new Range();
+      range.selectNode(walker.currentNode);
+      if (root.matches(".inside") && parseFloat(getComputedStyle(parent).fontSize) < 13) found.push(`${data} is small`);
+      const box = (parent.closest(".place, .band") ?? root).getBoundingClientRect();
+      for (const one of range.getClientRects()) {
+        if (one.left < box.left || one.right > box.right || one.bottom > box.bottom) found.push(`${data} is cut`);
+        const overlaps = ([other]) => one.left + 1 < other.right && other.left + 1 < one.right && one.top + 3 < other.bottom && other.top + 3 < one.bottom;
+        found.push(...drawn.filter(overlaps).map(([, text]) => `${data} covers ${text}`));
+        drawn.push([one, data]);
+      }
+    }
+  }
+  return found;
+}

@@ -93,8 +93,6 @@ export const moments = [
         same(await visitor.output("get instead"), "instead\nof-a-crash", "what the new branch has");
         await page.locator(".timeline .branch").click();
         const old = page.locator(".branches li").filter({ has: page.locator("button:enabled") });
-        await old.getByRole("button", { name: "Compare" }).click();
-        await page.getByRole("rowheader", { name: "key instead" }).waitFor();
         await old.getByRole("button", { name: "Open" }).click();
         await until("the old run", async () => (await visitor.call("fingerprint")) === before);
       }),

@@ -90,41 +90,12 @@ export const panels = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await visitor.hurry();
-        await visitor.output("put greeting hello");
-        await visitor.drawer("write");
-        const stage = (name) => page.locator(".steps li", { hasText: name });
-        const at = () => page.locator(".steps [aria-current] .name").innerText();
-        await stage("Raft entry").locator("button").click();
-        await until("the entry", async () => (await at()).startsWith("Raft entry"));
-        same(await stage("Committed").getAttribute("data-later"), "true", "the commit is still to come");
-        const node = page.locator(".strip .entry").last();
-        await until("an entry that is not committed", async () =>
-          ["unstable", "stable"].includes(await node.getAttribute("data-state")),
-        );
-        const names = ["WAL record", "Synced", "Committed", "Revision", "Reply"];
-        for (const name of names) {
-          await page.getByRole("button", { name: "Next step" }).click();
-          await until(name, async () => (await at()).startsWith(name));
-        }
-        check(await page.getByRole("button", { name: "Next step" }).isDisabled(), "the way ends with the reply");
-        await page.getByRole("button", { name: "Previous step" }).click();
-        await until("the revision again", async () => (await at()).startsWith("Revision"));
-        await stage("Reply").locator("button").click();
-        await until("the reply by a click", async () => (await at()).startsWith("Reply"));
-        await page.getByRole("button", { name: "Back to now" }).click();
-        await until("all of it", async () => (await page.locator('.steps [data-later="true"]').count()) === 0);
-      }),
-  },
-  {
-    claim: "panels: the heading over a request's way says what travels",
-    test: (place) =>
-      visit(place, async (visitor) => {
-        await visitor.hurry();
-        await visitor.drawer("write");
-        const heading = visitor.page.locator(".trail h2");
-        for (const [line, kind] of [["put a 1", "Write"], ["get a", "Write"], ["endpoint status", "Request"]]) {
-          await visitor.output(line);
-          await until(line, async () => (await heading.textContent()) === `${kind} path`);
+        await visitor.type("put greeting hello");
+        await visitor.show("Raft");
+        const entry = page.locator(".strip .entry").last();
+        for (const [name, state] of [["Written", "unstable"], ["Applied", "applied"], ["Synced", "stable"], ["In the database", "applied"]]) {
+          await visitor.stage(name);
+          await until(`the entry to be ${state} at ${name}`, async () => (await entry.getAttribute("data-state")) === state);
         }
       }),
   },

@@ -120,11 +120,8 @@ export const pictures = [
         await visitor.call("play", 1);
         await page.locator(".room", { hasText: "finished in" }).waitFor();
         await visitor.call("pause");
-        await visitor.drawer("write");
-        const batches = page.locator(".steps li", { hasText: /batch \d: \d deleted/ });
-        check((await batches.count()) >= 2, "there are several batches");
-
-        await batches.first().getByRole("button", { name: "Crash here" }).click();
+        await visitor.stage("First batch");
+        await page.getByRole("button", { name: "Cut the power here" }).click();
         // The way back to the batch may pass the time before the server's first start.
         await until("the crash", async () => (await visitor.call("marks")).some(({ text }) => text === "crash n1"));
         await until("a server without power", async () => (await visitor.state()).nodes.every(({ up }) => !up));

@@ -29,6 +29,7 @@ import { moments } from "./moments.mjs";
 import { sharing } from "./sharing.mjs";
 import { panels } from "./panels.mjs";
 import { pictures } from "./pictures.mjs";
+import { play } from "./play.mjs";
 import { sources } from "./sources.mjs";
 import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
@@ -45,7 +46,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [firefox, stories, course, exercises, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [firefox, stories, course, exercises, play, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

@@ -110,8 +110,6 @@ export const session = [
           const { outcome, stages } = await visitor.call("trail");
           return outcome === "overwritten" && stages.some(({ stage, passed }) => stage === "committed" && !passed);
         });
-        await visitor.drawer("write");
-        await visitor.page.locator(".trail", { hasText: "overwritten by entry" }).waitFor();
         same(await visitor.output("get a"), "a\nfirst", "what the cluster has");
       }),
   },

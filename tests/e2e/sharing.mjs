@@ -147,7 +147,7 @@ export const sharing = [
           const framed = await Visitor.arrive(context, source);
           await until("the moment", async () => (await framed.state()).event === event);
           same(await framed.page.locator(".server, .console, .log").count(), 0, "panels beside the run");
-          await framed.page.locator(".trail li").first().waitFor();
+          await framed.page.locator(".play-stages [aria-current]").first().waitFor();
           await framed.page.locator("#server-n1").click();
           const kept = await framed.page.evaluate(async () => [(await indexedDB.databases()).length, localStorage.length]);
           same(kept, [0, 0], "databases and entries that it stored");

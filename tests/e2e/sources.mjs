@@ -1,4 +1,4 @@
-// Tests the learning aids: sample directories, the Logs panel, the write path with source links, the Ready loop, the
+// Tests the learning aids: sample directories, the Logs panel, stages with source links, the Ready loop, the
 // MemoryStorage playground, side-by-side runs and captioned links. Runs are paused unless a case tests playback.
 
 import { readFile } from "node:fs/promises";
@@ -32,18 +32,13 @@ async function toTheSource(visitor, screen) {
   await reads(page, "[data-layout=welcome]", "Quorarium simulates etcd and ZooKeeper in your browser");
   await visitor.hurry();
   await visitor.output("put first write");
-  await visitor.output("put greeting hello");
-  await visitor.drawer("write");
-  await page.locator(".steps button", { hasText: "Raft entry" }).click();
-  const hello = "68 65 6c 6c 6f";
-  await page.locator(".wrapped mark", { hasText: hello }).waitFor({ state: "attached" });
-  await button(page, "Next step").click();
-  await reads(page, ".walked", "appends the entry to its write-ahead log");
   const loaded = () => page.evaluate(() => performance.getEntriesByType("resource").some(({ name }) => name.includes("sources")));
   check(!(await loaded()), "the table of sources waits until it is asked for");
-  await button(page.locator(".walked"), "Show source links").click();
-  const line = await page.locator(".walked").getByRole("link", { name: "raftNode.start" }).getAttribute("href");
-  same(line, "https://github.com/etcd-io/etcd/blob/v3.4.34/etcdserver/raft.go#L172", "where the entry is saved");
+  await visitor.type("put greeting hello");
+  await visitor.stage("Written");
+  const line = await page.locator(".play-stages").getByRole("link", { name: "WAL.Save" }).getAttribute("href");
+  same(line, "https://github.com/etcd-io/etcd/blob/v3.4.34/wal/wal.go#L925", "where the entry is saved");
+  await visitor.choose("page", "Show source links");
   await looked(visitor, screen, "walk");
   await visitor.drawer("events");
   await reads(page, ".log li", /is elected leader.*raft.becomeLeader/);
@@ -142,21 +137,6 @@ export const sources = [
   ...onEveryScreen("ways in: a put leads to the line that saves it, to the loop and to MemoryStorage, on the screen", toTheSource),
   ...onEveryScreen("ways in: Figure 7 is the paper's, and Figure 8 stands beside its fix, on the screen", figures),
   ...onEveryScreen("ways in: a sample disk is repaired in three clicks, and ZooKeeper boots from one, on the screen", samples),
-  {
-    claim: "ways in: a walk goes on by itself to the reply, and ends there",
-    test: (place) =>
-      visit(place, async (visitor) => {
-        const { page } = visitor;
-        await visitor.hurry();
-        await visitor.output("put greeting hello");
-        await visitor.drawer("write");
-        await page.locator(".steps button", { hasText: "Revision" }).click();
-        await reads(page, ".walked", "applies the entry");
-        await button(page, "Step through").click();
-        await reads(page, ".walked", "acknowledged");
-        await button(page, "Step through").waitFor();
-      }),
-  },
   {
     claim: "ways in: a link carries its sender's words as text, and plays from the beginning",
     test: (place) =>

@@ -1,7 +1,7 @@
 // The picture of a server's storage: a write in its four places, a power cut, the recovery, and the way to the details.
 
 import { check, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen } from "./looks.mjs";
+import { accessible, illegible, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const PETS = `cluster etcd nodes=3 seed=50 latency=1ms sync=4ms
@@ -80,29 +80,9 @@ async function armed(visitor) {
   await page.locator(".inside .after-cut", { hasText: /pet=dog.*lost in the power cut/ }).waitFor();
 }
 
-/** Lists the texts that are too small, leave their box or overlap another text. Runs in the page. */
-function illegible() {
-  const walker = document.createTreeWalker(document.querySelector(".inside"), NodeFilter.SHOW_TEXT);
-  const [found, drawn] = [[], []];
-  while (walker.nextNode()) {
-    const { data, parentElement: parent } = walker.currentNode;
-    const range = new Range();
-    range.selectNode(walker.currentNode);
-    if (parseFloat(getComputedStyle(parent).fontSize) < 13 && parent.checkVisibility()) found.push(`${data} is small`);
-    const box = parent.closest(".place, .band").getBoundingClientRect();
-    for (const one of range.getClientRects()) {
-      if (one.left < box.left || one.right > box.right || one.bottom > box.bottom) found.push(`${data} is cut`);
-      const overlaps = (other) => one.left + 1 < other.right && other.left + 1 < one.right && one.top + 3 < other.bottom && other.top + 3 < one.bottom;
-      if (drawn.some(overlaps)) found.push(`${data} covers a text`);
-      drawn.push(one);
-    }
-  }
-  return found;
-}
-
 async function legible(visitor, state) {
   await accessible(visitor, state);
-  same(await visitor.page.evaluate(illegible), [], state);
+  same(await visitor.page.evaluate(illegible, ".inside"), [], state);
 }
 
 async function compacted(visitor) {

@@ -36,7 +36,7 @@ async function waits({ page }) {
   await page.locator(".node.leader").waitFor();
   await enter(page, "isolate n2");
   await enter(page, "on n2 put x 1");
-  await page.locator(".clock", { hasText: "skipping ahead" }).waitFor();
+  await page.locator(".sentence", { hasText: "n2 reaches no majority" }).or(page.locator(".sentence", { hasText: "n2 cannot commit" })).waitFor();
   await page.locator(".client-card[data-server=n2] .bad").waitFor();
 }
 
@@ -72,7 +72,7 @@ async function repairedDisk(visitor) {
 async function wayBack(visitor) {
   const { page } = visitor;
   await breakThird(visitor);
-  await button(page, "Replace this member").click();
+  await button(page, "Replace n3").click();
   await page.locator(".fatal").waitFor({ state: "detached" });
   await page.locator("#server-n3 .value", { hasText: "2" }).waitFor();
 }

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::actions::files::use_drop;
 use crate::actions::language::{self, Language};
 use crate::actions::reader::importer;
-use crate::actions::{Actions, browser, keyboard, live, navigation, story, time, walk};
+use crate::actions::{Actions, browser, keyboard, live, navigation, story, time};
 use crate::bridge::{Bridge, WorkerMessage};
 use crate::model::page::{Page, PageEvent};
 use crate::panels::cluster_view::motion::SharedMotion;
@@ -51,7 +51,6 @@ pub(crate) fn App(props: &Props) -> Html {
     browser::use_clipboard(&page, &actions);
     time::use_pause_at_violation(&page, &actions);
     story::use_progress(&page, &actions);
-    walk::use_pace(&page, &actions);
     use_selection(&page, &actions);
     use_drop(actions.reader());
     let (layout, screen) = layouts::draw(&actions, &page, &motion);

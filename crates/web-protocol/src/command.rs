@@ -47,6 +47,14 @@ pub enum Command {
     },
     /// Carries out a task, stage by stage. The next frame has its stages, or says why it is not possible.
     Task(sim_view::Task),
+    /// Goes to a stage of the last action, counted from 0, and pauses there.
+    GoToStage(usize),
+    /// Cuts the power of the server that acts at a stage of the last action, and plays on.
+    CutPower(usize),
+    /// Goes back to before the last action. What is undone remains as a branch.
+    Undo,
+    /// Selects the speed *Auto*, until [`Command::Play`] names another.
+    AutoSpeed,
     /// Resumes the run at the given speed, or at the previous speed.
     Play {
         /// The ratio of virtual time to real time.
@@ -143,11 +151,6 @@ pub enum Command {
         link: String,
         /// What the sender adds.
         caption: Caption,
-    },
-    /// Asks for [`Answer::Record`](crate::Answer::Record): the log record of the traced request.
-    Record {
-        /// Identifies the reply.
-        id: RequestId,
     },
     /// Mirrors a cluster that runs in `quorarium lab --clients`. The reply is [`Answer::Followed`](crate::Answer::Followed).
     Follow {
@@ -352,8 +355,10 @@ pub struct Selection {
     pub has_logs: bool,
     /// Whether the diagram of recent messages is shown.
     pub has_diagram: bool,
-    /// Whether playback speeds up while the user would wait for a timer.
-    pub skips_waits: bool,
+    /// Whether the user's actions have stages.
+    pub has_stages: bool,
+    /// Whether a person plays, and no script. The speed is then *Auto* by default, and waits for a timer pass quickly.
+    pub is_by_hand: bool,
     /// The ID of the selected message.
     pub message: Option<u64>,
     /// Whether the server's loop is shown.
@@ -394,8 +399,6 @@ pub enum BranchAct {
     Rename(String),
     /// Deletes the branch, unless it is the current branch.
     Delete,
-    /// Asks for [`Answer::Differences`](crate::Answer::Differences) between the current state and the branch at the same point in time.
-    Compare,
 }
 
 /// An operation on a stored session.

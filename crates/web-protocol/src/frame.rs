@@ -11,8 +11,12 @@ use crate::Speed;
 pub struct Playback {
     /// Whether the run is playing.
     pub playing: bool,
-    /// The selected speed.
+    /// The current speed. At *Auto* it varies, and is 0 during a stage.
     pub speed: Speed,
+    /// Whether the speed is *Auto*.
+    pub is_auto: bool,
+    /// Whether there is an action to undo.
+    pub can_undo: bool,
     /// Playing, but waiting for the store to catch up.
     pub stalled: bool,
     /// Playing, but the simulation cannot keep up with this speed.
@@ -34,6 +38,8 @@ pub struct Span {
     pub newest: u64,
     /// The virtual time of the latest event.
     pub newest_ns: u64,
+    /// The time of the scenario's `end` line, or 0.
+    pub end_ns: u64,
     /// Whether the frame was taken during a seek.
     pub is_passing: bool,
     /// Whether the frame shows a point before the latest event.
@@ -47,6 +53,8 @@ pub struct Frame<View> {
     pub number: u32,
     /// The playback state.
     pub playback: Playback,
+    /// The stages of the user's last action.
+    pub action: sim_view::ActionView,
     /// Everything that panels draw.
     pub view: View,
 }
@@ -76,7 +84,12 @@ mod tests {
 
     #[test]
     fn a_frame_reads_back_as_it_was_written() {
-        let frame = Frame { number: 7, playback: Playback::default(), view: vec![1_u64, u64::MAX] };
+        let frame = Frame {
+            number: 7,
+            playback: Playback::default(),
+            action: sim_view::ActionView::default(),
+            view: vec![1_u64, u64::MAX],
+        };
         let bytes = frame.encode().expect("plain data encodes");
         assert_eq!(Frame::decode(&bytes), Ok(frame));
     }

@@ -1,9 +1,8 @@
 //! The results of commands.
 
-use files::report::Piece;
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
-use sim_view::timeline::{Difference, Mark, RequestRow};
+use sim_view::timeline::{Mark, RequestRow};
 use sim_view::{Node, Trail, View};
 use thiserror::Error;
 
@@ -20,8 +19,6 @@ pub enum Answer {
     Link(String),
     /// The number of actions received from the followed cluster, and the commands to send to it.
     Followed(usize, Vec<(RequestId, String)>),
-    /// A record of a log, if it is still on the disk.
-    Record(Option<Box<Piece>>),
     /// A summary of the session.
     State(Box<SessionState>),
     /// The trace of the console's last request.
@@ -44,8 +41,6 @@ pub enum Answer {
     Text(String),
     /// All stored sessions, most recently used first.
     Sessions(Vec<StoredSession>),
-    /// The corresponding event in the other branch, and the differences.
-    Differences(u64, Vec<Difference>),
 }
 
 /// The response to a console line.

@@ -7,7 +7,7 @@ use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
 use sim::timeline::Wanted;
 
-use super::run::{Reply, Run, captioned, story_step};
+use super::run::{OWN_LINES, Reply, Run, captioned, story_step};
 use web_protocol::{
     Answer, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal, RequestId,
     StorageStatus,
@@ -154,7 +154,9 @@ impl Session {
 
     fn reply(&mut self, (id, result): Reply) {
         self.run.journal.replied(id);
-        self.say(Event::Reply { id, result });
+        if !OWN_LINES.contains(&id) {
+            self.say(Event::Reply { id, result });
+        }
     }
 
     fn reply_with(
@@ -211,12 +213,16 @@ impl Session {
             Command::GoToStep { number, is_animated } => {
                 self.run.go_to_step(number as usize, is_animated);
             }
-            Command::Task(_) | Command::Pause => self.run.pause(),
+            Command::Task(task) => _ = self.act(|run| run.start(&task)),
+            Command::GoToStage(at) => self.run.go_to_stage(at),
+            Command::CutPower(at) => self.run.cut_power(at),
+            Command::Undo => self.run.undo(),
+            Command::AutoSpeed => self.run.choose_auto(),
+            Command::Pause => self.run.pause(),
             Command::Step { id, count } => self.run.step(id, count),
             Command::Seek { id, event } => self.run.travel(Some(id), event),
             Command::SeekTime { at_ns } => {
-                let now_ns = self.run.world().now_ns();
-                self.run.look_for(None, Wanted::Time(at_ns.min(now_ns)));
+                self.run.look_for(None, Wanted::Time(at_ns.min(self.run.last_ns())));
             }
             Command::Find { id, text } => self.find(id, &text),
             Command::StepAtLine { id, line } => self.reply((id, Ok(self.run.step_at_line(line)))),
@@ -235,7 +241,6 @@ impl Session {
             Command::Requests { id, text, only_hit } => {
                 self.reply((id, Ok(self.run.requests(&text, only_hit))));
             }
-            Command::Record { id } => self.reply((id, Ok(Answer::Record(self.run.record())))),
             Command::Beside { id, other } => self.reply_with(id, |run| run.show_beside(other)),
             Command::Caption { id, link, caption } => self.reply((id, captioned(&link, caption))),
             Command::Select(selection) => self.run.select(&selection),
@@ -314,12 +319,11 @@ impl Session {
 
     /// Executes an action at the displayed point in time, and returns its virtual time.
     fn act<T>(&mut self, act: impl FnOnce(&mut Run) -> T) -> (T, u64) {
-        let (left, before) = (self.run.branch(), self.run.shown());
-        let (left_ns, recorded) = (before.now_ns(), before.recorded_count());
+        let finished = self.run.finish_action();
+        self.answer(finished);
+        let recorded = self.run.shown().recorded_count();
         let done = act(&mut self.run);
-        if self.follow_branch() {
-            self.run.journal.branched(left, self.run.branch(), left_ns);
-        }
+        self.follow_branch();
         // During playback, an action takes effect one nanosecond later.
         let waits =
             self.run.playback(false).playing && self.run.shown().recorded_count() == recorded;
@@ -440,6 +444,7 @@ impl Session {
             let replies = self.run.turn(elapsed_ns, out_of_time);
             self.answer(replies);
         }
+        self.follow_branch();
         self.keep();
         self.show();
         self.tell_status_in_time();

@@ -217,7 +217,6 @@ impl Shell {
             | Command::Share { id, .. }
             | Command::Follow { id, .. }
             | Command::Caption { id, .. }
-            | Command::Record { id }
             | Command::Beside { id, .. }
             | Command::Flushed { id }
             | Command::Save { id }
@@ -250,6 +249,11 @@ impl Shell {
             | Command::StepAtLine { .. }
             | Command::StoryStep { .. }
             | Command::Predict { .. }
+            | Command::Task(_)
+            | Command::GoToStage(_)
+            | Command::CutPower(_)
+            | Command::Undo
+            | Command::AutoSpeed
             | Command::Pause
             | Command::SeekTime { .. }
             | Command::NextMark

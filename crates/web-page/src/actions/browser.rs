@@ -217,13 +217,6 @@ pub(crate) fn set_style(element: &HtmlElement, name: &str, value: &str) {
     let _ = element.style().set_property(name, value);
 }
 
-/// Returns whether the user has asked for reduced motion.
-pub(crate) fn prefers_less_motion() -> bool {
-    let query = web_sys::window()
-        .and_then(|window| window.match_media("(prefers-reduced-motion: reduce)").ok()?);
-    query.is_some_and(|query| query.matches())
-}
-
 /// Copies a link to the clipboard as soon as the worker has created it.
 #[hook]
 pub(crate) fn use_clipboard(page: &Page, actions: &Actions) {
@@ -315,7 +308,7 @@ pub(crate) fn take_focus_along(id: &str) {
     }
 }
 
-fn focus(element: &Element) {
+pub(crate) fn focus(element: &Element) {
     // SVG elements also have `focus`, but web-sys binds it only for HTML. It cannot fail for an attached element.
     let _ = element.unchecked_ref::<HtmlElement>().focus();
 }

@@ -12,7 +12,6 @@ pub(crate) mod language;
 pub(crate) mod live;
 pub(crate) mod navigation;
 pub(crate) mod reader;
-pub(crate) mod replace;
 pub(crate) mod scenarios;
 pub(crate) mod searcher;
 pub(crate) mod sessions;
@@ -20,7 +19,6 @@ pub(crate) mod site;
 pub(crate) mod story;
 pub(crate) mod table;
 pub(crate) mod time;
-pub(crate) mod walk;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -34,9 +32,8 @@ use crate::bridge::{Bridge, ReplyFuture};
 use crate::model::card::{Card, Share};
 use crate::model::engine::ENGINES;
 use crate::model::page::{Page, PageEvent};
-use crate::model::timeline::Comparison;
 use crate::words::{self, EngineText};
-use web_protocol::{Answer, BranchAct, Command, Other, Refusal, RequestId};
+use web_protocol::{Answer, Command, Other, Refusal, RequestId};
 
 use reader::Reader;
 use searcher::Searcher;
@@ -148,6 +145,19 @@ impl Actions {
         self.ask(|id| Command::Perform { id, line });
     }
 
+    /// Executes a scenario command. At the speed *Auto*, its stages play even if the user has paused.
+    pub(crate) fn play_line(&self, line: String) {
+        self.perform(line);
+        if self
+            .page()
+            .scene
+            .as_ref()
+            .is_some_and(|scene| scene.playback.is_auto && !scene.playback.playing)
+        {
+            self.send(Command::Play { speed: None });
+        }
+    }
+
     /// Returns a click handler that starts a task.
     pub(crate) fn starting(&self, task: Task) -> Callback<MouseEvent> {
         self.clicking(move |actions| actions.start(task.clone()))
@@ -157,6 +167,7 @@ impl Actions {
     pub(crate) fn start(&self, task: Task) {
         browser::ask_to_keep();
         self.send(Command::Task(task));
+        self.dispatch(PageEvent::Acted);
     }
 
     /// Sends a request, and shows a notice if the worker rejects it.
@@ -194,25 +205,6 @@ impl Actions {
         let screen = self.page().screen();
         let id = self.ask(|id| Command::Share { id, screen });
         self.dispatch(PageEvent::Open(Card::Share(Share::Asked(id))));
-    }
-
-    /// Compares the current state with another branch at the same point in time.
-    pub(crate) fn compare(&self, branch: u32, name: String) {
-        let actions = self.clone();
-        wasm_bindgen_futures::spawn_local(async move {
-            let act = BranchAct::Compare;
-            match actions.request(|id| Command::Branch { id, branch, act }).await {
-                Ok(Answer::Differences(event, differences)) => {
-                    actions.dispatch(PageEvent::Comparison(Comparison {
-                        branch: name,
-                        event,
-                        differences,
-                    }));
-                }
-                Ok(_) => {}
-                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
-            }
-        });
     }
 
     /// Downloads the session as a file.
@@ -259,14 +251,9 @@ impl Actions {
         drop(self.request(|id| Command::Seek { id, event }));
     }
 
-    /// Crashes a server at an event. If the event is in the past, this starts a branch.
-    pub(crate) fn crash_at(&self, event: u64, node: Node) {
-        let (actions, there) = (self.clone(), self.request(|id| Command::Seek { id, event }));
-        wasm_bindgen_futures::spawn_local(async move {
-            if there.await.is_ok() {
-                actions.perform(format!("crash {node}"));
-            }
-        });
+    /// Returns a click handler that sends a command to the worker.
+    pub(crate) fn sending(&self, command: Command) -> Callback<MouseEvent> {
+        self.clicking(move |actions| actions.send(command.clone()))
     }
 
     /// Executes a command typed at the console prompt.

@@ -14,10 +14,10 @@ use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::{DRAFT, named};
 use crate::words;
+use web_protocol::Command;
 use web_protocol::FIRST_VISIT;
-use web_protocol::{Command, Speed};
 
-use super::{Actions, browser, live, scenarios, site, story, time};
+use super::{Actions, browser, live, scenarios, site, story};
 
 /// Returns the first command for the worker. Welcome, a story and a file open a run in memory, and leave saved
 /// clusters closed.
@@ -129,7 +129,6 @@ pub(crate) fn open_workbench(actions: &Actions) {
     if page.navigation.layout == Layout::Story {
         story::settle(actions);
     }
-    leave_welcome(actions);
     actions.dispatch(PageEvent::Go(Layout::Workbench));
 }
 
@@ -146,16 +145,7 @@ fn return_to_workbench(actions: &Actions) {
 pub(crate) fn scripted(actions: &Actions) {
     if !actions.page().navigation.is_scripted || actions.page().navigation.layout == Layout::Welcome
     {
-        leave_welcome(actions);
         actions.dispatch(PageEvent::Scripted);
-    }
-}
-
-/// Welcome varies the playback speed, so reset it.
-fn leave_welcome(actions: &Actions) {
-    let page = actions.page();
-    if let Some(scene) = page.scene.as_ref().filter(|_| page.navigation.layout == Layout::Welcome) {
-        time::set_speed(actions, Speed::DEFAULT, scene.playback.playing);
     }
 }
 
@@ -176,7 +166,6 @@ fn open_welcome(actions: &Actions) {
 }
 
 fn open_file(actions: &Actions) {
-    leave_welcome(actions);
     actions.dispatch(PageEvent::Loading(Origin::File, 0));
     let actions = actions.clone();
     spawn_local(async move {
@@ -196,7 +185,6 @@ fn open_file(actions: &Actions) {
 }
 
 fn open_list(actions: &Actions, layout: Layout) {
-    leave_welcome(actions);
     actions.dispatch(PageEvent::Go(layout));
     let actions = actions.clone();
     spawn_local(async move {

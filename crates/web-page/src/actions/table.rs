@@ -11,7 +11,7 @@ use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::Part;
 use crate::words;
-use web_protocol::{Command, Playback};
+use web_protocol::{Command, Playback, Speed};
 
 use super::browser::{PROMPT, close_menu, focus_element, take_focus_along};
 use super::time::{play_or_pause, rung, set_speed, step};
@@ -21,6 +21,7 @@ use super::{Actions, site, story};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Action {
     Play,
+    Undo,
     Back,
     Step,
     MarkBefore,
@@ -106,7 +107,7 @@ const NOTHING: Row = Row {
 const SCROLLS: &str = "[role=tablist], [role=region], [role=log], [role=tabpanel], ol, input";
 
 /// All actions, in the order in which the help lists their keys.
-static TABLE: [Row; 25] = [
+static TABLE: [Row; 26] = [
     Row {
         action: Action::Play,
         keys: &[" "],
@@ -115,6 +116,20 @@ static TABLE: [Row; 25] = [
         help: words::PLAY_HELP,
         run: |now| play_or_pause(now.actions, now.playback().playing),
         ..NOTHING
+    },
+    Row {
+        action: Action::Undo,
+        keys: &["u"],
+        free: Free::Once,
+        caps: "u",
+        help: words::play::UNDO_HELP,
+        word: words::play::UNDO,
+        title: Some(words::play::UNDO_HELP),
+        is_possible: |page| page.scene.as_ref().is_some_and(|scene| scene.playback.can_undo),
+        run: |now| {
+            now.actions.dispatch(PageEvent::Acted);
+            now.actions.send(Command::Undo);
+        },
     },
     Row {
         action: Action::Back,
@@ -249,7 +264,9 @@ static TABLE: [Row; 25] = [
         help: words::PARTITION_HELP,
         word: words::ISOLATE,
         is_possible: |page| page.partition_line().is_some(),
-        run: |now| now.page.partition_line().into_iter().for_each(|line| now.actions.perform(line)),
+        run: |now| {
+            now.page.partition_line().into_iter().for_each(|line| now.actions.play_line(line))
+        },
         ..NOTHING
     },
     Row {
@@ -276,7 +293,7 @@ static TABLE: [Row; 25] = [
         word: words::HEAL,
         title: Some(words::HEAL_TITLE),
         is_possible: |page| page.scene.as_ref().is_some_and(|scene| !scene.is_whole()),
-        run: |now| now.actions.perform("heal".to_owned()),
+        run: |now| now.actions.play_line("heal".to_owned()),
     },
     Row {
         action: Action::Console,
@@ -442,14 +459,15 @@ impl Now<'_> {
     }
 
     fn speed(&self, up: bool) {
-        let Playback { speed, playing, .. } = self.playback();
+        let Playback { speed, playing, is_auto, .. } = self.playback();
+        let speed = if is_auto { Speed::DEFAULT } else { speed };
         set_speed(self.actions, rung(speed, up), playing);
     }
 
     /// Injects a fault into the selected server.
     fn to_server(&self, fault: &str) {
         if let Some(node) = self.page.looked_at() {
-            self.actions.perform(format!("{fault} {}", node.node));
+            self.actions.play_line(format!("{fault} {}", node.node));
         }
     }
 

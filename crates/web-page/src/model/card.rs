@@ -7,7 +7,6 @@ use web_protocol::RequestId;
 use super::engine::Engine;
 use super::page::Page;
 use super::sessions::Sessions;
-use super::timeline::Comparison;
 use super::view_model::ViewModel;
 
 #[derive(Debug, Clone)]
@@ -18,8 +17,7 @@ pub(crate) enum Card {
     Sandbox,
     /// The list of invariants.
     Promises,
-    /// The run's branches, and an optional comparison with one branch.
-    Branches(Option<Rc<Comparison>>),
+    Branches,
     /// The settings of a new cluster.
     NewCluster,
     /// The scenario editor.

@@ -124,8 +124,6 @@ pub(crate) struct Inspected {
     pub(crate) cut: Option<i64>,
     /// The last revision shown in the key history. `None` selects the newest.
     pub(crate) until: Option<i64>,
-    /// Whether the write path made this selection. If so, lists resume following when the run resumes.
-    pub(crate) is_led: bool,
 }
 
 impl Inspected {
@@ -143,7 +141,6 @@ impl Inspected {
             open_keys: Set::new(),
             cut: None,
             until: None,
-            is_led: false,
         }
     }
 
@@ -171,7 +168,7 @@ impl Inspected {
 
     /// Clears the selection, after the server or the point in time has changed.
     pub(crate) fn release(&mut self) {
-        (self.record, self.entry, self.step, self.is_led) = (None, None, None, false);
+        (self.record, self.entry, self.step) = (None, None, None);
         (self.key, self.key_row, self.stage) = (None, None, None);
         self.window = first_window(self.tab);
     }
@@ -210,7 +207,8 @@ impl Inspected {
             has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble | Panel::Leader),
             has_diagram: self.tab == Panel::Messages,
             message: None,
-            skips_waits: false,
+            has_stages: false,
+            is_by_hand: false,
             has_loop: self.tab == Panel::Loop,
             has_storage: self.tab == Panel::Storage,
             stage: self.stage,

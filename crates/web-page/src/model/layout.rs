@@ -11,7 +11,6 @@ use super::address::{Address, Place};
 use super::directory::Directory;
 use super::page::Page;
 use super::story::Story;
-use super::welcome::Tour;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Layout {
@@ -38,17 +37,15 @@ impl Layout {
 pub(crate) enum Drawer {
     Console,
     Events,
-    WritePath,
     Invariants,
 }
 
 impl Drawer {
-    pub(crate) const ALL: [Drawer; 4] =
-        [Drawer::Console, Drawer::Events, Drawer::WritePath, Drawer::Invariants];
+    pub(crate) const ALL: [Drawer; 3] = [Drawer::Console, Drawer::Events, Drawer::Invariants];
 
     /// Returns its name in the markup and in links.
     pub(crate) fn id(self) -> &'static str {
-        ["console", "events", "write", "invariants"][self as usize]
+        ["console", "events", "invariants"][self as usize]
     }
 }
 
@@ -165,7 +162,6 @@ impl Page {
 
     /// Chooses the layout for a run that was opened.
     pub(super) fn navigate_to(&mut self, opening: &Opening) {
-        self.tour = Tour::default();
         let navigation = &mut self.navigation;
         if navigation.is_loading || navigation.loads > 0 && matches!(opening, Opening::Scenario) {
             return self.inspected.show(self.engine.inside[0]);

@@ -22,7 +22,7 @@ use super::card::{Card, Share};
 use super::console::Transcript;
 use super::course::Finished;
 use super::directory::Reading;
-use super::engine::{ENGINES, Engine};
+use super::engine::{Consensus, ENGINES, Engine};
 use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, Navigation, Origin};
 use super::scenarios::Scenario;
@@ -32,8 +32,9 @@ use super::sources::Source;
 use super::story::Story;
 use super::timeline::Timeline;
 use super::view_model::{Depth, ViewModel};
-use super::walk::Walk;
-use super::welcome::Tour;
+
+/// With more servers, the workbench has no room for their logs below the cluster.
+pub(crate) const LOG_ENDS_MAX: usize = 5;
 
 /// The status of the simulation worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,8 +89,6 @@ pub(crate) struct Page {
     pub(crate) story: Story,
     /// The lessons and challenges that the user has finished.
     pub(crate) finished: Rc<Finished>,
-    /// The progress of Welcome's cluster.
-    pub(crate) tour: Tour,
     /// The selection in the server panel.
     pub(crate) inspected: Inspected,
     /// All servers, by number.
@@ -107,8 +106,6 @@ pub(crate) struct Page {
     pub(crate) scenarios: Option<Rc<Vec<Scenario>>>,
     /// The upstream source links, while enabled.
     pub(crate) sources: Option<Rc<Vec<Source>>>,
-    /// The selection in the write path.
-    pub(crate) walk: Walk,
     /// The text in the editor.
     pub(crate) draft: Option<Rc<str>>,
     /// Whether to warn that this browser deletes saved clusters.
@@ -143,7 +140,6 @@ impl Default for Page {
             drawer: None,
             story: Story::default(),
             finished: Rc::default(),
-            tour: Tour::default(),
             inspected: Inspected::new(Panel::Storage),
             servers: Rc::default(),
             verbs: Rc::default(),
@@ -153,7 +149,6 @@ impl Default for Page {
             card: None,
             scenarios: None,
             sources: None,
-            walk: Walk::default(),
             draft: None,
             warns_of_deletion: false,
             reading: Rc::default(),
@@ -195,13 +190,10 @@ impl Page {
             }
             PageEvent::Show(_) => {}
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
-            PageEvent::Stage(stage) => self.inspected.stage = stage,
             PageEvent::PickRecord(place) => self.pick(|it| it.record = Some(place)),
             PageEvent::PickEntry(index) => self.pick(|it| it.entry = Some(index)),
             PageEvent::PickStep(step) => self.pick(|it| it.step = step),
-            PageEvent::Led(place, event) => self.led(place, event),
-            PageEvent::Walking(is_playing) => self.walk.is_playing = is_playing,
-            PageEvent::Record(record) => self.walk.record = record.map(Rc::from),
+            PageEvent::Acted => self.acted(),
             PageEvent::Sources(sources) => self.sources = sources.map(Rc::new),
             PageEvent::ToggleKey(key) => toggle(&mut self.inspected.open_keys, key),
             PageEvent::Cut(cut) => self.inspect(|it, depth| it.cut_at(cut, depth)),
@@ -223,11 +215,6 @@ impl Page {
             PageEvent::Doom(session) => self.doom(session),
             PageEvent::Scenarios(scenarios) => self.scenarios = Some(scenarios),
             PageEvent::Draft(draft) => self.draft = draft,
-            PageEvent::Comparison(comparison) => {
-                if let Some(Card::Branches(shown)) = &mut self.card {
-                    *shown = Some(Rc::new(comparison));
-                }
-            }
             PageEvent::Search(search) => self.searched(search),
             PageEvent::Found(finding) => {
                 let with =
@@ -311,16 +298,25 @@ impl Page {
     pub(crate) fn selection(&self) -> Selection {
         let node = self.looked_at().map(|node| node.name.clone());
         match self.navigation.layout {
-            Layout::Welcome => {
-                Selection { has_logs: true, ..Inspected::new(Panel::Storage).selection(node) }
-            }
+            Layout::Welcome => Selection {
+                has_logs: true,
+                has_stages: true,
+                is_by_hand: true,
+                ..Inspected::new(Panel::Storage).selection(node)
+            },
             Layout::Workbench | Layout::Gallery { .. } | Layout::Course | Layout::Story => {
-                let skips_waits =
-                    self.navigation.layout == Layout::Workbench && !self.navigation.is_scripted;
+                let has_stages = self.navigation.layout == Layout::Workbench;
+                let selection = self.inspected.selection(node);
+                // The workbench draws the ends of the Raft logs below the cluster.
+                let has_ends = has_stages
+                    && self.engine.consensus == Consensus::Raft
+                    && self.servers.len() <= LOG_ENDS_MAX;
                 Selection {
                     message: self.shown_message(),
-                    skips_waits,
-                    ..self.inspected.selection(node)
+                    has_stages,
+                    is_by_hand: has_stages && !self.navigation.is_scripted,
+                    has_logs: selection.has_logs || has_ends,
+                    ..selection
                 }
             }
         }
@@ -364,12 +360,6 @@ impl Page {
         after.or(self.messages.first()).map(|message| message.id)
     }
 
-    /// Goes to a step of the write path.
-    fn led(&mut self, place: usize, event: u64) {
-        (self.inspected.is_led, self.walk.chosen) = (true, Some((place, event)));
-        self.walk.has_arrived = false;
-    }
-
     fn select(&mut self, node: Node) {
         if self.selected != Some(node) {
             self.inspected.release();
@@ -392,11 +382,15 @@ impl Page {
         }
     }
 
-    /// Records a submitted command. This also dismisses the notice that the session was restored.
-    fn asked(&mut self, line: &str) {
+    /// Dismisses the notice that the session was restored.
+    fn acted(&mut self) {
         self.opening.take_if(|opening| {
             matches!(opening, Opening::Recovered(recovery) if recovery.damaged.is_empty())
         });
+    }
+
+    fn asked(&mut self, line: &str) {
+        self.acted();
         self.console_mut().asked(line);
     }
 

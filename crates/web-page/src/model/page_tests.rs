@@ -39,7 +39,7 @@ fn picture() -> ViewFrame {
     view.cluster.leader = Some(Node(2));
     view.cluster.groups = vec![vec![Node(1), Node(2), Node(3)]];
     let playback = Playback { playing: true, ..Playback::default() };
-    Frame { number: 1, playback, view }
+    Frame { number: 1, playback, action: sim_view::ActionView::default(), view }
 }
 
 pub(in crate::model) fn draw(page: Page, change: impl FnOnce(&mut ViewFrame)) -> Page {
@@ -71,21 +71,6 @@ fn pictures_carry_only_the_list_that_is_on_the_screen() {
         !page.after(PageEvent::Show(Panel::Keys)).inspected.follows(),
         "keys open at their beginning"
     );
-}
-
-#[test]
-fn a_list_follows_again_once_time_runs_on_after_a_walk_along_a_write() {
-    let earlier = |picture: &mut ViewFrame| {
-        picture.playback.playing = false;
-        picture.playback.span.is_earlier = true;
-    };
-    let page =
-        draw(Page::default(), |_| {}).after(PageEvent::Led(0, 0)).after(PageEvent::PickEntry(1));
-    let held = page.after(PageEvent::Scroll(Window { first: 0, rows: 8 }));
-    let page = draw(held, |_| {});
-    assert!(!page.inspected.follows(), "the picture is older than the click");
-    let page = draw(draw(page, earlier), |_| {});
-    assert_eq!((page.inspected.follows(), page.inspected.entry), (true, None));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The timeline's data: the run's branches and event markers.
 
 use sim_view::LogLine;
-use sim_view::timeline::{Difference, Mark};
+use sim_view::timeline::Mark;
 
 use web_protocol::BranchView;
 
@@ -14,16 +14,6 @@ pub(crate) struct Timeline {
     pub(crate) on: u32,
     /// The current branch's markers, oldest first.
     pub(crate) marks: Vec<Mark>,
-}
-
-/// The differences between the current branch and another branch at the same point in time.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Comparison {
-    /// The other branch.
-    pub(crate) branch: String,
-    /// The corresponding event in the other branch.
-    pub(crate) event: u64,
-    pub(crate) differences: Vec<Difference>,
 }
 
 impl Timeline {

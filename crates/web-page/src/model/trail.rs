@@ -1,9 +1,9 @@
-//! Derives the stages of the write path from a request trace.
+//! Derives the stages that `window.quorarium.trail()` returns from a request trace.
 //!
 //! A write has seven stages. A compaction has further stages, which follow the store of the first server that applied
 //! it.
 
-use sim_view::{Ending, Node, Outcome, RecordPosition, RequestKind, Trail, TrailKind, TrailStep};
+use sim_view::{Ending, Node, Outcome, RequestKind, Trail, TrailKind, TrailStep};
 
 /// A stage, in the order in which a write passes them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,24 +46,6 @@ impl WriteStep {
         WriteStep::Reply,
     ];
 
-    /// Returns the stage's key in the source link table.
-    pub(crate) fn source(self) -> &'static str {
-        match self {
-            WriteStep::Request => "@request",
-            WriteStep::Forwarded => "@forwarded",
-            WriteStep::Entry => "@entry",
-            WriteStep::Record => "@record",
-            WriteStep::Synced => "@synced",
-            WriteStep::Committed => "@committed",
-            WriteStep::Revision => "@revision",
-            WriteStep::Reply => "@reply",
-            WriteStep::Scheduled => "@scheduled",
-            WriteStep::Walked => "@walked",
-            WriteStep::Batch => "@batch",
-            WriteStep::Finished => "@finished",
-        }
-    }
-
     /// Returns the stage's name in the JavaScript API.
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -102,47 +84,16 @@ pub(crate) struct Passed {
     pub(crate) standing: StepStatus,
     /// The event at which the stage was passed.
     pub(crate) event: Option<u64>,
-    /// Time since the request was sent.
-    pub(crate) after_ns: Option<u64>,
     /// The server to look at.
     pub(crate) node: Option<Node>,
-    /// The leader that received the forwarded request, if the client contacted another server.
-    pub(crate) forwarded_to: Option<Node>,
-    /// The record to look at.
-    pub(crate) record: Option<RecordPosition>,
     /// The raft index to look at.
     pub(crate) index: Option<u64>,
     /// Its raft term.
     pub(crate) term: Option<u64>,
     pub(crate) revision: Option<i64>,
-    /// The term of the entry that overwrote this entry.
-    pub(crate) overwritten_in: Option<u64>,
-    /// For a compaction, its revision.
-    pub(crate) compacts: Option<i64>,
-    /// The compaction batch number, starting at 1.
-    pub(crate) batch: usize,
-    /// The number of revisions that this batch deleted.
-    pub(crate) deleted: u64,
-    /// Number of servers that have synced the entry.
-    pub(crate) synced: usize,
-    /// Servers in the cluster.
-    pub(crate) servers: usize,
-    /// The request's outcome.
-    pub(crate) ending: Option<Ending>,
-    /// Whether the stage lies after the current point in time.
-    pub(crate) is_later: bool,
 }
 
 impl Passed {
-    /// Returns the key in the source link table.
-    pub(crate) fn source(&self) -> &'static str {
-        match (self.stage, self.compacts) {
-            (WriteStep::Request, Some(_)) => "@compact",
-            (WriteStep::Revision, Some(_)) => "@compact-applied",
-            (stage, _) => stage.source(),
-        }
-    }
-
     pub(crate) fn is_passed(&self) -> bool {
         self.standing == StepStatus::Passed
     }
@@ -165,53 +116,9 @@ pub(crate) fn stages(trail: &Trail) -> Vec<Passed> {
     let mut stages: Vec<Passed> =
         through.iter().filter(is_there).map(|stage| passed(trail, *stage)).collect();
     if let Some(forwarded) = first(trail, TrailKind::Forwarded) {
-        stages[0].forwarded_to = None;
-        let passed = at_step(trail, WriteStep::Forwarded, Some(forwarded));
-        stages.insert(1, Passed { forwarded_to: forwarded.peer, ..passed });
+        stages.insert(1, at_step(trail, WriteStep::Forwarded, Some(forwarded)));
     }
     stages
-}
-
-/// Returns the stages at the current point in time. When viewing the past, later stages come from the complete trace.
-pub(crate) fn stages_at(now: Option<&Trail>, whole: Option<&Trail>) -> Vec<Passed> {
-    let known = now.map(stages).unwrap_or_default();
-    let Some(whole) = whole else { return known };
-    let is_known = |one: &Passed, later: &Passed| {
-        one.standing != StepStatus::Ahead && (one.stage, one.batch) == (later.stage, later.batch)
-    };
-    let at_moment = |later: Passed| match known.iter().find(|one| is_known(one, &later)) {
-        // The client's request has the same route at every point in time.
-        Some(known) if known.stage == WriteStep::Request => {
-            Passed { node: later.node, forwarded_to: later.forwarded_to, ..known.clone() }
-        }
-        Some(known) => known.clone(),
-        None => Passed { is_later: later.standing != StepStatus::Ahead, ..later },
-    };
-    stages(whole).into_iter().map(at_moment).collect()
-}
-
-/// Returns the stage at the current event. If several stages share the event, prefers the selected stage.
-pub(crate) fn looked_at(stages: &[Passed], event: u64, chosen: Option<usize>) -> Option<usize> {
-    let is_there = |one: &Passed| one.event == Some(event);
-    let chosen = chosen.filter(|place| stages.get(*place).is_some_and(is_there));
-    chosen.or_else(|| stages.iter().position(is_there))
-}
-
-/// Returns the previous and the next stage.
-pub(crate) fn beside(
-    stages: &[Passed],
-    event: u64,
-    chosen: Option<usize>,
-) -> (Option<usize>, Option<usize>) {
-    let at = looked_at(stages, event, chosen);
-    let is_reached = |place: &usize| stages[*place].event.is_some();
-    let is_before = |place: &usize| match at {
-        Some(at) => *place < at,
-        None => stages[*place].event < Some(event),
-    };
-    let mut reached = (0..stages.len()).filter(is_reached);
-    let back = reached.clone().rfind(is_before);
-    (back, reached.find(|place| !is_before(place) && Some(*place) != at))
 }
 
 /// Only this many compaction batches are shown.
@@ -223,11 +130,7 @@ fn stages_of_compaction(trail: &Trail) -> Vec<Passed> {
     let before = before.map(|stage| passed(trail, *stage));
     let batches = trail.steps.iter().filter(|step| step.kind == TrailKind::Deleted);
     let batches =
-        batches.zip(&trail.deleted).zip(1..=BATCHES_SHOWN).map(|((step, deleted), batch)| Passed {
-            batch,
-            deleted: *deleted,
-            ..at_step(trail, WriteStep::Batch, Some(step))
-        });
+        batches.take(BATCHES_SHOWN).map(|step| at_step(trail, WriteStep::Batch, Some(step)));
     let after = [WriteStep::Finished, WriteStep::Reply].map(|stage| passed(trail, stage));
     let mut stages: Vec<Passed> = before.chain(batches).chain(after).collect();
     // The response may arrive before the last revisions are deleted.
@@ -241,27 +144,14 @@ fn passed(trail: &Trail, stage: WriteStep) -> Passed {
 
 /// Builds a stage from the trace step that proves it was passed.
 fn at_step(trail: &Trail, stage: WriteStep, step: Option<&TrailStep>) -> Passed {
-    let began = trail.steps.first().map_or(0, |first| first.at_ns);
-    let leader_record = first(trail, TrailKind::Appended).and_then(|appended| appended.record);
     Passed {
         stage,
         standing: standing(trail, stage, step.is_some()),
         event: step.map(|step| step.event),
-        after_ns: step.map(|step| step.at_ns.saturating_sub(began)),
         node: step.and_then(|step| step.node.or_else(|| receiver(trail))),
-        forwarded_to: forwarded_to(trail),
-        record: step.and_then(|step| step.record).or(leader_record),
         index: trail.index,
         term: trail.term,
         revision: trail.revision,
-        overwritten_in: trail.overwritten_in,
-        compacts: trail.compacts,
-        batch: 0,
-        deleted: 0,
-        synced: servers_synced(trail),
-        servers: trail.servers,
-        ending: trail.ending(),
-        is_later: false,
     }
 }
 
@@ -312,11 +202,6 @@ fn is_entry(step: &TrailStep) -> bool {
     matches!(step.kind, TrailKind::Appended | TrailKind::Replicated)
 }
 
-fn forwarded_to(trail: &Trail) -> Option<Node> {
-    let leader = trail.steps.iter().find(|step| is_entry(step))?.node;
-    leader.filter(|_| leader != receiver(trail))
-}
-
 /// Returns the server that the request was sent to.
 fn receiver(trail: &Trail) -> Option<Node> {
     let received = first(trail, TrailKind::Received).and_then(|step| step.node);
@@ -325,10 +210,6 @@ fn receiver(trail: &Trail) -> Option<Node> {
 
 fn first(trail: &Trail, kind: TrailKind) -> Option<&TrailStep> {
     trail.steps.iter().find(|step| step.kind == kind)
-}
-
-fn servers_synced(trail: &Trail) -> usize {
-    trail.steps.iter().filter(|step| step.kind == TrailKind::Synced).count()
 }
 
 #[cfg(test)]
@@ -367,9 +248,9 @@ mod tests {
         let batches: Vec<_> = stages
             .iter()
             .filter(|one| one.stage == WriteStep::Batch)
-            .map(|one| (one.batch, one.deleted, one.event))
+            .map(|one| one.event)
             .collect();
-        assert_eq!(batches, [(1, 3, Some(106)), (2, 0, Some(107))]);
+        assert_eq!(batches, [Some(106), Some(107)]);
         let answered = Trail {
             steps: [&compaction.steps[..5], &[step(TrailKind::Ended, 104, 1)]].concat(),
             outcome: Some(Outcome::Acknowledged),
@@ -406,7 +287,7 @@ mod tests {
         kinds.push((TrailKind::Synced, 2));
         let passed = &stages(&trail(&kinds))[3];
         assert!(passed.is_passed());
-        assert_eq!((passed.node, passed.after_ns), (Some(Node(2)), Some(4)));
+        assert_eq!((passed.node, passed.event), (Some(Node(2)), Some(104)));
     }
 
     #[test]
@@ -417,7 +298,6 @@ mod tests {
         kinds.push((TrailKind::Appended, 2));
         let stages = stages(&trail(&kinds));
         assert_eq!((stages[1].is_passed(), stages[1].node), (true, Some(Node(2))));
-        assert_eq!(stages[0].forwarded_to, Some(Node(2)));
     }
 
     #[test]
@@ -439,60 +319,10 @@ mod tests {
     }
 
     #[test]
-    fn an_earlier_moment_keeps_the_stages_that_come_after_it_and_its_own_numbers() {
-        let kinds = [
-            (TrailKind::Sent, 1),
-            (TrailKind::Appended, 1),
-            (TrailKind::Synced, 1),
-            (TrailKind::Synced, 2),
-            (TrailKind::Synced, 3),
-            (TrailKind::Committed, 1),
-            (TrailKind::Applied, 1),
-            (TrailKind::Ended, 1),
-        ];
-        let whole = Trail { index: Some(9), outcome: Some(Outcome::Acknowledged), ..trail(&kinds) };
-        let now = trail(&kinds[..4]);
-        let stages = stages_at(Some(&now), Some(&whole));
-        let later: Vec<WriteStep> =
-            stages.iter().filter(|one| one.is_later).map(|one| one.stage).collect();
-        assert_eq!(later, [WriteStep::Committed, WriteStep::Revision, WriteStep::Reply]);
-        assert_eq!(stages[3].synced, 2, "the third disk comes later");
-        assert!(stages_at(None, Some(&whole)).iter().all(|one| one.is_later), "before the request");
-        assert!(
-            stages_at(Some(&now), None).iter().all(|one| !one.is_later),
-            "nothing is known yet"
-        );
-    }
-
-    #[test]
-    fn a_write_is_walked_stage_by_stage_although_two_of_them_are_one_event() {
-        let kinds = [
-            (TrailKind::Sent, 1),
-            (TrailKind::Appended, 1),
-            (TrailKind::Synced, 1),
-            (TrailKind::Synced, 2),
-            (TrailKind::Committed, 1),
-        ];
-        let stages = stages(&trail(&kinds));
-        let (entry, record) = (stages[1].event, stages[2].event);
-        assert_eq!(entry, record, "the record is the entry's");
-        let event = entry.expect("it is passed");
-        assert_eq!(beside(&stages, event, Some(1)), (Some(0), Some(2)));
-        assert_eq!(beside(&stages, event, Some(2)), (Some(1), Some(3)));
-        assert_eq!(beside(&stages, 100, None), (None, Some(1)), "at the request");
-        assert_eq!(beside(&stages, 1_000, Some(2)), (Some(4), None), "long after it");
-        assert_eq!(beside(&stages, 102, None), (Some(2), Some(3)), "between two stages");
-    }
-
-    #[test]
     fn the_request_stage_names_its_server_before_the_request_arrives() {
         let sent = TrailStep { node: None, peer: Some(Node(1)), ..step(TrailKind::Sent, 100, 1) };
         let now = Trail { steps: vec![sent], ..trail(&[]) };
-        let route = |stages: Vec<Passed>| (stages[0].node, stages[0].forwarded_to);
-        assert_eq!(route(stages(&now)), (Some(Node(1)), None));
-        let mut whole = now.clone();
-        whole.steps.extend([step(TrailKind::Received, 101, 1), step(TrailKind::Appended, 102, 2)]);
-        assert_eq!(route(stages_at(Some(&now), Some(&whole))), (Some(Node(1)), Some(Node(2))));
+        assert_eq!(stages(&now)[0].node, Some(Node(1)));
     }
 
     #[test]

@@ -7,9 +7,9 @@ use std::rc::Rc;
 use sim_view::exercise::ExerciseView;
 use sim_view::invariant::Violation;
 use sim_view::{
-    Annotations, ChallengeView, ClientsView, ClusterView, Condition, DiagramView, ExpectationView,
-    InvariantView, LogLine, LogView, MessageCard, NarrationView, Node, NodeView, Role, ServerView,
-    SideView, StorageView, Trail, View, WalView, WriteView,
+    ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, DiagramView,
+    ExpectationView, InvariantView, LogLine, LogView, MessageCard, NarrationView, Node, NodeView,
+    Role, ServerView, SideView, StorageView, Trail, View, WalView, WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -71,8 +71,8 @@ pub(crate) struct ViewModel {
     pub(crate) writes: Rc<Vec<WriteView>>,
     /// The trace of the console's last request.
     pub(crate) trail: Option<Rc<Trail>>,
-    /// When viewing the past, the same trace including its later steps.
-    pub(crate) whole_trail: Option<Rc<Trail>>,
+    /// The stages of the user's last action.
+    pub(crate) action: Rc<ActionView>,
 }
 
 /// A server's details, split into parts.
@@ -103,10 +103,8 @@ impl ViewModel {
             storage,
             writes,
             trail,
-            whole_trail,
         } = picture.view;
         let trail_before = before.and_then(|scene| scene.trail.as_ref());
-        let whole_before = before.and_then(|scene| scene.whole_trail.as_ref());
         let depth_before = before.and_then(|scene| scene.server.as_ref());
         ViewModel {
             logs: keep(before.map(|scene| &scene.logs), logs),
@@ -121,7 +119,7 @@ impl ViewModel {
             server: server.map(|server| Depth::after(depth_before, server, storage)),
             writes: keep(before.map(|scene| &scene.writes), writes),
             trail: trail.map(|trail| keep(trail_before, trail)),
-            whole_trail: whole_trail.map(|whole| keep(whole_before, whole)),
+            action: keep(before.map(|scene| &scene.action), picture.action),
             ..ViewModel::of_cluster(before, picture.playback, cluster)
         }
     }
@@ -160,7 +158,7 @@ impl ViewModel {
             server: None,
             writes: Rc::default(),
             trail: None,
-            whole_trail: None,
+            action: Rc::default(),
         }
     }
 
@@ -178,11 +176,6 @@ impl ViewModel {
     /// Returns a server by its number.
     pub(crate) fn node(&self, node: Node) -> Option<&NodeView> {
         self.nodes.iter().find(|view| view.node == node)
-    }
-
-    /// Returns whether the run is paused at this event.
-    pub(crate) fn stands_at(&self, event: u64) -> bool {
-        self.event == event && !self.playback.playing && !self.playback.span.is_passing
     }
 
     /// Returns whether the network has no partition, loss or delay.
@@ -279,7 +272,12 @@ mod tests {
         let mut view = View::default();
         view.cluster.now_ns = now_ns;
         view.cluster.clients.acknowledged = commit;
-        Frame { number: 1, playback: Playback::default(), view }
+        Frame {
+            number: 1,
+            playback: Playback::default(),
+            action: sim_view::ActionView::default(),
+            view,
+        }
     }
 
     #[test]

@@ -52,7 +52,7 @@ pub(crate) fn Console(props: &Props) -> Html {
             <div class="transcript" ref={list} role="log" tabindex="0" aria-label={words::CONSOLE.spoken()}>
                 if lines == 0 && !props.is_story { <p class="quiet">{ with_code(engine.console_hello.spoken()) }</p> }
                 { for shown.map(|exchange| html! {
-                    <Said key={exchange.id} exchange={exchange.clone()} is_paused={!props.playing && (Some(exchange.id) == last || exchange.answer.is_none())} />
+                    <Said key={exchange.id} exchange={exchange.clone()} is_paused={!props.playing} />
                 }) }
             </div>
             { watches(engine, &props.clients) }
@@ -99,7 +99,7 @@ fn use_scroll_to_end(list: &NodeRef, changed: (usize, usize, Option<u32>)) {
 #[derive(Properties, PartialEq)]
 struct SaidProps {
     exchange: Exchange,
-    /// Whether the command's effect waits for the run to play.
+    /// Whether the response waits for the run to play.
     is_paused: bool,
 }
 
@@ -128,9 +128,7 @@ fn reply(exchange: &Exchange, is_paused: bool) -> Html {
     // Some commands only echo themselves as output.
     let output = answer.output.to_string();
     let said = output.trim_end();
-    let done =
-        if is_paused && said.starts_with("restart") { words::RESTARTS_PAUSED } else { words::DONE };
-    let said = if said == exchange.line.trim() { done.spoken() } else { said };
+    let said = if said == exchange.line.trim() { words::DONE.spoken() } else { said };
     html! {
         <>
             if !answer.output.is_empty() { <pre class="said">{ said }</pre> }
@@ -149,6 +147,9 @@ pub(crate) struct PromptProps {
     pub(crate) servers: Rc<Vec<Node>>,
     /// Keys that completion can offer.
     pub(crate) keys: Rc<Vec<String>>,
+    /// The line of the last action, which the empty prompt shows.
+    #[prop_or_default]
+    pub(crate) last_line: Option<String>,
 }
 
 #[component]
@@ -156,6 +157,7 @@ pub(crate) fn Prompt(props: &PromptProps) -> Html {
     let actions = use_actions();
     let Transcript { draft, at, .. } = &*props.transcript;
     let is_terminal = is_in_terminal(&actions);
+    let hint = if is_terminal { words::TERMINAL_HINT } else { words::PROMPT_HINT };
     let typed = {
         let actions = actions.clone();
         Callback::from(move |event: InputEvent| {
@@ -169,7 +171,7 @@ pub(crate) fn Prompt(props: &PromptProps) -> Html {
     html! {
         <div class="ask">
             if !is_terminal { { spoken_to(&actions, *at, &props.servers) } }
-            <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={if is_terminal { words::TERMINAL_HINT } else { words::PROMPT_HINT }.spoken()}
+            <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={props.last_line.clone().unwrap_or_else(|| hint.to_string())}
                 value={draft.clone()} oninput={typed}
                 onkeydown={pressed(&actions, props)} onpaste={pasted(&actions, *at)}
                 autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" enterkeyhint="send" />

@@ -1,4 +1,4 @@
-//! The workbench footer: the prompt and four drawers, of which at most one is open.
+//! The workbench footer: the prompt and three drawers, of which at most one is open.
 
 use std::rc::Rc;
 
@@ -8,14 +8,12 @@ use crate::actions::Actions;
 use crate::model::invariants::Tally;
 use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
-use crate::model::walk::Way;
 use crate::words;
 
 use super::cards::invariants;
 use super::console::{Console, Prompt, last_answer};
 use super::events::EventLog;
 use super::text::within;
-use super::trail::WritePath;
 
 /// Draws the open drawer.
 pub(crate) fn drawer(actions: &Actions, page: &Page) -> Html {
@@ -27,17 +25,9 @@ pub(crate) fn drawer(actions: &Actions, page: &Page) -> Html {
         Drawer::Events => {
             html! { <EventLog log={scene.log.clone()} timeline={page.timeline.clone()} /> }
         }
-        Drawer::WritePath => write_path(page),
         Drawer::Invariants => invariants::drawer(actions, page, scene),
     };
     html! { <section id="drawer" class="drawer" aria-label={words::drawer(drawer).spoken()}>{ inside }{ super::grip::grip() }</section> }
-}
-
-pub(crate) fn write_path(page: &Page) -> Html {
-    let scene = page.scene.as_ref();
-    let way: Way = scene.map(|scene| page.walk.way(scene)).unwrap_or_default();
-    let trail = scene.and_then(|scene| scene.trail.clone().or(scene.whole_trail.clone()));
-    html! { <WritePath {trail} way={Rc::new(way)} walk={page.walk.clone()} /> }
 }
 
 /// Draws the prompt and the buttons of the drawers.
@@ -56,7 +46,8 @@ pub(crate) fn foot(actions: &Actions, page: &Page) -> Html {
     };
     html! {
         <footer class="foot">
-            <Prompt transcript={page.console.clone()} verbs={Rc::new([&page.verbs[..], &page.programs].concat())} servers={page.servers.clone()} keys={page.keys.clone()} />
+            <Prompt transcript={page.console.clone()} verbs={Rc::new([&page.verbs[..], &page.programs].concat())} servers={page.servers.clone()} keys={page.keys.clone()}
+                last_line={page.scene.as_ref().map(|scene| scene.action.line.clone()).filter(|line| !line.is_empty())} />
             if page.drawer != Some(Drawer::Console) && page.console.draft.is_empty() { { last_answer(&page.console, is_playing) } }
             <nav>{ for Drawer::ALL.map(tab) }</nav>
         </footer>

@@ -77,7 +77,6 @@ impl Icon {
     fn strokes(self) -> (&'static str, &'static str) {
         match self {
             Icon::Open => ("M2 12.8V3.4h4l1.4 1.8H14v7.6z", ""),
-            Icon::Power => ("M5 4.2a5 5 0 1 0 6 0M8 1.8v5.4", ""),
             Icon::Close => ("M4 4l8 8M12 4l-8 8", ""),
         }
     }

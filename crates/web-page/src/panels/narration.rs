@@ -28,20 +28,23 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
             words::story(sentence)
         }),
     ];
-    let sending = |command: Command| actions.clicking(move |actions| actions.send(command.clone()));
     let answer = |(place, word): (usize, &String)| {
-        html! { <button onclick={sending(Command::Predict { answer: Some(place) })}>{ words::story(word) }</button> }
+        html! { <button onclick={actions.sending(Command::Predict { answer: Some(place) })}>{ words::story(word) }</button> }
     };
     let mut buttons: Vec<Html> = answers.iter().enumerate().map(answer).collect();
     if !answers.is_empty() {
-        buttons.push(button("plain", words::SKIP, sending(Command::Predict { answer: None })));
+        buttons.push(button(
+            "plain",
+            words::SKIP,
+            actions.sending(Command::Predict { answer: None }),
+        ));
     } else if number < of {
         let next = if is_playing {
             Command::GoToStep { number: number + 1, is_animated: false }
         } else {
             Command::PlayToStop
         };
-        buttons.push(button("", words::NEXT, sending(next)));
+        buttons.push(button("", words::NEXT, actions.sending(next)));
     }
     notice("story", around("span", "told", said), buttons.into_iter().collect())
 }

@@ -6,6 +6,7 @@ use yew::prelude::*;
 
 use crate::actions::{Actions, navigation, searcher};
 use crate::model::console::lines;
+use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
 use crate::words;
@@ -24,7 +25,8 @@ pub(crate) fn choices(actions: &Actions, fate: &Failure) -> Html {
     };
     html! {
         <>
-            { button(Question::Cause, words::CAUSE, words::CAUSE_TITLE) }
+            // Its answer is a place on the timeline, which a story does not have.
+            if actions.page().navigation.layout != Layout::Story { { button(Question::Cause, words::CAUSE, words::CAUSE_TITLE) } }
             if matches!(fate, Failure::Broken(_)) { { button(Question::Fewest, words::FEWEST, words::FEWEST_TITLE) } }
         </>
     }

@@ -21,9 +21,7 @@ pub(crate) struct Sources(pub(crate) Option<Rc<Vec<Source>>>);
 pub(crate) enum DetailLevel {
     /// Only the main function.
     Name,
-    /// All functions of a row, or the button that shows them.
-    Line,
-    /// All rows with their labels, and that button.
+    /// All rows with their labels, and the button that shows them.
     List,
 }
 
@@ -47,9 +45,7 @@ fn Functions(Props { of, room }: &Props) -> Html {
     let rows = table.iter().flat_map(|table| table.iter());
     let rows = rows.filter(|row| row.key == *of && row.engine == engine.facts.name);
     match room {
-        DetailLevel::Line if table.is_none() => switch,
         DetailLevel::Name => rows.map(|row| links(row, 1)).collect(),
-        DetailLevel::Line => rows.map(|row| links(row, usize::MAX)).collect(),
         DetailLevel::List => {
             let row = |row: &Source| {
                 within(
@@ -72,16 +68,7 @@ pub(crate) struct UpstreamProps {
 /// text.
 #[component]
 pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
-    let (actions, table) = (use_actions(), use_state(Vec::new));
-    let loaded = table.setter();
-    use_effect_with((), move |()| {
-        wasm_bindgen_futures::spawn_local(async move {
-            match site::sources().await {
-                Ok(table) => loaded.set(table),
-                Err(why) => actions.dispatch(PageEvent::Refused(why)),
-            }
-        });
-    });
+    let table = use_table(true);
     let link = |name: &String| {
         let mut functions = table.iter().flat_map(|row| &row.functions);
         let href = functions.find(|(own, _)| own == name).map(|(_, address)| address.clone());
@@ -90,6 +77,25 @@ pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
     let is_first = |(own, _): &(String, String)| props.names.first() == Some(own);
     let row = table.iter().find(|row| row.functions.iter().any(is_first));
     html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().map(link) }{ row.map(|row| release(&row.release)) }</p> }
+}
+
+/// Loads the table of upstream functions once it is wanted. It is empty until then.
+#[hook]
+pub(crate) fn use_table(is_wanted: bool) -> UseStateHandle<Vec<Source>> {
+    let (actions, table) = (use_actions(), use_state(Vec::new));
+    let loaded = table.setter();
+    use_effect_with(is_wanted && table.is_empty(), move |is_missing| {
+        if !is_missing {
+            return;
+        }
+        wasm_bindgen_futures::spawn_local(async move {
+            match site::sources().await {
+                Ok(table) => loaded.set(table),
+                Err(why) => actions.dispatch(PageEvent::Refused(why)),
+            }
+        });
+    });
+    table
 }
 
 /// Links show one release, whichever the cluster runs. A full row names it, and a single link has it in its title.

@@ -1,4 +1,4 @@
-//! The time bar: play and pause, the speed, the timeline and the clock.
+//! The time bar: play and pause, undo, the speed, the timeline and the clock.
 
 use yew::prelude::*;
 
@@ -9,7 +9,7 @@ use crate::model::card::Card;
 use crate::model::page::{Page, PageEvent};
 use crate::model::search::RunSearch;
 use crate::words::{self, quantity};
-use web_protocol::{Playback, Speed};
+use web_protocol::{Command, Playback, Speed};
 
 use super::menu::{action_button, action_item, dropping, heading, item, menu};
 use super::text::within;
@@ -25,11 +25,11 @@ pub(crate) fn time_bar(actions: &Actions, page: &Page) -> Html {
     let branch = page.timeline.branch().filter(|_| page.timeline.branches.len() > 1);
     html! {
         <section class="timeline" aria-label={words::TIME.spoken()} data-earlier={span.is_earlier.to_string()}>
-            <Controls {playing} {speed} {possible} />
+            <Controls {playing} speed={(!playback.is_auto).then_some(speed)} {possible} />
             { track(actions, &Shown { timeline: &page.timeline, curve, span, now_ns, event }) }
             if span.is_earlier { { action_button(actions, possible, Action::Newest, "newest", words::NEWEST) } }
             if let Some(branch) = branch {
-                <button class="plain branch" onclick={actions.changing(|| PageEvent::Open(Card::Branches(None)))} title={words::BRANCHES_TITLE.spoken()}>{ words::branch_name(&branch.name) }</button>
+                <button class="plain branch" onclick={actions.changing(|| PageEvent::Open(Card::Branches))} title={words::BRANCHES_TITLE.spoken()}>{ words::branch_name(&branch.name) }</button>
             }
             <span class="clock" title={words::event(event)}>
                 { note(playback).map(|note| within("small", "", note)) }{ page.scene.as_ref().map(|_| quantity::time(now_ns)) }
@@ -43,7 +43,7 @@ fn note(playback: Playback) -> Option<String> {
     match playback {
         Playback { stalled: true, .. } => Some(words::STALLED.to_string()),
         Playback { behind: true, .. } => Some(words::BEHIND.to_string()),
-        Playback { is_skipping: true, .. } => Some(words::SKIPPING.to_string()),
+        Playback { is_skipping: true, is_auto: false, .. } => Some(words::SKIPPING.to_string()),
         Playback { replaying_to, .. } => replaying_to.map(words::replaying),
     }
 }
@@ -51,7 +51,8 @@ fn note(playback: Playback) -> Option<String> {
 #[derive(Properties, PartialEq)]
 struct Props {
     playing: bool,
-    speed: Speed,
+    /// `None` is *Auto*.
+    speed: Option<Speed>,
     possible: Possible,
 }
 
@@ -60,11 +61,17 @@ fn Controls(&Props { playing, speed, possible }: &Props) -> Html {
     let actions = use_actions();
     let rung = |rung: Speed| {
         let choose = actions.clicking(move |actions| set_speed(actions, rung, playing));
-        item(if rung == speed { "chosen" } else { "" }, rung.to_string(), Some(choose))
+        item(if Some(rung) == speed { "chosen" } else { "" }, rung.to_string(), Some(choose))
     };
     let jumps = [Action::MarkBefore, Action::MarkAfter, Action::Newest]
         .map(|one| action_item(&actions, possible, one));
-    let items = [heading(words::SPEED)]
+    let auto = item(
+        if speed.is_none() { "chosen" } else { "" },
+        words::play::AUTO,
+        Some(actions.sending(Command::AutoSpeed)),
+    );
+    let label = speed.map_or_else(|| words::play::SPEED_AUTO.to_string(), words::speed);
+    let items = [heading(words::SPEED), auto]
         .into_iter()
         .chain(Speed::LADDER.map(rung))
         .chain([heading(words::GO_TO)])
@@ -74,8 +81,9 @@ fn Controls(&Props { playing, speed, possible }: &Props) -> Html {
     html! {
         <>
             { if playing { button(Action::Play, "play", words::PAUSE) } else { button(Action::Play, "play strong", words::PLAY) } }
+            { button(Action::Undo, "undo", words::play::UNDO) }
             if !playing { { button(Action::Back, "stepper", words::BACK) }{ button(Action::Step, "stepper", words::STEP) } }
-            { menu("speed-menu", "plain speed", None, dropping(words::speed(speed)), items.collect()) }
+            { menu("speed-menu", "plain speed", None, dropping(label), items.collect()) }
         </>
     }
 }

@@ -34,8 +34,8 @@ pub(crate) struct Shown<'a> {
 
 /// Draws the line.
 pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
-    let Span { first_ns, newest_ns, .. } = props.span;
-    let newest_ns = newest_ns.max(props.now_ns);
+    let Span { first_ns, newest_ns, end_ns, .. } = props.span;
+    let newest_ns = newest_ns.max(props.now_ns).max(end_ns);
     let now = share(props.now_ns, first_ns, newest_ns);
     let seconds = |ns: u64| (ns / 1_000_000_000).to_string();
     html! {

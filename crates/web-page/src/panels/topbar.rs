@@ -62,7 +62,8 @@ impl Props {
         Props {
             layout: Some(page.navigation.layout)
                 .filter(|_| !page.reading.covers() && page.navigation.bare.is_some()),
-            cluster: scene.map(|scene| cluster(scene.nodes.len())),
+            cluster: scene
+                .map(|scene| cluster(scene.nodes.len() - scene.annotations.removed.len())),
             storage: page.storage.clone(),
             title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
             place: (story::list(page), lesson_number(page)),
@@ -213,7 +214,7 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     items.extend([
         item("", words::CUSTOM, Some(card(|| Card::NewCluster))),
         heading(words::THIS_RUN),
-        item("", words::TO_BRANCHES, if_open(card(|| Card::Branches(None)))),
+        item("", words::TO_BRANCHES, if_open(card(|| Card::Branches))),
         item("", words::EDIT, if_open(card(|| Card::Editor))),
         item("", words::SAVE, if_open(actions.clicking(Actions::save))),
     ]);

@@ -63,8 +63,6 @@ pub(crate) enum Icon {
     Open,
     /// A cross.
     Close,
-    /// The power symbol.
-    Power,
 }
 
 /// Names the button that leads to another language.

@@ -7,11 +7,9 @@ use sim_view::{NodeView, WalRow, ZabPhase};
 
 use crate::model::engine::{Consensus, ENGINES, Engine};
 use crate::model::inspected::Panel;
-use crate::model::trail::WriteStep;
 use crate::model::view_model::Part;
 
 use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
-use super::walk;
 
 pub(crate) const COURSE_TITLE: Text = text!("How etcd and ZooKeeper keep your data");
 
@@ -30,22 +28,16 @@ pub(crate) struct EngineText {
     number_text: fn(u64) -> String,
     /// The column heading for entry numbers.
     pub(crate) number_name: Text,
-    /// Write path stage names that differ from the defaults.
-    stage_names: &'static [(WriteStep, Text)],
-    /// The label for the apply target of an engine without revisions.
-    pub(crate) applied_to: Option<Text>,
+    /// The key that the client bar starts with.
+    pub(crate) first_key: &'static str,
     /// The empty console's placeholder.
     pub(crate) console_hello: Text,
-    /// The empty write path's placeholder.
-    pub(crate) trail_empty: Text,
     /// Shown for a server that is powered off.
     pub(crate) log_is_left: Text,
     /// The engine's term for the console's long-lived streams.
     pub(crate) watches: Text,
     /// Names a stream from the command that opened it.
     pub(crate) watch: fn(&str) -> &str,
-    /// Describes a write path stage on the named server.
-    stage_text: fn(WriteStep, &str) -> Option<String>,
     /// The product description in the help.
     pub(crate) about: Text,
     /// The help's legend of server shapes.
@@ -96,22 +88,13 @@ const STANDALONE: EngineText = EngineText {
     part_names: &[(Part::Leader, text!("standalone"))],
     number_text: |zxid| format!("{zxid:#x}"),
     number_name: Text::of("zxid"),
-    stage_names: &[
-        (WriteStep::Entry, text!("Transaction")),
-        (WriteStep::Record, text!("Log record")),
-        (WriteStep::Revision, text!("Applied")),
-    ],
-    applied_to: Some(text!("to the tree")),
+    first_key: "/pet",
     console_hello: text!(
         "Type zkCli commands, such as `create /greeting hello`, or inject faults, such as `crash n1`. `as worker create -e /lock` runs as another client. Tab completes, and `help` lists all commands."
-    ),
-    trail_empty: text!(
-        "Type `create /greeting hello` to see the path of a write from request to reply."
     ),
     log_is_left: text!("The transaction log is still on the disk: see Log."),
     watches: text!("Sessions"),
     watch: session_of,
-    stage_text: walk::standalone,
     about: text!(
         "A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
     ),
@@ -136,22 +119,13 @@ pub(crate) static TEXTS: [EngineText; 3] = [
         part_names: &[],
         number_text: |index| index.to_string(),
         number_name: text!("index/term"),
-        stage_names: &[
-            (WriteStep::Entry, text!("Raft entry")),
-            (WriteStep::Record, text!("WAL record")),
-            (WriteStep::Revision, text!("Revision")),
-        ],
-        applied_to: None,
+        first_key: "pet",
         console_hello: text!(
             "Type etcdctl commands, such as `put greeting hello`, or inject faults, such as `crash n1`. Tab completes, and `help` lists all commands."
-        ),
-        trail_empty: text!(
-            "Type `put greeting hello` to see the path of a write from request to reply."
         ),
         log_is_left: text!("The write-ahead log is still on the disk: see WAL."),
         watches: text!("Watches"),
         watch: |command| command,
-        stage_text: walk::raft,
         about: text!(
             "An etcd cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
         ),
@@ -184,12 +158,6 @@ pub(crate) static TEXTS: [EngineText; 3] = [
             (Part::Follower, Text::of("FOLLOWING")),
             (Part::Learner, Text::of("OBSERVING")),
         ],
-        stage_names: &[
-            (WriteStep::Entry, text!("Proposal")),
-            (WriteStep::Record, text!("Log record")),
-            (WriteStep::Revision, text!("Applied")),
-        ],
-        stage_text: walk::ensemble,
         about: text!(
             "A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
         ),
@@ -292,15 +260,6 @@ impl EngineText {
         if self.is_raft() { said!("term {term}") } else { said!("epoch {term}") }
     }
 
-    /// Describes where an entry of the log is: `5 in term 2`.
-    pub(crate) fn entry_at(&self, index: u64, term: Option<u64>) -> String {
-        let index = self.number(index);
-        match self.term(term) {
-            Some(term) => said!("{index} in term {term}"),
-            None => index,
-        }
-    }
-
     /// Formats the term, if it is known and is not part of the entry's number.
     fn term(&self, term: Option<u64>) -> Option<u64> {
         term.filter(|term| *term > 0 && self.is_raft())
@@ -318,28 +277,6 @@ impl EngineText {
 
     fn is_raft(&self) -> bool {
         self.facts.consensus == Consensus::Raft
-    }
-
-    /// Returns the name of a write path stage.
-    pub(crate) fn stage(&self, stage: WriteStep) -> Text {
-        named(self.stage_names, &stage).unwrap_or(match stage {
-            WriteStep::Request => text!("Request"),
-            WriteStep::Forwarded => text!("Forwarded"),
-            WriteStep::Synced => text!("Synced"),
-            WriteStep::Committed => text!("Committed"),
-            WriteStep::Scheduled => text!("Scheduled"),
-            WriteStep::Walked => text!("Index walked"),
-            WriteStep::Batch => text!("Batch"),
-            WriteStep::Finished => text!("Finished"),
-            WriteStep::Entry | WriteStep::Record | WriteStep::Revision | WriteStep::Reply => {
-                text!("Reply")
-            }
-        })
-    }
-
-    /// Describes what a server does at a stage of a write.
-    pub(crate) fn stage_text(&self, stage: WriteStep, server: &str) -> Option<String> {
-        (self.stage_text)(stage, server)
     }
 
     /// Returns a server's accessible label.
@@ -365,7 +302,7 @@ impl EngineText {
     /// The line under a server's disc.
     pub(crate) fn server_line(&self, role: Part, term: u64) -> String {
         let part = self.part(role);
-        if role.is_up() && self.facts.consensus != Consensus::Standalone {
+        if role.is_up() && role != Part::Booting && self.facts.consensus != Consensus::Standalone {
             [part.to_string(), self.term_named(term)].join(" · ")
         } else {
             part.to_string()

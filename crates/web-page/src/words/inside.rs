@@ -1,7 +1,7 @@
 //! UI text for the picture of a server's storage.
 
 use phrase::{Text, text};
-use sim_view::{Stage, StateView, StorageChange, StorageView, TileState, Transfer};
+use sim_view::{Stage, TileState, Transfer};
 
 use super::SLOT;
 use super::quantity::{count, size, span};
@@ -206,32 +206,5 @@ pub(crate) fn stage(stage: Stage) -> Text {
         Stage::Replay => text!("arrow" => "replay"),
         Stage::Rebuild => text!("arrow" => "rebuild"),
         Stage::Apply => text!("arrow" => "apply"),
-    }
-}
-
-/// Says what the server does in the stage that a view shows.
-pub(crate) fn stage_explained(view: &StorageView, stage: Stage) -> String {
-    let StateView::Revisions(store) = &view.state else {
-        return match stage {
-            Stage::Load => said!("The server loads every value from its snapshot."),
-            Stage::Replay | Stage::Rebuild | Stage::Apply => {
-                said!("The server applies the rest of its log.")
-            }
-        };
-    };
-    match stage {
-        Stage::Load if view.wal.snapshot.is_none() => {
-            said!("There is no snapshot, so the log starts at entry 0.")
-        }
-        Stage::Load => said!("The snapshot sets the sentinel, which marks where the log starts."),
-        Stage::Replay if view.changes.contains(&StorageChange::TornRecordCut) => {
-            said!("The server cuts off the torn record and replays the WAL into the Raft log.")
-        }
-        Stage::Replay => said!("The server replays the WAL into the Raft log."),
-        Stage::Rebuild => said!("The server rebuilds the key index from the database."),
-        Stage::Apply => {
-            let index = store.database.as_ref().map_or(0, |file| file.consistent_index);
-            said!("The database has entries up to {index}, so only later ones change the keys.")
-        }
     }
 }

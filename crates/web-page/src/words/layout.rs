@@ -16,19 +16,10 @@ pub(crate) const MORE_SERVER: Text = text!("More server actions");
 pub(crate) const OPEN_SERVER_DISK: Text = text!("Open data directory");
 pub(crate) const INTERNALS: Text = text!("Internals");
 pub(crate) const RESIZE: Text = text!("Resize the drawer: drag, or press the arrow keys");
-pub(crate) const RESTARTS_PAUSED: Text = text!("The server starts when you press Play.");
 pub(crate) const SKIPPING: Text = text!("skipping ahead");
 pub(crate) const BEFORE_FSYNC: (Text, Text) = (
     text!("Crash before the next fsync"),
     text!("Cut the power when the server has appended its next write, but has not synced it"),
-);
-pub(crate) const REPLACE_MEMBER: (Text, Text) = (
-    text!("Replace this member"),
-    text!("Empty its disk and let it join again. It gets its data from the other servers."),
-);
-pub(crate) const START_EMPTY: (Text, Text) = (
-    text!("Start with an empty disk"),
-    text!("No other server has the data, so all of it is lost."),
 );
 pub(crate) const DISK_FAULTS: Text = text!("Disk faults");
 pub(crate) const SELECTED_RECORD: Text = text!("Selected record");
@@ -83,7 +74,6 @@ pub(crate) fn drawer(drawer: Drawer) -> Text {
     match drawer {
         Drawer::Console => super::CONSOLE,
         Drawer::Events => super::LOG,
-        Drawer::WritePath => text!("Write path"),
         Drawer::Invariants => super::PROMISES,
     }
 }

@@ -22,6 +22,7 @@ mod layout;
 mod logs;
 mod message;
 mod pictures;
+pub(crate) mod play;
 mod sandbox;
 mod scenarios;
 mod search;
@@ -31,17 +32,15 @@ mod storage;
 mod story;
 mod transactions;
 mod turns;
-mod walk;
 mod welcome;
 
 use phrase::{Phrase, Text, text};
 use sim_view::invariant::{InvariantGroup, InvariantInfo, Violation};
 use sim_view::timeline::MarkKind;
-use sim_view::{Ending, EntryState, Node, RequestKind, SessionClient};
+use sim_view::{EntryState, Node, SessionClient};
 pub(crate) use web_protocol::{SLOT, quantity};
 
 use crate::model::page::Theme;
-use crate::model::trail::{Passed, StepStatus, WriteStep};
 use web_protocol::BranchView;
 
 pub(crate) use actions::*;
@@ -69,7 +68,6 @@ pub(crate) use storage::*;
 pub(crate) use story::*;
 pub(crate) use transactions::*;
 pub(crate) use turns::*;
-pub(crate) use walk::*;
 pub(crate) use welcome::*;
 
 pub(crate) const NAME: &str = "Quorarium";
@@ -89,10 +87,6 @@ pub(crate) const BRANCHES_TITLE: Text = text!("All branches of this run");
 pub(crate) const BRANCHES_TEXT: Text =
     text!("An action at an earlier time starts a branch. The original run is kept.");
 pub(crate) const BRANCH_NAME: Text = text!("Name of the branch");
-pub(crate) const COMPARE: Text = text!("Compare");
-pub(crate) const DIFFERENCES: Text = text!("Differences");
-pub(crate) const NO_DIFFERENCE: Text = text!("The branches do not differ at this time.");
-pub(crate) const HERE: Text = text!("here");
 pub(crate) const BRANCH_OPEN: Text = text!("Open");
 pub(crate) const BRANCH_DELETE: Text = text!("Delete");
 pub(crate) const BRANCH_SURE: Text = text!("Delete permanently?");
@@ -243,11 +237,6 @@ pub(crate) fn go_to(number: u64) -> String {
     said!("Go to event {}", count(number))
 }
 
-/// The column heading for the other branch.
-pub(crate) fn there(branch: &str, number: u64) -> String {
-    said!("{branch}, event {}", count(number), branch = branch_name(branch))
-}
-
 /// Names a branch. A branch that the user has not renamed is stored under the simulator's default name.
 pub(crate) fn branch_name(name: &str) -> String {
     match name.strip_prefix("branch ").and_then(|number| number.parse::<u32>().ok()) {
@@ -318,79 +307,6 @@ pub(crate) fn theme(theme: Theme) -> Text {
         Theme::Light => text!("Theme: light"),
         Theme::Dark => text!("Theme: dark"),
     }
-}
-
-/// The write path's heading.
-pub(crate) fn trail(kind: RequestKind) -> Text {
-    match kind {
-        RequestKind::Write => text!("Write path"),
-        RequestKind::Read | RequestKind::Act => text!("Request path"),
-    }
-}
-
-pub(crate) const STAGE_BEFORE: Text = text!("Previous step");
-pub(crate) const STAGE_AFTER: Text = text!("Next step");
-
-/// Returns the CSS class for a stage's status.
-pub(crate) fn standing(standing: StepStatus) -> &'static str {
-    match standing {
-        StepStatus::Ahead => "ahead",
-        StepStatus::Passed => "passed",
-        StepStatus::Lost => "lost",
-        StepStatus::Unknown => "unknown",
-    }
-}
-
-/// Summarizes a stage in a few words.
-pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
-    let fact = match (passed.stage, passed.standing) {
-        (_, StepStatus::Ahead) => Some("…".to_owned()),
-        (WriteStep::Committed, StepStatus::Lost) if engine.facts.is_ensemble() => {
-            passed.overwritten_in.map(|epoch| said!("not in the log of epoch {epoch}"))
-        }
-        (WriteStep::Committed, StepStatus::Lost) => passed
-            .index
-            .zip(passed.overwritten_in)
-            .map(|(index, term)| said!("overwritten by entry {index} of term {term}")),
-        (WriteStep::Revision, StepStatus::Lost) => Some(said!("none")),
-        (WriteStep::Request, _) => passed.node.map(|node| match passed.forwarded_to {
-            Some(leader) => said!("to {node}, forwarded to {leader}"),
-            None => said!("to {node}"),
-        }),
-        (WriteStep::Forwarded, _) => passed.forwarded_to.map(|leader| said!("REQUEST to {leader}")),
-        (WriteStep::Entry, _) => passed.index.map(|index| engine.entry_at(index, passed.term)),
-        (WriteStep::Record, _) => passed.record.map(|at| extent(at.length, at.offset)),
-        (WriteStep::Synced, _) => Some(said!("{} of {} disks", passed.synced, passed.servers)),
-        (WriteStep::Committed, _) => passed.node.map(|node| said!("on {node}")),
-        (WriteStep::Revision, _) if engine.applied_to.is_some() => {
-            engine.applied_to.map(|to| to.to_string())
-        }
-        (WriteStep::Revision, _) if passed.compacts.is_some() => {
-            passed.compacts.map(|floor| said!("compacted to {floor}"))
-        }
-        (WriteStep::Scheduled | WriteStep::Finished, _) => Some(said!("saved in the database")),
-        (WriteStep::Walked, _) => Some(said!("in memory")),
-        (WriteStep::Batch, _) => Some(said!("batch {}: {} deleted", passed.batch, passed.deleted)),
-        (WriteStep::Revision, _) => passed.revision.map(|revision| revision.to_string()),
-        (WriteStep::Reply, _) => passed.ending.map(|ending| self::ending(ending).to_string()),
-    };
-    fact.unwrap_or_default()
-}
-
-/// Describes a request's outcome.
-fn ending(ending: Ending) -> Text {
-    match ending {
-        Ending::Acknowledged => text!("acknowledged"),
-        Ending::Failed => text!("failed"),
-        Ending::Unknown => text!("no response, outcome unknown"),
-        Ending::Committed => text!("no response, but committed"),
-        Ending::Overwritten => text!("no response, never applied"),
-    }
-}
-
-/// When a stage was passed.
-pub(crate) fn stage_after(passed: &Passed) -> Option<String> {
-    passed.after_ns.filter(|after| *after > 0).map(|after| format!("+{}", span(after)))
 }
 
 /// Which server answered a line, and after what time.

@@ -10,8 +10,6 @@ use sim_view::{
     StoreView,
 };
 
-use crate::model::trail::WriteStep;
-
 use super::quantity::{count, size};
 use super::{SLOT, list, sentences};
 
@@ -105,30 +103,6 @@ pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
         "The sentinel also means that `ents` is never empty, so `firstIndex` and `lastIndex` need no special case."
     );
     vec![place, never_empty, unstable, durable, covered, next, empty]
-}
-
-/// Explains what startup does after a crash at this compaction stage. Empty if the stage does not change the disk.
-pub(crate) fn crash_after(stage: WriteStep) -> Option<Text> {
-    match stage {
-        WriteStep::Committed => Some(text!(
-            "Crash here: the database has no record of the compaction, so startup applies the entry again"
-        )),
-        WriteStep::Scheduled => {
-            Some(text!("Crash here: startup finds scheduledCompactRev and restarts the compaction"))
-        }
-        WriteStep::Batch => {
-            Some(text!("Crash here: this batch stays deleted, and startup restarts the compaction"))
-        }
-        WriteStep::Finished => Some(text!("Crash here: startup has nothing left to compact")),
-        WriteStep::Request
-        | WriteStep::Forwarded
-        | WriteStep::Entry
-        | WriteStep::Record
-        | WriteStep::Synced
-        | WriteStep::Revision
-        | WriteStep::Walked
-        | WriteStep::Reply => None,
-    }
 }
 
 pub(crate) const CUT: Text = text!("Drag to preview a compaction");

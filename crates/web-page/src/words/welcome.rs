@@ -3,8 +3,6 @@
 use phrase::{Text, text};
 use sim_view::Node;
 
-use crate::model::welcome::Phase;
-
 pub(crate) const PROJECT: Text = text!("Source code and license");
 /// Pages of the documentation, with their paths in the site.
 pub(crate) const MANUAL: [(Text, &str); 2] =
@@ -44,33 +42,16 @@ pub(crate) fn inside_of(node: Node) -> String {
     said!("Inside {node}")
 }
 
-/// Describes what is happening in the cluster.
-pub(crate) fn phase(phase: Phase) -> String {
-    match phase {
-        Phase::FirstElection => said!("The servers start and elect a leader."),
-        Phase::Idle(node) => {
-            said!("{node} is the leader. Its heartbeats reset the followers’ election timers.")
-        }
-        Phase::Writing(node) => {
-            said!("The client sends a write. {node} appends it and replicates it.")
-        }
-        Phase::Committed => {
-            said!("The write is committed. What happens if the leader crashes now?")
-        }
-        Phase::Down(node) => {
-            said!("{node} is down and heartbeats have stopped. The election timers are running.")
-        }
-        Phase::Campaign(node) => said!("{node} times out and requests votes."),
-        Phase::NoQuorum(node) => {
-            said!("Only {node} is up. Without a quorum, no leader is elected and no write commits.")
-        }
-        Phase::NewLeader(node, true) => said!(
-            "{node} is the new leader. The write survived, because a majority had it on disk."
-        ),
-        Phase::NewLeader(node, false) => said!("{node} is the new leader."),
-        Phase::Rejoining(node) => said!("{node} replays its WAL and rejoins the cluster."),
-        Phase::CaughtUp(node) => {
-            said!("{node} has caught up. Click any server to open the workbench.")
-        }
-    }
+pub(crate) const FIRST_ELECTION: Text = text!("The servers start and elect a leader.");
+/// What Welcome suggests after an action has played.
+pub(crate) const AFTER_WRITE: Text =
+    text!("The write is committed. What happens if the leader crashes now?");
+pub(crate) const AFTER_RESTART: Text = text!("Click any server to open the workbench.");
+
+pub(crate) fn heartbeats(node: Node) -> String {
+    said!("{node} is the leader. Its heartbeats reset the followers’ election timers.")
+}
+
+pub(crate) fn survived(node: Node) -> String {
+    said!("{node} is the new leader. The write survived, because a majority had it on disk.")
 }

@@ -1,7 +1,7 @@
 //! Branch operations, their stored form, and the timeline data for the UI.
 
 use phrase::{Say as _, say, text};
-use sim::timeline::{Beside, MAIN, Mark};
+use sim::timeline::{Beside, MAIN, Mark, Timeline};
 
 use super::Run;
 use web_protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};
@@ -22,11 +22,6 @@ pub(super) struct TimelineVersion {
 impl Run {
     /// Applies an operation to a branch.
     pub fn branch_out(&mut self, branch: u32, act: BranchAct) -> Result<Answer, Refusal> {
-        if act == BranchAct::Compare
-            && let Some((event, differences)) = self.timeline.compare(branch)
-        {
-            return Ok(Answer::Differences(event, differences));
-        }
         let is_done = match act {
             BranchAct::Open => {
                 let is_there = self.timeline.switch(branch);
@@ -43,13 +38,27 @@ impl Run {
                 !name.is_empty() && self.timeline.rename(branch, name)
             }
             BranchAct::Delete => self.timeline.delete(branch),
-            BranchAct::Compare => false,
         };
         let message = || say!("the branch does not exist, or is open");
         if is_done { Ok(Answer::Done) } else { Err(Refusal::NotPossible { message: message() }) }
     }
 
-    pub(super) fn leave_branch(&mut self) {
+    /// Changes the timeline. If that starts a branch, the branch gets the console's lines so far.
+    pub(super) fn branch_off<T>(&mut self, change: impl FnOnce(&mut Timeline) -> T) -> T {
+        let (left, left_ns) = (self.branch(), self.shown().now_ns());
+        let result = change(&mut self.timeline);
+        if self.branch() != left {
+            self.leave_branch();
+            self.journal.branched(left, self.branch(), left_ns);
+        }
+        result
+    }
+
+    fn leave_branch(&mut self) {
+        self.actions.forget_last();
+        if let Some(script) = &mut self.script {
+            script.skip_to(self.timeline.newest());
+        }
         let unanswered = self.abandon(text!("the run went on in another branch"));
         self.unanswered.extend(unanswered);
         self.at_newest = None;

@@ -6,16 +6,16 @@ use sim::engine::Engine;
 use sim::scenario::{Group, Node, find_verb, read_command, verbs};
 use sim::world::{Performed, World};
 
-use super::prompt::{command_in, is_for_shell, without_prompt};
+use super::prompt::{command_in, is_for_shell, with_etcdctl, without_prompt};
 use super::{Reply, Run};
 use web_protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
 
 /// A console line that is waiting for its response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ask {
-    id: RequestId,
-    performed: Performed,
-    drive: bool,
+    pub(super) id: RequestId,
+    pub(super) performed: Performed,
+    pub(super) drive: bool,
 }
 
 impl Run {
@@ -27,14 +27,23 @@ impl Run {
         line: &str,
         drive: bool,
     ) -> Option<Reply> {
+        let prefixed = with_etcdctl(self.world().spec(), line);
+        let line = prefixed.as_deref().unwrap_or(line);
         if self.live.is_none() && is_for_shell(self.world().spec(), line) {
+            self.actions.forget_last();
             return Some((id, self.shell(without_prompt(line))));
         }
         let line = addressed(self.engine(), at, command_in(line).to_owned());
         if self.forwards(id, &line) {
             return None;
         }
-        match self.act(|world| console::enter(world, &line)) {
+        let entered = self.act(|world| console::enter(world, &line));
+        match entered {
+            Ok(Entered::Acted(..) | Entered::Asked(_)) if drive => self.actions.forget_last(),
+            Ok(Entered::Acted(..) | Entered::Asked(_)) => self.preview(&line),
+            Ok(Entered::Answered(_)) | Err(_) => {}
+        }
+        match entered {
             Err(error) => Some((id, Err(syntax(&error)))),
             Ok(Entered::Answered(answer)) => Some((id, Ok(said(answer)))),
             Ok(Entered::Acted(performed, answer)) => {
@@ -55,6 +64,7 @@ impl Run {
         match read_command(line, context) {
             Ok(action) => {
                 let performed = self.act(|world| world.perform(action));
+                self.preview(line);
                 self.carry_out(performed);
                 (id, Ok(Answer::Done))
             }
@@ -64,19 +74,17 @@ impl Run {
 
     /// Runs `act` on the world at the displayed time.
     pub(super) fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
-        let (now_ns, branch) = (self.playhead.now_ns(), self.branch());
-        let said = self.timeline.act(|world| {
-            // In a new world, power on the servers before any client request.
-            if world.event() == 0 {
-                world.settle();
-            }
-            world.wait_until(now_ns);
-            act(world)
-        });
-        if self.branch() != branch {
-            self.leave_branch();
-        }
-        said
+        let now_ns = self.playhead.now_ns();
+        self.branch_off(|timeline| {
+            timeline.act(|world| {
+                // In a new world, power on the servers before any client request.
+                if world.event() == 0 {
+                    world.settle();
+                }
+                world.wait_until(now_ns);
+                act(world)
+            })
+        })
     }
 
     /// Executes an action even while paused, one nanosecond later.

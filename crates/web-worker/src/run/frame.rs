@@ -1,6 +1,4 @@
 //! Builds frames, summaries and links for the displayed point in time.
-
-use files::report::Piece;
 use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
 use sim::scenario::Node;
@@ -21,7 +19,7 @@ impl Run {
     /// Sets the data that frames contain.
     pub fn select(&mut self, selection: &Selection) {
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
-        self.skips_waits = selection.skips_waits;
+        (self.has_stages, self.is_by_hand) = (selection.has_stages, selection.is_by_hand);
         self.query = Query {
             node: selection.node.as_deref().and_then(|name| self.node_named(name)),
             has_logs: selection.has_logs,
@@ -49,7 +47,7 @@ impl Run {
     /// Builds and encodes a frame.
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
         self.frames = self.frames.wrapping_add(1);
-        let mut view: View = self.viewer.view(self.timeline.shown(), &self.query);
+        let mut view = self.staged_view();
         view.cluster.now_ns = self.clock_ns();
         view.cluster.narration = self.shown().narrate(self.clock_ns(), &self.guesses);
         if let Some(game) = self.game() {
@@ -63,7 +61,6 @@ impl Run {
             view.cluster.messages.clear();
             view.cluster.losses.clear();
         }
-        view.whole_trail = self.whole_trail(view.trail.as_ref());
         // A story must not give away what comes next.
         if view.diagram.is_some() && self.timeline.is_earlier() && view.cluster.narration.is_none()
         {
@@ -80,13 +77,19 @@ impl Run {
                 beside.view(view.cluster.now_ns),
             ];
         }
-        let frame = Frame { number: self.frames, playback: self.playback(stalled), view };
+        let frame = Frame {
+            number: self.frames,
+            playback: self.playback(stalled),
+            action: self.action_view(),
+            view,
+        };
         frame.encode().expect("a picture is plain data")
     }
 
     /// Returns the playback state.
     pub fn playback(&self, stalled: bool) -> Playback {
-        let speed = self.playhead.speed();
+        let speed = self.next_hold().map_or(self.playhead.speed(), |(.., speed)| speed);
+        let (is_auto, can_undo) = (self.is_auto(), self.undone_ns().is_some());
         let replaying_to = match self.mode.goal() {
             Some(&Goal { moment: Wanted::Event(event), .. }) if event > self.world().event() => {
                 Some(event)
@@ -97,12 +100,23 @@ impl Run {
             first_ns: self.timeline.branch().first().now_ns(),
             newest: self.world().event(),
             newest_ns: self.world().now_ns(),
+            end_ns: self.end_ns,
             is_passing: self.is_travelling(),
             is_earlier: self.timeline.is_earlier(),
         };
         let (playing, behind) = (self.mode.is_playing(), self.mode.is_behind());
         let is_skipping = self.mode.is_skipping();
-        Playback { playing, speed, stalled, behind, is_skipping, replaying_to, span }
+        Playback {
+            playing,
+            speed,
+            is_auto,
+            can_undo,
+            stalled,
+            behind,
+            is_skipping,
+            replaying_to,
+            span,
+        }
     }
 
     /// Returns a server's disk contents at the displayed point in time.
@@ -113,24 +127,6 @@ impl Run {
         }
         let contents = contents(self.shown(), node).map(Answer::Disk);
         contents.map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
-    }
-
-    /// Finds the traced request's first log record. When viewing the past, only the latest world may have it.
-    pub fn record(&self) -> Option<Box<Piece>> {
-        let trail = self.world().trails().of(self.shown().trails().changes().last()?.request)?;
-        let (node, place) = trail.steps.iter().find_map(|step| step.node.zip(step.record))?;
-        Viewer::new().record(self.world(), node, place, trail.index?).map(Box::new)
-    }
-
-    /// Returns a request's complete trace when viewing the past.
-    fn whole_trail(&self, trail: Option<&Trail>) -> Option<Trail> {
-        let trails = self.world().trails();
-        let whole = match trail {
-            _ if !self.timeline.is_earlier() => None,
-            Some(trail) => trails.of(trail.request),
-            None => trails.changes().next(),
-        };
-        whole.cloned()
     }
 
     /// Returns a summary of the session.

@@ -6,6 +6,9 @@
 //! | `playback` | play, pause, story stops and questions; one turn of the worker |
 //! | `seek` | seeking to another point in time |
 //! | `story` | going to a story step, immediately or animated |
+//! | `action` | the user's last action, and the lines of a task |
+//! | `stages` | the speed *Auto*, and a power cut at a stage |
+//! | `undo` | taking back the last action |
 //! | `pace` | the speeds of an animation |
 //! | `challenge` | the moves of a challenge |
 //! | `exercise` | the command lines of an exercise |
@@ -17,6 +20,7 @@
 //! | `branches` | branches and the side-by-side run |
 //! | `frame` | frames and links |
 
+mod action;
 mod branches;
 mod challenge;
 mod console;
@@ -30,22 +34,26 @@ mod prompt;
 mod script;
 mod seek;
 mod shell;
+mod stages;
 mod story;
 #[cfg(test)]
 mod story_tests;
+mod undo;
 
 use sim::engine::Engine;
-use sim::scenario::Scenario;
+use sim::scenario::{Scenario, Statement};
 use sim::timeline::{Beside, Timeline};
 use sim::view::Query;
 use sim::viewer::Viewer;
 use sim::world::{Guess, World};
 
+pub use self::action::OWN_LINES;
 pub use self::console::{syntax, usages};
 pub use self::frame::{MOMENT_MAX, captioned};
 pub use self::shell::programs;
 pub use self::story::story_step;
 
+use self::action::Actions;
 use self::branches::TimelineVersion;
 use self::challenge::Game;
 use self::console::Ask;
@@ -71,8 +79,12 @@ pub struct Run {
     live: Option<Live>,
     viewer: Viewer,
     query: Query,
-    /// Whether playback speeds up while the user would wait for a timer.
-    skips_waits: bool,
+    /// As in the last [`Selection`](web_protocol::Selection).
+    has_stages: bool,
+    is_by_hand: bool,
+    /// Whether the speed that the user chose last is *Auto*.
+    chose_auto: Option<bool>,
+    actions: Actions,
     playhead: Playhead,
     mode: Mode,
     /// The playback mode when the user left the latest event.
@@ -91,6 +103,8 @@ pub struct Run {
     terminal: Option<(u32, Box<terminal::Terminal>)>,
     /// Set if the console shows the commands of the run's scenario.
     script: Option<Script>,
+    /// The time of that scenario's `end` line, or 0.
+    end_ns: u64,
     asks: Vec<Ask>,
     /// Replies to requests from a branch that is no longer open.
     unanswered: Vec<Reply>,
@@ -110,7 +124,10 @@ impl Run {
             live: None,
             viewer: Viewer::new(),
             query: Query::default(),
-            skips_waits: false,
+            has_stages: false,
+            is_by_hand: false,
+            chose_auto: None,
+            actions: Actions::default(),
             mode: Mode::of(playing.then_some(Until::Question)),
             at_newest: None,
             after_question: Until::Stop,
@@ -119,6 +136,7 @@ impl Run {
             exercise: None,
             terminal: None,
             script: None,
+            end_ns: 0,
             asks: Vec::new(),
             guesses: Vec::new(),
             unanswered: Vec::new(),
@@ -129,7 +147,13 @@ impl Run {
 
     /// Opens a scenario, paused at its beginning. The console shows its commands as they run.
     pub fn of_scenario(scenario: &Scenario) -> Self {
-        Self { script: Some(Script::default()), ..Self::new(World::of_scenario(scenario), false) }
+        let has_end = scenario.lines.iter().any(|line| matches!(line.statement, Statement::End(_)));
+        let end_ns = if has_end { scenario.ends_ns() } else { 0 };
+        Self {
+            script: Some(Script::default()),
+            end_ns,
+            ..Self::new(World::of_scenario(scenario), false)
+        }
     }
 
     /// Returns the world at the latest event, which is what the store persists.
@@ -155,6 +179,12 @@ impl Run {
     /// Returns the world mutably, so that the store can collect its disk changes.
     pub fn world_mut(&mut self) -> &mut World {
         self.timeline.newest_mut()
+    }
+
+    /// Returns the time at which the timeline ends.
+    #[must_use]
+    pub fn last_ns(&self) -> u64 {
+        self.world().now_ns().max(self.end_ns)
     }
 
     /// The time that the user sees.

@@ -44,6 +44,8 @@ pub(super) struct Goal {
     pub(super) is_asked: bool,
     /// The seek ends early once this server's loop leaves this step.
     pub(super) turn: Option<(Node, Option<u64>)>,
+    /// Whether a branch without the later actions starts at the goal.
+    pub(super) is_undo: bool,
     /// Set if the user pressed play during the seek.
     pub(super) then: Option<Until>,
 }
@@ -51,7 +53,15 @@ pub(super) struct Goal {
 impl Goal {
     /// A goal that nothing ends early.
     pub(super) fn at(moment: Wanted) -> Goal {
-        Goal { id: None, moment, marked_after: u64::MAX, is_asked: false, turn: None, then: None }
+        Goal {
+            id: None,
+            moment,
+            marked_after: u64::MAX,
+            is_asked: false,
+            turn: None,
+            is_undo: false,
+            then: None,
+        }
     }
 }
 

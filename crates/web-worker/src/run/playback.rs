@@ -32,6 +32,10 @@ impl Run {
         self.end_animation();
         if let Some(speed) = speed.filter(|speed| speed.den > 0) {
             self.playhead.set_speed(speed);
+            self.chose_auto = Some(false);
+        }
+        if !self.mode.is_playing() {
+            self.resume_stages();
         }
         self.mode.set(Some(Until::Question));
     }
@@ -77,12 +81,17 @@ impl Run {
     pub fn turn(&mut self, elapsed_ns: u64, out_of_time: &mut dyn FnMut() -> bool) -> Vec<Reply> {
         let mut replies = std::mem::take(&mut self.unanswered);
         let stops = self.stops();
+        let pause_ns = self.pause_ns();
         self.advance(elapsed_ns);
         let mut finished = false;
         while !finished && !out_of_time() {
             finished = self.look(&mut replies);
         }
         self.end_turn(finished, stops);
+        self.hold_reached_stage();
+        if pause_ns == Some(self.clock_ns()) {
+            self.pause();
+        }
         self.animate(elapsed_ns);
         if self.mode.goal().is_none() {
             // A user who has gone back is asked again.
@@ -102,14 +111,17 @@ impl Run {
     /// Advances the playhead of a playing run, but not past the next forced pause.
     fn advance(&mut self, elapsed_ns: u64) {
         let Mode::Playing(play) = self.mode else { return };
-        if self.is_beside_behind() {
+        if self.is_beside_behind() || self.advance_to_stage(play, elapsed_ns) {
             return;
         }
         let to_stop = play.until == Until::Stop;
         let stop_ns = self.shown().next_stop_ns(self.clock_ns()).filter(|_| to_stop);
         let live_ns = self.live.as_ref().map(|live| live.until_ns);
         let turn_ns = self.animation.as_ref().and_then(Animation::end_ns);
-        let end_ns = [self.question_ns(), stop_ns, live_ns, turn_ns].into_iter().flatten().min();
+        let end_ns = [self.question_ns(), stop_ns, live_ns, turn_ns, self.pause_ns()]
+            .into_iter()
+            .flatten()
+            .min();
         let is_quick = self.can_hurry(to_stop);
         self.mode = Mode::Playing(Play { is_quick, ..play });
         if let Some(animation) = &self.animation {
@@ -126,13 +138,19 @@ impl Run {
         }
     }
 
+    /// Returns the scenario's end, if a user who only watches has not reached it yet.
+    fn pause_ns(&self) -> Option<u64> {
+        let is_watching = self.is_by_hand && self.live.is_none() && self.world().is_scripted();
+        (is_watching && self.clock_ns() < self.end_ns).then_some(self.end_ns)
+    }
+
     /// Returns whether time may pass faster than the selected speed. A slow run waits for a timer in real time.
     fn can_hurry(&self, to_stop: bool) -> bool {
         let Speed { num, den } = self.playhead.speed();
         if to_stop {
             return self.shown().is_quiet();
         }
-        self.skips_waits && num < den && self.live.is_none() && self.shown().waits_for_timer()
+        self.is_by_hand && num < den && self.live.is_none() && self.shown().waits_for_timer()
     }
 
     /// Pauses at a stop or a question, and keeps the playhead in step with the events. `stops` is the count at the
@@ -170,8 +188,7 @@ impl Run {
         let mut finished = false;
         for _ in 0..EVENTS_PER_LOOK {
             let stops = self.shown().stops(self.shown().now_ns());
-            finished =
-                !self.is_next_due() || self.timeline.step().is_none() || self.is_held_up(stops);
+            finished = !self.is_next_due() || self.step_world().is_none() || self.is_held_up(stops);
             if finished {
                 break;
             }
@@ -216,6 +233,7 @@ impl Run {
             Mode::Seeking(goal) => self.is_ahead(goal) && self.question_before(goal).is_none(),
             Mode::Playing(_) => {
                 self.shown().next_event_ns().is_some_and(|ns| ns <= self.playhead.now_ns())
+                    && self.next_hold().is_none_or(|(event, ..)| self.shown().event() < event)
             }
             Mode::Paused => self.waits_for_answer(),
         }

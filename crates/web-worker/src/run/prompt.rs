@@ -27,6 +27,13 @@ pub(super) fn without_prompt(line: &str) -> &str {
     line.trim_start().strip_prefix("$ ").unwrap_or(line).trim_start()
 }
 
+/// Returns the shell line for a report with options that only etcdctl has, such as `member list -w table`.
+pub(super) fn with_etcdctl(spec: &ClusterSpec, line: &str) -> Option<String> {
+    let is_report = REPORTS.iter().any(|report| line.starts_with(report)) && line.contains(" -");
+    (spec.engine.engine().has_host && is_report && read_command(line, spec.context()).is_err())
+        .then(|| format!("etcdctl {line}"))
+}
+
 /// Whether the terminal runs the line.
 pub(super) fn is_for_shell(spec: &ClusterSpec, line: &str) -> bool {
     let (engine, command) = (spec.engine.engine(), command_in(line));
@@ -65,6 +72,16 @@ mod tests {
                 .split(" / ")
                 .for_each(|line| assert_eq!(is_for_shell(&spec, line), expected, "{line}"));
         }
+    }
+
+    #[test]
+    fn prompt_adds_etcdctl_only_to_a_report_that_the_console_cannot_read() {
+        let with = |line| with_etcdctl(&ClusterSpec::default(), line);
+        assert_eq!(with("member list -w table").as_deref(), Some("etcdctl member list -w table"));
+        assert_eq!(
+            ["member list", "endpoint hashkv --rev 2", "put a -x"].map(with),
+            [None, None, None]
+        );
     }
 
     #[test]

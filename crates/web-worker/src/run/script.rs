@@ -62,17 +62,23 @@ impl Script {
                 );
             }
         }
-        self.recorded = world.recorded_lines().len();
-        self.last_request = ended().next().map(|one| one.operation.request);
+        self.skip_to(world);
         lines
+    }
+
+    /// Counts everything that a world has done as written.
+    pub(super) fn skip_to(&mut self, world: &World) {
+        self.recorded = world.recorded_lines().len();
+        self.last_request =
+            world.clients().console_ended().next_back().map(|one| one.operation.request);
     }
 }
 
 impl Run {
-    /// Writes what the scenario did since the last call to the console. Other branches are the user's work.
+    /// Writes what the scenario did since the last call to the console.
     pub(super) fn follow_script(&mut self) {
         let branch = self.branch();
-        let Some(script) = self.script.as_mut().filter(|_| branch == 0) else { return };
+        let Some(script) = self.script.as_mut() else { return };
         for line in script.news(self.timeline.newest()) {
             self.journal.typed(branch, line);
         }

@@ -93,10 +93,11 @@ impl Run {
         self.playhead.move_to(self.world().now_ns());
         self.give_up_goal();
         self.mode = Mode::of(self.at_newest.take());
+        self.skip_passed_stages();
     }
 
     /// Rejects the request that is waiting for the current seek.
-    fn give_up_goal(&mut self) {
+    pub(super) fn give_up_goal(&mut self) {
         let id = self.mode.end_seek();
         let message = || say!("another moment was asked for meanwhile");
         self.unanswered.extend(id.map(|id| (id, Err(Refusal::NotPossible { message: message() }))));
@@ -105,7 +106,7 @@ impl Run {
     /// Ends the seek if its goal is reached or nothing more is due, and returns the answer to its request.
     pub(super) fn arrive(&mut self, finished: bool) -> Option<Reply> {
         let goal = self.mode.goal().filter(|goal| finished || !self.is_ahead(goal))?;
-        let moment = goal.moment.clone();
+        let (moment, is_undo) = (goal.moment.clone(), goal.is_undo);
         if let Some(at_ns) = self.question_before(goal) {
             self.playhead.move_to(at_ns);
             self.after_question = Until::Stop;
@@ -119,6 +120,10 @@ impl Run {
         if let (Wanted::Time(at_ns), Some(_)) = (&moment, &self.game) {
             self.playhead.move_to(*at_ns);
         }
+        if is_undo {
+            self.finish_undo();
+        }
+        self.skip_passed_stages();
         self.mode.end_seek().map(|id| (id, Ok(Answer::Done)))
     }
 }

@@ -182,6 +182,11 @@ impl Shell {
             session.run_mut().travel(None, 0);
             session.run_mut().play(None);
         }
+        if let Some(session) =
+            self.session.borrow_mut().as_mut().filter(|_| !is_told && !caption.plays)
+        {
+            session.run_mut().recall_action();
+        }
         // Several steps can share an event.
         let step = caption.step().filter(|_| !caption.plays);
         if let Some((session, step)) = self.session.borrow_mut().as_mut().zip(step) {

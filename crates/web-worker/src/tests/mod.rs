@@ -1,5 +1,6 @@
 //! Tests whole sessions natively: runs them, interrupts them at any point, and restores them from the store.
 
+mod by_hand;
 mod console;
 mod playback;
 mod storage;

@@ -324,7 +324,7 @@ fn who_waits_for_a_moment_is_told_when_another_one_is_asked_for() {
 fn waits_for_a_timer_pass_in_real_time_and_the_rest_at_the_selected_speed() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.command(Command::Select(web_protocol::Selection {
-        skips_waits: true,
+        is_by_hand: true,
         ..Default::default()
     }));
     tab.command(Command::Play { speed: Some(Speed { num: 1, den: 10 }) });

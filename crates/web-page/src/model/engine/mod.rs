@@ -19,8 +19,6 @@ pub(crate) struct Engine {
     pub(crate) tabs: usize,
     /// The log's folder within a data directory.
     pub(crate) log_folder: &'static str,
-    /// The first and last log record fields that hold the request, and likewise for the enclosing entry.
-    pub(crate) wrapped: [(&'static str, &'static str); 2],
     pub(crate) consensus: Consensus,
 }
 
@@ -51,7 +49,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
         ],
         tabs: 4,
         log_folder: "member/wal",
-        wrapped: [("data.data", "data.data"), ("data", "data")],
         consensus: Consensus::Raft,
     },
     Engine {
@@ -67,7 +64,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
         ],
         tabs: 4,
         log_folder: "version-2",
-        wrapped: [("path", "data"), ("TxnHeader", "treeDigest")],
         consensus: Consensus::Standalone,
     },
     Engine {
@@ -85,7 +81,6 @@ pub(crate) static ENGINES: [Engine; 3] = [
         ],
         tabs: 5,
         log_folder: "version-2",
-        wrapped: [("path", "data"), ("TxnHeader", "treeDigest")],
         consensus: Consensus::Zab,
     },
 ];

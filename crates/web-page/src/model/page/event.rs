@@ -2,9 +2,8 @@
 
 use std::rc::Rc;
 
-use files::report::Piece;
 use phrase::Phrase;
-use sim_view::{Node, Stage, Window};
+use sim_view::{Node, Window};
 use web_protocol::Event;
 use web_protocol::search::Finding;
 
@@ -17,7 +16,6 @@ use crate::model::layout::{Drawer, Layout, Origin};
 use crate::model::scenarios::Scenario;
 use crate::model::search::RunSearch;
 use crate::model::sources::Source;
-use crate::model::timeline::Comparison;
 use crate::model::view_model::ViewFrame;
 
 /// An event that changes the UI state.
@@ -38,18 +36,12 @@ pub(crate) enum PageEvent {
     Show(Panel),
     /// A row of a detailed panel was chosen in a picture.
     OpenDetail(Detail),
-    /// A stage of the last startup was chosen. `None` selects the current state.
-    Stage(Option<Stage>),
     /// A record of the write-ahead log was chosen.
     PickRecord(RecordPick),
     /// An entry of the raft log was chosen.
     PickEntry(u64),
-    /// The write path selected a stage, given by its index and event.
-    Led(usize, u64),
-    /// Automatic stepping through the write path started or stopped.
-    Walking(bool),
-    /// The lookup of the traced request's log record finished.
-    Record(Option<Box<Piece>>),
+    /// The user started a task.
+    Acted,
     /// Source links were enabled or disabled.
     Sources(Option<Vec<Source>>),
     /// A startup step was selected. `None` selects the last.
@@ -86,8 +78,6 @@ pub(crate) enum PageEvent {
     Scenarios(Rc<Vec<Scenario>>),
     /// The editor's text changed. `None` resets it to the current run.
     Draft(Option<Rc<str>>),
-    /// A branch was compared with the run.
-    Comparison(Comparison),
     /// The warning that this browser deletes saved clusters is shown, or was read.
     DeletionWarned(bool),
     /// An event for the open data directory.

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim_view::Tone;
+use sim_view::{Picture, Tone};
 use web_protocol::{Answer, Event, Opening, Refusal, RequestId, Usage};
 
 use super::{Page, Worker};
@@ -12,7 +12,6 @@ use crate::model::inspected::Inspected;
 use crate::model::layout::Drawer;
 use crate::model::timeline::Timeline;
 use crate::model::view_model::{ViewFrame, ViewModel};
-use crate::model::walk::Walk;
 
 impl Page {
     pub(super) fn hear(&mut self, event: Event) {
@@ -55,7 +54,6 @@ impl Page {
             (self.selected, self.picked) = (None, None);
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
-            self.walk = Walk::default();
             // The search results belong to the previous run.
             self.search = None;
             self.navigate_to(&opening);
@@ -79,16 +77,14 @@ impl Page {
             self.marked.clear();
         }
         self.inspected.compacted(scene.server.as_ref());
-        self.selected = self.selected.or(scene.leader);
-        let runs = |scene: &ViewModel| scene.playback.playing && !scene.playback.span.is_earlier;
-        if self.inspected.is_led && runs(&scene) && !self.scene.as_ref().is_some_and(runs) {
-            self.inspected.release();
-        }
-        self.walk.follow(&scene);
+        // Going back in time can take away a server that was added.
+        self.marked =
+            self.marked.iter().copied().filter(|node| scene.node(*node).is_some()).collect();
+        self.selected = self.selected.filter(|node| scene.node(*node).is_some()).or(scene.leader);
+        self.follow_stage(&scene);
         self.say(&scene);
         self.learn_names(&scene);
         self.follow_story(&scene);
-        self.tour.follow(&scene);
         let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
         if was_sound
             && !scene.violations.is_empty()
@@ -98,6 +94,23 @@ impl Page {
             self.drawer = Some(Drawer::Invariants);
         }
         self.scene = Some(scene);
+    }
+
+    /// Selects the server that a new stage is about. While an action plays on one server, the user may look at another.
+    fn follow_stage(&mut self, scene: &ViewModel) {
+        let (Some(before), Some((at, stage))) = (&self.scene, &scene.action.stage) else { return };
+        let earlier =
+            before.action.stage.as_ref().filter(|_| before.action.number == scene.action.number);
+        let is_new = if scene.playback.playing {
+            scene.playback.is_auto
+                && earlier
+                    .is_none_or(|(_, it)| it.node != stage.node || it.picture == Picture::Cluster)
+        } else {
+            earlier.is_some_and(|(earlier, _)| earlier != at)
+        };
+        if let Some(node) = stage.node.filter(|_| is_new && stage.picture != Picture::Cluster) {
+            self.select(node);
+        }
     }
 
     fn learn_names(&mut self, scene: &ViewModel) {

@@ -5,36 +5,20 @@ use yew::prelude::*;
 
 use crate::actions::use_actions;
 use crate::model::page::PageEvent;
-use crate::model::timeline::{Comparison, Timeline};
+use crate::model::timeline::Timeline;
 use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::{BranchAct, BranchView, Command, Other};
 
 /// Draws all branches of the run.
-pub(super) fn branches(timeline: &Timeline, comparison: Option<&Comparison>) -> Html {
+pub(super) fn branches(timeline: &Timeline) -> Html {
     html! {
         <>
             <p>{ words::BRANCHES_TEXT.html() }</p>
             <ul class="branches">
                 { for timeline.branches.iter().map(|one| html! { <Branch key={one.id} branch={one.clone()} is_on={one.id == timeline.on} /> }) }
             </ul>
-            if let Some(comparison) = comparison { { differences(comparison) } }
         </>
-    }
-}
-
-fn differences(comparison: &Comparison) -> Html {
-    let Comparison { branch, event, differences } = comparison;
-    html! {
-        <div class="differences" tabindex="0" role="region" aria-label={words::DIFFERENCES.spoken()}>
-            <table>
-                <thead><tr><th>{ words::DIFFERENCES.html() }</th><th>{ words::HERE.html() }</th><th>{ words::there(branch, *event) }</th></tr></thead>
-                <tbody>{ for differences.iter().map(|one| html! {
-                    <tr><th scope="row">{ one.what.html() }</th><td>{ one.here.html() }</td><td>{ one.there.html() }</td></tr>
-                }) }</tbody>
-            </table>
-            if differences.is_empty() { <p>{ words::NO_DIFFERENCE.html() }</p> }
-        </div>
     }
 }
 
@@ -60,10 +44,6 @@ fn Branch(props: &BranchProps) -> Html {
             actions.try_to(move |request| Command::Branch { id: request, branch: id, act });
         })
     };
-    let compare = {
-        let (actions, name) = (actions.clone(), branch.name.clone());
-        Callback::from(move |_| actions.compare(id, name.clone()))
-    };
     let ask = |sure: bool| {
         let is_asked = is_asked.clone();
         Callback::from(move |_: MouseEvent| is_asked.set(sure))
@@ -79,7 +59,6 @@ fn Branch(props: &BranchProps) -> Html {
                     <button onclick={ask(false)}>{ words::BRANCH_KEEP.html() }</button>
                 } else {
                     <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE.html() }</button>
-                    <button disabled={*is_on} onclick={compare}>{ words::COMPARE.html() }</button>
                     <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN.html() }</button>
                     <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE.html() }</button>
                 }

@@ -56,7 +56,7 @@ pub(crate) fn drawer(actions: &Actions, page: &Page, scene: &ViewModel) -> Html 
     )
 }
 
-/// Draws the violation that a story's sentence names, or else the first, in one line with the two searches.
+/// Draws the violation that a story's sentence names, or else the first, in one line with its searches.
 pub(crate) fn first_violation(actions: &Actions, page: &Page, scene: &ViewModel) -> Option<Html> {
     let sentence = page.narration().map_or("", |story| &story.text);
     let named =

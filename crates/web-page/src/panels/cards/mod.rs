@@ -41,8 +41,8 @@ fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
             let list = page.scene.as_ref().map(|scene| invariants::list(actions, engine, scene));
             (words::PROMISES_TITLE, "promises-card", list.unwrap_or_default())
         }
-        Card::Branches(comparison) => {
-            let inside = branches::branches(&page.timeline, comparison.as_deref());
+        Card::Branches => {
+            let inside = branches::branches(&page.timeline);
             (words::BRANCHES, "branches-card", inside)
         }
         Card::NewCluster => (words::NEW_CLUSTER, "fresh-card", html! { <Fresh /> }),

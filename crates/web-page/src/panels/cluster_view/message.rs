@@ -57,7 +57,7 @@ pub(super) fn card(
 ) -> Html {
     let way = [card.hop.from, card.hop.to].map(words::party).join(" → ");
     html! {
-        <Placed class={classes!("picked", color(card.hop.class))} label={way.clone()} at={ring.share(place(ring, flight.is_some()))}>
+        <Placed class={classes!("picked", color(card.hop.class))} label={way.clone()} takes_focus={flight.is_some()} at={ring.share(place(ring, flight.is_some()))}>
             <p aria-live="polite"><b>{ card.headline.html() }</b>{ fields(engine, card, writes) }</p>
             { flight.map(|flight| details(actions, engine, flight, &way)) }
             <button class="plain close" aria-label={words::PUT_DOWN.spoken()} title={words::PUT_DOWN.spoken()}

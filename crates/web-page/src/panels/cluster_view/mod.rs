@@ -1,4 +1,4 @@
-//! The cluster view: the servers, the messages between them, and the actions on the selected server.
+//! The cluster view: the servers, their clients, and the messages between them.
 
 mod acts;
 mod clients;
@@ -89,6 +89,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let Annotations { clients, tallies, .. } = &*scene.annotations;
     let has_labels = *purpose == Purpose::Welcome { has_labels: true };
     let wanted = Wanted {
+        has_client_bar: controls.is_some() && !actions.page().is_embedded,
         clients: clients.iter().map(|one| (one.client, one.node)).collect(),
         // Welcome's labels take the place of the votes.
         tallies: tallies
@@ -99,13 +100,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     };
     let is_brief =
         controls.is_none() && !engine.facts.is_ensemble() && *purpose != Purpose::Challenge;
-    let style = if controls.is_some() {
-        Style::Toolbar
-    } else if is_shown {
-        Style::Large { is_brief }
-    } else {
-        Style::Plain
-    };
+    let style = if is_shown { Style::Large { is_brief } } else { Style::Plain };
     let shape = (scene.nodes.len(), scene.groups.clone(), extent, style, wanted);
     let ring = use_memo(shape, |(servers, groups, extent, style, wanted)| {
         Ring::new(*servers, groups, *extent, *style).seat_all(wanted)
@@ -140,9 +135,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                     <Servers ring={ring.clone()} {detail} has_terms={has("term")} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
                 </Moving>
             </svg>
-            if let Some((controls, selected)) = controls.zip(*selected) {
-                { acts::acts(&actions, &ring, selected, controls) }
-            }
+            if let Some(controls) = controls { { acts::heal(&actions, &ring, controls) } }
             if let Some((node, command)) = click { { acts::tip(&actions, &ring, *node, command) } }
             if let Some(card) = card { { message::card(&actions, engine, &ring, (card, flight), &scene.writes) } }
         </section>

@@ -32,6 +32,7 @@ pub(super) struct DiscState {
     value: Option<Value>,
     /// Whether a crash waits for the server.
     is_armed: bool,
+    is_removed: bool,
 }
 
 impl DiscState {
@@ -50,6 +51,7 @@ impl DiscState {
             key: annotations.key.clone(),
             value: annotations.values.get(view.node.index()).cloned().flatten(),
             is_armed: annotations.armed.contains(&view.node),
+            is_removed: annotations.removed.contains(&view.node),
         }
     }
 }
@@ -86,7 +88,7 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
     let choose = props.choose.clone();
     let focus = Callback::from(move |_: FocusEvent| choose.emit(node));
     html! {
-        <g class={classes!("node", part.class(), (props.radius < TINY).then_some("tiny"))} role="option" data-name={name.clone()} id={format!("server-{node}")}
+        <g class={classes!("node", part.class(), props.standing.is_removed.then_some("removed"), (props.radius < TINY).then_some("tiny"))} role="option" data-name={name.clone()} id={format!("server-{node}")}
             aria-selected={props.selected.to_string()} tabindex={if props.selected { "0" } else { "-1" }}
             aria-description={engine.server_label(name, part, term, [commit, applied])}
             transform={format!("translate({:.1} {:.1})", props.place.x, props.place.y)}
@@ -101,6 +103,11 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
 /// Smaller discs fit only a number, so the disc itself takes the role's shape.
 const TINY: f64 = 18.0;
 const FEW: usize = 5;
+
+/// Whether a server knows its log and keys. One that is starting has not read them yet.
+fn has_state(part: Part) -> bool {
+    part.is_up() && part != Part::Booting
+}
 
 fn disc(props: &Props) -> Html {
     let Props { radius, standing, .. } = props;
@@ -129,7 +136,7 @@ fn contents(props: &Props) -> Html {
     }
     let font = (radius * 0.34).clamp(if *radius < 20.0 { 11.0 } else { 13.0 }, 22.0);
     let glyph = |size: f64, x: f64, y: f64| html! { <path class="glyph" d={role_path(*part, size)} transform={format!("translate({} {})", px(x), px(y))} /> };
-    let Some(key) = key.as_ref().filter(|_| part.is_up()) else {
+    let Some(key) = key.as_ref().filter(|_| has_state(*part)) else {
         return html! { <>{ glyph((radius * 0.26).clamp(5.0, 11.0), 0.0, radius * -0.34) }<text class="name" y={px(radius * 0.34)} font-size={px(font)}>{ name }</text></> };
     };
     let has_key = props.servers <= FEW && *radius >= 40.0;
@@ -156,13 +163,17 @@ fn contents(props: &Props) -> Html {
 fn labels(engine: &EngineText, props: &Props) -> Html {
     const FONT: f64 = 13.0;
     let Props { radius, standing, detail, .. } = props;
-    let has_fine = *detail == Detail::Full && standing.part.is_up();
+    let has_fine = *detail == Detail::Full && has_state(standing.part);
     let first = match (props.is_above, has_fine) {
         (true, true) => -radius - 38.0,
         (true, false) => -radius - 22.0,
         (false, _) => radius + 22.0,
     };
-    let line = engine.server_line(standing.part, standing.term);
+    let line = if standing.is_removed {
+        words::play::REMOVED.to_string()
+    } else {
+        engine.server_line(standing.part, standing.term)
+    };
     let (role, term) = line.split_once(" · ").unwrap_or((&line, ""));
     let term = if props.has_term { term } else { "" };
     let (role_width, term_width) = (ems(role) * FONT, ems(term) * FONT + 6.0);

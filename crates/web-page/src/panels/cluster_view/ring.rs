@@ -49,8 +49,6 @@ impl Detail {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Style {
     Plain,
-    /// The selected server's toolbar.
-    Toolbar,
     /// Large discs. With `is_brief`, they have only one line of text.
     Large {
         is_brief: bool,
@@ -83,12 +81,12 @@ const ZONES_MAX: usize = 3;
 const NARROW: f64 = 560.0;
 /// A shorter view has no room for the toolbar above the servers.
 const LOW: f64 = 470.0;
+/// Below this height, a narrow view has its servers in a row.
+const FLAT: f64 = 180.0;
 /// From a zone to the wall, and to the edge of the stage.
 const GAP: f64 = 14.0;
 /// The height of a zone's label.
 const ZONE_LABEL: f64 = 30.0;
-/// The size of the selected server's toolbar.
-const TOOLBAR: Extent = Extent { width: 220.0, height: 42.0 };
 const RADIUS_MAX: f64 = 58.0;
 /// The smallest disc that fits a number.
 const RADIUS_MIN: f64 = 10.0;
@@ -108,21 +106,15 @@ const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
 impl Ring {
     /// Places the servers, preferring more text first and larger discs second.
     pub(crate) fn new(servers: usize, groups: &[Vec<Node>], stage: Extent, style: Style) -> Ring {
-        let bottom = if style == Style::Toolbar { TOOLBAR.height } else { 0.0 };
-        let top = if stage.width < NARROW || stage.height < LOW { 0.0 } else { bottom };
-        let zones = zones(groups, stage, bottom);
+        let zones = zones(groups, stage);
         let margin = if stage.height < LOW { 6.0 } else { 16.0 };
-        let whole = Area::between(0.0, top + margin, stage.width, stage.height - bottom - margin);
+        let whole = Area::between(0.0, margin, stage.width, stage.height - margin);
         let mut sides: Vec<(Vec<usize>, Area)> = vec![((0..servers).collect(), whole)];
         if !zones.is_empty() {
-            let bottom = if stage.width < NARROW { 0.0 } else { bottom };
             let side = |(group, zone): (&Vec<Node>, &Area)| {
                 (
                     group.iter().map(|node| node.index()).collect(),
-                    zone.without(
-                        ZONE_LABEL + top.max(17.0 * f64::from(label_lines(*zone) - 1)),
-                        bottom,
-                    ),
+                    zone.without(ZONE_LABEL + 17.0 * f64::from(label_lines(*zone) - 1), 0.0),
                 )
             };
             sides = groups.iter().zip(&zones).map(side).collect();
@@ -172,8 +164,8 @@ impl Ring {
             // Two of four servers are at the edges, where an ensemble's long labels need more room.
             (self.radius + HALO).max(self.detail.width() * if count == 4 { 0.7 } else { 0.5 }),
         );
-        let is_row =
-            count == 1 || !self.zones.is_empty() && self.stage.width < NARROW && count <= 5;
+        let is_flat = !self.zones.is_empty() || self.stage.height < FLAT;
+        let is_row = count == 1 || is_flat && self.stage.width < NARROW && count <= 5;
         // Labels are above the upper servers, where no link crosses them, unless the area is too low for that.
         let has_above = height > 300.0;
         let above = if has_above && !is_row { words } else { self.radius + HALO };
@@ -186,7 +178,14 @@ impl Ring {
         // A triangle does not reach as far down as the ellipse around it: stretch it until it does.
         let lowest = places.iter().map(|place| place.y).fold(1.0 - down / 2.0, f64::max);
         for (at, (server, place)) in servers.iter().zip(places).enumerate() {
-            let share = if is_row { 0.5 } else { (place.y + down / 2.0) / (lowest + down / 2.0) };
+            // A flat view keeps its spare height above the row, for the clients.
+            let share = if is_row && self.stage.height < FLAT {
+                1.0
+            } else if is_row {
+                0.5
+            } else {
+                (place.y + down / 2.0) / (lowest + down / 2.0)
+            };
             let x = if is_row { width * ((real(at) + 0.5) / real(count) - 0.5) } else { place.x };
             let y = area.corner().y + above + (room - down) / 2.0 + down * share;
             if let Some(place) = self.places.get_mut(*server) {
@@ -242,36 +241,6 @@ impl Ring {
     fn outside(&self, server: usize, distance: f64) -> Point {
         let Point { x, y } = self.places[server];
         Point { x, y: if self.is_above[server] { y - distance } else { y + distance } }
-    }
-
-    /// Finds the center of a server's toolbar: beyond its labels, or else beside it. Between the servers, it would hide
-    /// messages. It covers votes only if no other place is free.
-    pub(super) fn toolbar(&self, server: usize) -> Option<Point> {
-        let place = *self.places.get(server).filter(|_| self.stage.width >= NARROW)?;
-        let beyond = self.radius + self.detail.below().max(HALO) + TOOLBAR.height / 2.0 + 2.0;
-        let outwards = if place.x < self.stage.width / 2.0 - 1.0 { -1.0 } else { 1.0 };
-        let x = place.x + outwards * (self.radius + HALO + TOOLBAR.width / 2.0 + 0.5);
-        let has_room_beside =
-            self.zones.is_empty() && x.min(self.stage.width - x) > TOOLBAR.width / 2.0;
-        let top = self.zones.first().map_or(0.0, |zone| zone.corner().y + ZONE_LABEL);
-        // The toolbar is slightly shorter than its reserved space.
-        let tops = top - 4.0..=self.stage.height - TOOLBAR.height + 4.0;
-        let buttons = |at: Point| Area::new(at, Extent { height: TOOLBAR.height - 8.0, ..TOOLBAR });
-        let fits = |at: &Point| {
-            tops.contains(&(at.y - TOOLBAR.height / 2.0))
-                && self.misses_servers(buttons(*at))
-                && !self.cards.iter().any(|(_, card)| card.overlaps(buttons(*at)))
-        };
-        [self.outside(server, beyond)]
-            .into_iter()
-            .chain(has_room_beside.then_some(Point { x, ..place }))
-            .filter(fits)
-            .min_by_key(|at| !self.misses_seats(buttons(*at)))
-    }
-
-    /// Returns the toolbar's fallback position, used when it fits next to no server.
-    pub(super) fn dock(&self) -> Point {
-        Point { x: self.stage.width / 2.0, y: self.stage.height - TOOLBAR.height / 2.0 - 2.0 }
     }
 
     /// Converts a point into fractions of the view's width and height.
@@ -407,7 +376,7 @@ pub(super) fn zone_label(zone: Area) -> Area {
 }
 
 /// Divides the stage among the sides of a partition. A larger side gets more room.
-fn zones(groups: &[Vec<Node>], stage: Extent, toolbar: f64) -> Vec<Area> {
+fn zones(groups: &[Vec<Node>], stage: Extent) -> Vec<Area> {
     if !(2..=ZONES_MAX).contains(&groups.len()) {
         return Vec::new();
     }
@@ -417,7 +386,7 @@ fn zones(groups: &[Vec<Node>], stage: Extent, toolbar: f64) -> Vec<Area> {
         (true, _) => 2.0,
         (false, servers) => 1.0 + real(servers.clamp(1, 5) - 1).sqrt(),
     };
-    let length = if is_stacked { stage.height - toolbar } else { stage.width };
+    let length = if is_stacked { stage.height } else { stage.width };
     let (unit, mut end) = (length / groups.iter().map(weight).sum::<f64>(), 0.0);
     let zone = |group| {
         let start = end;
@@ -476,7 +445,7 @@ mod tests {
             for (servers, apart) in [(2, 1), (3, 1), (5, 1), (5, 2), (9, 4), (25, 1), (25, 12)] {
                 let all: Vec<Node> = (0..servers).map(Node::at).collect();
                 let groups = [all[..apart].to_vec(), all[apart..].to_vec()];
-                let ring = Ring::new(servers, &groups, stage, Style::Toolbar);
+                let ring = Ring::new(servers, &groups, stage, Style::Plain);
                 assert!(ring.is_clear(), "{apart} of {servers} overlap on {stage:?}");
                 for (group, zone) in groups.iter().zip(&ring.zones) {
                     assert!(
@@ -484,19 +453,6 @@ mod tests {
                     );
                 }
                 assert_eq!((ring.zones.len(), ring.walls().count()), (2, 1));
-            }
-        }
-    }
-
-    #[test]
-    fn on_a_desk_each_of_five_servers_has_room_for_its_buttons() {
-        let all: Vec<Node> = (0..5).map(Node::at).collect();
-        for groups in [vec![], vec![all[..2].to_vec(), all[2..].to_vec()]] {
-            for stage in
-                [Extent { width: 880.0, height: 760.0 }, Extent { width: 790.0, height: 580.0 }]
-            {
-                let ring = Ring::new(5, &groups, stage, Style::Toolbar);
-                assert!((0..5).all(|server| ring.toolbar(server).is_some()), "{ring:?}");
             }
         }
     }

@@ -29,6 +29,8 @@ pub(super) struct Wanted {
     pub(super) clients: Vec<(Client, Option<Node>)>,
     /// The candidates, each with its number of voters.
     pub(super) tallies: Vec<(Node, usize)>,
+    /// Whether the client bar is above the picture. The console's card then hangs from it.
+    pub(super) has_client_bar: bool,
 }
 
 impl Ring {
@@ -38,7 +40,10 @@ impl Ring {
         for &(client, server) in &wanted.clients {
             let size = if is_small { SMALL_CARD } else { CARD };
             let corner = Point { x: self.stage.width, y: 0.0 };
-            let area = match server {
+            let hangs = wanted.has_client_bar && client == Client::Console;
+            let hanging =
+                server.filter(|_| hangs).and_then(|server| self.hanging(server.index(), size));
+            let area = hanging.unwrap_or_else(|| match server {
                 Some(server) => {
                     let beside = |size| {
                         self.beside(server.index(), size, 22.0, self.outwards(server.index()))
@@ -53,7 +58,7 @@ impl Ring {
                         .unwrap_or_else(|| beside(TINY_CARD))
                 }
                 None => self.best(None, self.grid(size), corner),
-            };
+            });
             self.cards.push((client, area));
         }
         for &(candidate, voters) in &wanted.tallies {
@@ -106,6 +111,26 @@ impl Ring {
             offset if offset.abs() < self.radius => Point { x: x - 400.0, y },
             offset => Point { x: x + offset.signum() * 200.0, y: y - 300.0 },
         }
+    }
+
+    /// Finds a place at the top edge from which a line reaches the server without crossing another.
+    fn hanging(&self, server: usize, size: Extent) -> Option<Area> {
+        let place = *self.places.get(server).filter(|_| self.zones.is_empty())?;
+        let at = |shift: f64| {
+            self.zone(server)
+                .clamp(Area::new(Point { x: place.x + shift, y: size.height / 2.0 }, size))
+        };
+        let is_crossed = |area: &Area, other: Point| {
+            (0..20).any(|step| {
+                area.middle.towards(place, f64::from(step) / 20.0).distance(other)
+                    < self.radius + 20.0
+            })
+        };
+        let is_free = |area: &Area| {
+            self.is_clear_of(*area)
+                && self.places.iter().all(|other| *other == place || !is_crossed(area, *other))
+        };
+        [0.0, 40.0, -40.0, 150.0, -150.0].map(at).into_iter().find(is_free)
     }
 
     fn zone(&self, server: usize) -> Area {
@@ -222,10 +247,11 @@ mod tests {
             };
             for server in &all {
                 let wanted = Wanted {
+                    has_client_bar: false,
                     clients: vec![(Client::Console, Some(*server))],
                     tallies: vec![(*server, servers)],
                 };
-                let ring = Ring::new(servers, &groups, stage, Style::Toolbar).seat_all(&wanted);
+                let ring = Ring::new(servers, &groups, stage, Style::Plain).seat_all(&wanted);
                 let (card, what) = (
                     ring.cards[0].1,
                     format!("{server} of {servers}, {apart} apart, on {stage:?}"),

@@ -104,9 +104,15 @@ fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
 }
 
 fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
+    let why = why.spoken();
+    // The reader's own errors begin with the name too.
+    let why = why
+        .strip_prefix(name)
+        .and_then(|rest| rest.strip_prefix(words::COLON.spoken()))
+        .unwrap_or(&why);
     html! {
         <>
-            <p class="fatal" role="alert"><b>{ format!("✖ {name}{}", words::COLON) }</b>{ with_code(&why.spoken()) }</p>
+            <p class="fatal" role="alert"><b>{ format!("✖ {name}{}", words::COLON) }</b>{ with_code(why) }</p>
             { choice(actions) }
         </>
     }

@@ -2,7 +2,7 @@
 
 use gloo::timers::callback::Timeout;
 use phrase::Text;
-use sim_view::Node;
+use sim_view::{Ending, Node};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -10,18 +10,19 @@ use crate::actions::{Actions, use_actions};
 use crate::model::address::{Address, Place};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::featured;
+use crate::model::situation::Situation;
 use crate::model::view_model::ViewModel;
-use crate::model::welcome::{Phase, down};
 use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::glyph::drawn;
 use crate::panels::logs::Cluster;
 use crate::panels::menu::action_button;
 use crate::panels::notices::notices;
+use crate::panels::play::stages::sentence;
 use crate::panels::storage::{self, Storage};
 use crate::panels::text::{around, link, within};
 use crate::words;
-use web_protocol::{Command, Speed};
+use web_protocol::Command;
 
 /// Time to look at the idle cluster before the automatic write.
 const WRITE_AFTER_MS: u32 = 1_200;
@@ -53,7 +54,8 @@ fn write(actions: &Actions) {
 }
 
 fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion) -> Html {
-    let (phase, is_playing) = (page.tour.phase(scene), scene.playback.playing);
+    let (is_playing, stopped) = (scene.playback.playing, &scene.action.remedies);
+    let is_untouched = stopped.is_empty() && scene.nodes.iter().all(|node| node.boots == 1);
     // Storage shows the server that has crashed or restarts.
     let fault = |class, label: String, verb: &'static str, node: Option<Node>| {
         let onclick = node.map(|node| {
@@ -63,16 +65,17 @@ fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion)
                 actions.send(Command::Play { speed: None });
             })
         });
-        html! { <button {class} disabled={onclick.is_none()} {onclick}>{ label }</button> }
+        html! { <button {class} aria-disabled={onclick.is_none().then_some("true")} {onclick}>{ label }</button> }
     };
-    let (down, has_quorum) = (down(scene).next(), !matches!(phase, Phase::NoQuorum(_)));
+    let (down, has_quorum) =
+        (stopped.first().map(|(node, _)| *node), 2 * stopped.len() < scene.nodes.len());
     let crash = if down.is_some() { words::CRASH_ANOTHER } else { words::CRASH_LEADER };
     html! {
         <>
-            <Driver speed={is_playing.then(|| phase.speed())} should_write={is_playing && scene.trail.is_none() && matches!(phase, Phase::Idle(_))} />
-            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} purpose={Purpose::Welcome { has_labels: matches!(phase, Phase::Idle(_) | Phase::Writing(_) | Phase::Committed) }} />
+            <FirstWrite is_due={is_playing && is_untouched && scene.trail.is_none() && scene.leader.is_some()} />
+            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} purpose={Purpose::Welcome { has_labels: is_untouched && scene.leader.is_some() }} />
             <footer>
-                <p class="phase" aria-live="polite">{ words::phase(phase) }</p>
+                <p class="phase" aria-live="polite">{ caption(scene, is_untouched) }</p>
                 if let Some(node) = down { { fault("big strong restart", words::restart(node), "restart", Some(node)) } }
                 if has_quorum { { fault("big strong crash", crash.to_string(), "crash", scene.leader) } }
                 <button class="big" disabled={scene.leader.is_none() && has_quorum} onclick={actions.clicking(write)}>{ words::WRITE_KEY.spoken() }</button>
@@ -83,27 +86,38 @@ fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion)
 }
 
 #[derive(Properties, PartialEq)]
-struct DriverProps {
-    /// None while the run is paused.
-    speed: Option<Speed>,
-    should_write: bool,
+struct FirstWriteProps {
+    is_due: bool,
 }
 
-/// Sets the speed and makes the first write.
 #[component]
-fn Driver(props: &DriverProps) -> Html {
-    let actions = use_actions();
-    let (paced, writer) = (actions.clone(), actions.clone());
-    use_effect_with(props.speed, move |&speed| {
-        if speed.is_some() {
-            paced.send(Command::Play { speed });
-        }
-    });
-    use_effect_with(props.should_write, move |should| {
+fn FirstWrite(props: &FirstWriteProps) -> Html {
+    let writer = use_actions();
+    use_effect_with(props.is_due, move |should| {
         let timer = should.then(|| Timeout::new(WRITE_AFTER_MS, move || write(&writer)));
         move || drop(timer)
     });
     Html::default()
+}
+
+/// Says what the last action does, and afterwards what to try next. `is_untouched` means that no server has crashed.
+fn caption(scene: &ViewModel, is_untouched: bool) -> Html {
+    let action = &scene.action;
+    let is_written =
+        scene.trail.as_ref().is_some_and(|trail| trail.ending() == Some(Ending::Acknowledged));
+    match (&action.stage, scene.leader) {
+        _ if action.is_over && is_untouched && is_written => words::AFTER_WRITE.into(),
+        (Some((_, stage)), _) if action.is_over && action.remedies.is_empty() => {
+            html! { <>{ sentence(stage) }{ " " }{ words::AFTER_RESTART }</> }
+        }
+        (_, Some(leader)) if action.is_over && action.line.starts_with("crash") && is_written => {
+            words::survived(leader).into()
+        }
+        (Some((_, stage)), _) => sentence(stage),
+        (None, Some(leader)) => words::heartbeats(leader).into(),
+        (None, None) if action.remedies.is_empty() => words::FIRST_ELECTION.into(),
+        (None, None) => words::play::situation(Situation::of(scene)).into(),
+    }
 }
 
 fn side(page: &Page, scene: &ViewModel) -> Vec<Html> {

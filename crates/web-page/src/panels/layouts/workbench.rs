@@ -1,4 +1,4 @@
-//! The workbench layout (cluster view, one panel, time bar, prompt and four drawers), and its reduced form for
+//! The workbench layout (time bar, stages, client, cluster view, one panel, prompt and drawers), and its reduced form for
 //! a frame whose run is no story.
 
 use yew::prelude::*;
@@ -9,8 +9,12 @@ use crate::model::page::Page;
 use crate::panels::beside;
 use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
-use crate::panels::drawers::{drawer, foot, write_path};
+use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
+use crate::panels::play::client::Client;
+use crate::panels::play::log_ends::log_ends;
+use crate::panels::play::servers::ServerActions;
+use crate::panels::play::stages::{self, Stages};
 use crate::panels::server::{self, Server};
 use crate::panels::timebar::time_bar;
 use crate::words::EngineText;
@@ -20,6 +24,7 @@ pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -
     let parts = [
         time_bar(actions, page),
         notices(actions, page),
+        stages(page),
         two_runs(page, motion).unwrap_or_else(one_run),
         drawer(actions, page),
         foot(actions, page),
@@ -33,9 +38,13 @@ pub(super) fn embedded(actions: &Actions, page: &Page, motion: &SharedMotion) ->
             { time_bar(actions, page) }
             { notices(actions, page) }
             { two_runs(page, motion).unwrap_or_else(|| stage(page, motion)) }
-            { write_path(page) }
+            { stages(page) }
         </main>
     }
+}
+
+fn stages(page: &Page) -> Html {
+    html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
 }
 
 fn two_runs(page: &Page, motion: &SharedMotion) -> Option<Html> {
@@ -49,5 +58,13 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         possible: Possible::on(page),
         picked: page.picked_message().cloned(),
     };
-    html! { <ClusterDiagram {scene} card={page.picked_card().cloned()} motion={motion.clone()} selected={page.looked_at().map(|node| node.node)} purpose={Purpose::Work(Box::new(controls))} /> }
+    let (selected, possible) = (page.looked_at().map(|node| node.node), controls.possible);
+    html! {
+        <div class="play-cluster">
+            if !page.is_embedded { <Client /> }
+            <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
+            if let Some(node) = selected { <ServerActions {node} {possible} has_marked={!page.marked.is_empty()} /> }
+            if !page.is_embedded { { log_ends(&scene) } }
+        </div>
+    }
 }

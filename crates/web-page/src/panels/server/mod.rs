@@ -108,23 +108,13 @@ pub(crate) fn Server(props: &Props) -> Html {
             { head }
             <div class="server-body" data-tab={tab.id()} role="tabpanel" tabindex="0" aria-label={engine.panel(tab).spoken()}>
                 if let Condition::Failed { reason } = &node.condition {
-                    <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }{ (!props.is_story).then(|| way_back(&actions, engine, node)) }</p>
+                    <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
                 }
                 if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
                 { source(tab.source(), DetailLevel::List) }
             </div>
         </section>
     }
-}
-
-/// Draws the button that brings back a server that has exited.
-fn way_back(actions: &Actions, engine: &EngineText, node: &NodeView) -> Html {
-    let (node, has_peers) = (node.node, actions.page().servers.len() > 1);
-    let rejoins = has_peers && !engine.facts.is_ensemble();
-    let (word, title) = if has_peers { words::REPLACE_MEMBER } else { words::START_EMPTY };
-    let onclick =
-        actions.clicking(move |actions| crate::actions::replace::replace(actions, node, rejoins));
-    html! { <>{ " " }<button title={title.spoken()} {onclick}>{ word.html() }</button></> }
 }
 
 fn tabs(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {

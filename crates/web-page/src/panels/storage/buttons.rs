@@ -54,7 +54,7 @@ pub(super) fn raft_log(canvas: &Canvas<'_>) -> Html {
 
 pub(super) fn index(canvas: &Canvas<'_>) -> Html {
     let texts = (inside::COMPACT_KEYS, inside::COMPACT_KEYS_TITLE);
-    single(canvas, ("index-menu", inside::INDEX_MENU), texts, Task::CompactKeys)
+    single(canvas, ("index-menu", inside::INDEX_MENU), texts, Task::CompactKeys(canvas.props.node))
 }
 
 pub(super) fn database(canvas: &Canvas<'_>) -> Html {

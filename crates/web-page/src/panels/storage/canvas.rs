@@ -16,7 +16,7 @@ use super::{Props, Setting};
 /// The gap after a tile in ems, which the last tile of a line does not need.
 const GAP: f64 = 0.3;
 
-/// A size of the picture. The fonts and margins are those of its class in `storage.css`.
+/// A size of the picture. The fonts and margins match its class in `storage.css`.
 #[derive(Clone, Copy)]
 pub(super) struct Size {
     pub(super) class: &'static str,

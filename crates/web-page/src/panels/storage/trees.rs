@@ -37,7 +37,10 @@ fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {
     if canvas.props.part == Part::New && state.files == 0 {
         return vacant("saved", words::TREE_SNAPSHOT);
     }
-    let is_received = canvas.has_changed(StorageChange::SnapshotInstalled);
+    // Changes are listed newest first. The first file after an installation has the leader's tree.
+    let later =
+        canvas.view.changes.iter().position(|change| *change == StorageChange::SnapshotInstalled);
+    let is_received = later.is_some_and(|files| files <= 1);
     let is_saved = is_received || canvas.has_changed(StorageChange::SnapshotSaved);
     let note = match state.snapshot {
         Some(_) if is_received => words::FROM_LEADER,

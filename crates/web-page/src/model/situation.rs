@@ -1,0 +1,36 @@
+//! What the cluster is doing while no action of the user plays.
+
+use sim_view::Node;
+
+use super::view_model::{Part, ViewModel};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Situation {
+    /// A seek is replaying the run.
+    Replaying,
+    NotStarted,
+    AllDown,
+    Starting,
+    NoLeader,
+    /// A load is running.
+    Loaded,
+    /// This is the only server.
+    Alone(Node),
+    Led(Node),
+}
+
+impl Situation {
+    pub(crate) fn of(scene: &ViewModel) -> Situation {
+        let all = |is_so: fn(Part) -> bool| scene.nodes.iter().map(Part::of).all(is_so);
+        match scene.leader {
+            _ if scene.playback.span.is_passing => Situation::Replaying,
+            _ if all(|part| part == Part::New) => Situation::NotStarted,
+            _ if all(|part| !part.is_up()) => Situation::AllDown,
+            _ if all(|part| part == Part::Booting || !part.is_up()) => Situation::Starting,
+            None => Situation::NoLeader,
+            Some(_) if !scene.clients.loads.is_empty() => Situation::Loaded,
+            Some(leader) if scene.nodes.len() == 1 => Situation::Alone(leader),
+            Some(leader) => Situation::Led(leader),
+        }
+    }
+}

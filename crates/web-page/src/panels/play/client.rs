@@ -1,0 +1,64 @@
+//! The client bar: a key, a value, and the buttons that send them to the cluster.
+
+use sim_view::Task;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use crate::actions::{use_actions, use_engine};
+use crate::panels::menu::{item, menu};
+use crate::panels::text::ToHtml as _;
+use crate::words::{inside, play};
+
+/// The values that *Write* fills in, in turn. Each has its own color.
+const VALUES: [&str; 6] = ["cat", "dog", "fox", "owl", "cow", "elk"];
+
+#[component]
+pub(crate) fn Client() -> Html {
+    let (actions, engine, key, value) =
+        (use_actions(), use_engine(), use_node_ref(), use_node_ref());
+    // The fields own their text, so that a frame never overwrites what the user types.
+    use_effect_with((key.clone(), value.clone(), engine.first_key), |(key, value, first_key)| {
+        fill(key, first_key);
+        fill(value, VALUES[0]);
+    });
+    let of_key = |task: fn(String) -> Task| {
+        let key = key.clone();
+        actions.clicking(move |actions| actions.start(task(text(&key))))
+    };
+    let write = {
+        let (actions, key, field) = (actions.clone(), key.clone(), value.clone());
+        move |event: SubmitEvent| {
+            event.prevent_default();
+            let value = text(&field);
+            fill(&field, after(&value));
+            actions.start(Task::Write { key: text(&key), value });
+        }
+    };
+    let field = |place: &NodeRef, label: phrase::Text| {
+        html! { <input ref={place} aria-label={label.spoken()} autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" /> }
+    };
+    let [key_name, value_name] = play::fields(engine.facts.consensus);
+    html! {
+        <div class="play-client" role="group" aria-label={inside::CLIENT.spoken()}>
+            <form onsubmit={write}>
+                <b>{ inside::CLIENT.html() }</b>{ field(&key, key_name) }{ "=" }{ field(&value, value_name) }
+                <button class="strong">{ play::WRITE.html() }</button>
+            </form>
+            <button onclick={of_key(Task::Read)}>{ play::READ.html() }</button>
+            <button title={play::WRITE_MANY_TITLE.spoken()} onclick={of_key(Task::WriteMany)}>{ play::WRITE_MANY.html() }</button>
+            { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), vec![item("", play::DELETE, Some(of_key(Task::Delete)))]) }
+        </div>
+    }
+}
+
+fn text(field: &NodeRef) -> String {
+    field.cast::<HtmlInputElement>().map(|field| field.value()).unwrap_or_default()
+}
+
+fn fill(field: &NodeRef, text: &str) {
+    field.cast::<HtmlInputElement>().iter().for_each(|field| field.set_value(text));
+}
+
+fn after(value: &str) -> &'static str {
+    VALUES[VALUES.iter().position(|own| *own == value).map_or(0, |at| (at + 1) % VALUES.len())]
+}

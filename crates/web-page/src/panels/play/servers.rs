@@ -1,0 +1,58 @@
+//! The row of actions on the selected server, below the cluster view.
+
+use sim_view::{Node, Task};
+use yew::prelude::*;
+
+use crate::actions::table::{Action, Possible};
+use crate::actions::{use_actions, use_engine};
+use crate::model::engine::Consensus;
+use crate::panels::menu::{action_button, action_item, item, menu};
+use crate::panels::text::button;
+use crate::words::{self, play};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) node: Node,
+    pub(crate) possible: Possible,
+    /// Whether servers are marked for a partition.
+    pub(crate) has_marked: bool,
+}
+
+#[component]
+pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Html {
+    let (actions, has_peers) =
+        (use_actions(), use_engine().facts.consensus != Consensus::Standalone);
+    let power = if possible.has(Action::Crash) { Action::Crash } else { Action::Restart };
+    let line = |word: phrase::Text, line: &'static str| {
+        item("", word, Some(actions.clicking(|actions| actions.play_line(line.to_owned()))))
+    };
+    let mut more = vec![item(
+        "",
+        words::OPEN_SERVER_DISK,
+        Some(actions.clicking(move |actions| actions.open_disk(node, None))),
+    )];
+    if has_peers {
+        more.splice(
+            0..0,
+            [
+                item("", play::remove(node), Some(actions.starting(Task::RemoveServer(node)))),
+                line(play::CRASH_ALL, "crash all"),
+                line(play::RESTART_ALL, "restart all"),
+                action_item(&actions, possible, Action::Mark),
+                action_item(&actions, possible, Action::Heal),
+            ],
+        );
+    }
+    html! {
+        <div class="acts" role="group" aria-label={node.to_string()}>
+            <b>{ node.to_string() }</b>
+            { action_button(&actions, possible, power, "", power.row().word) }
+            if has_peers {
+                { action_button(&actions, possible, Action::Partition, "", if has_marked { words::CUT_OFF } else { words::ISOLATE }) }
+                { button("", play::START_ELECTION, actions.starting(Task::Campaign(node))) }
+            }
+            { menu("server-menu", "", Some(words::MORE_SERVER), "•••".into(), more) }
+            if has_peers { { button("add", play::ADD_SERVER, actions.starting(Task::AddServer)) } }
+        </div>
+    }
+}

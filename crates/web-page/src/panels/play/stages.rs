@@ -1,0 +1,162 @@
+//! The stages of the user's last action: their names, one sentence, the upstream call, and what can be done next.
+
+use std::rc::Rc;
+
+use sim_view::{ActionView, Call, Node, Remedy, StageView, Task};
+use web_protocol::Command;
+use web_sys::Element;
+use yew::prelude::*;
+
+use crate::actions::{Actions, browser, use_actions, use_engine};
+use crate::model::page::{Page, PageEvent};
+use crate::model::situation::Situation;
+use crate::model::view_model::Part;
+use crate::panels::source::use_table;
+use crate::panels::text::ToHtml as _;
+use crate::panels::tile::halves;
+use crate::words::{self, play};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    action: Rc<ActionView>,
+    situation: Situation,
+    /// The running server that the stage is about.
+    victim: Option<Node>,
+    /// The stopped server to offer a way back for.
+    stopped: Option<(Node, Remedy)>,
+}
+
+impl Props {
+    /// Returns `None` for a story, which has its own sentence.
+    pub(crate) fn of(page: &Page) -> Option<Props> {
+        let scene = page
+            .scene
+            .as_ref()
+            .filter(|scene| scene.narration.is_none() && scene.sides.is_empty())?;
+        let ActionView { stage, remedies, .. } = &*scene.action;
+        let is_up = |node: &Node| scene.node(*node).is_some_and(|view| Part::of(view).is_up());
+        let selected = remedies.iter().find(|(node, _)| Some(*node) == page.selected);
+        Some(Props {
+            action: scene.action.clone(),
+            situation: Situation::of(scene),
+            victim: stage.as_ref().and_then(|(_, stage)| stage.node).filter(is_up),
+            stopped: selected.or(remedies.first()).copied(),
+        })
+    }
+}
+
+#[component]
+pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Html {
+    let (actions, next) = (use_actions(), use_node_ref());
+    use_kept_focus(&next);
+    let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
+    let name = |(own, name): (usize, &phrase::Phrase)| {
+        html! {
+            <li><button class={classes!((Some(own) < at).then_some("done"))} aria-current={(Some(own) == at).then_some("step")}
+                title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::GoToStage(own))}>{ name.html() }</button></li>
+        }
+    };
+    let said = match (&action.refusal, stage) {
+        (Some(why), _) => html! { <span class="broken">{ why.html() }</span> },
+        (None, Some(stage)) => sentence(stage),
+        (None, None) => action
+            .undone
+            .as_deref()
+            .map_or_else(|| play::situation(*situation), play::undone)
+            .into(),
+    };
+    html! {
+        <section class="play-stages" aria-label={play::STAGES.spoken()} data-action={action.number.to_string()} data-over={action.is_over.to_string()}>
+            <ol>
+                { for action.names.iter().enumerate().map(name) }
+                if action.names.is_empty() { <Ahead /> }
+            </ol>
+            <p class="sentence" aria-live="polite">{ said }</p>
+            <CallLine call={stage.and_then(|stage| stage.call.clone()).filter(|_| action.refusal.is_none())} />
+            <div class="next" ref={next}>
+                { stopped.map(|(node, remedy)| way_back(&actions, node, remedy)) }
+                if let Some((at, node)) = at.zip(*victim) {
+                    <button class="cut" title={play::cut_title(node)} onclick={actions.sending(Command::CutPower(at))}>{ play::CUT_HERE.html() }</button>
+                }
+            </div>
+        </section>
+    }
+}
+
+/// Moves the keyboard focus to the first button of a group when the button that had it disappears.
+#[hook]
+fn use_kept_focus(group: &NodeRef) {
+    let group = group.cast::<Element>();
+    let find = move |selector| group.as_ref()?.query_selector(selector).ok()?;
+    let had_focus = find(":focus").is_some();
+    use_effect(move || {
+        if let Some(button) = find("button").filter(|_| had_focus && find(":focus").is_none()) {
+            browser::focus(&button);
+        }
+    });
+}
+
+/// Draws the stages that a write would have.
+#[component]
+fn Ahead() -> Html {
+    let names = play::write_stages(use_engine().facts.consensus);
+    names
+        .iter()
+        .map(|name| html! { <li aria-hidden="true"><span>{ name.html() }</span></li> })
+        .collect()
+}
+
+/// Draws a stage's sentence. The write in it is shortened as on its tile.
+pub(crate) fn sentence(stage: &StageView) -> Html {
+    let text = stage.sentence.spoken();
+    let split =
+        stage.label.as_ref().and_then(|label| Some((label, text.split_once(&label.to_string())?)));
+    match split {
+        Some((label, (before, after))) => {
+            html! { <>{ before }<b><bdi>{ halves(label).concat() }</bdi></b>{ after }</> }
+        }
+        None => text.as_str().into(),
+    }
+}
+
+/// Draws the buttons that bring back a server.
+pub(crate) fn way_back(actions: &Actions, node: Node, remedy: Remedy) -> Html {
+    let restart = move |actions: &Actions| {
+        actions.dispatch(PageEvent::Select(node));
+        actions.perform(format!("restart {node}"));
+        actions.send(Command::Play { speed: None });
+    };
+    match remedy {
+        Remedy::Restart => {
+            html! { <button class="strong" onclick={actions.clicking(restart)}>{ words::restart(node) }</button> }
+        }
+        Remedy::Repair => html! {
+            <>
+                <button class="strong" title={play::REPAIR_TITLE.spoken()} onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
+                <button title={play::REPLACE_TITLE.spoken()} onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
+            </>
+        },
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct CallProps {
+    call: Option<Call>,
+}
+
+#[component]
+fn CallLine(props: &CallProps) -> Html {
+    let (engine, table) = (use_engine(), use_table(props.call.is_some()));
+    let Some(Call { function, arguments, branch }) = &props.call else {
+        return html! { <p class="call" /> };
+    };
+    let mut rows = table.iter().filter(|row| row.engine == engine.facts.name);
+    let found = rows.find_map(|row| {
+        let (_, address) = row.functions.iter().find(|(name, _)| name == function)?;
+        Some((address.clone(), play::source_at(&row.release)))
+    });
+    let (href, title) = found.unzip();
+    html! {
+        <p class="call"><a {href} {title} target="_blank" rel="noreferrer">{ function }</a>{ format!("({arguments}) · ") }{ branch.html() }</p>
+    }
+}

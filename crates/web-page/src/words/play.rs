@@ -1,0 +1,100 @@
+//! UI text for playing by hand. The stages bring their own names and sentences.
+
+use phrase::{Text, text};
+use sim_view::Node;
+
+use crate::model::engine::Consensus;
+use crate::model::situation::Situation;
+
+pub(crate) const UNDO: Text = text!("↶ Undo");
+pub(crate) const UNDO_HELP: Text = text!("undo the last action; it remains as a branch");
+pub(crate) const AUTO: Text = text!("Auto: stage by stage");
+pub(crate) const SPEED_AUTO: Text = text!("Speed: Auto");
+pub(crate) const STAGES: Text = text!("Stages of the last action");
+pub(crate) const REMOVED: Text = text!("server" => "removed");
+pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
+pub(crate) const CUT_HERE: Text = text!("Cut the power here");
+pub(crate) const REPAIR_TITLE: Text = text!("Repair its files, and start it");
+pub(crate) const REPLACE_TITLE: Text = text!("Erase its disk, and start it as a new server");
+pub(crate) const WRITE: Text = text!("client" => "Write");
+pub(crate) const READ: Text = text!("client" => "Read");
+pub(crate) const DELETE: Text = text!("Delete this key");
+pub(crate) const WRITE_MANY: Text = text!("Write 100");
+pub(crate) const WRITE_MANY_TITLE: Text = text!("Write this key 100 times");
+pub(crate) const MORE_CLIENT: Text = text!("More requests");
+pub(crate) const START_ELECTION: Text = text!("Start election");
+pub(crate) const ADD_SERVER: Text = text!("+ Add a server");
+pub(crate) const CRASH_ALL: Text = text!("Crash all servers");
+pub(crate) const RESTART_ALL: Text = text!("Restart all servers");
+
+/// Names the two fields of the client bar.
+pub(crate) fn fields(consensus: Consensus) -> [Text; 2] {
+    match consensus {
+        Consensus::Raft => [text!("client" => "Key"), text!("client" => "Value")],
+        Consensus::Standalone | Consensus::Zab => {
+            [text!("client" => "Path"), text!("client" => "Data")]
+        }
+    }
+}
+
+/// Names the stages of a write that meets no fault.
+pub(crate) fn write_stages(consensus: Consensus) -> Vec<Text> {
+    let is_raft = consensus == Consensus::Raft;
+    let all = [
+        Some(text!("stage" => "Sent")),
+        Some(if is_raft { text!("stage" => "Appended") } else { text!("stage" => "Prepared") }),
+        Some(text!("stage" => "Written")),
+        Some(text!("stage" => "Synced")),
+        (consensus != Consensus::Standalone).then_some(text!("stage" => "Committed")),
+        Some(text!("stage" => "Applied")),
+        is_raft.then_some(text!("stage" => "In the database")),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+pub(crate) fn situation(situation: Situation) -> String {
+    match situation {
+        Situation::NotStarted => said!("The servers have not started. Press Play."),
+        Situation::Replaying => said!("Replaying the run up to that moment…"),
+        Situation::AllDown => said!("No server is running. Their disks keep what was synced."),
+        Situation::Starting => said!("The servers start from their disks."),
+        Situation::NoLeader => {
+            said!("There is no leader yet. The servers elect one if a majority can talk.")
+        }
+        Situation::Loaded => said!("A load is running. Each write makes the log longer."),
+        Situation::Alone(node) => said!(
+            "{node} is the only server. Write a value, and cut the power on its way to the disk."
+        ),
+        Situation::Led(node) => {
+            said!("{node} is the leader. Write a value, and cut the power on its way to the disk.")
+        }
+    }
+}
+
+pub(crate) fn cut_title(node: Node) -> String {
+    said!("Crash {node} at this stage")
+}
+
+pub(crate) fn repair(node: Node) -> String {
+    said!("Repair {node}")
+}
+
+pub(crate) fn replace(node: Node) -> String {
+    said!("Replace {node}")
+}
+
+pub(crate) fn remove(node: Node) -> String {
+    said!("Remove {node} from the cluster")
+}
+
+pub(crate) fn source_at(release: &str) -> String {
+    said!("The source of this function in {release}")
+}
+
+pub(crate) fn log_ends_at(index: u64) -> String {
+    if index == 0 { said!("has no log") } else { said!("ends at entry {index}") }
+}
+
+pub(crate) fn undone(line: &str) -> String {
+    said!("Undone: {}", super::shortened(line, 60))
+}

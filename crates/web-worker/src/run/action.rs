@@ -1,0 +1,214 @@
+//! Starts the user's actions with their [stages](sim::stages), and enters the lines of a task as the run reaches them.
+
+use phrase::{Phrase, say};
+use sim::console::{self, Entered};
+use sim::scenario::{Node, Statement};
+use sim::stages::{Preview, remedies};
+use sim::tasks::{self, Step};
+use sim::timeline::Timeline;
+use sim::view::{ActionView, Task};
+use sim::world::World;
+use web_protocol::{ConsoleLine, RequestId};
+
+use super::Run;
+use super::console::{Ask, printed};
+use super::stages::Progress;
+
+/// The IDs of the console lines that the worker enters itself. The UI counts up from 1, and scripts down from the top.
+pub const OWN_LINES: std::ops::Range<RequestId> = 1 << 31..3 << 30;
+
+/// The user's last action.
+pub(super) struct Action {
+    pub(super) preview: Preview,
+    pub(super) progress: Progress,
+    /// The number of the preview's steps that have been entered.
+    pub(super) entered: usize,
+    /// The line that ran last.
+    line: String,
+    /// The leader and the number of recorded actions at the end. Once they change, the last sentence is outdated.
+    outcome: Option<(Option<Node>, u64)>,
+}
+
+/// What the run remembers of the user's actions.
+#[derive(Default)]
+pub(super) struct Actions {
+    pub(super) last: Option<Box<Action>>,
+    count: u32,
+    own_lines: u32,
+    /// Why the last task was not possible.
+    refusal: Option<Phrase>,
+    /// The line that *Undo* has just taken back.
+    pub(super) undone: Option<String>,
+    /// The times of the lines that continue a task. *Undo* takes them back together with its first line.
+    pub(super) continued_ns: Vec<u64>,
+}
+
+impl Actions {
+    pub(super) fn forget_last(&mut self) {
+        (self.last, self.refusal, self.undone) = (None, None, None);
+    }
+
+    fn begin(&mut self, preview: Preview, line: String) {
+        let action =
+            Action { preview, progress: Progress::default(), entered: 0, line, outcome: None };
+        self.forget_last();
+        (self.last, self.count) = (Some(Box::new(action)), self.count + 1);
+    }
+}
+
+impl Run {
+    /// Starts a task at the displayed time and plays it, or notes why it is not possible.
+    pub fn start(&mut self, task: &Task) {
+        let planned = self.act(|world| tasks::plan(world, task));
+        match planned {
+            Err(why) => self.actions.refusal = Some(why),
+            Ok(steps) if self.live.is_some() => self.forward_steps(&steps),
+            Ok(steps) => self.play_steps(steps),
+        }
+    }
+
+    /// A followed cluster is ahead of this run, so the events of a plan mean nothing there.
+    fn forward_steps(&mut self, steps: &[Step]) {
+        self.actions.refusal = if let [Step { line, .. }] = steps {
+            let id = self.note_own_line(line, None);
+            self.forwards(id, line);
+            None
+        } else {
+            let lines = Phrase::list(steps.iter().map(|step| step.line.clone()));
+            Some(say!("A live cluster needs these commands at the prompt, one at a time: {lines}"))
+        };
+    }
+
+    /// Plays lines from the displayed time on. In the past, that starts a branch.
+    pub(super) fn play_steps(&mut self, steps: Vec<Step>) {
+        self.give_up_goal();
+        if self.timeline.is_earlier() {
+            self.branch_off(Timeline::branch_here);
+            self.act(|_| {});
+        }
+        self.play(None);
+        self.actions.begin(Preview::of(self.world(), steps, self.query.node), String::new());
+        self.enter_due_steps();
+    }
+
+    /// Finds the stages of the line that the user has just entered.
+    pub(super) fn preview(&mut self, line: &str) {
+        self.actions.forget_last();
+        if self.has_stages {
+            self.actions
+                .begin(Preview::of(self.world(), Vec::new(), self.query.node), line.to_owned());
+        }
+    }
+
+    /// Finds the stages of the last action before the displayed time, so that a link opens with its sender's sentence.
+    pub fn recall_action(&mut self) {
+        let Some(Statement::At(at_ns @ 1.., action)) =
+            self.shown().recorded_lines().last().map(|line| &line.statement)
+        else {
+            return;
+        };
+        let preview = Preview::of(&self.timeline.world_at(at_ns - 1), Vec::new(), None);
+        self.actions.begin(preview, action.to_string());
+    }
+
+    /// Runs the rest of a playing action at once, because the user has begun another. A paused action stays where the
+    /// user has stopped it.
+    pub fn finish_action(&mut self) -> Vec<super::Reply> {
+        let mut replies = Vec::new();
+        let is_due =
+            |action: &&Action| self.is_auto() || action.entered < action.preview.steps.len();
+        let action = self.current_action().filter(is_due).filter(|_| self.mode.is_playing());
+        let Some((event, _)) = action.map(|action| action.preview.end) else { return replies };
+        while self.shown().event() < event && self.step_world().is_some() {}
+        self.playhead.move_to(self.clock_ns());
+        self.skip_passed_stages();
+        self.collect(&mut replies);
+        replies
+    }
+
+    /// Returns the last action, unless the displayed time is before it.
+    pub(super) fn current_action(&self) -> Option<&Action> {
+        self.actions
+            .last
+            .as_deref()
+            .filter(|action| self.shown().event() >= action.preview.first_event())
+    }
+
+    /// Runs or replays the next event.
+    pub(super) fn step_world(&mut self) -> Option<u64> {
+        self.enter_due_steps();
+        let event = self.timeline.step();
+        self.enter_due_steps();
+        let world = self.timeline.newest();
+        if let Some(action) =
+            self.actions.last.as_mut().filter(|action| world.event() >= action.preview.end.0)
+        {
+            action.outcome.get_or_insert_with(|| outcome(world));
+        }
+        event
+    }
+
+    fn enter_due_steps(&mut self) {
+        while let Some(action) = self.actions.last.as_mut().filter(|_| !self.timeline.is_earlier())
+            && let Some(step) = action.preview.steps.get(action.entered)
+            && step.event <= self.timeline.newest().event()
+        {
+            let (line, is_continued) = (step.line.clone(), action.entered > 0);
+            (action.entered, action.line) = (action.entered + 1, line.clone());
+            let performed = match console::enter(self.timeline.newest_mut(), &line) {
+                Ok(Entered::Asked(performed)) => {
+                    let id = self.note_own_line(&line, None);
+                    self.asks.push(Ask { id, performed, drive: false });
+                    performed
+                }
+                Ok(Entered::Acted(performed, answer)) => {
+                    self.note_own_line(&line, Some(answer));
+                    performed
+                }
+                Ok(Entered::Answered(_)) | Err(_) => {
+                    unreachable!("the preview has run `{line}` as an action")
+                }
+            };
+            self.actions.continued_ns.extend(is_continued.then_some(performed.at_ns));
+            self.script.iter_mut().for_each(|script| script.leave_out(performed));
+        }
+    }
+
+    /// Adds a line to the console, and returns its ID.
+    fn note_own_line(&mut self, line: &str, answer: Option<console::Answer>) -> RequestId {
+        self.actions.own_lines += 1;
+        let (id, at_ns) = (OWN_LINES.start + self.actions.own_lines, self.world().now_ns() + 1);
+        let line =
+            ConsoleLine { id, at: None, line: line.to_owned(), at_ns, answer: answer.map(printed) };
+        self.journal.typed(self.branch(), line);
+        id
+    }
+
+    pub(super) fn action_view(&self) -> ActionView {
+        let (refusal, world) = (self.actions.refusal.clone(), self.shown());
+        let idle = ActionView {
+            number: self.actions.count,
+            refusal,
+            undone: self.actions.undone.clone().filter(|_| !self.timeline.is_earlier()),
+            remedies: remedies(world),
+            is_over: true,
+            ..ActionView::default()
+        };
+        let Some(action) = self.current_action() else { return idle };
+        let (stages, is_over) = (&action.preview.stages, self.clock_ns() > action.preview.end.1);
+        if is_over && action.outcome.is_some_and(|then| then != outcome(world)) {
+            return idle;
+        }
+        ActionView {
+            line: action.line.clone(),
+            names: stages.iter().map(|stage| stage.view.name.clone()).collect(),
+            stage: self.shown_stage().map(|at| (at, stages[at].view.clone())),
+            is_over,
+            ..idle
+        }
+    }
+}
+
+fn outcome(world: &World) -> (Option<Node>, u64) {
+    (world.leader(), world.recorded_count())
+}

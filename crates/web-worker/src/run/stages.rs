@@ -1,0 +1,207 @@
+//! Plays an action stage by stage at the speed *Auto*, goes to a stage, and cuts the power there.
+//!
+//! The clock stands still during a stage. The way to the next stage is slow enough to see messages travel, and takes at
+//! most two seconds.
+
+use sim::stages::Stage;
+use sim::tasks::Step;
+use sim::timeline::Wanted;
+use sim::view::{Picture, Query, View};
+use sim::viewer::Viewer;
+use web_protocol::Speed;
+
+use super::Run;
+use super::mode::{Mode, Play};
+
+const STAGE_NS: u64 = 800_000_000;
+const WAY_NS_MAX: u64 = 2_000_000_000;
+/// How much longer than its virtual time a short way takes.
+const SLOWDOWN: u64 = 20;
+
+/// How far an action has played.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// The number of stages that have been shown. Only this tells apart the stages of one event.
+    reached: usize,
+    /// The real time for which the last of them is still held.
+    held_ns: u64,
+    /// The view before an event, for a stage that shows only a part of that event.
+    before: Option<(u64, Query, View)>,
+}
+
+impl Run {
+    /// Whether the speed is *Auto*.
+    pub(super) fn is_auto(&self) -> bool {
+        self.has_stages && self.live.is_none() && self.chose_auto.unwrap_or(self.is_by_hand)
+    }
+
+    /// Selects the speed *Auto*.
+    pub fn choose_auto(&mut self) {
+        self.skip_passed_stages();
+        self.chose_auto = Some(true);
+        self.playhead.set_speed(Speed::DEFAULT);
+    }
+
+    /// Returns the position of the stage that the user sees.
+    pub(super) fn shown_stage(&self) -> Option<usize> {
+        self.reached()?.checked_sub(1)
+    }
+
+    /// Returns the number of stages up to the displayed time.
+    fn reached(&self) -> Option<usize> {
+        let action = self.current_action()?;
+        let stages = &action.preview.stages;
+        let passed = stages.partition_point(|stage| stage.at_ns < self.clock_ns());
+        let happened = stages.partition_point(|stage| stage.event <= self.shown().event());
+        let is_held = (passed + 1..=happened).contains(&action.progress.reached);
+        Some(if is_held { action.progress.reached } else { happened })
+    }
+
+    /// Counts all stages up to the displayed event as shown.
+    pub(super) fn skip_passed_stages(&mut self) {
+        let event = self.shown().event();
+        if let Some(action) = &mut self.actions.last {
+            let reached = action.preview.stages.partition_point(|stage| stage.event <= event);
+            action.progress = Progress { reached, ..Progress::default() };
+        }
+    }
+
+    /// Makes *Auto* go on from the stage that the user sees, after a seek or a pause.
+    pub(super) fn resume_stages(&mut self) {
+        let reached = self.reached().unwrap_or(0);
+        if let Some(action) = &mut self.actions.last {
+            (action.progress.reached, action.progress.held_ns) = (reached, 0);
+        }
+    }
+
+    /// Returns the event and the time that *Auto* must not pass yet, and the speed on the way there.
+    pub(super) fn next_hold(&self) -> Option<(u64, u64, Speed)> {
+        let action = self.current_action().filter(|_| self.is_auto())?;
+        let (stages, progress) = (&action.preview.stages, &action.progress);
+        if progress.held_ns > 0 {
+            return Some((self.shown().event(), self.clock_ns(), Speed { num: 0, den: 1 }));
+        }
+        let end = Some(action.preview.end).filter(|(event, _)| self.shown().event() < *event);
+        let (event, at_ns) =
+            stages.get(progress.reached).map(|stage| (stage.event, stage.at_ns)).or(end)?;
+        let from_ns = stages[..progress.reached]
+            .last()
+            .map_or(action.preview.first_ns(), |stage| stage.at_ns);
+        Some((event, at_ns, speed_for(at_ns - from_ns)))
+    }
+
+    /// Advances the playhead toward the next stage. Returns false if no action sets the pace.
+    pub(super) fn advance_to_stage(&mut self, play: Play, elapsed_ns: u64) -> bool {
+        let Some((_, at_ns, speed)) = self.next_hold() else { return false };
+        if let Some(action) = &mut self.actions.last {
+            action.progress.held_ns = action.progress.held_ns.saturating_sub(elapsed_ns);
+        }
+        self.mode = Mode::Playing(Play { is_quick: false, ..play });
+        self.playhead.advance_at(speed, elapsed_ns, at_ns);
+        true
+    }
+
+    /// Begins to hold the next stage if playback has reached it.
+    pub(super) fn hold_reached_stage(&mut self) {
+        let (event, is_paced) =
+            (self.shown().event(), self.is_auto() && matches!(self.mode, Mode::Playing(_)));
+        let Some(action) = self.actions.last.as_mut().filter(|_| is_paced) else { return };
+        let Progress { reached, held_ns, .. } = &mut action.progress;
+        if *held_ns == 0
+            && action.preview.stages.get(*reached).is_some_and(|stage| stage.event <= event)
+        {
+            (*reached, *held_ns) = (*reached + 1, STAGE_NS);
+        }
+    }
+
+    fn stage(&self, at: usize) -> Option<&Stage> {
+        self.actions.last.as_ref()?.preview.stages.get(at)
+    }
+
+    /// Goes to a stage of the last action, and pauses there.
+    pub fn go_to_stage(&mut self, at: usize) {
+        let Some(&Stage { event, at_ns, .. }) = self.stage(at) else { return };
+        self.give_up_goal();
+        self.at_newest = self.mode.until().or(self.at_newest);
+        self.pause();
+        // The action is recent and bounded, so this takes no longer than finding its stages did.
+        if self.shown().event() != event {
+            self.timeline.look_for(Wanted::Event(event));
+            while self.shown().event() < event && self.step_world().is_some() {}
+        }
+        self.playhead.move_to(at_ns);
+        if let Some(action) = &mut self.actions.last {
+            action.progress = Progress { reached: at + 1, ..Progress::default() };
+        }
+    }
+
+    /// Cuts the power of the server that acts at a stage.
+    pub fn cut_power(&mut self, at: usize) {
+        if let Some(node) = self.stage(at).and_then(|stage| stage.view.node) {
+            // Playback may have reached the next stage since the user clicked.
+            if self.shown_stage() != Some(at) {
+                self.go_to_stage(at);
+            }
+            self.act(|_| {});
+            self.play_steps(vec![Step {
+                event: self.shown().event(),
+                line: format!("crash {node}"),
+                reason: None,
+            }]);
+        }
+    }
+
+    /// Builds the view of the displayed time, without what the later stages of the same event do.
+    pub(super) fn staged_view(&mut self) -> View {
+        let (mut query, world) = (self.query.clone(), self.timeline.shown());
+        let stage = self.shown_stage().and_then(|at| self.stage(at));
+        let picture = stage.and_then(|Stage { event, at_ns, view }| {
+            let node = view.node?;
+            let is_booting = world.machine(node).server().is_some_and(|server| server.is_booting());
+            (*at_ns == self.clock_ns() || is_booting).then_some((
+                view.picture,
+                *event,
+                query.node == Some(node),
+            ))
+        });
+        if let Some((Picture::Startup(startup), _, true)) = picture {
+            query.stage = Some(startup);
+        }
+        let mut view = self.viewer.view(world, &query);
+        if let Some((picture @ (Picture::BeforeWrite | Picture::BeforeApply), event, _)) = picture
+            && let Some(before) = self.view_before(event, &query)
+        {
+            hold_back(&mut view, before, picture);
+        }
+        view
+    }
+
+    fn view_before(&mut self, event: u64, query: &Query) -> Option<View> {
+        let action = self.actions.last.as_mut()?;
+        action.progress.before.take_if(|(known, asked, _)| *known != event || asked != query);
+        let build = || {
+            (event, query.clone(), Viewer::new().view(&action.preview.world_at(event - 1), query))
+        };
+        Some(action.progress.before.get_or_insert_with(build).2.clone())
+    }
+}
+
+/// Returns the speed for a way of this virtual length.
+fn speed_for(way_ns: u64) -> Speed {
+    let real_ns = (way_ns * SLOWDOWN).min(STAGE_NS + way_ns).min(WAY_NS_MAX);
+    let microseconds = |ns: u64| u32::try_from(ns.div_ceil(1_000)).unwrap_or(u32::MAX).max(1);
+    Speed { num: microseconds(way_ns), den: microseconds(real_ns) }
+}
+
+/// Replaces the parts of a view that a later stage changes.
+fn hold_back(view: &mut View, before: View, picture: Picture) {
+    view.annotations.values = before.annotations.values;
+    let Some((storage, before)) = view.storage.as_mut().zip(before.storage) else { return };
+    (storage.state, storage.transfer) = (before.state, None);
+    if let Some((log, before)) = storage.log.as_mut().zip(before.log) {
+        log.applied = before.applied;
+    }
+    if picture == Picture::BeforeWrite {
+        storage.wal = before.wal;
+    }
+}

@@ -1,0 +1,122 @@
+//! Tests of playing by hand at the speed *Auto*, through the commands and frames of a stored session.
+
+mod branches;
+mod stages;
+
+use sim::view::{Node, Picture, StageView, Task};
+use web_protocol::Selection;
+
+use super::*;
+use crate::welcome::welcome;
+
+const PRESETS: [&str; 3] = ["etcd", "zookeeper", "ensemble-3"];
+
+impl Tab {
+    /// Opens a preset, and waits until it has started.
+    fn by_hand(preset: &str) -> Tab {
+        Tab::fresh(welcome(preset).expect("a preset")).settled()
+    }
+
+    fn reloaded(mut self) -> Tab {
+        let id = self.ask(|id| Command::Flushed { id });
+        assert_eq!(self.answer(id), Ok(Answer::Done));
+        Tab::reopened(self.shelf).settled()
+    }
+
+    fn settled(mut self) -> Tab {
+        self.play(150);
+        self.look_at(self.leader());
+        self.command(Command::AutoSpeed);
+        self
+    }
+
+    fn look_at(&mut self, node: Node) {
+        let selection = Selection {
+            has_stages: true,
+            is_by_hand: true,
+            has_storage: true,
+            ..Selection::default()
+        };
+        let hidden = sim::view::Window { first: 0, rows: 0 };
+        let node = Some(node.to_string());
+        self.command(Command::Select(Selection {
+            node,
+            wal: hidden,
+            log: hidden,
+            keys: hidden,
+            steps: hidden,
+            ..selection
+        }));
+    }
+
+    fn world(&self) -> &World {
+        self.session.run().shown()
+    }
+
+    fn leader(&self) -> Node {
+        self.world().leader().expect("there is a leader")
+    }
+
+    fn frame(&mut self) -> Frame<View> {
+        Frame::decode(&self.session.run_mut().frame(false)).expect("of this build")
+    }
+
+    fn type_in(&mut self, line: &str) {
+        self.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
+    }
+
+    fn write(&mut self, value: &str) {
+        self.command(Command::Task(Task::Write { key: "pet".to_owned(), value: value.to_owned() }));
+    }
+
+    fn stage_named(&mut self, name: &str) -> usize {
+        let names = self.frame().action.names;
+        names.iter().position(|own| own == name).unwrap_or_else(|| panic!("no {name} in {names:?}"))
+    }
+
+    fn go_to(&mut self, name: &str) {
+        let at = self.stage_named(name);
+        self.command(Command::GoToStage(at));
+    }
+
+    fn cut_at(&mut self, name: &str) {
+        let at = self.stage_named(name);
+        self.command(Command::CutPower(at));
+    }
+
+    /// Plays the action to its end in turns of 100 ms, selecting servers as the page does. Returns each turn's frame.
+    fn frames(&mut self) -> Vec<Frame<View>> {
+        let mut frames: Vec<Frame<View>> = Vec::new();
+        while frames.last().is_none_or(|frame| !frame.action.is_over) {
+            assert!(frames.len() < 300, "an action takes at most 30 s: {:?}", self.frame().action);
+            self.real_ns += 100_000_000 - TURN_NS;
+            self.play(1);
+            let frame = self.frame();
+            if let Some((_, StageView { node: Some(node), picture, .. })) = frame.action.stage
+                && picture != Picture::Cluster
+            {
+                self.look_at(node);
+            }
+            frames.push(frame);
+        }
+        frames
+    }
+
+    /// Plays the action to its end, and returns the stages that were shown.
+    fn watch(&mut self) -> Vec<StageView> {
+        let mut stages: Vec<_> =
+            self.frames().into_iter().filter_map(|frame| frame.action.stage).collect();
+        stages.dedup();
+        stages.into_iter().map(|(_, stage)| stage).collect()
+    }
+
+    fn recorded(&self) -> Vec<String> {
+        let lines = self.world().recorded_lines().iter().map(ToString::to_string);
+        lines.map(|line| line.split_once(' ').expect("a time and a command").1.to_owned()).collect()
+    }
+
+    fn assert_replays(&mut self) {
+        let (shared, replayed) = self.fingerprint_by_replay();
+        assert_eq!(shared, replayed, "{:?}", self.recorded());
+    }
+}

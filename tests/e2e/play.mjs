@@ -1,0 +1,240 @@
+// Playing by hand: each journey uses only the mouse. At every stage, it compares what is drawn with the servers' state,
+// and checks that no text is cut or covered.
+
+import { Visitor, check, same, until } from "./harness.mjs";
+import { accessible, fromTopBar, illegible } from "./looks.mjs";
+import { visit } from "./session.mjs";
+
+const SCREENS = { desktop: { width: 1440, height: 900 }, laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
+/** At these stages Storage shows a copy of the server, which is ahead of the starting server. */
+const STARTUP = ["Load snapshot", "Replay WAL", "Replay log", "Rebuild index"];
+
+const texts = (page, selector) => page.locator(selector).allTextContents();
+const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const width = async (page, selector) => (await page.locator(`.inside ${selector}`).boundingBox()).width;
+
+/** Clicks a button, which may be in a menu, and waits until its action has begun. */
+async function press({ page }, name) {
+  const bar = page.locator(".play-stages");
+  const before = await bar.getAttribute("data-action");
+  const button = page.getByRole("button", { name, exact: true }).or(page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true })).first();
+  const menu = await button.evaluate((one) => one.closest("[popover]")?.id);
+  if (menu) await page.locator(`[popovertarget=${menu}]`).click();
+  await button.click();
+  await until(`${name} to begin`, async () => (await bar.getAttribute("data-action")) !== before);
+}
+
+/** Lists where the pictures disagree with the servers' state. Runs in the page. */
+async function untrue(isStarting) {
+  const { nodes } = await window.quorarium.state();
+  const found = [];
+  const expect = (isSo, what) => isSo || found.push(what);
+  for (const { name, up, role, commit, applied } of nodes) {
+    const drawn = document.querySelector(`#server-${name}`);
+    if (drawn.matches(".booting")) continue;
+    expect(drawn.matches(".down") !== up && drawn.matches(".leader") === (role === "leader"), `${name} is ${role}`);
+    if (drawn.ariaSelected !== "true" || isStarting) continue;
+    expect(document.querySelector(".inside")?.matches(".off") === !up, `the memory of ${name}`);
+    const marks = /committed (\d+) · applied (\d+)/.exec(document.querySelector(".inside .progress")?.textContent);
+    expect(!marks || (BigInt(marks[1]) === commit && BigInt(marks[2]) <= applied), `${name} has committed ${commit}: ${marks}`);
+  }
+  const panel = document.querySelector(".server-body");
+  expect(innerWidth < 960 || panel.scrollHeight <= panel.clientHeight + 1, "Storage needs scrolling");
+  return found;
+}
+
+/** Checks every stage of the last action, and what `checks` has for its name. Ends paused at the last stage. */
+async function walk({ page }, checks = {}) {
+  const stages = page.locator(".play-stages li > button");
+  const names = await stages.allTextContents();
+  same(Object.keys(checks).filter((name) => !names.includes(name)), [], `stages that ${names} lacks`);
+  for (const [at, name] of names.entries()) {
+    await stages.nth(at).click();
+    await page.locator(".timeline .play.strong").waitFor();
+    await stages.nth(at).and(page.locator("[aria-current]")).waitFor();
+    await checks[name]?.();
+    let faults;
+    // Storage follows the stage's server a frame later.
+    await until(name, async () => {
+      faults = [...(await page.evaluate(untrue, STARTUP.includes(name))), ...(await page.evaluate(illegible, ".play-stages, .play-cluster, .inside"))];
+      return faults.length === 0;
+    }, 5_000).catch(() => same(faults, [], `at ${name}`));
+  }
+}
+
+const over = ({ page }) => page.locator(".play-stages[data-over=true]").waitFor();
+
+async function cutAt(visitor, stage) {
+  const leader = await visitor.leader();
+  await press(visitor, "Write");
+  await visitor.stage(stage);
+  await press(visitor, "Cut the power here");
+  return leader;
+}
+
+async function lose(visitor, { replay }) {
+  const { page } = visitor;
+  const server = await cutAt(visitor, "Written");
+  await walk(visitor, { "Power cut": () => Promise.all([visitor.says("it was not synced"), shows(page, ".after-cut[data-fate=lost]", "pet=cat")]) });
+  await press(visitor, `Restart ${server}`);
+  await walk(visitor, {
+    [replay]: async () => {
+      await visitor.says(/is not (among them|in it)/);
+      same(await page.locator(".inside .tile", { hasText: "pet=cat" }).count(), 0, "tiles of the lost write");
+    },
+  });
+}
+
+async function keep(visitor, { replay }) {
+  const { page } = visitor;
+  const server = await cutAt(visitor, "Synced");
+  await walk(visitor, { "Power cut": () => shows(page, ".inside.off .logfile .tile", "pet=cat") });
+  await press(visitor, `Restart ${server}`);
+  await walk(visitor, { [replay]: () => shows(page, ".inside .memory .tile", "pet=cat"), Ready: () => shows(page, `#server-${server} .value`, "cat") });
+}
+
+async function shrink(visitor) {
+  const { page } = visitor;
+  await press(visitor, "Write 100");
+  await over(visitor);
+  const log = await width(page, ".memory-log .used");
+  await press(visitor, "Compact the log");
+  await walk(visitor);
+  check((await width(page, ".memory-log .used")) < log / 10, "the log has shrunk");
+  const [file, used] = [await width(page, ".database .whole"), await width(page, ".database .used")];
+  await press(visitor, "Compact keys");
+  await walk(visitor);
+  check((await width(page, ".database .whole")) >= file && (await width(page, ".database .used")) < used / 2, "the file has free space, and is no shorter");
+  await press(visitor, "Defragment");
+  await walk(visitor);
+  check((await width(page, ".database .whole")) < file / 2, "the file is shorter");
+}
+
+async function purge(visitor) {
+  for (const name of ["Write", "Snapshot", "Purge"]) {
+    await press(visitor, name);
+    await walk(visitor);
+  }
+  await shows(visitor.page, ".inside .disk .gauge.fallen", "down from");
+}
+
+async function farBehind(visitor) {
+  const { page } = visitor;
+  await page.locator("#server-n3").click();
+  await press(visitor, "Crash");
+  await press(visitor, "Write 100");
+  await page.locator(".node.leader").click();
+  await shows(page, ".inside .memory-log", "committed");
+  await press(visitor, "Compact the log");
+  await press(visitor, "Restart n3");
+  await walk(visitor, { "Snapshot sent": () => visitor.says("sends a snapshot"), "Catch up": () => shows(page, ".inside .sentinel", "108") });
+}
+
+async function members(visitor) {
+  const { page } = visitor;
+  await press(visitor, "+ Add a server");
+  await walk(visitor, { Ready: () => page.locator("#server-n4.follower").waitFor() });
+  await press(visitor, "Start election");
+  const { term } = (await visitor.state()).nodes[0];
+  await walk(visitor, { Elected: () => {} });
+  check((await visitor.state()).nodes.some((node) => node.role === "leader" && node.term > term), "a new term has begun");
+  await page.locator("#server-n1").click();
+  await press(visitor, "Remove n1 from the cluster");
+  await walk(visitor);
+  await shows(page, "#server-n1", "removed");
+}
+
+const flip = (remedy) => async (visitor) => {
+  const { page } = visitor;
+  const server = await visitor.leader();
+  await press(visitor, "Write");
+  await press(visitor, "Flip a bit");
+  await walk(visitor, { Exit: () => shows(page, ".inside .logfile .tile.torn", "corrupt") });
+  await press(visitor, `${remedy} ${server}`);
+  await walk(visitor, { Ready: () => shows(page, `#server-${server} .value`, "cat") });
+};
+
+async function findAgain(visitor, _, context) {
+  const { page } = visitor;
+  const saved = () => page.locator(".inside .logfile .tile:has(code)", { hasText: "pet=" }).evaluateAll((all) => all.slice(-1).map((one) => [one.textContent, getComputedStyle(one).backgroundColor]));
+  await press(visitor, "Write");
+  await press(visitor, "Write");
+  await walk(visitor);
+  await page.getByRole("button", { name: "Play", exact: true }).click();
+  await over(visitor);
+  const before = await saved();
+  await page.reload();
+  await shows(page, ".node.leader .value", "dog");
+  await shows(page, ".inside .logfile .tile", "pet=dog");
+  same(await saved(), before, "the newest write after a reload");
+  await page.getByRole("button", { name: "Undo" }).click();
+  await shows(page, ".timeline .branch", "branch 1");
+  await visitor.says(/^Undone: .*pet dog/);
+  await shows(page, ".node.leader .value", "cat");
+  await press(visitor, "Delete this key");
+  await visitor.stage("Written");
+  await fromTopBar(visitor, "Share");
+  const other = await Visitor.arrive(context, await page.getByLabel("Link", { exact: true }).inputValue());
+  await other.says("has written del");
+  await other.page.locator(".inside .cache .tile").waitFor();
+  for (const part of [".sentence", ".node .value", ".inside .cache .tile"]) same(await texts(other.page, part), await texts(page, part), `${part} in a link`);
+}
+
+async function keyboard(visitor) {
+  const { page } = visitor;
+  await page.getByLabel("Key", { exact: true }).fill("<i>`k`");
+  await page.keyboard.press("Tab");
+  await page.keyboard.type("'-<img>\n");
+  await page.getByRole("button", { name: "Synced", exact: true }).press("Enter");
+  await page.keyboard.press("Shift+Tab");
+  await page.keyboard.press("Enter");
+  await visitor.says("has written <i>`k`='-<img> to its WAL");
+  same(await page.locator("main img, .sentence i").count(), 0, "elements from a key or value");
+  await accessible(visitor, "a stage");
+  await page.getByRole("button", { name: "Cut the power here" }).press("Enter");
+  await visitor.says("it was not synced");
+  same(await page.evaluate(() => document.activeElement.textContent), "Restart n2", "the focus");
+  await page.keyboard.press("u");
+  await page.locator("#server-n2.leader").waitFor();
+}
+
+const ETCD = { name: "etcd", replay: "Replay WAL" };
+const STANDALONE = { name: "ZooKeeper, 1 server", replay: "Replay log" };
+const ENSEMBLE = { name: "ZooKeeper, 3 servers", replay: "Replay log" };
+
+function journey(claim, test, cluster, screen, options = {}) {
+  const play = async (visitor, context) => {
+    await visitor.page.locator(".node").first().waitFor();
+    if (cluster !== ETCD) {
+      await visitor.choose("cluster", cluster.name);
+      await visitor.page.getByLabel("Path", { exact: true }).waitFor();
+    }
+    // Reading the state makes this a script, whose speed would be fixed.
+    await visitor.hurry();
+    await until("the servers to settle", async () => (await visitor.state()).virtual_ns > 700_000_000n);
+    await visitor.choose("speed", "Auto: stage by stage");
+    await test(visitor, cluster, context);
+  };
+  return {
+    claim: `play: ${claim} (${cluster.name}, ${screen})`,
+    journey: test === lose && cluster === ETCD && screen === "laptop",
+    test: ({ address }) => visit({ address: `${address}#workbench` }, play, { viewport: SCREENS[screen], ...options }),
+  };
+}
+
+const TASKS = [
+  ["a write is lost before its fsync", lose, [ETCD, STANDALONE]],
+  ["a write is kept after its fsync", keep, [ETCD, ENSEMBLE]],
+  ["the log, the key history and the file shrink", shrink, [ETCD]],
+  ["a snapshot lets old files be purged", purge, [STANDALONE]],
+  ["a follower needs a snapshot", farBehind, [ETCD]],
+  ["a server is added, elected and removed", members, [ETCD, ENSEMBLE]],
+  ["a server with a flipped bit is repaired", flip("Repair"), [ETCD, STANDALONE]],
+  ["a server with a flipped bit is replaced", flip("Replace"), [ETCD]],
+  ["a reload, Undo and a link show the same data", findAgain, [ETCD, STANDALONE]],
+];
+
+export const play = [
+  ...TASKS.flatMap(([claim, test, clusters]) => clusters.flatMap((cluster) => Object.keys(SCREENS).map((screen) => journey(claim, test, cluster, screen)))),
+  journey("the keyboard works with reduced motion, and keys and values stay text", keyboard, ETCD, "desktop", { reducedMotion: "reduce" }),
+];
