@@ -105,10 +105,10 @@ async function addresses(visitor, context, address) {
   await page.goto(`${address}#no-such-story/2`);
   await page.getByRole("alert").filter({ hasText: "no-such-story" }).waitFor();
   same(await hash(page), "#stories/all", "an unknown story leads to the list");
-  await page.locator('a[href="#chaos"]').click();
+  await page.locator('a[href="#first-light"]').click();
   await shows(page, "workbench");
   // The page writes the address after it has drawn the layout.
-  await until("the workbench's address", async () => !(await hash(page)).startsWith("#chaos"));
+  await until("the workbench's address", async () => !(await hash(page)).startsWith("#first-light"));
   await page.goBack();
   await shows(page, "gallery");
   await page.close();

@@ -101,8 +101,11 @@ export const session = [
         await visitor.hurry();
         const old = await visitor.leader();
         await visitor.output("put a first");
+        // The write must arrive before the leader steps down.
+        await visitor.call("pause");
         await visitor.output(`isolate ${old}`);
         const lost = await visitor.run(`on ${old} put a lost`);
+        await visitor.hurry();
         same(lost.ok, false, "nobody acknowledges it");
         await until("another leader", async () => ![old, null].includes((await visitor.state()).leader));
         await visitor.output("heal");
