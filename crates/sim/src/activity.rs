@@ -168,9 +168,9 @@ impl Activity {
                 );
             }
             Some((Role::Leader, _)) => {
-                self.campaigns.get_mut(&node).into_iter().for_each(|campaign| {
-                    campaign.over_ns = campaign.over_ns.or(Some(at_ns + VICTORY_NS))
-                })
+                if let Some(campaign) = self.campaigns.get_mut(&node) {
+                    campaign.over_ns.get_or_insert(at_ns + VICTORY_NS);
+                }
             }
             Some((Role::Follower, _)) | None => drop(self.campaigns.remove(&node)),
         }

@@ -9,8 +9,8 @@ use sim::timeline::Wanted;
 
 use super::run::{OWN_LINES, Reply, Run, captioned, story_step};
 use web_protocol::{
-    Answer, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal, RequestId,
-    StorageStatus,
+    Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
+    RequestId, StorageStatus,
 };
 use web_store::{Note, Slice, StoreError};
 
@@ -191,13 +191,7 @@ impl Session {
                 let (reply, _) = self.act(|run| run.perform(id, &line));
                 self.answer(vec![reply]);
             }
-            Command::Branch { id, branch, act } => {
-                let result = self.run.branch_out(branch, act);
-                if !self.follow_branch() {
-                    self.keep_branches();
-                }
-                self.reply((id, result));
-            }
+            Command::Branch { id, branch, act } => self.branch(id, branch, act),
             Command::Play { speed } => {
                 self.run.play(speed);
                 self.try_again();
@@ -281,6 +275,14 @@ impl Session {
             | Command::TakeOver) => return Some(other),
         }
         None
+    }
+
+    fn branch(&mut self, id: RequestId, branch: u32, act: BranchAct) {
+        let result = self.run.branch_out(branch, act);
+        if !self.follow_branch() {
+            self.keep_branches();
+        }
+        self.reply((id, result));
     }
 
     fn console(&mut self, typed: ConsoleLine, drive: bool) {

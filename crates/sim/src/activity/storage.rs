@@ -79,7 +79,7 @@ impl StoragePast {
     pub(super) fn observe(&mut self, event: &TraceEvent) {
         match event {
             TraceEvent::Acted(_) => {
-                self.due.extend(self.servers.iter().map(|(node, _)| (*node, Medium::Files)))
+                self.due.extend(self.servers.iter().map(|(node, _)| (*node, Medium::Files)));
             }
             TraceEvent::Ticked(node) if self.servers.get_or_default(*node).has_worked => {
                 self.due.push((*node, Medium::Files));
@@ -105,7 +105,7 @@ impl StoragePast {
             let (past, machine) = (self.servers.get_or_default(node), &machines[node.index()]);
             match medium {
                 Medium::Memory => {
-                    past.set_memory(now_ns, machine.server().and_then(engine.storage.memory_sizes))
+                    past.set_memory(now_ns, machine.server().and_then(engine.storage.memory_sizes));
                 }
                 Medium::Files => past.set_files(now_ns, (engine.storage.file_sizes)(&machine.disk)),
             }

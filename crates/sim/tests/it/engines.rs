@@ -39,10 +39,10 @@ const LAYERS: &[&[&str]] = &[
     &["console"],
     &["transcript"],
     &["timeline"],
+    &["tasks"],
     &["stages"],
     &["seed_search"],
     &["shrink"],
-    &["tasks"],
 ];
 
 #[test]

@@ -265,7 +265,7 @@ static TABLE: [Row; 26] = [
         word: words::ISOLATE,
         is_possible: |page| page.partition_line().is_some(),
         run: |now| {
-            now.page.partition_line().into_iter().for_each(|line| now.actions.play_line(line))
+            now.page.partition_line().into_iter().for_each(|line| now.actions.play_line(line));
         },
         ..NOTHING
     },
@@ -539,8 +539,8 @@ mod tests {
     #[test]
     fn the_help_lists_every_key_that_a_button_shows_and_puts_related_ones_together() {
         let lines: Vec<_> = keys().collect();
-        assert_eq!(lines[1], (vec![",", "."], words::STEP_HELP));
-        assert_eq!(lines.len(), 16);
+        assert_eq!(lines[2], (vec![",", "."], words::STEP_HELP));
+        assert_eq!(lines.len(), 17);
     }
 
     #[test]

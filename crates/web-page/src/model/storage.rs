@@ -43,7 +43,7 @@ fn fold_oldest(tiles: &[Tile], count: usize, pinned: Option<u64>) -> Vec<Tile> {
         let is_folded = place < count && !is_pinned;
         match row.last_mut().filter(|run| run.label.is_none()) {
             Some(run) if is_folded || tile.label.is_none() && tile.state == run.state => {
-                run.join(tile)
+                run.join(tile);
             }
             _ => row.push(Tile { label: tile.label.clone().filter(|_| !is_folded), ..*tile }),
         }

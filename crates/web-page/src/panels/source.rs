@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
+use crate::actions::language::use_language;
 use crate::actions::table::Action;
 use crate::actions::{site, use_actions, use_engine};
 use crate::model::page::PageEvent;
@@ -68,6 +69,7 @@ pub(crate) struct UpstreamProps {
 /// text.
 #[component]
 pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
+    use_language();
     let table = use_table(true);
     let link = |name: &String| {
         let mut functions = table.iter().flat_map(|row| &row.functions);

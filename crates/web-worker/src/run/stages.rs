@@ -153,7 +153,7 @@ impl Run {
 
     /// Builds the view of the displayed time, without what the later stages of the same event do.
     pub(super) fn staged_view(&mut self) -> View {
-        let (mut query, world) = (self.query.clone(), self.timeline.shown());
+        let (mut query, world) = (self.query, self.timeline.shown());
         let stage = self.shown_stage().and_then(|at| self.stage(at));
         let picture = stage.and_then(|Stage { event, at_ns, view }| {
             let node = view.node?;
@@ -179,9 +179,8 @@ impl Run {
     fn view_before(&mut self, event: u64, query: &Query) -> Option<View> {
         let action = self.actions.last.as_mut()?;
         action.progress.before.take_if(|(known, asked, _)| *known != event || asked != query);
-        let build = || {
-            (event, query.clone(), Viewer::new().view(&action.preview.world_at(event - 1), query))
-        };
+        let build =
+            || (event, *query, Viewer::new().view(&action.preview.world_at(event - 1), query));
         Some(action.progress.before.get_or_insert_with(build).2.clone())
     }
 }

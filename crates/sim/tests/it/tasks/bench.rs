@@ -41,14 +41,14 @@ pub(super) fn write(key: &str, value: &str) -> Task {
 
 /// Enters a task's lines, and returns the result of the last line.
 pub(super) fn begin(world: &mut World, task: &Task) -> Result<Entered, String> {
-    let steps = plan(world, task).map_err(|why| sentence(&why.to_string()))?;
+    let steps = plan(world, task).map_err(|why| sentence(why.as_ref()))?;
     assert!(steps.is_sorted_by(|one, next| one.event < next.event), "{steps:?}");
     let mut last = None;
     for step in &steps {
         let (reason, since_ns) =
-            (step.reason.as_ref().map(|why| sentence(&why.to_string())), world.now_ns());
+            (step.reason.as_ref().map(|why| sentence(why.as_ref())), world.now_ns());
         world.run_to_event(step.event);
-        assert_eq!(world.event(), step.event);
+        assert_eq!(world.event(), step.event, "the run reaches the step");
         let is_long = last.is_none() && world.now_ns() > since_ns + SECOND_NS;
         assert!(reason.is_some() || !is_long, "an unexplained wait: {steps:?}");
         last = Some(enter(world, &step.line).unwrap());
@@ -68,7 +68,7 @@ pub(super) fn play(world: &mut World, task: &Task) -> Option<Answer> {
 }
 
 pub(super) fn refusal(world: &World, task: &Task) -> String {
-    sentence(&plan(world, task).unwrap_err().to_string())
+    sentence(plan(world, task).unwrap_err().as_ref())
 }
 
 pub(super) fn lines(world: &World, task: &Task) -> Vec<String> {

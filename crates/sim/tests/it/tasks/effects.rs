@@ -138,7 +138,9 @@ fn tasks_work_on_a_new_cluster_of_each_kind() {
 #[ignore = "long tier: slow"]
 fn tasks_work_before_the_first_event() {
     for preset in presets() {
-        all_tasks(Node(1)).iter().for_each(|task| check(&world(&preset), task));
+        for task in all_tasks(Node(1)) {
+            check(&world(&preset), &task);
+        }
     }
 }
 
@@ -149,7 +151,9 @@ fn tasks_work_right_after_a_reload() {
         let mut world = started(&preset);
         play(&mut world, &write("/pet", "cat"));
         reload(&mut world);
-        all_tasks(Node(1)).iter().for_each(|task| check(&world, task));
+        for task in all_tasks(Node(1)) {
+            check(&world, &task);
+        }
     }
 }
 

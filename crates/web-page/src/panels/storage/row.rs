@@ -74,12 +74,12 @@ impl Row<'_> {
             self.is_flat.then_some("flat"),
             arrives.then_some("arrives")
         );
-        let title = tile
+        let tooltip = tile
             .label
             .as_ref()
             .map_or_else(|| words::counted(self.unit, tile.count), Label::to_string);
         html! {
-            <p {key} {class} {title} data-name={self.names(tile)} onclick={opening(self.canvas, (self.detail)(tile))}>
+            <p {key} {class} title={tooltip} data-name={self.names(tile)} onclick={opening(self.canvas, (self.detail)(tile))}>
                 if let Some(caption) = self.caption(tile) { <i>{ caption }</i> }
                 if let Some(label) = self.label(tile) { { code(label) } } else if !self.is_flat { <b>{ "…" }</b> }
             </p>

@@ -42,7 +42,7 @@ fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {
         canvas.view.changes.iter().position(|change| *change == StorageChange::SnapshotInstalled);
     let is_received = later.is_some_and(|files| files <= 1);
     let is_saved = is_received || canvas.has_changed(StorageChange::SnapshotSaved);
-    let note = match state.snapshot {
+    let remark = match state.snapshot {
         Some(_) if is_received => words::FROM_LEADER,
         Some(_) => words::WHOLE_TREE,
         None if state.files > 0 => words::NO_DATABASE,
@@ -53,7 +53,7 @@ fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {
         <div class={classes!("place", "saved", is_saved.then_some("changed"))}>
             { canvas.heading(words::TREE_SNAPSHOT, None, buttons::tree_snapshot(canvas)) }
             { state.snapshot.as_ref().map(|tree| nodes(canvas, tree, &|_| false)) }
-            <div class="notes"><p class={classes!("note", is_received.then_some("marked"))}>{ note.html() }</p></div>
+            <div class="notes"><p class={classes!("note", is_received.then_some("marked"))}>{ remark.html() }</p></div>
             { gauge::draw(state.bytes, 0, &words::down_from(files, state.bytes.before.map(size))) }
         </div>
     }

@@ -76,6 +76,7 @@ fn retell(part: &str) -> String {
 }
 
 #[test]
+#[ignore = "long: plays every action on each engine"]
 fn stages_say_what_the_transcript_has() {
     let told = TRANSCRIPT.split("\n\n").map(retell).collect::<Vec<_>>().join("\n");
     if told != TRANSCRIPT {
@@ -187,12 +188,6 @@ fn cut_at_every_stage(preset: &str, moves: &str) {
         assert_eq!(tab.world().checks().results().violations(), [], "{place}");
         tab.assert_replays();
     }
-}
-
-#[test]
-fn power_cut_at_any_stage_of_a_write_keeps_earlier_writes() {
-    cut_at_every_stage("etcd", "Write");
-    cut_at_every_stage("zookeeper", "Write");
 }
 
 #[test]

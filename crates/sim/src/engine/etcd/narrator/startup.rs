@@ -29,7 +29,7 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
             BootStep::Refused(_) => return Vec::new(),
             BootStep::TornEndCut { .. } => found.is_torn = true,
             BootStep::Event(ServerEvent::SnapshotLoaded { index, term, .. }) => {
-                found.snapshot = (index, term)
+                found.snapshot = (index, term);
             }
             BootStep::Event(ServerEvent::Booted { last_index, commit, .. }) => {
                 (found.last_index, found.commit) = (last_index, commit);
@@ -38,7 +38,7 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
                 (found.consistent_index, found.revision) = (consistent_index, revision);
             }
             BootStep::Event(ServerEvent::CompactionResumed { revision }) => {
-                found.resumed = Some(revision)
+                found.resumed = Some(revision);
             }
             _ => {}
         }
@@ -92,8 +92,8 @@ impl Found {
                 (count, Some(kept)) if kept <= last => {
                     say!("{node} replays {count} entries from its WAL. Entry {kept} is among them.")
                 }
-                (count, Some(lost)) => say!(
-                    "{node} replays {count} entries from its WAL. Entry {lost} is not among them."
+                (count, Some(gone)) => say!(
+                    "{node} replays {count} entries from its WAL. Entry {gone} is not among them."
                 ),
                 (count, None) => {
                     say!("{node} replays {count} entries from its WAL, up to entry {last}.")

@@ -56,6 +56,10 @@ enum Awaited {
 }
 
 impl Work for Awaited {
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "every state waits until its condition holds"
+    )]
     fn next_stage(&mut self, machine: &Machine) -> Option<StageView> {
         let (node, server) = (machine.node(), machine.server()?);
         let (view, Compactions { scheduled, walked, finished }) =

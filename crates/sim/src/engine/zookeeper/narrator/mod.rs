@@ -105,8 +105,8 @@ fn loaded(node: Node, snapshot: Zxid) -> StageView {
 
 fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageView {
     let sentence = match (count, written.filter(|zxid| *zxid > last)) {
-        (_, Some(lost)) => {
-            say!("{node} replays its log up to {last}. Transaction {lost} is not in it.")
+        (_, Some(gone)) => {
+            say!("{node} replays its log up to {last}. Transaction {gone} is not in it.")
         }
         (0, None) => say!("{node} finds no transaction after the snapshot in its log."),
         (1, None) => say!("{node} replays transaction {last} from its log."),
