@@ -129,7 +129,7 @@ async function bugStory({ page }) {
   await page.getByText(/the minimal reproduction has \d+ steps/).waitFor({ timeout: 120_000 });
   same(await button(page, "When did it become inevitable?").count(), 0, "searches for a moment in a story");
   await button(page, "Open in workbench").click();
-  await button(page, "When did it become inevitable?").click();
+  await button(page, "When did it become inevitable?").first().click();
   await button(page, "Go there").click({ timeout: 120_000 });
   await page.locator(".timeline[data-earlier=true]").waitFor();
   await button(page, "Back to now").click();

@@ -113,7 +113,7 @@ export const panels = [
         await page.evaluate(() => document.activeElement.blur());
         await page.keyboard.press("c");
         await visitor.node(leader, "down", (node) => !node.up);
-        const restart = page.locator(".acts button", { hasText: "Restart" });
+        const restart = page.locator(".acts > button", { hasText: "Restart" });
         await until("the page to show it", () => restart.isEnabled());
         await page.keyboard.press("r");
         await visitor.node(leader, "up", (node) => node.up);

@@ -60,7 +60,8 @@ async function reloaded(visitor) {
   const drawn = async () => {
     await holds(page, ".database", ["pet=otter", "city=oslo"]);
     await until("the circles", async () => String(await page.locator(".node .value").allTextContents()) === "oslo,oslo,oslo");
-    return page.locator(".inside :is(.database, .index) .tile").evaluateAll((all) => all.map((one) => [one.title, getComputedStyle(one).backgroundColor]));
+    // A tile can be replaced at any time, so it is found and read in one step.
+    return page.evaluate(() => [...document.querySelectorAll(".inside :is(.database, .index) .tile")].map((one) => [one.title, getComputedStyle(one).backgroundColor]));
   };
   await visitor.hurry();
   for (const line of ["put pet otter", "put city oslo"]) await visitor.output(line);

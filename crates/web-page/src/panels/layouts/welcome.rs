@@ -107,7 +107,7 @@ fn caption(scene: &ViewModel, is_untouched: bool) -> Html {
         scene.trail.as_ref().is_some_and(|trail| trail.ending() == Some(Ending::Acknowledged));
     match (&action.stage, scene.leader) {
         _ if action.is_over && is_untouched && is_written => words::AFTER_WRITE.into(),
-        (Some((_, stage)), _) if action.is_over && action.remedies.is_empty() => {
+        (Some((_, stage)), Some(_)) if action.is_over && !action.line.starts_with("crash") => {
             html! { <>{ sentence(stage) }{ " " }{ words::AFTER_RESTART }</> }
         }
         (_, Some(leader)) if action.is_over && action.line.starts_with("crash") && is_written => {
