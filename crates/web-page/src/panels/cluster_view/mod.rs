@@ -105,7 +105,9 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let ring = use_memo(shape, |(servers, groups, extent, style, wanted)| {
         Ring::new(*servers, groups, *extent, *style).seat_all(wanted)
     });
-    let is_brief = is_brief && ring.detail == Detail::Full;
+    // Side by side on a phone, servers have room for neither a long commit index nor an epoch after FOLLOWING.
+    let is_cramped = controls.is_some() && ring.is_phone_row();
+    let is_brief = (is_brief || is_cramped) && ring.detail == Detail::Full;
     let detail = if is_brief { Detail::Short } else { ring.detail };
     let still = use_state(SharedMotion::default);
     let class = classes!(
@@ -132,7 +134,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                 if let Some((node, _)) = click { { acts::target(&ring, *node) } }
                 if has_labels { { labels::callouts(&ring, &scene.nodes) } }
                 <Moving ring={ring.clone()} clients={scene.clients.clone()} motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()} tick_ns={scene.tick_ns}>
-                    <Servers ring={ring.clone()} {detail} has_terms={has("term")} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
+                    <Servers ring={ring.clone()} {detail} has_terms={has("term") && !(is_cramped && engine.facts.is_ensemble())} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
                 </Moving>
             </svg>
             if let Some(controls) = controls { { acts::heal(&actions, &ring, controls) } }

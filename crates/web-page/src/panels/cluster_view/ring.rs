@@ -104,6 +104,11 @@ const GUEST: Extent = Extent { width: 100.0, height: 56.0 };
 const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
 
 impl Ring {
+    /// Whether several servers share a view that is both narrow and flat.
+    pub(super) fn is_phone_row(&self) -> bool {
+        self.places.len() > 1 && self.stage.width < NARROW && self.stage.height < FLAT
+    }
+
     /// Places the servers, preferring more text first and larger discs second.
     pub(crate) fn new(servers: usize, groups: &[Vec<Node>], stage: Extent, style: Style) -> Ring {
         let zones = zones(groups, stage);

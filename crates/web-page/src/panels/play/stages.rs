@@ -75,6 +75,9 @@ pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Ht
             <CallLine call={stage.and_then(|stage| stage.call.clone()).filter(|_| action.refusal.is_none())} />
             <div class="next" ref={next}>
                 { stopped.map(|(node, remedy)| way_back(&actions, node, remedy)) }
+                if *situation == Situation::AllDown && action.remedies.len() > 1 {
+                    <button onclick={actions.clicking(|actions| actions.play_line("restart all".to_owned()))}>{ play::RESTART_ALL.html() }</button>
+                }
                 if let Some((at, node)) = at.zip(*victim) {
                     <button class="cut" title={play::cut_title(node)} onclick={actions.sending(Command::CutPower(at))}>{ play::CUT_HERE.html() }</button>
                 }
