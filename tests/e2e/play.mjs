@@ -141,7 +141,8 @@ async function members(visitor) {
   await page.locator("#server-n1").click();
   await press(visitor, "Remove n1 from the cluster");
   await walk(visitor);
-  await shows(page, "#server-n1", "removed");
+  // On a phone, four servers have no labels.
+  await shows(page, "#server-n1.removed", page.viewportSize().width > 960 ? "removed" : "n1");
 }
 
 const flip = (remedy) => async (visitor) => {

@@ -61,7 +61,9 @@ async function reloaded(visitor) {
     await holds(page, ".database", ["pet=otter", "city=oslo"]);
     await until("the circles", async () => String(await page.locator(".node .value").allTextContents()) === "oslo,oslo,oslo");
     // A tile can be replaced at any time, so it is found and read in one step.
-    return page.evaluate(() => [...document.querySelectorAll(".inside :is(.database, .index) .tile")].map((one) => [one.title, getComputedStyle(one).backgroundColor]));
+    const tiles = () => page.evaluate(() => [...document.querySelectorAll(".inside :is(.database, .index) .tile")].map((one) => [one.title, getComputedStyle(one).backgroundColor]));
+    // Storage is empty for a frame when it turns to the new leader.
+    return until("the tiles", () => tiles().then((all) => all.length > 0 && all));
   };
   await visitor.hurry();
   for (const line of ["put pet otter", "put city oslo"]) await visitor.output(line);

@@ -5,10 +5,12 @@ use yew::prelude::*;
 
 use crate::model::page::LOG_ENDS_MAX;
 use crate::model::view_model::{Part, ViewModel};
-use crate::panels::tile::{code, color_of, hue};
+use crate::panels::tile::{color_of, halves, hue};
 use crate::words::{self, play};
 
 const COLUMNS: u64 = 5;
+/// What fits into a column.
+const CHARACTERS: usize = 11;
 
 pub(crate) fn log_ends(scene: &ViewModel) -> Html {
     if !(2..=LOG_ENDS_MAX).contains(&scene.logs.len()) {
@@ -36,7 +38,13 @@ pub(crate) fn log_ends(scene: &ViewModel) -> Html {
 
 fn tile(scene: &ViewModel, log: &LogView, index: u64) -> Html {
     let (color, content) = match log.content(index) {
-        Some(Content::Command(label)) => (color_of(label, &scene.writes), code(label)),
+        Some(Content::Command(label)) => {
+            let text = words::shortened(&halves(label).concat(), CHARACTERS);
+            (
+                color_of(label, &scene.writes),
+                html! { <code title={label.to_string()}>{ text }</code> },
+            )
+        }
         Some(Content::Empty) => (None, words::EMPTY_ENTRY[1].into()),
         None if index <= log.sentinel.0 => (None, words::IN_SNAPSHOT.into()),
         Some(Content::Internal) | None => (None, "…".into()),
