@@ -218,11 +218,19 @@ pub(crate) fn start_story(
     let actions = actions.clone();
     spawn_local(async move {
         if let Err(why) = load_story(&actions, &name, text, step).await {
+            redirect(&name, &Address::Gallery { shows_all: true });
             open_list(&actions, Layout::Gallery { shows_all: true });
             actions.dispatch(PageEvent::Refused(why));
         }
         actions.dispatch(PageEvent::Loaded(origin));
     });
+}
+
+/// Replaces a story's entry in the history. On a slow machine, loading can end before [`use_address`] has noticed it.
+fn redirect(story: &str, address: &Address) {
+    if matches!(browser::address(), Address::Story { name, .. } if name == story) {
+        browser::set_address(address, false);
+    }
 }
 
 async fn load_story(
@@ -248,6 +256,7 @@ async fn load_story(
         let is_animated = step.is_none() && !browser::prefers_stillness();
         actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated });
     } else {
+        redirect(name, &Address::Workbench);
         actions.dispatch(PageEvent::Go(Layout::Workbench));
         actions.send(Command::Play { speed: None });
     }
