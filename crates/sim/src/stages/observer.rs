@@ -43,7 +43,7 @@ pub(super) struct Observer {
     load: Option<(usize, u64)>,
 }
 
-/// A server on its way back into the cluster.
+/// A server that is rejoining the cluster.
 struct Joining {
     node: Node,
     /// The last stage of its startup, which waits for the end of the startup.

@@ -131,7 +131,7 @@ impl Request {
             .then(|| narrator.write(kind, &write, server).into_iter().map(labeled).collect())
     }
 
-    /// Whether the reply that is on its way is no error of the server.
+    /// Whether the reply in flight is not a server error.
     fn is_served(&self, world: &World) -> bool {
         world.clients().all_pending().any(|operation| {
             let Progress::Answering { answer, .. } = &operation.progress else { return false };
