@@ -45,16 +45,11 @@ impl Playhead {
         self.remainder = parts % u64::from(self.speed.den);
     }
 
-    /// Advances by an amount of real time at another speed, but not past `until_ns`.
-    pub fn advance_at(&mut self, speed: Speed, elapsed_ns: u64, until_ns: u64) {
+    /// Advances by an amount of real time at another speed.
+    pub fn advance_at(&mut self, speed: Speed, elapsed_ns: u64) {
         let mut other = Self::at(self.at_ns, speed);
         other.advance(elapsed_ns);
-        self.move_to(other.at_ns.min(until_ns).max(self.at_ns));
-    }
-
-    /// Advances by an amount of real time, whatever the speed.
-    pub fn advance_in_real_time(&mut self, elapsed_ns: u64) {
-        self.at_ns += elapsed_ns.min(TURN_NS_MAX);
+        self.move_to(other.at_ns);
     }
 
     /// Moves to the world's actual time, after it fell behind or was stepped.

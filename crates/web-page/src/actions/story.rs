@@ -30,9 +30,11 @@ pub(super) fn back(actions: &Actions) {
 /// Skips the animation if there is one. Otherwise goes to the next step, or from the last step to the next story.
 pub(super) fn next(actions: &Actions) {
     let page = actions.page();
+    // The screen can be a frame behind the state, and the user acts on the screen.
+    let is_moving = !page.story.has_arrived() || browser::find("[data-arrived=false]").is_some();
     match page.narration() {
         None => {}
-        Some(_) if !page.story.has_arrived() => settle(actions),
+        Some(_) if is_moving => settle(actions),
         Some(narration) if narration.number < narration.of => {
             go(actions, narration.number + 1, true);
         }

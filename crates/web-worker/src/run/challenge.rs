@@ -6,7 +6,7 @@ use sim::scenario::{Move, Scenario};
 use sim::timeline::Wanted;
 
 use super::Run;
-use super::pace::Destination;
+use super::animation::Destination;
 use web_protocol::{Answer, Refusal};
 
 pub(super) struct Game {

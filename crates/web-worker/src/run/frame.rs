@@ -88,7 +88,7 @@ impl Run {
 
     /// Returns the playback state.
     pub fn playback(&self, stalled: bool) -> Playback {
-        let speed = self.next_hold().map_or(self.playhead.speed(), |(.., speed)| speed);
+        let speed = self.pace().map_or(self.playhead.speed(), |pace| pace.speed(self.shown()));
         let (is_auto, can_undo) = (self.is_auto(), self.undone_ns().is_some());
         let replaying_to = match self.mode.goal() {
             Some(&Goal { moment: Wanted::Event(event), .. }) if event > self.world().event() => {

@@ -9,7 +9,8 @@
 //! | `action` | the user's last action, and the lines of a task |
 //! | `stages` | the speed *Auto*, and a power cut at a stage |
 //! | `undo` | taking back the last action |
-//! | `pace` | the speeds of an animation |
+//! | `animation` | playing to a story step, or through a turn of a challenge |
+//! | `pace` | the speed on the way to a stage, a step or the end of a turn |
 //! | `challenge` | the moves of a challenge |
 //! | `exercise` | the command lines of an exercise |
 //! | `prompt` | whether a line is for the console or for the shell |
@@ -21,6 +22,7 @@
 //! | `frame` | frames and links |
 
 mod action;
+mod animation;
 mod branches;
 mod challenge;
 mod console;
@@ -54,11 +56,11 @@ pub use self::shell::programs;
 pub use self::story::story_step;
 
 use self::action::Actions;
+use self::animation::Animation;
 use self::branches::TimelineVersion;
 use self::challenge::Game;
 use self::console::Ask;
 use self::mode::{Mode, Until};
-use self::pace::Animation;
 use self::script::Script;
 use super::journal::Journal;
 use super::live::Live;

@@ -4,7 +4,6 @@
 //! worker.
 
 use super::mode::{Mode, Play, Until};
-use super::pace::Animation;
 use super::{Reply, Run};
 use web_protocol::Speed;
 
@@ -29,7 +28,7 @@ impl Run {
 
     /// Resumes the run.
     pub fn play(&mut self, speed: Option<Speed>) {
-        self.end_animation();
+        self.animation = None;
         if let Some(speed) = speed.filter(|speed| speed.den > 0) {
             self.playhead.set_speed(speed);
             self.chose_auto = Some(false);
@@ -47,7 +46,7 @@ impl Run {
 
     /// Pauses at the displayed time.
     pub fn pause(&mut self) {
-        self.end_animation();
+        self.animation = None;
         self.mode.set(None);
     }
 
@@ -111,24 +110,25 @@ impl Run {
     /// Advances the playhead of a playing run, but not past the next forced pause.
     fn advance(&mut self, elapsed_ns: u64) {
         let Mode::Playing(play) = self.mode else { return };
-        if self.is_beside_behind() || self.advance_to_stage(play, elapsed_ns) {
+        if self.is_beside_behind() {
             return;
         }
         let to_stop = play.until == Until::Stop;
         let stop_ns = self.shown().next_stop_ns(self.clock_ns()).filter(|_| to_stop);
         let live_ns = self.live.as_ref().map(|live| live.until_ns);
-        let turn_ns = self.animation.as_ref().and_then(Animation::end_ns);
-        let end_ns = [self.question_ns(), stop_ns, live_ns, turn_ns, self.pause_ns()]
+        let pace = self.pace();
+        let paced_ns =
+            pace.and_then(|pace| pace.end_ns).map(|end_ns| end_ns.max(self.playhead.now_ns()));
+        let end_ns = [self.question_ns(), stop_ns, live_ns, paced_ns, self.pause_ns()]
             .into_iter()
             .flatten()
             .min();
         let is_quick = self.can_hurry(to_stop);
         self.mode = Mode::Playing(Play { is_quick, ..play });
-        if let Some(animation) = &self.animation {
-            self.playhead.set_speed(animation.speed(is_quick));
-            self.playhead.advance(elapsed_ns);
+        if let Some(pace) = pace {
+            self.playhead.advance_at(pace.speed(self.shown()), elapsed_ns);
         } else if is_quick && !to_stop {
-            self.playhead.advance_in_real_time(elapsed_ns);
+            self.playhead.advance_at(Speed { num: 1, den: 1 }, elapsed_ns);
         } else {
             (0..if is_quick { QUIET_PACE } else { 1 })
                 .for_each(|_| self.playhead.advance(elapsed_ns));
@@ -136,6 +136,7 @@ impl Run {
         if let Some(end_ns) = end_ns.filter(|end_ns| *end_ns <= self.playhead.now_ns()) {
             self.playhead.move_to(end_ns);
         }
+        self.count_held(elapsed_ns);
     }
 
     /// Returns the scenario's end, if a user who only watches has not reached it yet.
@@ -147,6 +148,9 @@ impl Run {
     /// Returns whether time may pass faster than the selected speed. A slow run waits for a timer in real time.
     fn can_hurry(&self, to_stop: bool) -> bool {
         let Speed { num, den } = self.playhead.speed();
+        if let Some(pace) = self.pace() {
+            return pace.hurries(self.shown());
+        }
         if to_stop {
             return self.shown().is_quiet();
         }
@@ -233,7 +237,7 @@ impl Run {
             Mode::Seeking(goal) => self.is_ahead(goal) && self.question_before(goal).is_none(),
             Mode::Playing(_) => {
                 self.shown().next_event_ns().is_some_and(|ns| ns <= self.playhead.now_ns())
-                    && self.next_hold().is_none_or(|(event, ..)| self.shown().event() < event)
+                    && self.next_hold().is_none_or(|(event, _)| self.shown().event() < event)
             }
             Mode::Paused => self.waits_for_answer(),
         }

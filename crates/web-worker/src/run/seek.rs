@@ -80,7 +80,7 @@ impl Run {
     }
 
     fn set_out(&mut self, goal: Goal) {
-        self.end_animation();
+        self.animation = None;
         self.at_newest = self.mode.until().or(self.at_newest);
         self.give_up_goal();
         self.mode = Mode::Seeking(goal);

@@ -1,7 +1,6 @@
 //! Plays an action stage by stage at the speed *Auto*, goes to a stage, and cuts the power there.
 //!
-//! The clock stands still during a stage. The way to the next stage is slow enough to see messages travel, and takes at
-//! most two seconds.
+//! The clock stands still during a stage.
 
 use sim::stages::Stage;
 use sim::tasks::Step;
@@ -11,12 +10,8 @@ use sim::viewer::Viewer;
 use web_protocol::Speed;
 
 use super::Run;
-use super::mode::{Mode, Play};
-
-const STAGE_NS: u64 = 800_000_000;
-const WAY_NS_MAX: u64 = 2_000_000_000;
-/// How much longer than its virtual time a short way takes.
-const SLOWDOWN: u64 = 20;
+use super::mode::Mode;
+use super::pace::{Pace, STAGE_NS};
 
 /// How far an action has played.
 #[derive(Default)]
@@ -74,12 +69,12 @@ impl Run {
         }
     }
 
-    /// Returns the event and the time that *Auto* must not pass yet, and the speed on the way there.
-    pub(super) fn next_hold(&self) -> Option<(u64, u64, Speed)> {
+    /// Returns the event that *Auto* must not pass yet, and the pace on the way there.
+    pub(super) fn next_hold(&self) -> Option<(u64, Pace)> {
         let action = self.current_action().filter(|_| self.is_auto())?;
         let (stages, progress) = (&action.preview.stages, &action.progress);
         if progress.held_ns > 0 {
-            return Some((self.shown().event(), self.clock_ns(), Speed { num: 0, den: 1 }));
+            return Some((self.shown().event(), Pace::holding(self.clock_ns())));
         }
         let end = Some(action.preview.end).filter(|(event, _)| self.shown().event() < *event);
         let (event, at_ns) =
@@ -87,18 +82,14 @@ impl Run {
         let from_ns = stages[..progress.reached]
             .last()
             .map_or(action.preview.first_ns(), |stage| stage.at_ns);
-        Some((event, at_ns, speed_for(at_ns - from_ns)))
+        Some((event, Pace::between(from_ns, at_ns)))
     }
 
-    /// Advances the playhead toward the next stage. Returns false if no action sets the pace.
-    pub(super) fn advance_to_stage(&mut self, play: Play, elapsed_ns: u64) -> bool {
-        let Some((_, at_ns, speed)) = self.next_hold() else { return false };
+    /// Counts real time toward the end of the stage that is held.
+    pub(super) fn count_held(&mut self, elapsed_ns: u64) {
         if let Some(action) = &mut self.actions.last {
             action.progress.held_ns = action.progress.held_ns.saturating_sub(elapsed_ns);
         }
-        self.mode = Mode::Playing(Play { is_quick: false, ..play });
-        self.playhead.advance_at(speed, elapsed_ns, at_ns);
-        true
     }
 
     /// Begins to hold the next stage if playback has reached it.
@@ -183,13 +174,6 @@ impl Run {
             || (event, *query, Viewer::new().view(&action.preview.world_at(event - 1), query));
         Some(action.progress.before.get_or_insert_with(build).2.clone())
     }
-}
-
-/// Returns the speed for a way of this virtual length.
-fn speed_for(way_ns: u64) -> Speed {
-    let real_ns = (way_ns * SLOWDOWN).min(STAGE_NS + way_ns).min(WAY_NS_MAX);
-    let microseconds = |ns: u64| u32::try_from(ns.div_ceil(1_000)).unwrap_or(u32::MAX).max(1);
-    Speed { num: microseconds(way_ns), den: microseconds(real_ns) }
 }
 
 /// Replaces the parts of a view that a later stage changes.

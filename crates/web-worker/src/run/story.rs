@@ -6,7 +6,7 @@ use sim::scenario::Scenario;
 use sim::timeline::Wanted;
 use sim::view::Query;
 
-use super::pace::Destination;
+use super::animation::Destination;
 use super::{Run, syntax};
 use web_protocol::{Answer, Refusal};
 
