@@ -62,9 +62,9 @@ async function repairedDisk(visitor) {
   await page.locator(".fatal").waitFor();
   await visitor.choose("server", "Open data directory");
   await button(page, "Repair").click();
-  await button(page, "Use the repaired disk").click();
-  await page.locator(".notice", { hasText: "n3 has the repaired disk" }).waitFor();
-  await page.locator(".node.leader").waitFor();
+  await button(page, "Repair the server in my cluster").click();
+  await page.locator("#server-n3.follower").waitFor();
+  check((await visitor.call("link")).length > 0, "the run still has a link");
   same(await visitor.output("on n3 get a"), "a\n1", "a read from the repaired server");
   same(await visitor.output("on n3 put c 3"), "OK", "a write to it");
 }
@@ -119,7 +119,7 @@ export const workbench = [
   { claim: "workbench: what another tab wrote during a story is kept", test: at(otherTabBetween) },
   { claim: "workbench: long output opens the console at its beginning, and an ignored option is refused", test: at(output) },
   { claim: "workbench: nobody waits for a timeout", test: at(waits) },
-  { claim: "workbench: a repaired disk goes back into a copy of the cluster", test: at(repairedDisk) },
+  { claim: "workbench: a server is repaired from its data directory, in the same run", test: at(repairedDisk) },
   { claim: "workbench: a member that cannot start is replaced with one click", test: at(wayBack) },
   { claim: "workbench: a story leaves the saved cluster and its view as they were", test: at(storyBetween) },
 ];

@@ -302,15 +302,6 @@ pub enum Command {
         /// Set if the disks come from opened data directories. The run then starts paused.
         boots: Option<Booted>,
     },
-    /// Opens a copy of the cluster in memory, in which one server has another disk. All servers start from their disks.
-    SwapDisk {
-        /// Identifies the reply.
-        id: RequestId,
-        /// The server that gets the disk.
-        node: Node,
-        /// A session file with that disk.
-        file: Vec<u8>,
-    },
     /// Turns the in-memory session into a new stored session.
     Keep {
         /// Identifies the reply.

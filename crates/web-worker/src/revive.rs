@@ -9,8 +9,8 @@ use phrase::{Phrase, Say, Text, say, text};
 
 use disk::{Disk, FileId, ImportError, PAGE_BYTES, PageKey};
 use sim::HeadError;
-use sim::head::{Head, head_of_disks};
-use sim::scenario::{Action, ClusterSpec, Fault, Node, Scenario};
+use sim::head::Head;
+use sim::scenario::{Action, Fault, Node, Scenario};
 use sim::world::World;
 use thiserror::Error;
 
@@ -109,20 +109,6 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let is_read = run.bring_back(&branches.0);
     note_lost(&mut recovery, text!("the branches beside the run"), branches.1, is_read);
     Ok(Revived { run, keeper, recovery })
-}
-
-/// Starts a new run from copies of a world's disks, with `disk` in place of the disk of `node`.
-pub fn with_disk(world: &World, node: Node, disk: &Disk) -> Result<Run, Phrase> {
-    // The new run has all machines from its start.
-    let spec = ClusterSpec { added: 0, ..world.spec().clone() };
-    let head = Head::decode(&head_of_disks(&spec.to_string())).map_err(|it| it.say())?;
-    let disks = world
-        .disks()
-        .enumerate()
-        .map(|(index, own)| if Node::at(index) == node { disk } else { own });
-    let mut world = World::resume(head, disks.cloned().collect()).map_err(|it| it.say())?;
-    reload(&mut world);
-    Ok(Run::new(world, true))
 }
 
 /// Describes a note that is corrupt or cannot be decoded.

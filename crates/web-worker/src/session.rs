@@ -269,7 +269,6 @@ impl Session {
             | Command::Stored { .. }
             | Command::Return { .. }
             | Command::OpenFile { .. }
-            | Command::SwapDisk { .. }
             | Command::Rehearse { .. }
             | Command::Keep { .. }
             | Command::TakeOver) => return Some(other),

@@ -181,9 +181,6 @@ impl Shell {
             Command::OpenFile { id, file, boots } => {
                 (Some(id), Box::pin(self.open_file(file, boots)))
             }
-            Command::SwapDisk { id, node, file } => {
-                (Some(id), Box::pin(self.swap_disk(node, file)))
-            }
             Command::Rehearse { id, backup } => (Some(id), Box::pin(self.rehearse(backup))),
             Command::Keep { id } => (Some(id), Box::pin(self.keep())),
             Command::Return { id } => (Some(id), Box::pin(self.come_home(Ask::IfAvailable))),
@@ -238,7 +235,6 @@ impl Shell {
             | Command::Stored { .. }
             | Command::Return { .. }
             | Command::OpenFile { .. }
-            | Command::SwapDisk { .. }
             | Command::Rehearse { .. }
             | Command::Keep { .. }
             | Command::TakeOver

@@ -78,21 +78,12 @@ struct Session {
     /// The next key query, deferred until the pending query is answered. Dragging the revision line produces queries
     /// faster than a large store can answer them.
     next_keys: Option<Question>,
-    /// What to do with the disk that the reader is building.
-    boot: Boot,
+    /// The console command to run in the cluster that the reader is building.
+    first_command: Option<String>,
     /// The latest repair and the latest export, by file name.
     written: Map<String, File>,
     _message: Closure<dyn FnMut(MessageEvent)>,
     _error: Closure<dyn FnMut(ErrorEvent)>,
-}
-
-/// How a directory is booted.
-#[derive(Clone)]
-pub(crate) enum Boot {
-    /// As a new cluster, which then runs this console command.
-    Alone(Option<String>),
-    /// As the disk of this server, beside the other servers of the open cluster.
-    Instead(Node),
 }
 
 impl Drop for Session {
@@ -206,11 +197,11 @@ impl Reader {
         self.inner.session.borrow().as_ref().is_some_and(|session| session.decoder.is_some())
     }
 
-    /// Boots a cluster from what is open.
-    pub(crate) fn boot(&self, boot: Boot) {
+    /// Boots a cluster from what is open, and then runs a console command.
+    pub(crate) fn boot(&self, command: Option<String>) {
         self.dispatch(ReadingEvent::Opening(self.inner.name()));
         if let Some(session) = self.inner.session.borrow_mut().as_mut() {
-            (session.boot, session.decoder) = (boot, None);
+            (session.first_command, session.decoder) = (command, None);
             session.ask(Question::Boot);
         }
     }
@@ -352,7 +343,7 @@ impl Inner {
             tell: Some(tell),
             asked: VecDeque::new(),
             next_keys: None,
-            boot: Boot::Alone(None),
+            first_command: None,
             written: Map::new(),
             _message: message,
             _error: error,
@@ -380,19 +371,12 @@ impl Inner {
         let inner = Rc::clone(self);
         // Defer, because the reader owns the running closure.
         spawn_local(async move {
-            let boot = inner.session.take().map_or(Boot::Alone(None), |it| it.boot.clone());
+            let command = inner.session.take().and_then(|it| it.first_command.clone());
             let Some(worker) = &inner.worker else { return inner.dispatch(ReadingEvent::Close) };
             let Bootable { file, said } = session;
-            let (command, opened) = match boot {
-                Boot::Alone(command) => {
-                    // Without a majority, a read would only time out.
-                    let (command, boots) = (command.filter(|_| !said.is_short), Some(said));
-                    (command, worker.request(|id| Command::OpenFile { id, file, boots }).await)
-                }
-                Boot::Instead(node) => {
-                    (None, worker.request(|id| Command::SwapDisk { id, node, file }).await)
-                }
-            };
+            // Without a majority, a read would only time out.
+            let (command, boots) = (command.filter(|_| !said.is_short), Some(said));
+            let opened = worker.request(|id| Command::OpenFile { id, file, boots }).await;
             // Closing earlier would show the previous layout for a moment. The user may have opened other files since.
             if inner.session.borrow().is_none() {
                 inner.dispatch(ReadingEvent::Close);

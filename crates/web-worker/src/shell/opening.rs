@@ -4,12 +4,12 @@ use std::rc::Rc;
 
 use phrase::{Phrase, Say, say, text};
 use sim::link::{Link, LinkError};
-use sim::scenario::{Node, Scenario};
+use sim::scenario::Scenario;
 use sim::world::World;
 
 use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
 use crate::keeper::Keeper;
-use crate::revive::{Revived, revive, with_disk};
+use crate::revive::{Revived, revive};
 use crate::run::{MOMENT_MAX, Run, programs, syntax, usages};
 use crate::session::Session;
 use crate::welcome::welcome;
@@ -129,30 +129,6 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// Opens a copy of the cluster in memory, in which `node` has the disk in a session file. No action could replay that
-    /// change, so the copy is a new run.
-    pub(super) async fn swap_disk(
-        self: &Rc<Self>,
-        node: Node,
-        file: Vec<u8>,
-    ) -> Result<Answer, Refusal> {
-        let copy = |other: Revived| {
-            let session = self.session.borrow();
-            let world = session.as_ref().ok_or(text!("no cluster is open"))?.run().world();
-            with_disk(world, node, other.run.world().disk(Node(1)))
-        };
-        let run = read_file(&file).and_then(copy);
-        let run = run.map_err(|message| Refusal::NotPossible { message })?;
-        self.close().await;
-        let said = say!(
-            "This is a copy of your cluster in which {node} has the repaired disk. All servers have restarted. To \
-             share this run, save it as a file."
-        );
-        let opening = Opening::Directories(Booted { said, is_short: false });
-        self.stage(Session::in_memory(run, MemoryReason::Visiting), opening);
-        Ok(Answer::Done)
-    }
-
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
     pub(super) async fn visit(self: &Rc<Self>, mut run: Run, link: &Link) {
         if link.scenario.challenge.is_none() {
@@ -202,7 +178,6 @@ impl Shell {
                 command,
                 Command::Load { .. }
                     | Command::OpenFile { .. }
-                    | Command::SwapDisk { .. }
                     | Command::Rehearse { .. }
                     | Command::Return { .. }
                     | Command::Stored { .. }

@@ -12,20 +12,18 @@ mod rewrite;
 
 use std::rc::Rc;
 
-use phrase::{Phrase, Text};
-use wasm_bindgen::JsCast;
-use web_sys::{HtmlElement, HtmlInputElement};
-use yew::prelude::*;
-
-use crate::actions::reader::Boot;
 use crate::actions::{Actions, files, site, use_actions};
 use crate::model::address::Place;
 use crate::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::words;
+use phrase::{Phrase, Text};
+use wasm_bindgen::JsCast;
 use web_protocol::decoder::Tab;
 use web_protocol::element::Element;
 use web_protocol::quantity::count;
 use web_protocol::reader::{Question, Server};
+use web_sys::{HtmlElement, HtmlInputElement};
+use yew::prelude::*;
 
 use super::glyph::Icon;
 use super::text::{ToHtml as _, around, button, with_code, within};
@@ -86,7 +84,7 @@ fn close(actions: &Actions) -> Html {
 }
 
 fn boot(actions: &Actions, class: &'static str) -> Html {
-    button(class, words::BOOT, actions.clicking(|actions| actions.reader().boot(Boot::Alone(None))))
+    button(class, words::BOOT, actions.clicking(|actions| actions.reader().boot(None)))
 }
 
 fn rehearse(actions: &Actions, server: Server, class: &'static str) -> Html {

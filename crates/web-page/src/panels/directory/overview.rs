@@ -2,11 +2,11 @@
 
 use files::report::{NoteKind, Overview, Topic};
 use phrase::{Phrase, Text};
+use sim_view::Task;
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::Actions;
-use crate::actions::reader::Boot;
 use crate::model::directory::{Directory, Look, ReadingEvent, RewriteProgress};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words;
@@ -105,15 +105,18 @@ fn buttons(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> V
             button(PRIMARY, words::REPAIR, repair),
             note(if is_busy { words::REPAIRING } else { words::REPAIR_TEXT }),
         ]
+    } else if let Some(node) = actions.reader().server().filter(|_| directory.copy.is_some()) {
+        let repair = actions.clicking(move |actions| {
+            actions.reader().close();
+            actions.start(Task::Repair(node));
+        });
+        vec![button(PRIMARY, words::REPAIR_SERVER, repair)]
     } else if directory.copy.is_some() {
-        let (label, place) = match actions.reader().server() {
-            Some(server) => (words::USE_REPAIRED_DISK, Boot::Instead(server)),
-            None => (words::BOOT_COPY, Boot::Alone(diagnosis.command.clone())),
-        };
+        let command = diagnosis.command.clone();
         vec![button(
             PRIMARY,
-            label,
-            actions.clicking(move |actions| actions.reader().boot(place.clone())),
+            words::BOOT_COPY,
+            actions.clicking(move |actions| actions.reader().boot(command.clone())),
         )]
     } else {
         vec![
