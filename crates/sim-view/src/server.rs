@@ -91,8 +91,8 @@ pub struct RaftView {
     pub snapshot_index: u64,
     /// The index of a snapshot that is being saved.
     pub being_saved: Option<u64>,
-    /// The number of entries between snapshots, or 0 if Raft takes no snapshots.
-    pub snapshot_count: u64,
+    /// The entry that triggers the next snapshot.
+pub next_snapshot: u64,
     /// The most recently removed entries.
     pub dropped: Option<DroppedView>,
     /// The requested window, in log order.

@@ -22,6 +22,8 @@ pub enum Task {
     WriteMany(String),
     /// Makes a server save a snapshot.
     Snapshot(Node),
+    /// Moves an etcd server's next snapshot to this many entries from now.
+    SnapshotAfter(Node, u32),
     /// Drops old entries from a server's Raft log.
     CompactLog(Node),
     /// Asks this server to drop the old revisions of all keys, on all servers.

@@ -12,6 +12,11 @@ pub enum LogWork {
         /// The last entry to drop.
         index: u64,
     },
+    /// Moves the next snapshot to an entry. Later snapshots, and those after a restart, follow `--snapshot-count` again.
+    SnapshotAt {
+        /// The entry that triggers the snapshot when it is applied.
+        index: u64,
+    },
 }
 
 /// Why an operation on the raft log was rejected.
@@ -29,4 +34,7 @@ pub enum LogRefusal {
     /// A snapshot is being sent. After a compaction, the follower would immediately need another snapshot.
     #[error("a snapshot is on its way to another member, which will need the entries after it")]
     SnapshotUnderWay,
+    /// The entry can no longer trigger a snapshot.
+    #[error("entries up to {0} are applied already")]
+    Applied(u64),
 }

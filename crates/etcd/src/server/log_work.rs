@@ -50,6 +50,10 @@ impl Running {
         for (client, work) in std::mem::take(&mut self.log_work) {
             match work {
                 LogWork::TakeSnapshot => self.snapshots.wanted_by.push(client),
+                LogWork::SnapshotAt { index } => {
+                    let done = self.plan_snapshot(index);
+                    self.log_answers(vec![client], done, effects);
+                }
                 LogWork::Compact { index } => {
                     let done = self.compact_to(index, effects);
                     self.log_answers(vec![client], done, effects);
@@ -60,6 +64,15 @@ impl Running {
             return Ok(());
         }
         self.trigger_snapshot(disk, effects)
+    }
+
+    fn plan_snapshot(&mut self, index: u64) -> Result<u64, LogRefusal> {
+        let applied = self.applier.applied().index;
+        if index <= applied {
+            return Err(LogRefusal::Applied(applied));
+        }
+        self.snapshots.planned = Some(index);
+        Ok(index)
     }
 
     /// Drops entries up to `index`, unless a restart or a snapshot transfer needs them.

@@ -36,6 +36,8 @@ pub(super) struct Snapshots {
     pub(super) saved: Option<SnapName>,
     /// Clients that have requested a snapshot.
     pub(super) wanted_by: Vec<RequestId>,
+    /// The entry at which a client wants the next snapshot.
+    pub(super) planned: Option<u64>,
     taking: Option<PendingSnapshot>,
 }
 
@@ -64,7 +66,7 @@ impl Snapshots {
     pub(super) fn after(snapshot: &raft::SnapshotMetadata) -> Self {
         let conf_state = snapshot.conf_state.clone();
         let saved = (snapshot.index > 0).then(|| name_of(snapshot));
-        Self { index: snapshot.index, conf_state, saved, wanted_by: Vec::new(), taking: None }
+        Self { index: snapshot.index, conf_state, saved, ..Self::default() }
     }
 
     /// Abandons a snapshot that has no WAL record yet, because a newer snapshot was installed.
@@ -81,6 +83,14 @@ impl Snapshots {
 }
 
 impl Running {
+    /// The entry that triggers the next snapshot. By default, more than `--snapshot-count` entries must follow the last.
+    pub(super) fn next_snapshot(&self) -> u64 {
+        let Snapshots { index, planned, .. } = self.snapshots;
+        planned
+            .filter(|planned| *planned > index)
+            .unwrap_or(index.saturating_add(self.config.snapshot_count).saturating_add(1))
+    }
+
     /// Takes a snapshot if one is due. All applied entries must be in the WAL.
     pub(super) fn trigger_snapshot(
         &mut self,
@@ -91,7 +101,7 @@ impl Running {
         let since = applied.index - self.snapshots.index;
         let is_blocked = self.is_closing_batch() || self.saving.is_some();
         let is_wanted = !self.snapshots.wanted_by.is_empty();
-        let is_due = since > self.config.snapshot_count || is_wanted;
+        let is_due = applied.index >= self.next_snapshot() || is_wanted;
         if !is_due || self.snapshots.taking.is_some() || is_blocked {
             return Ok(());
         }

@@ -51,6 +51,8 @@ pub struct LogView {
     pub snapshot: u64,
     /// The index of the snapshot being saved, if any.
     pub being_saved: Option<u64>,
+    /// The entry that triggers the next snapshot.
+    pub next_snapshot: u64,
 }
 
 /// A timer that counts ticks.
@@ -144,6 +146,7 @@ impl<'a> View<'a> {
                 unstable_offset: log.unstable_offset(),
                 snapshot: running.snapshots.saved.map_or(0, |saved| saved.index),
                 being_saved: running.snapshots.being_saved(),
+                next_snapshot: running.next_snapshot(),
             }
         })
     }

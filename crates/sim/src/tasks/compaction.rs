@@ -24,6 +24,12 @@ impl Trial {
         self.ask(&format!("snapshot take {node}"))
     }
 
+    pub(super) fn snapshot_after(&mut self, node: Node, entries: u32) -> Planned {
+        self.await_serving(node)?;
+        let index = self.retained(node)?.applied + u64::from(entries);
+        self.ask(&format!("snapshot at {node} {index}"))
+    }
+
     pub(super) fn compact_log(&mut self, node: Node) -> Planned {
         self.await_serving(node)?;
         let log = self.retained(node)?;

@@ -43,6 +43,7 @@ pub fn plan(world: &World, task: &Task) -> Result<Vec<Step>, Phrase> {
         Task::WriteMany(key) => trial.write_many(key),
         Task::Snapshot(node) if trial.is_etcd() => trial.snapshot(*node),
         Task::Snapshot(node) => trial.snapshot_tree(*node),
+        Task::SnapshotAfter(node, entries) => trial.snapshot_after(*node, *entries),
         Task::CompactLog(node) => trial.compact_log(*node),
         Task::CompactKeys(node) => trial.compact_keys(*node),
         Task::Defragment(node) => trial.defragment(*node),

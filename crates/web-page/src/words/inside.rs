@@ -139,6 +139,14 @@ pub(crate) fn next_snapshot_at() -> String {
     said!("Next snapshot at entry {SLOT}")
 }
 
+pub(crate) fn snapshot_after(entries: u32) -> String {
+    if entries == 1 {
+        said!("Snapshot at the next entry")
+    } else {
+        said!("Snapshot after {entries} more entries")
+    }
+}
+
 pub(crate) fn empty_batch(interval_ns: u64) -> String {
     said!("empty; saved every {}", span(interval_ns))
 }

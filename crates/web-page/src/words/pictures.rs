@@ -88,7 +88,7 @@ pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
             entries(snapshot + 1 - first)
         ),
     };
-    let due = snapshot + raft.snapshot_count + 1;
+    let due = raft.next_snapshot;
     let next = said!(
         "The next snapshot is due when entry {due} is applied, {} from now (`triggerSnapshot`).",
         entries(due.saturating_sub(raft.applied))
@@ -473,7 +473,7 @@ mod tests {
             applied: 139,
             unstable_offset: 140,
             snapshot_index: 120,
-            snapshot_count: 50,
+            next_snapshot: 171,
             ..RaftView::default()
         }
     }

@@ -515,3 +515,24 @@ fn a_member_that_loses_power_while_it_receives_a_snapshot_comes_back() {
         assert!(hits > 10, "{hits} cuts hit");
     }
 }
+
+#[test]
+fn snapshot_at_an_entry_replaces_the_next_snapshot_only() {
+    // Both before and after the entry that the count would choose.
+    for distance in [1, 30] {
+        let mut lab = Lab::with(1, |config| config.snapshot_count = 20);
+        lab.elect();
+        put_many(&mut lab, 0, 0..1);
+        let applied = lab.view(0).log().applied;
+        let (at, index) = (|index| Request::Log(LogWork::SnapshotAt { index }), applied + distance);
+        assert_eq!(lab.call(0, at(applied)), Err(RequestError::Log(LogRefusal::Applied(applied))));
+        assert_eq!(lab.call(0, at(index)), Ok(Reply::Log { index }));
+        for _ in 0..distance {
+            assert_eq!(lab.view(0).log().snapshot, 0);
+            put_many(&mut lab, 0, 0..1);
+        }
+        put_many(&mut lab, 0, 0..5);
+        let log = lab.view(0).log();
+        assert_eq!((log.snapshot, log.next_snapshot), (index, index + 21));
+    }
+}

@@ -65,11 +65,12 @@ pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Phra
     }))
 }
 
-/// Formats the result of `snapshot take` or `raft compact`. etcdctl has no such commands, so the wording is
-/// Quorarium's.
+/// Formats the result of a command on the Raft log. etcdctl has no such commands, so the wording is Quorarium's.
 fn of_log(command: &Command, node: Node, index: u64) -> Phrase {
     if *command == Command::Maintenance(Maintenance::SnapshotTake) {
         say!("{node} saved a snapshot at index {index}")
+    } else if matches!(command, Command::Maintenance(Maintenance::SnapshotAt { .. })) {
+        say!("{node} will take its next snapshot at index {index}")
     } else {
         say!("{node} compacted its raft log up to index {index}")
     }

@@ -196,6 +196,7 @@ fn maintenance(command: &Maintenance) -> Request {
         Maintenance::AlarmList | Maintenance::AlarmDisarm => alarm(AlarmAction::Get),
         Maintenance::Defrag => Request::Defragment,
         Maintenance::SnapshotSave | Maintenance::SnapshotSaveAs(_) => Request::Snapshot,
+        Maintenance::SnapshotAt { index } => Request::Log(LogWork::SnapshotAt { index: *index }),
         Maintenance::SnapshotTake => Request::Log(LogWork::TakeSnapshot),
         Maintenance::LogCompact { index } => Request::Log(LogWork::Compact { index: *index }),
     }

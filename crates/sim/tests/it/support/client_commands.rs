@@ -146,6 +146,7 @@ fn maintenance() -> impl Strategy<Value = Maintenance> {
         Just(Maintenance::Defrag),
         Just(Maintenance::SnapshotSave),
         Just(Maintenance::SnapshotTake),
+        any::<u64>().prop_map(|index| Maintenance::SnapshotAt { index }),
         any::<u64>().prop_map(|index| Maintenance::LogCompact { index }),
     ]
 }

@@ -13,6 +13,7 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
     let of_node = [
         Task::Snapshot,
         Task::CompactLog,
+        |node| Task::SnapshotAfter(node, 50),
         Task::CompactKeys,
         Task::Defragment,
         Task::Purge,
@@ -31,8 +32,10 @@ fn is_etcd(world: &World) -> bool {
 }
 
 fn is_supported(world: &World, task: &Task) -> bool {
-    let needs_etcd =
-        matches!(task, Task::CompactLog(_) | Task::CompactKeys(_) | Task::Defragment(_));
+    let needs_etcd = matches!(
+        task,
+        Task::SnapshotAfter(..) | Task::CompactLog(_) | Task::CompactKeys(_) | Task::Defragment(_)
+    );
     let needs_peers = matches!(
         task,
         Task::Campaign(_) | Task::AddServer | Task::RemoveServer(_) | Task::Replace(_)
@@ -67,6 +70,10 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
         Task::Delete(ref key) => value(after, key).is_none(),
         Task::WriteMany(ref key) => value(after, key).is_some_and(|value| value.ends_with(b"0100")),
         Task::Snapshot(node) => snapshots(after, node).len() > snapshots(before, node).len(),
+        Task::SnapshotAfter(node, entries) => {
+            let log = etcd_view(after, node).log();
+            (u64::from(entries) + 1..=log.applied + u64::from(entries)).contains(&log.next_snapshot)
+        }
         Task::CompactLog(node) => etcd_view(after, node).log().first_index > 3,
         Task::CompactKeys(_) => {
             let store = etcd_view(after, after.leader().unwrap()).store().unwrap();

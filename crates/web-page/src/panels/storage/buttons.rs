@@ -98,6 +98,19 @@ pub(super) fn log_files(canvas: &Canvas<'_>) -> [Html; 2] {
     [menu("damage-menu", "", None, dropping(inside::DAMAGE), damage(canvas, actions)), below]
 }
 
+/// Draws the entry of the next snapshot as a menu that moves it.
+pub(super) fn next_snapshot(canvas: &Canvas<'_>, index: u64) -> Html {
+    let choice = |entries| {
+        let task = Task::SnapshotAfter(canvas.props.node, entries);
+        item(
+            "",
+            inside::snapshot_after(entries),
+            canvas.actions.map(|actions| actions.starting(task)),
+        )
+    };
+    menu("next-snapshot-menu", "link", None, index.into(), [1, 5, 50, 1_000].map(choice).into())
+}
+
 fn damage(canvas: &Canvas<'_>, actions: &Actions) -> Vec<Html> {
     let node = canvas.props.node;
     let fault = |texts, line: String| {

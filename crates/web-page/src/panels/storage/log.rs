@@ -8,7 +8,7 @@ use crate::model::inspected::{Detail, Panel};
 use crate::model::sentence::Reference;
 use crate::model::storage::Room;
 use crate::model::view_model::Part;
-use crate::panels::text::{ToHtml as _, counted};
+use crate::panels::text::{ToHtml as _, counted, slotted};
 use crate::panels::tile::{code, ems, hue};
 use crate::words::inside as words;
 
@@ -136,7 +136,7 @@ fn snapshots(canvas: &Canvas<'_>) -> Html {
             } else if next.is_none() {
                 <p class="note">{ words::NO_SNAPSHOT.html() }</p>
             }
-            if let Some(index) = next { <p class="note next-snapshot">{ counted(&words::next_snapshot_at(), index) }</p> }
+            if let Some(index) = next { <div class="note next-snapshot">{ slotted(&words::next_snapshot_at(), buttons::next_snapshot(canvas, index)) }</div> }
         </div>
     }
 }

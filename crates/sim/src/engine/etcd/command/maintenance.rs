@@ -1,6 +1,7 @@
 //! The maintenance commands: `endpoint`, `alarm`, `defrag`, `snapshot` and `raft`.
 //!
-//! `snapshot take` and `raft compact` do not exist in etcdctl. They trigger work that a server normally schedules
+//! `snapshot take`, `snapshot at` and `raft compact` do not exist in etcdctl.
+//! They trigger work that a server normally schedules
 //! itself. The server name follows the command, as with `crash`.
 
 use std::fmt;
@@ -48,6 +49,11 @@ pub enum Maintenance {
     },
     /// `snapshot save FILE`
     SnapshotSaveAs(String),
+    /// `snapshot at`
+    SnapshotAt {
+        /// The entry that triggers the next snapshot.
+        index: u64,
+    },
 }
 
 pub(super) const VERBS: &[Verb] = &[
@@ -78,9 +84,9 @@ pub(super) const VERBS: &[Verb] = &[
     Verb {
         name: "snapshot",
         group: Group::Client,
-        usage: "snapshot save [FILE] · snapshot restore FILE [--FLAG=VALUE]… · snapshot take SERVER|leader",
+        usage: "snapshot save [FILE] · snapshot restore FILE [--FLAG=VALUE]… · snapshot take SERVER|leader · snapshot at SERVER|leader INDEX",
         help: text!(
-            "save downloads a server's database; restore turns that file into a data directory; take makes a server write a raft snapshot now"
+            "save downloads a server's database; restore turns that file into a data directory; take makes a server write a raft snapshot now; at chooses the entry of its next one"
         ),
         example: "snapshot take n2",
         parse: snapshot,
@@ -119,6 +125,9 @@ fn snapshot(words: &mut Words, context: Context) -> Result<Action, Problem> {
     if words.take_if("restore") {
         return Ok(Action::Host(HostAction::Restore(path(words)?, RestoreOptions::parse(words)?)));
     }
+    if words.take_if("at") {
+        return at_index(words, context, |index| Maintenance::SnapshotAt { index });
+    }
     let known = [("save", Maintenance::SnapshotSave), ("take", Maintenance::SnapshotTake)];
     let command = sub_command(words, &known)?;
     if command == Maintenance::SnapshotSave && !words.is_empty() {
@@ -130,9 +139,17 @@ fn snapshot(words: &mut Words, context: Context) -> Result<Action, Problem> {
 
 fn log(words: &mut Words, context: Context) -> Result<Action, Problem> {
     sub_command(words, &[("compact", Maintenance::LogCompact { index: 0 })])?;
+    at_index(words, context, |index| Maintenance::LogCompact { index })
+}
+
+fn at_index(
+    words: &mut Words,
+    context: Context,
+    command: fn(u64) -> Maintenance,
+) -> Result<Action, Problem> {
     let on = server(words, context)?;
     let index = words.expect(text!("a log index"))?.number(text!("a log index"))?;
-    Ok(on_server(on, Maintenance::LogCompact { index }))
+    Ok(on_server(on, command(index)))
 }
 
 /// Parses the server name after the command. Returns `None` if `on` already named the server.
@@ -175,6 +192,7 @@ impl fmt::Display for Maintenance {
             Maintenance::Defrag => f.write_str("defrag"),
             Maintenance::SnapshotSave => f.write_str("snapshot save"),
             Maintenance::SnapshotSaveAs(path) => write!(f, "snapshot save {}", quoted(path)),
+            Maintenance::SnapshotAt { index } => write!(f, "snapshot at {index}"),
             Maintenance::SnapshotTake => f.write_str("snapshot take"),
             Maintenance::LogCompact { index } => write!(f, "raft compact {index}"),
         }

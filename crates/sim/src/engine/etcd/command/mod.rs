@@ -125,6 +125,7 @@ impl Request for Command {
                 Maintenance::Defrag => "defrag",
                 Maintenance::SnapshotSave
                 | Maintenance::SnapshotSaveAs(_)
+                | Maintenance::SnapshotAt { .. }
                 | Maintenance::SnapshotTake => "snapshot",
                 Maintenance::LogCompact { .. } => "raft",
             },
@@ -277,6 +278,7 @@ impl Request for Command {
                 | Maintenance::Defrag
                 | Maintenance::SnapshotSave
                 | Maintenance::SnapshotSaveAs(_)
+                | Maintenance::SnapshotAt { .. }
                 | Maintenance::SnapshotTake
                 | Maintenance::LogCompact { .. },
             ) => true,

@@ -17,11 +17,14 @@ use crate::view::{Picture, StageView};
 pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
     let (store, log) = (view.store()?, view.log());
     let is_unsaved = store.backend().pending() > 0 || store.backend().busy().is_some();
+    let is_due = log.being_saved == Some(log.applied) || log.next_snapshot <= log.applied;
     Some(Box::new(match command {
+        Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_due => Awaited::SnapshotDue,
         Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_unsaved => Awaited::Commit,
         Command::Compact { revision, .. } if store.compact_revision() == *revision => {
             Awaited::Scheduled(Cut::of(store, *revision))
         }
+        Command::Maintenance(Maintenance::SnapshotAt { index }) => Awaited::SnapshotPlanned(*index),
         Command::Maintenance(Maintenance::SnapshotTake) => Awaited::SnapshotDatabase,
         Command::Maintenance(Maintenance::LogCompact { index }) if *index > log.sentinel.index => {
             Awaited::LogCompacted { to: *index }
@@ -37,6 +40,8 @@ enum Awaited {
     Commit,
     /// The end of a commit with this consistent index.
     Committed(u64),
+    SnapshotPlanned(u64),
+    SnapshotDue,
     SnapshotDatabase,
     SnapshotFile(SnapName),
     SnapshotRecord {
@@ -72,6 +77,12 @@ impl Work for Awaited {
             }
             Awaited::Committed(index) if busy.is_none() => {
                 (Awaited::Nothing, Some(in_database(node, index)))
+            }
+            Awaited::SnapshotPlanned(index) if log.next_snapshot == index => {
+                (Awaited::Nothing, Some(snapshot_planned(node, index)))
+            }
+            Awaited::SnapshotDue => {
+                (Awaited::SnapshotDatabase, Some(snapshot_due(node, log.being_saved?)))
             }
             Awaited::SnapshotDatabase if busy.is_none() => {
                 let index = log.being_saved?;
@@ -124,6 +135,22 @@ fn in_database(node: Node, index: u64) -> StageView {
         "batchTx.commit",
         "",
         branch,
+    )
+}
+
+fn snapshot_planned(node: Node, index: u64) -> StageView {
+    let sentence = say!(
+        "{node} will take its next snapshot at entry {index}. In real etcd, the flag --snapshot-count decides this."
+    );
+    StageView::inside(node, text!("stage" => "Scheduled"), sentence)
+}
+
+fn snapshot_due(node: Node, index: u64) -> StageView {
+    let sentence = say!("{node} has applied entry {index}, so its next snapshot is due.");
+    StageView::inside(node, text!("stage" => "Snapshot due"), sentence).calling(
+        "EtcdServer.triggerSnapshot",
+        format!("applied {index}"),
+        say!("enough entries since the last snapshot: take one"),
     )
 }
 

@@ -43,7 +43,7 @@ pub(super) fn view(view: View<'_>, query: &Query) -> RaftView {
         unstable_offset: log.unstable_offset,
         snapshot_index: log.snapshot,
         being_saved: log.being_saved,
-        snapshot_count: view.config().snapshot_count,
+        next_snapshot: log.next_snapshot,
         dropped: view.dropped().map(dropped),
         entry: entries(picked..picked + 1).next(),
         entries: entries(log.first_index + shown.start..log.first_index + shown.end).collect(),

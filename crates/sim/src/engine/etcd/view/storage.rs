@@ -26,7 +26,7 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     let (server, stage) =
         (subject.server.map(|server| server.etcd().server().view()), subject.stage());
     let mut read = |disk| DiskLog {
-        next_snapshot: server.map(next_snapshot),
+        next_snapshot: server.map(|server| server.log().next_snapshot),
         gauge: subject.gauge(subject.levels.log_files, wal_bytes(disk)),
         ..caches.etcd.disk_log(subject, disk)
     };
@@ -59,11 +59,6 @@ fn wal_bytes(disk: &Disk) -> u64 {
     log_sizes(&LAYOUT, disk).map(|bytes| bytes.next_multiple_of(8)).sum()
 }
 
-/// etcd takes a snapshot when more than `snapshot-count` entries follow the last one.
-fn next_snapshot(server: View<'_>) -> u64 {
-    let log = server.log();
-    (log.being_saved.unwrap_or(log.snapshot) + 1).saturating_add(server.config().snapshot_count)
-}
 
 /// Returns the label of an entry's tile. The picture has no place for leases, so their entries stay in the runs.
 pub(super) fn label(content: Content) -> Option<Label> {
