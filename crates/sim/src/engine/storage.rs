@@ -16,6 +16,14 @@ const SEARCHED: usize = 256;
 /// A row with this many tiles puts all older entries into one tile, whatever their states.
 const TILES: usize = 3 * LABELS;
 
+/// The key of the writes that only prepare a task. ZooKeeper's has a leading `/`. Underscores follow if the user has it.
+pub(crate) const FILLER_KEY: &str = "filler";
+
+pub(crate) fn is_filler(key: &[u8]) -> bool {
+let rest = key.strip_prefix(b"/").unwrap_or(key).strip_prefix(FILLER_KEY.as_bytes());
+rest.is_some_and(|rest| rest.iter().all(|byte| *byte == b'_'))
+}
+
 /// An engine's functions that read a server's storage.
 pub(crate) struct Readers {
     /// Builds the view. The caller adds what only the run knows.
@@ -26,7 +34,7 @@ pub(crate) struct Readers {
     pub(crate) memory_sizes: fn(&Server) -> Option<[u64; 2]>,
     /// Measures the log and the state on a disk.
     pub(crate) file_sizes: fn(&Disk) -> [u64; 2],
-    /// Returns the key that changed last.
+    /// Returns the key that changed last, if possible not a [filler](is_filler).
     pub(crate) newest_key: fn(&Server) -> Option<Vec<u8>>,
 }
 

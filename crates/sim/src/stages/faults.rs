@@ -1,16 +1,15 @@
-//! The stages of faults: what was injected, what a power cut has cost, and why a server has exited.
+//! The stages of faults: what was injected, and why a server has stopped.
 
-use phrase::{Phrase, say, text};
+use phrase::{say, text};
 
-use super::observer::narrator;
+use super::last_write::cost;
 use super::request::quoted;
 use crate::base::Node;
 use crate::fault::{Crash, Fault};
 use crate::machine::{Blame, Machine, Power};
 use crate::scenario::Action;
 use crate::trace::TraceEvent;
-use crate::view::{Query, Remedy, StageView, Trail, TrailKind, TrailStep};
-use crate::viewer::Viewer;
+use crate::view::{Remedy, StageView};
 use crate::world::World;
 
 /// Describes a fault, unless the stages of its effects do. `node` is the first server that it names.
@@ -145,66 +144,6 @@ pub(super) fn outage(
         _ => say!("{node} exits: {}", quoted(&fatal.reason)),
     };
     Some(StageView::inside(node, text!("stage" => "Exit"), sentence))
-}
-
-/// Returns the user's last write and the step in which a server logged it, if it did.
-pub(super) fn last_written(world: &World, node: Node) -> Option<(&Trail, &TrailStep)> {
-    let trail = world.trails().changes().last()?;
-    Some((
-        trail,
-        trail
-            .steps
-            .iter()
-            .find(|step| (step.kind, step.node) == (TrailKind::Appended, Some(node)))?,
-    ))
-}
-
-/// Says what a power cut has done to the user's last write, according to the server's disk.
-fn cost(world: &World, node: Node) -> Option<Phrase> {
-    let (trail, _) = last_written(world, node).filter(|(trail, step)| {
-        step.at_ns >= world.machine(node).started_ns && trail.overwritten_in.is_none()
-    })?;
-    let query = Query { node: Some(node), has_storage: true, ..Query::default() };
-    let (index, log) = (trail.index?, Viewer::new().view(world, &query).storage?.wal);
-    let is_on_disk = log.synced.last().is_some_and(|tile| tile.last >= index);
-    let is_synced =
-        trail.steps.iter().any(|step| (step.kind, step.node) == (TrailKind::Synced, Some(node)));
-    let entry = narrator(world).entry(index);
-    Some(match (is_on_disk, is_synced, log.damaged.is_some()) {
-        (true, true, _) => {
-            say!("{node} loses its memory. It keeps {entry}, which was synced to its disk.")
-        }
-        (true, false, _) => {
-            say!("{node} keeps {entry} by chance: it reached the disk before its fsync ended.")
-        }
-        (false, true, true) => return None,
-        (false, true, false) => {
-            say!("{node} lost {entry}, although its disk had reported the fsync as done.")
-        }
-        (false, false, true) => {
-            say!("{node} lost {entry}: only a part of its record reached the disk.")
-        }
-        (false, false, false) => Phrase::sentences(
-            [Some(say!("{node} lost {entry}: it was not synced.")), elsewhere(world, trail)]
-                .into_iter()
-                .flatten(),
-        ),
-    })
-}
-
-/// Says whether running servers have the entry that one server has lost.
-fn elsewhere(world: &World, trail: &Trail) -> Option<Phrase> {
-    let is_up = |node: Option<Node>| node.is_some_and(|node| world.machine(node).is_up());
-    let mut steps = trail.steps.iter();
-    if trail.is_committed() {
-        Some(say!("It is committed, so other servers have it."))
-    } else if steps.clone().any(|step| step.kind == TrailKind::Appended && is_up(step.node)) {
-        Some(say!("Another server has it, so it can still commit."))
-    } else if steps.any(|step| step.kind == TrailKind::Replicated && is_up(step.peer)) {
-        Some(say!("It was already sent to others, so it can still commit."))
-    } else {
-        None
-    }
 }
 
 pub(super) fn may_cost_quorum(record: &TraceEvent) -> bool {

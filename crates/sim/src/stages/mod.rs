@@ -6,6 +6,7 @@
 //! This module decides which moments are stages. The engine's `Narrator` describes what its servers do in them.
 
 mod faults;
+mod last_write;
 mod observer;
 mod request;
 

@@ -3,12 +3,13 @@
 
 use phrase::{Phrase, say, text};
 
+use super::last_write::{LastWrite, last_written};
 use super::request::{Interrupted, Request};
 use super::{Stage, faults};
 use crate::base::{ClientId, MILLISECOND_NS, Node, SECOND_NS};
 use crate::engine::Operation;
 use crate::engine::narrator::{Narrator, Topic};
-use crate::scenario::Action;
+use crate::scenario::{Action, Fault};
 use crate::trace::TraceEvent;
 use crate::view::StageView;
 use crate::world::World;
@@ -37,6 +38,7 @@ pub(super) struct Observer {
     request: Option<Request>,
     interrupted: Option<Interrupted>,
     joining: Option<Joining>,
+    last_write: Option<LastWrite>,
     /// The running servers that reach no majority.
     cut_off: Vec<Node>,
     /// The number of loads before the action started one, and the time until which to wait for its end.
@@ -71,6 +73,7 @@ impl Observer {
             request: None,
             interrupted: Interrupted::of(&world),
             joining: None,
+            last_write: None,
             cut_off: cut_off(&world),
             load: None,
             world,
@@ -217,6 +220,10 @@ impl Observer {
             self.named =
                 fault.targets().into_iter().flat_map(|target| self.world.targets(target)).collect();
             self.add_new(faults::injected(&self.world, fault, self.named.first().copied()));
+            let shown = self.named.iter().min_by_key(|node| Some(**node) != self.selected);
+            self.last_write = shown
+                .filter(|_| matches!(fault, Fault::Restart(_)))
+                .and_then(|node| LastWrite::of(&self.world, *node));
             let before = std::mem::replace(&mut self.cut_off, cut_off(&self.world));
             let is_back =
                 |node: &Node| self.world.machine(*node).is_up() && !self.cut_off.contains(node);
@@ -290,7 +297,7 @@ impl Observer {
         let Some(started) = started.filter(|_| self.joining.is_none() && !is_other_shown) else {
             return;
         };
-        let written = faults::last_written(&self.world, node).and_then(|(trail, _)| trail.index);
+        let written = last_written(&self.world, node).and_then(|(trail, _)| trail.index);
         let mut stages = narrator(&self.world).startup(node, started, written);
         self.joining = Some(Joining { node, started: stages.pop(), target: None });
         self.add_new(stages);
@@ -349,12 +356,23 @@ impl Observer {
             self.joining = Some(joining);
             return;
         };
-        let sentence = if leader == node {
-            say!("{node} serves clients again, with the data from its disk.")
-        } else {
-            say!("{node} has caught up, and follows {leader}.")
+        self.add_new([self.ready(node, leader)]);
+    }
+
+    /// Ends a recovery with the write that the outage has affected, if there is one.
+    fn ready(&self, node: Node, leader: Node) -> StageView {
+        let write = self.last_write.as_ref();
+        let sentence = match write.and_then(|write| write.fate(&self.world, node, leader)) {
+            Some(fate) => fate,
+            None if leader == node => {
+                say!("{node} serves clients again, with the data from its disk.")
+            }
+            None => say!("{node} has caught up, and follows {leader}."),
         };
-        self.add_new([StageView::inside(node, text!("stage" => "Ready"), sentence)]);
+        StageView {
+            label: write.map(|write| write.label.clone()),
+            ..StageView::inside(node, text!("stage" => "Ready"), sentence)
+        }
     }
 
     fn follow_load(&mut self) {

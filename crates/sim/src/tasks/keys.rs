@@ -6,6 +6,7 @@ use phrase::say;
 
 use super::trial::{Planned, Trial};
 use crate::base::Node;
+use crate::engine::storage::FILLER_KEY;
 use crate::scenario::parse_command;
 use crate::scenario::word::quoted;
 use crate::world::World;
@@ -120,7 +121,7 @@ impl Trial {
 
     /// Returns a key that has none of the user's data.
     fn filler_key(&self) -> String {
-        let mut key = if self.is_etcd() { "filler" } else { "/filler" }.to_owned();
+        let mut key = format!("{}{FILLER_KEY}", if self.is_etcd() { "" } else { "/" });
         while self.value(&key).is_some_and(|value| !value.starts_with(FILLER.as_bytes())) {
             key.push('_');
         }

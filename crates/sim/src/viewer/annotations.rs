@@ -5,9 +5,12 @@ use files::report::excerpt;
 use crate::activity::{Activity, Campaign, Requests};
 use crate::base::{MILLISECOND_NS, Node, Role};
 use crate::engine::Ended;
+use crate::engine::storage::is_filler;
 use crate::machine::Machine;
 use crate::trails::Followed;
-use crate::view::{Annotations, Client, ClientView, Color, Label, NodeView, Reply, Tally, Value};
+use crate::view::{
+    Annotations, Client, ClientView, Color, Label, NodeView, Reply, RequestKind, Tally, Value,
+};
 use crate::world::World;
 
 const CLIENTS_SHOWN: usize = 4;
@@ -40,7 +43,7 @@ pub(super) fn annotations(
             .flat_map(|key| world.machines().iter().map(|machine| value(key, machine)))
             .collect(),
         remarks: Vec::new(),
-        clients: activity.map(|activity| clients(world, activity)).unwrap_or_default(),
+        clients: activity.map(|activity| clients(world, activity, is_guided)).unwrap_or_default(),
         tallies: activity
             .map(|activity| tallies(world, activity, nodes, is_guided))
             .unwrap_or_default(),
@@ -60,8 +63,9 @@ fn followed_key(world: &World, writes: &[Followed], is_guided: bool) -> Option<V
         .last()
         .is_some_and(|write| write.view.outcome.is_none() && write.command.key().is_some());
     let is_at_rest = !is_guided && !is_writing && world.clients().workloads().next().is_none();
-    let stored = is_at_rest.then(|| stored_key(world)).flatten();
-    stored.or_else(|| requested_key(world, writes).map(Vec::from))
+    let requested = requested_key(world, writes).map(Vec::from);
+    let is_preparing = requested.as_deref().is_some_and(is_filler);
+    (is_at_rest || is_preparing).then(|| stored_key(world)).flatten().or(requested)
 }
 
 /// Returns the key that changed last on the server that has applied the most.
@@ -95,13 +99,28 @@ pub(super) fn reply(ended: &Ended) -> Reply {
     Reply::Read(Some(colored(value.text)))
 }
 
-fn clients(world: &World, activity: &Activity) -> Vec<ClientView> {
+/// Whether a workload has since written the key of a client's finished request.
+fn is_outdated(requests: &Requests, activity: &Activity) -> bool {
+    let is_later = |other: &Requests| {
+        other.request > requests.request
+            && other.has_one_key
+            && other.command.kind() == RequestKind::Write
+            && other.command.key() == requests.command.key()
+    };
+    requests.ended.as_ref().is_some_and(|ended| ended.operation.request == requests.request)
+        && activity.clients.iter().any(is_later)
+}
+
+fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientView> {
     let is_shown = |one: &&Requests| match one.client {
         Client::Load(load) if one.count > FEW_REQUESTS => {
             world.clients().workloads().any(|own| own.client == load)
         }
         Client::External(number) => world.clients().external().any(|(own, ..)| own == number),
-        Client::Console | Client::Load(_) => true,
+        Client::Console => {
+            is_guided || world.clients().workloads().next().is_some() || !is_outdated(one, activity)
+        }
+        Client::Load(_) => true,
     };
     let mut shown: Vec<&Requests> = activity.clients.iter().rev().filter(is_shown).collect();
     // Busy workloads would take turns at the end of the list.

@@ -96,7 +96,9 @@ pub(super) fn disk(canvas: &Canvas<'_>) -> Html {
 fn files(canvas: &Canvas<'_>) -> String {
     let wal = &canvas.view.wal;
     let now = words::in_files(wal.gauge.size, wal.files);
-    let is_idle = !canvas.props.is_loaded && canvas.view.transfer.is_none();
+    let is_idle = !canvas.props.is_loaded
+        && wal.unsynced.is_empty()
+        && wal.synced.last().map(|tile| tile.last) <= wal.snapshot;
     match wal.gauge.before {
         None if is_idle && canvas.has_changed(StorageChange::LogCompacted) => {
             words::unchanged(&now)

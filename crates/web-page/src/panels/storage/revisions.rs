@@ -28,7 +28,8 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions) -> [Html; 2] {
 fn index(canvas: &Canvas<'_>, state: &Revisions) -> Html {
     let Some(index) = &state.index else { return vacant("index", words::KEY_INDEX) };
     let mut saved = state.database.iter().flat_map(|file| &file.rows);
-    let is_compacting = saved.any(|tile| tile.state == TileState::Compacted);
+    let is_compacting = saved.any(|tile| tile.state == TileState::Compacted)
+        || canvas.has_changed(StorageChange::KeysCompacted);
     let revisions = words::revisions_of(index.gauge.size, index.keys);
     html! {
         <div class={classes!("place", "index", is_compacting.then_some("changed"))}>

@@ -20,7 +20,7 @@ fn task(name: &str, node: Node) -> Option<Task> {
         "WriteMany" => Task::WriteMany(key),
         "Snapshot" => Task::Snapshot(node),
         "SnapshotNext" => Task::SnapshotAfter(node, 1),
-"CompactLog" => Task::CompactLog(node),
+        "CompactLog" => Task::CompactLog(node),
         "CompactKeys" => Task::CompactKeys(node),
         "Defragment" => Task::Defragment(node),
         "Purge" => Task::Purge(node),
@@ -212,5 +212,21 @@ fn power_cut_at_any_stage_of_any_action_keeps_earlier_writes() {
         for moves in all {
             cut_at_every_stage(preset, moves);
         }
+    }
+}
+
+#[test]
+fn preparation_leaves_the_users_key_in_the_picture() {
+    for (preset, task, key) in
+        [("etcd", "CompactKeys n2", "pet"), ("zookeeper", "Purge n1", "/pet")]
+    {
+        let mut tab = Tab::by_hand(preset);
+        tab.write("cat");
+        make_move(&mut tab, task);
+        assert!(
+            tab.frames().iter().all(|frame| frame.view.annotations.key.as_deref() == Some(key)),
+            "{preset}"
+        );
+        assert!(tab.recorded().iter().any(|line| line.contains("filler")), "{preset}");
     }
 }

@@ -129,6 +129,10 @@ impl Found {
             say!(
                 "The database has entries up to {saved}. {node} applies the committed entries after that, up to {commit}."
             )
+        } else if commit < saved && last == saved {
+            say!(
+                "The database has entries up to {saved}. The commit index fell to {commit}, because its last record was not synced."
+            )
         } else if last > saved {
             say!(
                 "The database has entries up to {saved}. {node} cannot apply entry {last} until it knows that it is committed."

@@ -5,7 +5,7 @@ use ::etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Store};
 use files::report::excerpt;
 
 use super::revisions::{label, number, tiles};
-use crate::engine::storage::{Subject, newest};
+use crate::engine::storage::{Subject, is_filler, newest};
 use crate::view::{IndexRow, IndexView, TileState};
 
 /// Describes the index without the revisions above `limit`.
@@ -41,7 +41,8 @@ fn count_up_to(history: &KeyIndex, limit: u64) -> Option<(u64, u64)> {
 }
 
 pub(super) fn newest_key(store: &Store<DiskBackend>) -> Option<Vec<u8>> {
-    let newest = store.index().iter().max_by_key(|(_, history)| history.modified());
+    let newest =
+        store.index().iter().max_by_key(|(key, history)| (!is_filler(key), history.modified()));
     newest.map(|(key, _)| key.to_vec())
 }
 

@@ -13,7 +13,7 @@ use disk::{DirEntry, Disk};
 use files::DataFile;
 
 use super::{LOG_DIR, Log, TxnPosition, is_torn, number, parts};
-use crate::engine::storage::{Readers, Row, Subject, fate, log_sizes, newest, state_in_memory};
+use crate::engine::storage::{Readers, Row, Subject, fate, is_filler, log_sizes, newest, state_in_memory};
 use crate::engine::zookeeper::layout::LAYOUT;
 use crate::engine::zookeeper::wording;
 use crate::engine::{Caches, Server};
@@ -108,7 +108,7 @@ fn snapshots(disk: &Disk) -> Vec<(Zxid, DirEntry)> {
 fn newest_key(server: &Server) -> Option<Vec<u8>> {
     let tree = &server.zookeeper().server().view().database()?.tree;
     let nodes = tree.nodes().filter(|(path, _)| !OWN_NODES.contains(path));
-    nodes.max_by_key(|(_, node)| node.stat.mzxid).map(|(path, _)| path.into())
+    nodes.max_by_key(|(path, node)| (!is_filler(path.as_bytes()), node.stat.mzxid)).map(|(path, _)| path.into())
 }
 
 /// Returns the label of a transaction's tile. Sessions and failed requests stay in the runs.
