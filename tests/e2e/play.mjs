@@ -118,13 +118,20 @@ async function purge(visitor) {
   await shows(visitor.page, ".inside .disk .gauge.fallen", "down from");
 }
 
+async function nextSnapshot(visitor) {
+  await press(visitor, "Snapshot at the next entry");
+  await walk(visitor, { Scheduled: () => shows(visitor.page, ".next-snapshot > button", /^9$/) });
+  await press(visitor, "Write");
+  await walk(visitor, { "Recorded in the WAL": () => shows(visitor.page, ".inside .snap", "9") });
+}
+
 async function farBehind(visitor) {
   const { page } = visitor;
   await page.locator("#server-n3").click();
   await press(visitor, "Crash");
   await press(visitor, "Write 100");
   await page.locator(".node.leader").click();
-  await shows(page, ".inside .memory-log", "committed");
+  await shows(page, ".server .who", await visitor.leader());
   await press(visitor, "Compact the log");
   await press(visitor, "Restart n3");
   await walk(visitor, { "Snapshot sent": () => visitor.says("sends a snapshot"), "Catch up": () => shows(page, ".inside .sentinel", "108") });
@@ -141,8 +148,7 @@ async function members(visitor) {
   await page.locator("#server-n1").click();
   await press(visitor, "Remove n1 from the cluster");
   await walk(visitor);
-  // On a phone, four servers have no labels.
-  await shows(page, "#server-n1.removed", page.viewportSize().width > 960 ? "removed" : "n1");
+  await shows(page, "#server-n1.removed", "removed");
 }
 
 const flip = (remedy) => async (visitor) => {
@@ -228,6 +234,7 @@ const TASKS = [
   ["a write is kept after its fsync", keep, [ETCD, ENSEMBLE]],
   ["the log, the key history and the file shrink", shrink, [ETCD]],
   ["a snapshot lets old files be purged", purge, [STANDALONE]],
+  ["a write triggers the next snapshot", nextSnapshot, [ETCD]],
   ["a follower needs a snapshot", farBehind, [ETCD]],
   ["a server is added, elected and removed", members, [ETCD, ENSEMBLE]],
   ["a server with a flipped bit is repaired", flip("Repair"), [ETCD, STANDALONE]],

@@ -61,21 +61,23 @@ async function reloaded(visitor) {
     await holds(page, ".database", ["pet=otter", "city=oslo"]);
     await until("the circles", async () => String(await page.locator(".node .value").allTextContents()) === "oslo,oslo,oslo");
     // A tile can be replaced at any time, so it is found and read in one step.
-    const tiles = () => page.evaluate(() => [...document.querySelectorAll(".inside :is(.database, .index) .tile")].map((one) => [one.title, getComputedStyle(one).backgroundColor]));
-    // Storage is empty for a frame when it turns to the new leader.
-    return until("the tiles", () => tiles().then((all) => all.length > 0 && all));
+    return page.evaluate(() => [...document.querySelectorAll(".inside :is(.database, .index) .tile")].map((one) => [one.title, getComputedStyle(one).backgroundColor]));
   };
   await visitor.hurry();
   for (const line of ["put pet otter", "put city oslo"]) await visitor.output(line);
+  await page.locator("#server-n3").click();
+  await page.getByRole("heading", { name: "Inside n3" }).waitFor();
   const before = await drawn();
   await page.reload();
   same(await drawn(), before, "the values and colors");
+  same(await page.locator(".server .who").textContent(), "Inside n3", "the selected server");
 }
 
 async function armed(visitor) {
   const { page } = visitor;
-  await visitor.call("load", "cluster etcd nodes=1 seed=1\n2s crash n1 during wal-append\n3s put pet dog\n4s restart n1\n");
+  await visitor.call("load", "cluster etcd nodes=1 seed=1\n2s crash n1 during wal-append\n3s put pet dog\n4s restart n1\n9s end\n");
   await page.locator(".inside:not(.off) .memory", { hasText: "not started" }).waitFor();
+  await page.locator(".timeline .planned", { hasText: "restart n1" }).waitFor();
   await visitor.goTo(2_500);
   await page.locator("#server-n1 .bolt").waitFor();
   await page.locator(".inside .armed").waitFor();

@@ -97,8 +97,8 @@ pub struct ActionView {
     pub is_over: bool,
     /// Why the last task was not possible.
     pub refusal: Option<Phrase>,
-    /// The line that *Undo* has just taken back.
-    pub undone: Option<String>,
+    /// The line that *Undo* has just taken back, and the server that it names.
+    pub undone: Option<(String, Option<Node>)>,
     /// The servers that are not running, each with what would bring it back.
     pub remedies: Vec<(Node, Remedy)>,
 }

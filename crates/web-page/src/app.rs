@@ -27,12 +27,14 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn App(props: &Props) -> Html {
     let page = use_reducer(|| {
-        Page::first(
+        let mut page = Page::first(
             &browser::address(),
             browser::is_embedded(),
             browser::stored_theme(),
             browser::stored_draft(),
-        )
+        );
+        page.selected_before_reload = browser::stored_server();
+        page
     });
     let refused = page.dispatcher();
     use_effect_with(props.refusal.clone(), move |why| {
@@ -45,6 +47,7 @@ pub(crate) fn App(props: &Props) -> Html {
     let actions = use_worker(&page, &motion);
     actions.see(&page);
     browser::use_theme(page.theme);
+    browser::use_stored_server(page.selected.filter(|_| !page.in_memory()));
     browser::use_draft(page.draft.clone());
     keyboard::use_keyboard(&actions);
     navigation::use_address(&page, &actions);

@@ -47,6 +47,8 @@ pub enum Event {
         on: u32,
         /// The current branch's markers, oldest first.
         marks: Vec<Mark>,
+        /// The times and lines of the scenario's next commands. Some may have run since.
+        planned: Vec<(u64, String)>,
     },
     /// The console transcript up to the current event, oldest first. Sent when it changes, and before the reply to a
     /// console line.

@@ -13,7 +13,7 @@ use crate::invariant::Invariant;
 use crate::judge::Judgement;
 use crate::machine::Machine;
 use crate::network::Network;
-use crate::scenario::{ClusterSpec, Expected, FaultNames, Line, Scenario, Statement};
+use crate::scenario::{Action, ClusterSpec, Expected, FaultNames, Line, Scenario, Statement};
 use crate::trace::{Mark, Trace};
 use crate::trails::Trails;
 use crate::view::NarrationView;
@@ -291,6 +291,15 @@ impl World {
     /// Actions that have run since the world began or was resumed.
     pub fn recorded_lines(&self) -> &[Arc<Line>] {
         &self.recorded
+    }
+
+    /// Lists the commands of the scenario that have yet to run, with their times.
+    pub fn planned_actions(&self) -> impl Iterator<Item = (u64, &Action)> {
+        let lines = self
+            .queue
+            .actions()
+            .filter(|(_, one)| one.line > 0 && !matches!(one.action, Action::Expect(_)));
+        lines.map(|(at_ns, one)| (at_ns, &one.action))
     }
 
     /// Returns the total number of actions that have run.

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use js_sys::{Array, Function, Promise, Reflect, Uint8Array};
+use sim_view::Node;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{
@@ -24,6 +25,8 @@ const THEME_KEY: &str = "quorarium-theme";
 /// Must match the key in www/start.js.
 pub(super) const LANGUAGE_KEY: &str = "quorarium-language";
 const WARNED_KEY: &str = "quorarium-deletion-warning";
+/// In the storage of this tab only.
+const SERVER_KEY: &str = "quorarium-selected-server";
 const DRAFT_KEY: &str = "quorarium-scenario";
 /// The names of the finished lessons and challenges, separated by spaces.
 const FINISHED_KEY: &str = "quorarium-finished";
@@ -114,6 +117,25 @@ pub(crate) fn offer_api(
 
 fn storage() -> Option<Storage> {
     window().local_storage().ok().flatten().filter(|_| !is_embedded())
+}
+
+fn tab_storage() -> Option<Storage> {
+    window().session_storage().ok().flatten().filter(|_| !is_embedded())
+}
+
+/// Returns the server that was selected before the page was reloaded.
+pub(crate) fn stored_server() -> Option<Node> {
+    tab_storage()?.get_item(SERVER_KEY).ok()??.parse().ok().map(Node)
+}
+
+/// Saves the selected server whenever it changes. If storage is blocked, a reload selects the leader.
+#[hook]
+pub(crate) fn use_stored_server(server: Option<Node>) {
+    use_effect_with(server, |server| {
+        let _ = server
+            .zip(tab_storage())
+            .map(|(Node(number), storage)| storage.set_item(SERVER_KEY, &number.to_string()));
+    });
 }
 
 /// Returns the theme saved by an earlier visit.

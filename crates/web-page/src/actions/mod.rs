@@ -158,6 +158,15 @@ impl Actions {
         }
     }
 
+    /// Returns a click handler that selects a server, and plays a command on it.
+    pub(crate) fn playing_on(&self, verb: &'static str, node: Node) -> Callback<MouseEvent> {
+        self.clicking(move |actions| {
+            actions.dispatch(PageEvent::Select(node));
+            actions.perform(format!("{verb} {node}"));
+            actions.send(Command::Play { speed: None });
+        })
+    }
+
     /// Returns a click handler that starts a task.
     pub(crate) fn starting(&self, task: Task) -> Callback<MouseEvent> {
         self.clicking(move |actions| actions.start(task.clone()))

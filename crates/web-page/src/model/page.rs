@@ -73,6 +73,8 @@ pub(crate) struct Page {
     pub(crate) refusal: Option<Phrase>,
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
+/// The server to select when the saved cluster has opened.
+pub(crate) selected_before_reload: Option<Node>,
     /// Servers that the next partition cuts off from the others.
     pub(crate) marked: Set<Node>,
     /// Messages in flight.
@@ -131,7 +133,7 @@ impl Default for Page {
             storage: None,
             opening: None,
             refusal: None,
-            selected: None,
+            selected: None, selected_before_reload: None,
             marked: Set::new(),
             messages: Vec::new(),
             picked: None,
@@ -257,10 +259,18 @@ impl Page {
         self.selected.and_then(|chosen| scene.node(chosen)).or(scene.nodes.first())
     }
 
-    /// Returns the selected server's details, if the newest frame has them.
-    pub(crate) fn depth(&self) -> Option<&Depth> {
-        let looked_at = self.looked_at()?.node;
-        self.scene.as_ref()?.server.as_ref().filter(|depth| depth.node == looked_at)
+    /// Returns the server that the panel shows. Stages select servers often, so *Storage* keeps the previous one until a
+/// frame has the next.
+pub(crate) fn in_panel(&self) -> Option<&NodeView> {
+let scene = self.scene.as_ref()?;
+let depth = scene.server.as_ref().filter(|depth| depth.storage.is_some() && self.navigation.layout != Layout::Story);
+depth.and_then(|depth| scene.node(depth.node)).or_else(|| self.looked_at())
+}
+
+/// Returns that server's details, if the newest frame has them.
+pub(crate) fn depth(&self) -> Option<&Depth> {
+let shown = self.in_panel()?.node;
+        self.scene.as_ref()?.server.as_ref().filter(|depth| depth.node == shown)
     }
 
     /// Updates the server panel's selection, using the server's details from the newest frame.

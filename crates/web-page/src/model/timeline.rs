@@ -14,6 +14,8 @@ pub(crate) struct Timeline {
     pub(crate) on: u32,
     /// The current branch's markers, oldest first.
     pub(crate) marks: Vec<Mark>,
+    /// The times and lines of the scenario's next commands. Some may have run since.
+    pub(crate) planned: Vec<(u64, String)>,
 }
 
 impl Timeline {

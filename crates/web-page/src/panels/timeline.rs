@@ -35,6 +35,11 @@ pub(crate) struct Shown<'a> {
 /// Draws the line.
 pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
     let Span { first_ns, newest_ns, end_ns, .. } = props.span;
+    let ahead = props
+        .timeline
+        .planned
+        .iter()
+        .filter(move |(at_ns, _)| (newest_ns + 1..=end_ns).contains(at_ns));
     let newest_ns = newest_ns.max(props.now_ns).max(end_ns);
     let now = share(props.now_ns, first_ns, newest_ns);
     let seconds = |ns: u64| (ns / 1_000_000_000).to_string();
@@ -49,10 +54,16 @@ pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
                 { scale(first_ns, newest_ns) }
                 { for props.curve.windows(2).map(|pair| stretch(pair, first_ns, newest_ns)) }
                 { for drawn(&props.timeline.marks, first_ns, newest_ns).into_iter().map(|mark| draw(actions, mark, first_ns, newest_ns)) }
+                <g>{ for ahead.map(|(at_ns, line)| planned(*at_ns, line, share(*at_ns, first_ns, newest_ns))) }</g>
                 <rect class="thumb" x={now} y="50%" width="5" height="16" />
             </svg>
         </div>
     }
+}
+
+/// Draws a command that has yet to run.
+fn planned(at_ns: u64, line: &str, cx: String) -> Html {
+    html! { <circle class="planned" {cx} cy="50%" r="4"><title>{ format!("{}{}{line}", quantity::time(at_ns), words::COLON) }</title></circle> }
 }
 
 /// Labels round times: multiples of one, two or five of a power of ten.

@@ -14,8 +14,7 @@ pub(crate) const STAGES: Text = text!("Stages of the last action");
 pub(crate) const REMOVED: Text = text!("server" => "removed");
 pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
 pub(crate) const CUT_HERE: Text = text!("Cut the power here");
-pub(crate) const REPAIR_TITLE: Text = text!("Repair its files, and start it");
-pub(crate) const REPLACE_TITLE: Text = text!("Erase its disk, and start it as a new server");
+pub(crate) const REMEDIES: Text = text!("Repair corrects its own files. Replace erases its disk, so only what other servers have comes back.");
 pub(crate) const WRITE: Text = text!("client" => "Write");
 pub(crate) const READ: Text = text!("client" => "Read");
 pub(crate) const DELETE: Text = text!("Delete this key");
@@ -96,5 +95,5 @@ pub(crate) fn log_ends_at(index: u64) -> String {
 }
 
 pub(crate) fn undone(line: &str) -> String {
-    said!("Undone: {}", super::shortened(line, 60))
+    said!("Undone: {}. This is a new branch; the previous one is kept.", super::shortened(line, 60))
 }

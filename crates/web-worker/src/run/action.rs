@@ -37,8 +37,8 @@ pub(super) struct Actions {
     own_lines: u32,
     /// Why the last task was not possible.
     refusal: Option<Phrase>,
-    /// The line that *Undo* has just taken back.
-    pub(super) undone: Option<String>,
+    /// The line that *Undo* has just taken back, and the server that it names.
+    pub(super) undone: Option<(String, Option<Node>)>,
     /// The times of the lines that continue a task. *Undo* takes them back together with its first line.
     pub(super) continued_ns: Vec<u64>,
 }

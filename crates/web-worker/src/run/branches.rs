@@ -129,7 +129,20 @@ impl Run {
                 last_request_ns: branch.newest().last_external_ns(),
             }
         });
-        Some(Event::Timeline { branches: branches.collect(), on: on.id, marks: self.marks() })
+        Some(Event::Timeline {
+            branches: branches.collect(),
+            on: on.id,
+            marks: self.marks(),
+            planned: self.planned(),
+        })
+    }
+
+    /// A story must not give away what comes next.
+    fn planned(&self) -> Vec<(u64, String)> {
+        const PLANNED_MAX: usize = 200;
+        let actions =
+            self.world().planned_actions().take(if self.is_told() { 0 } else { PLANNED_MAX });
+        actions.map(|(at_ns, action)| (at_ns, action.to_string())).collect()
     }
 
     /// Returns whether the timeline data has changed.

@@ -1,7 +1,7 @@
 //! Undoes the last action: goes back to just before it, and starts a branch without it. Nothing is lost, because the
 //! branch that is left still has the action.
 
-use sim::scenario::{Action, Fault, Statement};
+use sim::scenario::{Action, Fault, Node, Statement, Target};
 use sim::timeline::{Timeline, Wanted};
 use sim::world::World;
 
@@ -34,9 +34,26 @@ impl Run {
     /// Starts the branch, once the seek has arrived.
     pub(super) fn finish_undo(&mut self) {
         let now_ns = self.shown().now_ns();
-        let line = user_actions(self.timeline.newest())
-            .find(|(at_ns, _)| *at_ns > now_ns)
-            .map(|(_, action)| action.to_string());
+        let mut later = user_actions(self.timeline.newest()).filter(|(at_ns, _)| *at_ns > now_ns);
+        // The earlier lines of a task prepare its last one, except for a final restart.
+        let first = later.next();
+        let rest = later.take_while(|(at_ns, _)| self.actions.continued_ns.contains(at_ns));
+        let main = rest
+            .filter(|(_, action)| {
+                !matches!(
+                    action,
+                    Action::Fault(
+                        Fault::Crash(_)
+                            | Fault::Kill(_)
+                            | Fault::Stop(_)
+                            | Fault::Restart(_)
+                            | Fault::RestartExisting(_)
+                    )
+                )
+            })
+            .last()
+            .or(first);
+        let line = main.map(|(_, action)| (action.to_string(), named_server(action)));
         self.branch_off(Timeline::branch_without_future);
         self.actions.undone = line;
         self.playhead.move_to(self.shown().now_ns());
@@ -49,4 +66,14 @@ fn user_actions(world: &World) -> impl DoubleEndedIterator<Item = (u64, &Action)
         let Statement::At(at_ns, action) = &line.statement else { return None };
         (!matches!(action, Action::Fault(Fault::Reload(_)))).then_some((*at_ns, action))
     })
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other actions name no server")]
+fn named_server(action: &Action) -> Option<Node> {
+    let target = match action {
+        Action::Client(request) => request.on?,
+        Action::Fault(fault) => *fault.targets().first()?,
+        _ => return None,
+    };
+    if let Target::Node(node) = target { Some(node) } else { None }
 }

@@ -25,8 +25,8 @@ impl Page {
             }
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
-            Event::Timeline { branches, on, marks } => {
-                self.timeline = Rc::new(Timeline { branches, on, marks });
+            Event::Timeline { branches, on, marks, planned } => {
+                self.timeline = Rc::new(Timeline { branches, on, marks, planned });
             }
             Event::Console(lines) => self.console_mut().heard(lines),
             Event::Storage(status) => self.storage = Some(status),
@@ -57,6 +57,9 @@ impl Page {
             // The search results belong to the previous run.
             self.search = None;
             self.navigate_to(&opening);
+            if matches!(opening, Opening::Recovered(_)) {
+                self.selected = self.selected_before_reload.take();
+            }
         }
         if opening == Opening::Waiting {
             self.scene = None;
@@ -82,6 +85,7 @@ impl Page {
             self.marked.iter().copied().filter(|node| scene.node(*node).is_some()).collect();
         self.selected = self.selected.filter(|node| scene.node(*node).is_some()).or(scene.leader);
         self.follow_stage(&scene);
+        self.follow_undo(&scene);
         self.say(&scene);
         self.learn_names(&scene);
         self.follow_story(&scene);
@@ -109,6 +113,18 @@ impl Page {
             earlier.is_some_and(|(earlier, _)| earlier != at)
         };
         if let Some(node) = stage.node.filter(|_| is_new && stage.picture != Picture::Cluster) {
+            self.select(node);
+        }
+    }
+
+    /// Selects the server that the action which was just undone had changed.
+    fn follow_undo(&mut self, scene: &ViewModel) {
+        let is_new =
+            self.scene.as_ref().is_some_and(|before| before.action.undone != scene.action.undone);
+        if let Some((_, Some(node))) = scene.action.undone
+            && is_new
+            && scene.node(node).is_some()
+        {
             self.select(node);
         }
     }

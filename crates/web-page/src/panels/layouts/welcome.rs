@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions};
 use crate::model::address::{Address, Place};
-use crate::model::page::{Page, PageEvent};
+use crate::model::page::Page;
 use crate::model::scenarios::featured;
 use crate::model::situation::Situation;
 use crate::model::view_model::ViewModel;
@@ -56,15 +56,8 @@ fn write(actions: &Actions) {
 fn lab(actions: &Actions, page: &Page, scene: &ViewModel, motion: &SharedMotion) -> Html {
     let (is_playing, stopped) = (scene.playback.playing, &scene.action.remedies);
     let is_untouched = stopped.is_empty() && scene.nodes.iter().all(|node| node.boots == 1);
-    // Storage shows the server that has crashed or restarts.
     let fault = |class, label: String, verb: &'static str, node: Option<Node>| {
-        let onclick = node.map(|node| {
-            actions.clicking(move |actions| {
-                actions.dispatch(PageEvent::Select(node));
-                actions.perform(format!("{verb} {node}"));
-                actions.send(Command::Play { speed: None });
-            })
-        });
+        let onclick = node.map(|node| actions.playing_on(verb, node));
         html! { <button {class} aria-disabled={onclick.is_none().then_some("true")} {onclick}>{ label }</button> }
     };
     let (down, has_quorum) =
@@ -126,7 +119,7 @@ fn side(page: &Page, scene: &ViewModel) -> Vec<Html> {
         within("p", "", words::COMMIT_RULE),
         Cluster::of(scene).picture(None, None),
     ];
-    let server = page.looked_at().map(|server| server.node);
+    let server = page.in_panel().map(|server| server.node);
     let storage = html! {
         <section class="keeps">
             <h2>{ server.map(words::inside_of) }</h2>

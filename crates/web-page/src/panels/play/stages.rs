@@ -8,7 +8,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::{Actions, browser, use_actions, use_engine};
-use crate::model::page::{Page, PageEvent};
+use crate::model::page::Page;
 use crate::model::situation::Situation;
 use crate::model::view_model::Part;
 use crate::panels::source::use_table;
@@ -56,13 +56,14 @@ pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Ht
                 title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::GoToStage(own))}>{ name.html() }</button></li>
         }
     };
+    let call = stage.and_then(|stage| stage.call.clone()).filter(|_| action.refusal.is_none());
     let said = match (&action.refusal, stage) {
         (Some(why), _) => html! { <span class="broken">{ why.html() }</span> },
         (None, Some(stage)) => sentence(stage),
         (None, None) => action
             .undone
-            .as_deref()
-            .map_or_else(|| play::situation(*situation), play::undone)
+            .as_ref()
+            .map_or_else(|| play::situation(*situation), |(line, _)| play::undone(line))
             .into(),
     };
     html! {
@@ -72,14 +73,18 @@ pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Ht
                 if action.names.is_empty() { <Ahead /> }
             </ol>
             <p class="sentence" aria-live="polite">{ said }</p>
-            <CallLine call={stage.and_then(|stage| stage.call.clone()).filter(|_| action.refusal.is_none())} />
+            if call.is_none() && matches!(stopped, Some((_, Remedy::Repair))) {
+                <p class="call hint">{ play::REMEDIES.html() }</p>
+            } else {
+                <CallLine {call} />
+            }
             <div class="next" ref={next}>
                 { stopped.map(|(node, remedy)| way_back(&actions, node, remedy)) }
                 if *situation == Situation::AllDown && action.remedies.len() > 1 {
                     <button onclick={actions.clicking(|actions| actions.play_line("restart all".to_owned()))}>{ play::RESTART_ALL.html() }</button>
                 }
                 if let Some((at, node)) = at.zip(*victim) {
-                    <button class="cut" title={play::cut_title(node)} onclick={actions.sending(Command::CutPower(at))}>{ play::CUT_HERE.html() }</button>
+                    <button class="cut" title={play::cut_title(node)} onclick={actions.sending(Command::CutPower(at))}>{ play::CUT_HERE.html() }<small aria-hidden="true">{ node.to_string() }</small></button>
                 }
             </div>
         </section>
@@ -124,19 +129,14 @@ pub(crate) fn sentence(stage: &StageView) -> Html {
 
 /// Draws the buttons that bring back a server.
 pub(crate) fn way_back(actions: &Actions, node: Node, remedy: Remedy) -> Html {
-    let restart = move |actions: &Actions| {
-        actions.dispatch(PageEvent::Select(node));
-        actions.perform(format!("restart {node}"));
-        actions.send(Command::Play { speed: None });
-    };
     match remedy {
         Remedy::Restart => {
-            html! { <button class="strong" onclick={actions.clicking(restart)}>{ words::restart(node) }</button> }
+            html! { <button class="strong" onclick={actions.playing_on("restart", node)}>{ words::restart(node) }</button> }
         }
         Remedy::Repair => html! {
             <>
-                <button class="strong" title={play::REPAIR_TITLE.spoken()} onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
-                <button title={play::REPLACE_TITLE.spoken()} onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
+                <button class="strong" onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
+                <button onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
             </>
         },
     }

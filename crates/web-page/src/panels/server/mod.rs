@@ -67,7 +67,7 @@ impl Props {
             point(cluster, page);
         }
         Props {
-            node: page.looked_at().cloned().map(Rc::new),
+            node: page.in_panel().cloned().map(Rc::new),
             depth: page.depth().cloned(),
             inspected: page.inspected.clone(),
             logs,

@@ -61,7 +61,7 @@ enum Setting {
 impl Props {
     /// Returns `None` until a frame has the selected server's storage.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        let (scene, server) = (page.scene.as_ref()?, page.looked_at()?);
+        let (scene, server) = (page.scene.as_ref()?, page.in_panel()?);
         let layout = &page.navigation.layout;
         Some(Props {
             view: page.depth()?.storage.clone()?,

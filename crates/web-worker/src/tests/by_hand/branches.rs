@@ -31,6 +31,7 @@ fn undo_takes_back_all_lines_of_a_task_and_keeps_them_as_a_branch() {
     tab.watch();
     let all = tab.recorded();
     undo(&mut tab);
+    assert_eq!(tab.frame().action.undone, Some((all[2].clone(), Some(tab.leader()))));
     assert!(tab.frame().playback.playing);
     play_on(&mut tab);
     assert_eq!((all.len(), tab.recorded(), tab.lines.len()), (3, all[..1].to_vec(), 1));
