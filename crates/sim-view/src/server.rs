@@ -92,7 +92,7 @@ pub struct RaftView {
     /// The index of a snapshot that is being saved.
     pub being_saved: Option<u64>,
     /// The entry that triggers the next snapshot.
-pub next_snapshot: u64,
+    pub next_snapshot: u64,
     /// The most recently removed entries.
     pub dropped: Option<DroppedView>,
     /// The requested window, in log order.
@@ -151,6 +151,8 @@ pub struct EntryView {
     pub kind: Phrase,
     /// A summary of the entry's effect.
     pub summary: Phrase,
+    /// What its tile shows.
+    pub content: crate::Content,
     /// The data length in bytes.
     pub bytes: u64,
     /// The entry's progress on this server.

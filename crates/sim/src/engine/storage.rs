@@ -5,6 +5,7 @@ mod level;
 use disk::{Disk, FileId, PAGE_BYTES};
 
 pub(crate) use self::level::{Level, Levels};
+use super::row::Outline;
 use super::{Caches, Layout, Server};
 use crate::base::Node;
 use crate::view::{Gauge, Label, Stage, StorageView, Tile, TileState};
@@ -20,14 +21,16 @@ const TILES: usize = 3 * LABELS;
 pub(crate) const FILLER_KEY: &str = "filler";
 
 pub(crate) fn is_filler(key: &[u8]) -> bool {
-let rest = key.strip_prefix(b"/").unwrap_or(key).strip_prefix(FILLER_KEY.as_bytes());
-rest.is_some_and(|rest| rest.iter().all(|byte| *byte == b'_'))
+    let rest = key.strip_prefix(b"/").unwrap_or(key).strip_prefix(FILLER_KEY.as_bytes());
+    rest.is_some_and(|rest| rest.iter().all(|byte| *byte == b'_'))
 }
 
 /// An engine's functions that read a server's storage.
 pub(crate) struct Readers {
     /// Builds the view. The caller adds what only the run knows.
     pub(crate) view: fn(&mut Caches, &Subject<'_>) -> StorageView,
+    /// Outlines at least the end of a log, with the contents of its newest entries.
+    pub(crate) log_end: Outline,
     /// Compares a disk before and after a power cut, and returns the fates of the unsynced entries.
     pub(crate) fates: fn(&Disk, &Disk) -> Vec<Tile>,
     /// Measures the log and the state in memory, once they are loaded. This runs after most events.

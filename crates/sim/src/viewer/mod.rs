@@ -108,7 +108,11 @@ impl Viewer {
             is_behind: false,
             annotations: annotations(world, &nodes, &writes, None, world.narration().is_some()),
             nodes,
-            logs: self.logs(world, None),
+            logs: if world.spec().engine.engine().log.is_some() {
+                self.logs(world, None)
+            } else {
+                Vec::new()
+            },
             operations: [operations.acknowledged, operations.failed, operations.unknown],
             broken: invariants(world)
                 .into_iter()
@@ -121,7 +125,7 @@ impl Viewer {
     /// Summarizes all logs, with the contents of the newest entries and of `entry`.
     /// The list of voters comes from the server with the highest applied index.
     fn logs(&mut self, world: &World, entry: Option<u64>) -> Vec<LogView> {
-        let Some(outline) = world.spec().engine.engine().log else { return Vec::new() };
+        let outline = world.spec().engine.engine().storage.log_end;
         let voters = voters(world);
         let log = |machine: &Machine| LogView {
             is_voter: voters.contains(&machine.node()),

@@ -73,8 +73,8 @@ pub(crate) struct Page {
     pub(crate) refusal: Option<Phrase>,
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
-/// The server to select when the saved cluster has opened.
-pub(crate) selected_before_reload: Option<Node>,
+    /// The server to select when the saved cluster has opened.
+    pub(crate) selected_before_reload: Option<Node>,
     /// Servers that the next partition cuts off from the others.
     pub(crate) marked: Set<Node>,
     /// Messages in flight.
@@ -133,7 +133,8 @@ impl Default for Page {
             storage: None,
             opening: None,
             refusal: None,
-            selected: None, selected_before_reload: None,
+            selected: None,
+            selected_before_reload: None,
             marked: Set::new(),
             messages: Vec::new(),
             picked: None,
@@ -260,16 +261,19 @@ impl Page {
     }
 
     /// Returns the server that the panel shows. Stages select servers often, so *Storage* keeps the previous one until a
-/// frame has the next.
-pub(crate) fn in_panel(&self) -> Option<&NodeView> {
-let scene = self.scene.as_ref()?;
-let depth = scene.server.as_ref().filter(|depth| depth.storage.is_some() && self.navigation.layout != Layout::Story);
-depth.and_then(|depth| scene.node(depth.node)).or_else(|| self.looked_at())
-}
+    /// frame has the next.
+    pub(crate) fn in_panel(&self) -> Option<&NodeView> {
+        let scene = self.scene.as_ref()?;
+        let depth = scene
+            .server
+            .as_ref()
+            .filter(|depth| depth.storage.is_some() && self.navigation.layout != Layout::Story);
+        depth.and_then(|depth| scene.node(depth.node)).or_else(|| self.looked_at())
+    }
 
-/// Returns that server's details, if the newest frame has them.
-pub(crate) fn depth(&self) -> Option<&Depth> {
-let shown = self.in_panel()?.node;
+    /// Returns that server's details, if the newest frame has them.
+    pub(crate) fn depth(&self) -> Option<&Depth> {
+        let shown = self.in_panel()?.node;
         self.scene.as_ref()?.server.as_ref().filter(|depth| depth.node == shown)
     }
 
@@ -317,9 +321,9 @@ let shown = self.in_panel()?.node;
             Layout::Workbench | Layout::Gallery { .. } | Layout::Course | Layout::Story => {
                 let has_stages = self.navigation.layout == Layout::Workbench;
                 let selection = self.inspected.selection(node);
-                // The workbench draws the ends of the Raft logs below the cluster.
+                // The workbench draws the ends of the logs below the cluster.
                 let has_ends = has_stages
-                    && self.engine.consensus == Consensus::Raft
+                    && self.engine.consensus != Consensus::Standalone
                     && self.servers.len() <= LOG_ENDS_MAX;
                 Selection {
                     message: self.shown_message(),

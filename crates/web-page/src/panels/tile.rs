@@ -1,16 +1,18 @@
 //! Draws commands and followed writes, which look the same in every picture.
 
-use sim_view::{Color, Label, Outcome, WriteView};
+use sim_view::{Color, Content, Label, Outcome, WriteView};
 use yew::prelude::*;
 
 use crate::model::sentence::Reference;
-use crate::panels::text::ToHtml as _;
+use crate::panels::text::{ToHtml as _, within};
 use crate::words::{self, shortened};
 
 /// The most characters that a tile shows of a key, of a value and of any other command.
 const KEY_CHARS: usize = 12;
 const VALUE_CHARS: usize = 8;
 const COMMAND_CHARS: usize = 14;
+/// What fits into a tile in a column.
+const COLUMN_CHARS: usize = 11;
 
 /// Returns a color's class in `tokens.css`.
 pub(crate) fn hue(color: Color) -> &'static str {
@@ -84,6 +86,18 @@ pub(crate) fn name_of(label: &Label) -> Option<String> {
 pub(crate) fn code(label: &Label) -> Html {
     let [first, second] = halves(label);
     html! { <code class={matches!(label, Label::Other(_)).then_some("other")} data-name={name_of(label)}><span>{ first }</span><span>{ second }</span></code> }
+}
+
+/// Returns the color class and the text of an entry's tile in a column.
+pub(crate) fn contents(content: &Content) -> (&'static str, Html) {
+    match content {
+        Content::Command(label) => {
+            let text = shortened(&halves(label).concat(), COLUMN_CHARS);
+            (hue(label.color()), html! { <code title={label.to_string()}>{ text }</code> })
+        }
+        Content::Empty => ("run", within("span", "", words::EMPTY_ENTRY[1])),
+        Content::Internal => ("run", within("span", "", words::play::SETUP_ENTRY)),
+    }
 }
 
 /// Draws a followed write within a line of text.

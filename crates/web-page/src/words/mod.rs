@@ -348,19 +348,6 @@ pub(crate) fn transaction_state(state: EntryState) -> Text {
     }
 }
 
-/// What a transaction does, in a word that fits into its cell.
-pub(crate) fn transaction(kind: &str) -> &str {
-    match kind {
-        "createSession" => "open",
-        "closeSession" => "close",
-        "setData" => "set",
-        "setACL" => "acl",
-        "createContainer" | "createTTL" | "create2" => "create",
-        "deleteContainer" => "delete",
-        kind => kind,
-    }
-}
-
 pub(crate) const RAFT_LOG: Text = text!("Raft log");
 pub(crate) const TRANSACTIONS: Text = text!("Transactions");
 pub(crate) const NO_TRANSACTIONS: Text = text!("log empty after 0x0");

@@ -12,9 +12,12 @@ pub(crate) const AUTO: Text = text!("Auto: stage by stage");
 pub(crate) const SPEED_AUTO: Text = text!("Speed: Auto");
 pub(crate) const STAGES: Text = text!("Stages of the last action");
 pub(crate) const REMOVED: Text = text!("server" => "removed");
+pub(crate) const SETUP_ENTRY: Text = text!("kind of entry" => "setup");
 pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
 pub(crate) const CUT_HERE: Text = text!("Cut the power here");
-pub(crate) const REMEDIES: Text = text!("Repair corrects its own files. Replace erases its disk, so only what other servers have comes back.");
+pub(crate) const REMEDIES: Text = text!(
+    "Repair corrects its own files. Replace erases its disk, so only what other servers have comes back."
+);
 pub(crate) const WRITE: Text = text!("client" => "Write");
 pub(crate) const READ: Text = text!("client" => "Read");
 pub(crate) const DELETE: Text = text!("Delete this key");
@@ -90,8 +93,12 @@ pub(crate) fn source_at(release: &str) -> String {
     said!("The source of this function in {release}")
 }
 
-pub(crate) fn log_ends_at(index: u64) -> String {
-    if index == 0 { said!("has no log") } else { said!("ends at entry {index}") }
+pub(crate) fn log_of(node: Node) -> String {
+    said!("The end of the log of {node}")
+}
+
+pub(crate) fn log_ends_at(last: Option<String>) -> String {
+    last.map_or_else(|| said!("its log is empty"), |last| said!("its log ends at {last}"))
 }
 
 pub(crate) fn undone(line: &str) -> String {

@@ -258,7 +258,15 @@ impl Log {
         self.record(disk, place, |record| {
             let (kind, summary) = describe(record);
             let (index, term) = (number(zxid), zxid.epoch().cast_unsigned());
-            EntryView { index, term, kind: kind.into(), summary, bytes: record.length, state }
+            EntryView {
+                index,
+                term,
+                kind: kind.into(),
+                summary,
+                content: storage::content(record),
+                bytes: record.length,
+                state,
+            }
         })
     }
 

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::actions::language::use_language;
 use crate::model::sandbox::{Call, Method, Returned, Sandbox};
 use crate::panels::glyph::drawn;
-use crate::panels::server::struck;
+use crate::panels::server::{bare_tile, struck};
 use crate::panels::source::{DetailLevel, source};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words::{self, Signature};
@@ -44,15 +44,13 @@ pub(super) fn Storage() -> Html {
 
 /// Draws `ents`, with the last `added` entries marked as new.
 fn array(ents: &[(u64, u64)], added: usize) -> Html {
-    let cell = |(at, (index, term)): (usize, &(u64, u64))| {
+    let cell = |(at, entry): (usize, &(u64, u64))| {
         let (class, sign) = match at {
-            0 => (" sentinel", "◇"),
-            _ if at + added >= ents.len() => (" added", "+ "),
-            _ => ("", ""),
+            0 => ("sentinel", ""),
+            _ if at + added >= ents.len() => ("added", "+ "),
+            _ => ("run", ""),
         };
-        format!(
-            "<li class=\"entry{class}\"><span class=\"at\">{sign}[{at}]</span><span class=\"index\">{index}</span><span class=\"term\">t{term}</span></li>"
-        )
+        format!("<li>{}</li>", bare_tile(class, None, &format!("{sign}[{at}]"), *entry))
     };
     drawn(format!(
         "<ol class=\"array\">{}</ol>",

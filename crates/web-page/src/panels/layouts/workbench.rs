@@ -64,7 +64,7 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
             if !page.is_embedded { <Client /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
             if let Some(node) = selected { <ServerActions {node} {possible} has_marked={!page.marked.is_empty()} /> }
-            if !page.is_embedded { { log_ends(&scene) } }
+            if !page.is_embedded { { log_ends(&scene, page.engine.consensus) } }
         </div>
     }
 }

@@ -1,30 +1,34 @@
-//! The last entries of each server's log, below the cluster view. An index is in the same column in every row.
+//! The last entries of each server's log, below the cluster view. An index or zxid is in the same column in every row.
 
-use sim_view::{Content, LogView, NodeView};
+use ordered::Set;
+use sim_view::{LogView, NodeView};
 use yew::prelude::*;
 
+use crate::model::engine::Consensus;
 use crate::model::page::LOG_ENDS_MAX;
 use crate::model::view_model::{Part, ViewModel};
-use crate::panels::tile::{color_of, halves, hue};
-use crate::words::{self, play};
+use crate::panels::tile::contents;
+use crate::words::{self, inside, play};
 
-const COLUMNS: u64 = 5;
-/// What fits into a column.
-const CHARACTERS: usize = 11;
+const COLUMNS: usize = 5;
 
-pub(crate) fn log_ends(scene: &ViewModel) -> Html {
+pub(crate) fn log_ends(scene: &ViewModel, consensus: Consensus) -> Html {
     if !(2..=LOG_ENDS_MAX).contains(&scene.logs.len()) {
         return Html::default();
     }
-    let newest = scene.logs.iter().map(|log| log.last().0).max().unwrap_or(0);
-    let first = newest.saturating_sub(COLUMNS) + 1;
+    let is_raft = consensus == Consensus::Raft;
+    let name = |position: u64| if is_raft { position.to_string() } else { inside::zxid(position) };
+    let columns = newest(&scene.logs);
     let row = |(node, log): (&NodeView, &LogView)| {
-        let (last, part) = (log.last().0, Part::of(node));
+        let last = log.last().0;
         html! {
-            <div class={classes!((!part.is_up()).then_some("gone"))} role="group" aria-label={words::log_outline(log)}>
+            <div class={classes!((!Part::of(node).is_up()).then_some("gone"))} role="group" aria-label={play::log_of(node.node)}>
                 <b>{ &node.name }</b>
-                if last < first { <span>{ play::log_ends_at(last) }</span> }
-                { for (first..=last).map(|index| tile(scene, log, index)) }
+                if columns.first().is_none_or(|first| last < *first) {
+                    <span>{ play::log_ends_at((last > 0).then(|| name(last))) }</span>
+                } else {
+                    { for columns.iter().map(|position| tile(log, *position, &name(*position))) }
+                }
             </div>
         }
     };
@@ -36,20 +40,17 @@ pub(crate) fn log_ends(scene: &ViewModel) -> Html {
     html! { <div class="log-ends">{ for members.map(row) }</div> }
 }
 
-fn tile(scene: &ViewModel, log: &LogView, index: u64) -> Html {
-    let (color, content) = match log.content(index) {
-        Some(Content::Command(label)) => {
-            let text = words::shortened(&halves(label).concat(), CHARACTERS);
-            (
-                color_of(label, &scene.writes),
-                html! { <code title={label.to_string()}>{ text }</code> },
-            )
-        }
-        Some(Content::Empty) => (None, words::EMPTY_ENTRY[1].into()),
-        None if index <= log.sentinel.0 => (None, words::IN_SNAPSHOT.into()),
-        Some(Content::Internal) | None => (None, "…".into()),
+/// Returns the highest positions that any log has, in ascending order.
+fn newest(logs: &[LogView]) -> Vec<u64> {
+    let all: Set<u64> =
+        logs.iter().flat_map(|log| &log.contents).map(|(position, _)| *position).collect();
+    all.iter().copied().skip(all.len().saturating_sub(COLUMNS)).collect()
+}
+
+fn tile(log: &LogView, position: u64, name: &str) -> Html {
+    let Some((color, content)) = log.content(position).map(contents) else {
+        return html! { <p>if position <= log.sentinel.0 { { words::IN_SNAPSHOT } }</p> };
     };
-    let class =
-        classes!("tile", color.map_or("run", hue), (index > log.stable).then_some("unsynced"));
-    html! { <p {class}><i>{ index }{ (index <= log.committed).then_some(" ✓") }</i>{ content }</p> }
+    let class = classes!("tile", color, (position > log.stable).then_some("unsynced"));
+    html! { <p {class}><i>{ name }{ (position <= log.committed).then_some(" ✓") }</i>{ content }</p> }
 }

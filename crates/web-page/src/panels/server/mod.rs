@@ -38,7 +38,7 @@ pub(crate) use acts::explained;
 pub(crate) use etcd::keys;
 use etcd::rebuilt;
 use recovery::Recovery;
-pub(crate) use strip::struck;
+pub(crate) use strip::{bare_tile, struck};
 use wal::Wal;
 
 #[derive(Properties, PartialEq)]

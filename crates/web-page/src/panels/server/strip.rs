@@ -1,7 +1,7 @@
 //! Draws log entries as a strip of cells, with a summary above and the selected entry's details below.
 
 use phrase::Text;
-use sim_view::EntryState;
+use sim_view::{Content, EntryState};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -12,6 +12,7 @@ use crate::panels::glyph::drawn;
 use crate::panels::scroll::Props;
 use crate::panels::tabs::go_along;
 use crate::panels::text::ToHtml as _;
+use crate::panels::tile::contents;
 use crate::words;
 use web_protocol::Command;
 
@@ -39,11 +40,10 @@ pub(super) struct Cell {
     pub(super) state: EntryState,
     /// Whether a snapshot covers it.
     pub(super) is_covered: bool,
-    /// The position in the in-memory array, if known.
-    pub(super) at: String,
+    pub(super) content: Content,
     /// The formatted index.
     pub(super) number: String,
-    /// The text below the index.
+    /// The text below the content.
     pub(super) below: String,
     /// The accessible label.
     pub(super) label: String,
@@ -75,13 +75,14 @@ pub(super) fn list(actions: &Actions, strip: Strip) -> Props {
 /// Draws a cell. It is not a component, because all cells must update in the same frame. `is_picked` says that the
 /// user or a story chose the entry that is `shown`.
 fn cell(cell: Cell, shown: u64, stop: u64, is_picked: bool) -> Html {
-    let Cell { index, state, is_covered, at, number, below, label } = cell;
+    let Cell { index, state, is_covered, content, number, below, label } = cell;
+    let (color, content) = contents(&content);
     html! {
         <li key={index}>
-            <button class={classes!("entry", is_covered.then_some("covered"), (is_picked && index == shown).then_some("pointed"))} data-index={index.to_string()} data-name={Reference::Entry(index).id()} data-state={style(state)}
+            <button class={classes!("entry", "tile", color, is_covered.then_some("covered"), (is_picked && index == shown).then_some("pointed"))} data-index={index.to_string()} data-name={Reference::Entry(index).id()} data-state={style(state)}
                 aria-pressed={(index == shown).to_string()} aria-label={label.clone()} title={label}
                 tabindex={if index == stop { "0" } else { "-1" }}>
-                <span class="at">{ at }</span><span class="index">{ number }</span><span class="term">{ below }</span>
+                <i class="index">{ number }</i>{ content }<small>{ below }</small>
             </button>
         </li>
     }
@@ -101,13 +102,26 @@ fn picking(actions: &Actions) -> Callback<MouseEvent> {
 }
 
 /// Returns a state's CSS class.
-pub(crate) fn style(state: EntryState) -> &'static str {
+fn style(state: EntryState) -> &'static str {
     match state {
-        EntryState::Unstable | EntryState::Uncommitted => "unstable",
-        EntryState::Appended => "stable",
+        EntryState::Unstable => "unstable",
+        EntryState::Appended | EntryState::Uncommitted => "stable",
         EntryState::Committed => "committed",
         EntryState::Applied => "applied",
     }
+}
+
+/// Returns the markup of a tile that has only an index and a term. `at` is its position in the array, or empty.
+pub(crate) fn bare_tile(
+    class: &str,
+    state: Option<EntryState>,
+    at: &str,
+    (index, term): (u64, u64),
+) -> String {
+    let state = state.map_or("", style);
+    format!(
+        "<span class=\"entry tile {class}\" data-state=\"{state}\"><i class=\"index\">{index}</i><small>{at} t{term}</small></span>"
+    )
 }
 
 /// Returns the markup of removed entries, struck through, each with its index and term.
@@ -118,10 +132,10 @@ pub(crate) fn struck(entries: &[(u64, u64)]) -> String {
 
 /// Draws the legend for these states.
 pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
-    let covered = format!("<span><i class=\"covered\"></i>{}</span>", words::COVERED);
+    let covered = format!("<span><i class=\"tile run covered\"></i>{}</span>", words::COVERED);
     let states = states.iter().map(|state| {
         format!(
-            "<span><i data-state=\"{}\"></i>{}</span>",
+            "<span><i class=\"tile run\" data-state=\"{}\"><i class=\"index\"></i></i>{}</span>",
             style(*state),
             words::entry_word(*state)
         )

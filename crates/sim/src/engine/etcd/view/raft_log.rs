@@ -5,6 +5,7 @@ use ::etcd::server::{Dropped, DroppedBy as By, View};
 use phrase::say;
 
 use crate::engine::etcd::logged;
+use crate::engine::etcd::wording::content;
 use crate::view::{DroppedBy, DroppedView, EntryState, EntryView, Query, RaftView};
 
 /// Builds the part of the view that the query selects.
@@ -27,6 +28,7 @@ pub(super) fn view(view: View<'_>, query: &Query) -> RaftView {
                 term: entry.term,
                 kind: say!("{}: {}", name, kind),
                 summary,
+                content: content(&entry),
                 bytes: entry.payload_size(),
                 state: state(entry.index),
             }

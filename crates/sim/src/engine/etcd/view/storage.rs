@@ -16,6 +16,7 @@ use crate::view::{
 
 pub(crate) const READERS: Readers = Readers {
     view,
+    log_end: super::outline,
     fates: wal::fates,
     memory_sizes,
     file_sizes: |disk| [wal_bytes(disk), revisions::database_bytes(disk)],
@@ -58,7 +59,6 @@ fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
 fn wal_bytes(disk: &Disk) -> u64 {
     log_sizes(&LAYOUT, disk).map(|bytes| bytes.next_multiple_of(8)).sum()
 }
-
 
 /// Returns the label of an entry's tile. The picture has no place for leases, so their entries stay in the runs.
 pub(super) fn label(content: Content) -> Option<Label> {

@@ -12,17 +12,21 @@ use bytes::Bytes;
 use disk::{DirEntry, Disk};
 use files::DataFile;
 
-use super::{LOG_DIR, Log, TxnPosition, is_torn, number, parts};
-use crate::engine::storage::{Readers, Row, Subject, fate, is_filler, log_sizes, newest, state_in_memory};
+use super::{LOG_DIR, Log, Record, TxnPosition, is_torn, number, parts};
+use crate::engine::storage::{
+    LABELS, Readers, Row, Subject, fate, is_filler, log_sizes, newest, state_in_memory,
+};
 use crate::engine::zookeeper::layout::LAYOUT;
 use crate::engine::zookeeper::wording;
-use crate::engine::{Caches, Server};
+use crate::engine::{Caches, Checks, Server};
+use crate::machine::Machine;
 use crate::view::{
-    DiskLog, Gauge, Label, MemoryLog, NodeSample, Stage, StateView, StorageView, Tile, TileState,
-    TreeSample, Trees,
+    Content, DiskLog, Gauge, Label, LogView, MemoryLog, NodeSample, Stage, StateView, StorageView,
+    Tile, TileState, TreeSample, Trees,
 };
 
-pub(crate) const READERS: Readers = Readers { view, fates, memory_sizes, file_sizes, newest_key };
+pub(crate) const READERS: Readers =
+    Readers { view, log_end, fates, memory_sizes, file_sizes, newest_key };
 
 /// The nodes that every tree has, starting with the root.
 const OWN_NODES: [&str; 4] = ["", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
@@ -108,12 +112,47 @@ fn snapshots(disk: &Disk) -> Vec<(Zxid, DirEntry)> {
 fn newest_key(server: &Server) -> Option<Vec<u8>> {
     let tree = &server.zookeeper().server().view().database()?.tree;
     let nodes = tree.nodes().filter(|(path, _)| !OWN_NODES.contains(path));
-    nodes.max_by_key(|(path, node)| (!is_filler(path.as_bytes()), node.stat.mzxid)).map(|(path, _)| path.into())
+    nodes
+        .max_by_key(|(path, node)| (!is_filler(path.as_bytes()), node.stat.mzxid))
+        .map(|(path, _)| path.into())
 }
 
 /// Returns the label of a transaction's tile. Sessions and failed requests stay in the runs.
 fn label(txn: &Txn) -> Option<Label> {
     (txn.path().is_some() || matches!(txn, Txn::Multi(_))).then(|| wording::label(txn))
+}
+
+pub(super) fn content(record: &Record<'_>) -> Content {
+    // The names of the session transactions are too long for a tile.
+    Content::Command(match record.what.as_ref().map(|logged| &logged.txn) {
+        Ok(Txn::CreateSession { .. }) => Label::Other("session".to_owned()),
+        Ok(Txn::CloseSession { .. }) => Label::Other("close".to_owned()),
+        Ok(txn) => wording::label(txn),
+        Err(_) => Label::Other("?".to_owned()),
+    })
+}
+
+/// Outlines the newest transactions in the log files. A zxid takes the place of an index, and the snapshot's is the sentinel.
+fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -> LogView {
+    let (disk, log) = (&machine.disk, caches.zookeeper.logs.get_or_default(machine.node()));
+    log.follow_disk(disk, (machine.boots(), machine.has_power()));
+    let newest = &log.transactions[log.transactions.len().saturating_sub(LABELS)..];
+    let zxid = |place: &TxnPosition| place.zxid.map(number);
+    let snapshot = snapshots(disk).last().map_or(0, |(zxid, _)| number(*zxid));
+    LogView {
+        sentinel: (snapshot, 0),
+        terms: Vec::from_iter(newest.last().and_then(zxid).map(|last| (last.max(snapshot), 0))),
+        stable: log.split(disk).0.last().and_then(zxid).unwrap_or(0),
+        committed: machine
+            .server()
+            .filter(|server| server.is_serving())
+            .map_or(0, |server| server.status().commit),
+        contents: newest
+            .iter()
+            .filter_map(|place| Some((zxid(place)?, log.record(disk, place, content)?)))
+            .collect(),
+        ..LogView::default()
+    }
 }
 
 /// Lists the transactions in memory: those that wait to be applied and, in an ensemble, the last applied ones.

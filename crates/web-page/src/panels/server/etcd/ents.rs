@@ -11,7 +11,7 @@ use crate::model::inspected::ROWS;
 use crate::model::page::PageEvent;
 use crate::panels::glyph::drawn;
 use crate::panels::server::acts::{doing, explained_with};
-use crate::panels::server::strip::{Cell, Strip, legend, struck, style};
+use crate::panels::server::strip::{Cell, Strip, bare_tile, legend, struck};
 use crate::panels::text::{ToHtml as _, button, with_code};
 use crate::words;
 
@@ -35,9 +35,9 @@ fn cell_of(raft: &RaftView, entry: &EntryView) -> Cell {
         index: *index,
         state: *state,
         is_covered,
-        at: position(raft, entry),
+        content: entry.content.clone(),
         number: index.to_string(),
-        below: format!("t{term}"),
+        below: format!("{} t{term}", position(raft, entry)),
         label: words::entry_label(entry, is_covered),
     }
 }
@@ -49,11 +49,11 @@ pub(super) fn array(raft: &RaftView, list: Html) -> Html {
 
 fn sentinel(raft: &RaftView) -> Html {
     html! {
-        <div class="entry sentinel" role="img" aria-label={words::sentinel_label(raft)}
+        <div class="entry tile sentinel" role="img" aria-label={words::sentinel_label(raft)}
             title={words::SENTINEL.spoken()}>
-            <span class="at">{ "◇[0]" }</span>
-            <span class="index">{ raft.sentinel_index }</span>
-            <span class="term">{ format!("t{}", raft.sentinel_term) }</span>
+            <i class="index">{ raft.sentinel_index }</i>
+            <span>{ words::inside::SENTINEL.html() }</span>
+            <small>{ format!("[0] t{}", raft.sentinel_term) }</small>
         </div>
     }
 }
@@ -64,17 +64,6 @@ fn position(raft: &RaftView, entry: &EntryView) -> String {
         Some(place) => format!("u[{place}]"),
         None => format!("[{}]", entry.index - raft.sentinel_index),
     }
-}
-
-/// Returns the markup of a cell that cannot be selected. The sentinel has no state.
-fn cell(index: u64, term: u64, state: Option<EntryState>) -> String {
-    let (class, at) = match state {
-        Some(state) => (format!("entry\" data-state=\"{}", style(state)), ""),
-        None => ("entry sentinel".to_owned(), "<span class=\"at\">◇[0]</span>"),
-    };
-    format!(
-        "<span class=\"{class}\">{at}<span class=\"index\">{index}</span><span class=\"term\">t{term}</span></span>"
-    )
 }
 
 /// Draws the most recently removed entries and the reason for their removal.
@@ -121,13 +110,15 @@ pub(crate) fn rebuilt(after: &RebuiltLog) -> Html {
     let facts = facts.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
     let left_out = entries.first().map_or(0, |first| first.0 - index - 1);
     let gap = if left_out > 0 { format!("<span>… {left_out} …</span>") } else { String::new() };
-    let cells = entries.iter().map(|(index, term, state)| cell(*index, *term, Some(*state)));
+    let cells = entries
+        .iter()
+        .map(|(index, term, state)| bare_tile("run", Some(*state), "", (*index, *term)));
     let cells: String = cells.collect();
     html! {
         <>
             { drawn(format!("<h3>{facts}</h3>")) }
             <div class="recovered" role="img" aria-label={words::memory_after(after)}>
-                { drawn(format!("<div>{}{gap}{cells}</div>", cell(*index, *term, None))) }
+                { drawn(format!("<div>{}{gap}{cells}</div>", bare_tile("sentinel", None, "[0]", (*index, *term)))) }
             </div>
             { legend(&[EntryState::Applied, EntryState::Committed, EntryState::Appended], false) }
         </>

@@ -67,14 +67,14 @@ fn strip_of(all: &TransactionsView, props: &Props) -> Strip {
 }
 
 fn cell(transaction: &EntryView) -> Cell {
-    let EntryView { index, term, state, kind, summary, .. } = transaction;
+    let EntryView { index, term, state, content, summary, .. } = transaction;
     Cell {
         index: *index,
         state: *state,
         is_covered: false,
         // A whole zxid of a later epoch is wider than a cell.
-        at: words::epoch(*term),
-        below: words::transaction(kind).to_owned(),
+        below: words::epoch(*term),
+        content: content.clone(),
         label: words::cell_label(&zxid(*index), summary, *state),
         number: zxid(index & 0xffff_ffff),
     }
