@@ -24,6 +24,19 @@ pub(crate) fn is_zeroed(row: &[u8], made: &[u8]) -> bool {
     row.len() == made.len() && differing().count() >= 4 && differing().all(|(byte, _)| byte == 0)
 }
 
+/// Whether a row is `made` up to the header of a bbolt page, as when the write of its overflow page was lost. A header is
+/// mostly zeros, so `made` must have none there: binary values can resemble one.
+pub(crate) fn has_old_page(row: &[u8], made: &[u8]) -> bool {
+    let same = row.iter().zip(made).take_while(|(one, other)| one == other).count();
+    let is_header = |at: usize| {
+        // A page number, the flag of a branch, leaf or freelist, a count, and the number of overflow pages.
+        matches!(row[at..], [_, _, _, _, 0, 0, 0, 0, 1 | 2 | 0x10, 0, _, _, _, _, 0, 0, ..])
+            && !made[at..at + 16].contains(&0)
+    };
+    // The first bytes of the page number can match the value.
+    row.len() == made.len() && (same.saturating_sub(3)..=same).any(is_header)
+}
+
 /// Whether two rows differ only in digits, as with a counter in their keys or values.
 pub(crate) fn has_other_digits(row: &[u8], made: &[u8]) -> bool {
     let (Some(row), Some(made)) = (Row::read(row), Row::read(made)) else { return false };

@@ -18,8 +18,8 @@ use prost::Message as _;
 use crate::State;
 use crate::matching::SURE;
 use crate::read::differences::{
-    has_another_value, has_another_version, has_other_digits, has_other_length, is_other_put,
-    is_zeroed,
+    has_another_value, has_another_version, has_old_page, has_other_digits, has_other_length,
+    is_other_put, is_zeroed,
 };
 use crate::read::request::v3_request;
 use crate::read::rows::{digest, is_a_bit_away, main_of, rows_at};
@@ -150,7 +150,10 @@ impl<'a> Divergence<'a> {
         let is_plausible = self.has_repeated_value(row, made)
             || (is_number && !is_flipped)
             || (self.is_compacted && has_another_version(row, made));
-        if is_zeroed(row, made) || (is_flipped && !is_number && !is_plausible) {
+        if is_zeroed(row, made)
+            || has_old_page(row, made)
+            || (is_flipped && !is_number && !is_plausible)
+        {
             Difference::Unnatural
         } else if is_other_put(row, made) {
             Difference::OtherPut

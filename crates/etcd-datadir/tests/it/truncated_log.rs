@@ -168,3 +168,25 @@ fn a_lost_page_lets_no_log_take_back_what_the_other_pages_have() {
     assert!(after.iter().all(|kv| before.contains(kv)), "nothing else than before: {after:?}");
     assert!(after.iter().any(|kv| kv.key == "old-19"), "an entry that the log has not");
 }
+
+#[test]
+fn old_page_inside_a_value_is_restored_after_the_log_was_cut() {
+    let mut machine = Machine::boot(&[]);
+    (0..20).for_each(|number| machine.put(&format!("old-{number:02}"), "value"));
+    let large = format!("{}an overflow page{}", "x".repeat(4_000), "x".repeat(900));
+    let puts = (0..30).map(|number| {
+        (format!("new-{number:02}"), if number == 27 { &large } else { "value" }.to_owned())
+    });
+    let files = continued_with(&cut(machine.files(), 5), puts);
+    let before = listed(&directory(files.clone()), 0);
+    // The header of a leaf, as etcd 3.4 wrote it, and one whose first byte is that of the value.
+    for page in [8, b'a'] {
+        let header = [page, 0, 0, 0, 0, 0, 0, 0, 2, 0, 10, 0, 0, 0, 0, 0];
+        // Without its last entry, the WAL does not end at the database's revision.
+        let damaged = with_db_changed(cut(files.clone(), 1), b"an overflow page", |bytes| {
+            bytes[..16].copy_from_slice(&header)
+        });
+        let repaired = directory(damaged).repair(None, 0, Vec::new()).unwrap();
+        assert_eq!(listed(&directory(repaired.files), 0), before, "page {page}");
+    }
+}
