@@ -115,7 +115,7 @@ async function purge(visitor) {
     await press(visitor, name);
     await walk(visitor);
   }
-  await shows(visitor.page, ".inside .disk .gauge.fallen", "down from");
+  await shows(visitor.page, ".inside .logfile .gauge.fallen", "down from");
 }
 
 async function nextSnapshot(visitor) {
@@ -233,7 +233,7 @@ const TASKS = [
   ["a write is lost before its fsync", lose, [ETCD, STANDALONE]],
   ["a write is kept after its fsync", keep, [ETCD, ENSEMBLE]],
   ["the log, the key history and the file shrink", shrink, [ETCD]],
-  ["a snapshot lets old files be purged", purge, [STANDALONE]],
+  ["a snapshot lets old files be purged", purge, [STANDALONE, ENSEMBLE]],
   ["a write triggers the next snapshot", nextSnapshot, [ETCD]],
   ["a follower needs a snapshot", farBehind, [ETCD]],
   ["a server is added, elected and removed", members, [ETCD, ENSEMBLE]],

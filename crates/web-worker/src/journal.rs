@@ -6,10 +6,17 @@
 //!
 //! The stored form is a format byte followed by each branch's postcard-encoded lines, with the current branch first.
 
+use std::ops::Range;
+
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
 
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
+
+/// The IDs of the lines that the worker enters itself. The UI counts up from 1, and scripts down from the top.
+pub const OWN_LINES: Range<RequestId> = 1 << 31..3 << 30;
+/// Those of them that continue a task. *Undo* takes them back together with the task's first line.
+pub const CONTINUED_LINES: Range<RequestId> = 5 << 29..OWN_LINES.end;
 
 /// Must change whenever the encoding of [`ConsoleLine`] changes.
 const FORMAT: u8 = 1;
@@ -110,6 +117,12 @@ impl Journal {
         Some(Event::Console(lines))
     }
 
+    /// Whether the line at this time continues a task.
+    pub fn is_continued(&self, branch: u32, at_ns: u64) -> bool {
+        let mut lines = self.branches.get(&branch).into_iter().flatten();
+        lines.any(|line| line.at_ns == at_ns && CONTINUED_LINES.contains(&line.id))
+    }
+
     /// Makes the next news complete.
     pub fn forget_what_was_told(&mut self) {
         self.told = None;
@@ -149,10 +162,14 @@ impl Journal {
         let Some((format, bytes)) = bytes.split_first() else { return Some(Journal::default()) };
         let read = postcard::from_bytes::<Vec<Vec<ConsoleLine>>>(bytes);
         let mut branches = read.ok().filter(|_| *format == FORMAT)?;
-        // Count down, since the UI's request IDs count up from 1.
-        let ids = (0..RequestId::MAX).rev();
-        for (line, id) in branches.iter_mut().flatten().zip(ids) {
-            line.id = id;
+        // Count down, since the IDs of new lines count up.
+        for (line, count) in branches.iter_mut().flatten().zip(1..) {
+            let end = if CONTINUED_LINES.contains(&line.id) {
+                CONTINUED_LINES.end
+            } else {
+                RequestId::MAX
+            };
+            line.id = end - count;
             let lost = || failed(say!("The page was closed before this was answered."));
             line.answer.get_or_insert_with(lost);
         }

@@ -7,7 +7,8 @@ use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
 use sim::timeline::Wanted;
 
-use super::run::{OWN_LINES, Reply, Run, captioned, story_step};
+use super::journal::OWN_LINES;
+use super::run::{Reply, Run, captioned, story_step};
 use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
     RequestId, StorageStatus,

@@ -87,6 +87,8 @@ pub(crate) trait Work {
 pub(crate) enum Topic {
     /// This server's attempt to become leader.
     Election(Node),
+    /// A vote that this candidate did not get, which is told whoever wins.
+    Refusal(Node),
     /// Bringing this server up to date.
     CatchUp(Node),
     /// This server's files.

@@ -135,6 +135,9 @@ pub(super) fn outage(
                 say!("{node} learns that it is no longer a member, and exits."),
             ));
         }
+        Blame::Signal if world.is_outside(node) => {
+            say!("{node} is no longer a member, and has stopped.")
+        }
         Blame::Signal => say!(
             "The process on {node} ends. The machine keeps its power, so even unsynced data stays."
         ),

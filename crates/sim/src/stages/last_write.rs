@@ -110,7 +110,7 @@ impl LastWrite {
             }
             (true, _) => say!("{node} is back. The write {label} has survived on its disk."),
             (false, false) if trail.is_committed() && trail.overwritten_in.is_none() => say!(
-                "{node} is back. Its disk had lost {label}, and it got that write from {leader}."
+                "{node} got {label} back from {leader}. To lose a write everywhere, crash all servers before their fsync."
             ),
             (false, _) => {
                 say!("{node} is back. The write {label} is lost: it was not on this disk.")

@@ -33,8 +33,8 @@ pub(super) struct Observer {
     is_preparation: bool,
     /// The servers that the current line names.
     named: Vec<Node>,
-    /// The positions of the stages in which a server campaigns. Only one server's are kept, if possible the winner's.
-    campaigns: Vec<usize>,
+    /// The positions of the stages of each candidate's campaign. Only one campaign is kept, if possible the winner's.
+    campaigns: Vec<(usize, Node)>,
     request: Option<Request>,
     interrupted: Option<Interrupted>,
     joining: Option<Joining>,
@@ -95,10 +95,10 @@ impl Observer {
     }
 
     pub(super) fn finish(mut self) -> (Vec<Stage>, (u64, u64)) {
-        let candidates = self.campaigns.iter().map(|at| self.stages[*at].view.node);
-        let told = candidates.min_by_key(|node| *node != self.world.leader()).flatten();
-        for at in self.campaigns.into_iter().rev() {
-            if self.stages[at].view.node != told {
+        let candidates = self.campaigns.iter().map(|(_, candidate)| *candidate);
+        let told = candidates.min_by_key(|node| Some(*node) != self.world.leader());
+        for (at, candidate) in self.campaigns.into_iter().rev() {
+            if Some(candidate) != told {
                 self.stages.remove(at);
             }
         }
@@ -133,7 +133,7 @@ impl Observer {
     pub(super) fn prepare(&mut self, reason: &Phrase) {
         if let Some(at) = self.stages.iter().position(|stage| stage.view.sentence == *reason) {
             self.stages.truncate(at + 1);
-            self.campaigns.retain(|campaign| *campaign < at);
+            self.campaigns.retain(|(campaign, _)| *campaign < at);
             self.line_start = at + 1;
         } else {
             self.add(StageView::of_cluster(
@@ -259,11 +259,11 @@ impl Observer {
         let joining = self.joining.as_ref().map(|joining| joining.node);
         let is_wanted = match topic {
             // An ensemble member finds the leader that is already there by an election of its own.
-            Topic::Election(node) if joining == Some(node) => {
+            Topic::Election(node) | Topic::Refusal(node) if joining == Some(node) => {
                 self.world.reaches_majority(node)
                     && self.world.leader().is_none_or(|leader| leader == node)
             }
-            Topic::Election(node) => {
+            Topic::Election(node) | Topic::Refusal(node) => {
                 self.world.reaches_majority(node) || self.named.contains(&node)
             }
             Topic::CatchUp(node) => joining == Some(node),
@@ -275,14 +275,12 @@ impl Observer {
             return;
         }
         self.end_startup();
-        let is_campaign = view.node.is_some_and(|node| topic == Topic::Election(node));
-        let is_told = |at: &usize| {
-            (&self.stages[*at].view.name, self.stages[*at].view.node) == (&view.name, view.node)
+        let Topic::Election(candidate) = topic else { return self.add_new([view]) };
+        let is_told = |(at, own): &(usize, Node)| {
+            *own == candidate && self.stages[*at].view.name == view.name
         };
-        if !is_campaign {
-            self.add_new([view]);
-        } else if !self.campaigns.iter().any(is_told) {
-            self.campaigns.push(self.stages.len());
+        if !self.campaigns.iter().any(is_told) {
+            self.campaigns.push((self.stages.len(), candidate));
             self.add(view);
         }
     }

@@ -5,6 +5,7 @@ use phrase::say;
 use super::trial::{Planned, Trial};
 use super::waits::slow_disk;
 use crate::base::Node;
+use crate::engine::storage::log_sizes;
 
 /// The snapshots that a purge keeps.
 const SNAPSHOTS_KEPT: u32 = 3;
@@ -32,8 +33,23 @@ impl Trial {
             return Err(say!("etcd purges its old files automatically. Compact the log instead."));
         }
         self.await_startup_end(node)?;
+        // With a large `snapCount`, only snapshots become old.
+        self.attempt(|trial| trial.purge_log(node)).or_else(|_| self.purge_file(node, |_| true))
+    }
+
+    fn purge_log(&mut self, node: Node) -> Planned {
+        let layout = &self.world.spec().engine.engine().layout;
+        if log_sizes(layout, self.world.disk(node)).count() < 2 {
+            self.because(say!("A purge deletes only whole files, and {node} has one log file. So 100 writes come first."));
+            self.write_many_fillers()?;
+        }
+        self.purge_file(node, layout.is_log)
+    }
+
+    /// Takes snapshots until a wanted file is old, and then purges.
+    fn purge_file(&mut self, node: Node, is_wanted: fn(&str) -> bool) -> Planned {
         for _ in 0..=SNAPSHOTS_KEPT {
-            if !self.world.machine(node).old_files().is_empty() {
+            if self.world.machine(node).old_files().iter().any(|name| is_wanted(name)) {
                 return self.act(&format!("purge {node}"));
             }
             self.because(say!("A purge keeps the three newest snapshots, so {node} first needs more writes and snapshots."));

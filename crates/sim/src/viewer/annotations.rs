@@ -8,9 +8,7 @@ use crate::engine::Ended;
 use crate::engine::storage::is_filler;
 use crate::machine::Machine;
 use crate::trails::Followed;
-use crate::view::{
-    Annotations, Client, ClientView, Color, Label, NodeView, Reply, RequestKind, Tally, Value,
-};
+use crate::view::{Annotations, Client, ClientView, Color, Label, NodeView, Reply, Tally, Value};
 use crate::world::World;
 
 const CLIENTS_SHOWN: usize = 4;
@@ -99,13 +97,12 @@ pub(super) fn reply(ended: &Ended) -> Reply {
     Reply::Read(Some(colored(value.text)))
 }
 
-/// Whether a workload has since written the key of a client's finished request.
+/// Whether a workload has run since a client's finished request.
 fn is_outdated(requests: &Requests, activity: &Activity) -> bool {
     let is_later = |other: &Requests| {
         other.request > requests.request
-            && other.has_one_key
-            && other.command.kind() == RequestKind::Write
-            && other.command.key() == requests.command.key()
+            && other.count > FEW_REQUESTS
+            && matches!(other.client, Client::Load(_))
     };
     requests.ended.as_ref().is_some_and(|ended| ended.operation.request == requests.request)
         && activity.clients.iter().any(is_later)

@@ -12,6 +12,8 @@ pub(crate) enum Situation {
     AllDown,
     Starting,
     NoLeader,
+    /// This server has won an election, and does not serve yet.
+    Elected(Node),
     /// A load is running.
     Loaded,
     /// This is the only server.
@@ -27,7 +29,11 @@ impl Situation {
             _ if all(|part| part == Part::New) => Situation::NotStarted,
             _ if all(|part| !part.is_up()) => Situation::AllDown,
             _ if all(|part| part == Part::Booting || !part.is_up()) => Situation::Starting,
-            None => Situation::NoLeader,
+            None => scene
+                .nodes
+                .iter()
+                .find(|one| Part::of(one) == Part::Leader)
+                .map_or(Situation::NoLeader, |one| Situation::Elected(one.node)),
             Some(_) if !scene.clients.loads.is_empty() => Situation::Loaded,
             Some(leader) if scene.nodes.len() == 1 => Situation::Alone(leader),
             Some(leader) => Situation::Led(leader),

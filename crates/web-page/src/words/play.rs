@@ -63,6 +63,9 @@ pub(crate) fn situation(situation: Situation) -> String {
         Situation::NoLeader => {
             said!("There is no leader yet. The servers elect one if a majority can talk.")
         }
+        Situation::Elected(node) => {
+            said!("{node} is the leader. It serves no client until a majority has its history.")
+        }
         Situation::Loaded => said!("A load is running. Each write makes the log longer."),
         Situation::Alone(node) => said!(
             "{node} is the only server. Write a value, and cut the power on its way to the disk."

@@ -120,8 +120,7 @@ fn recovered(recovery: &Recovery) -> String {
     let at = time(recovery.now_ns);
     let mut said = vec![match recovery.servers {
         1 => said!("The server restarts from its own disk, as of {at}."),
-        3 => said!("All three servers restart from their own disks, as of {at}."),
-        many => said!("All {many} servers restart from their own disks, as of {at}."),
+        _ => said!("The servers restart from their own disks, as of {at}."),
     }];
     if recovery.damaged.is_empty() {
         said.push(said!("No acknowledged write is lost."));

@@ -13,9 +13,7 @@ use web_protocol::{ConsoleLine, RequestId};
 use super::Run;
 use super::console::{Ask, printed};
 use super::stages::Progress;
-
-/// The IDs of the console lines that the worker enters itself. The UI counts up from 1, and scripts down from the top.
-pub const OWN_LINES: std::ops::Range<RequestId> = 1 << 31..3 << 30;
+use crate::journal::{CONTINUED_LINES, OWN_LINES};
 
 /// The user's last action.
 pub(super) struct Action {
@@ -39,8 +37,6 @@ pub(super) struct Actions {
     refusal: Option<Phrase>,
     /// The line that *Undo* has just taken back, and the server that it names.
     pub(super) undone: Option<(String, Option<Node>)>,
-    /// The times of the lines that continue a task. *Undo* takes them back together with its first line.
-    pub(super) continued_ns: Vec<u64>,
 }
 
 impl Actions {
@@ -70,7 +66,7 @@ impl Run {
     /// A followed cluster is ahead of this run, so the events of a plan mean nothing there.
     fn forward_steps(&mut self, steps: &[Step]) {
         self.actions.refusal = if let [Step { line, .. }] = steps {
-            let id = self.note_own_line(line, None);
+            let id = self.note_own_line(line, false, None);
             self.forwards(id, line);
             None
         } else {
@@ -157,27 +153,32 @@ impl Run {
             (action.entered, action.line) = (action.entered + 1, line.clone());
             let performed = match console::enter(self.timeline.newest_mut(), &line) {
                 Ok(Entered::Asked(performed)) => {
-                    let id = self.note_own_line(&line, None);
+                    let id = self.note_own_line(&line, is_continued, None);
                     self.asks.push(Ask { id, performed, drive: false });
                     performed
                 }
                 Ok(Entered::Acted(performed, answer)) => {
-                    self.note_own_line(&line, Some(answer));
+                    self.note_own_line(&line, is_continued, Some(answer));
                     performed
                 }
                 Ok(Entered::Answered(_)) | Err(_) => {
                     unreachable!("the preview has run `{line}` as an action")
                 }
             };
-            self.actions.continued_ns.extend(is_continued.then_some(performed.at_ns));
             self.script.iter_mut().for_each(|script| script.leave_out(performed));
         }
     }
 
     /// Adds a line to the console, and returns its ID.
-    fn note_own_line(&mut self, line: &str, answer: Option<console::Answer>) -> RequestId {
+    fn note_own_line(
+        &mut self,
+        line: &str,
+        is_continued: bool,
+        answer: Option<console::Answer>,
+    ) -> RequestId {
         self.actions.own_lines += 1;
-        let (id, at_ns) = (OWN_LINES.start + self.actions.own_lines, self.world().now_ns() + 1);
+        let ids = if is_continued { CONTINUED_LINES } else { OWN_LINES };
+        let (id, at_ns) = (ids.start + self.actions.own_lines, self.world().now_ns() + 1);
         let line =
             ConsoleLine { id, at: None, line: line.to_owned(), at_ns, answer: answer.map(printed) };
         self.journal.typed(self.branch(), line);

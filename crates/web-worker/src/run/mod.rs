@@ -42,18 +42,16 @@ mod story;
 mod story_tests;
 mod undo;
 
+pub use self::console::{syntax, usages};
+pub use self::frame::{MOMENT_MAX, captioned};
+pub use self::shell::programs;
+pub use self::story::story_step;
 use sim::engine::Engine;
 use sim::scenario::{Scenario, Statement};
 use sim::timeline::{Beside, Timeline};
 use sim::view::Query;
 use sim::viewer::Viewer;
 use sim::world::{Guess, World};
-
-pub use self::action::OWN_LINES;
-pub use self::console::{syntax, usages};
-pub use self::frame::{MOMENT_MAX, captioned};
-pub use self::shell::programs;
-pub use self::story::story_step;
 
 use self::action::Actions;
 use self::animation::Animation;

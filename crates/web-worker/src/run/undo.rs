@@ -12,7 +12,7 @@ impl Run {
     /// Returns the time of the action that *Undo* would take back.
     pub(super) fn undone_ns(&self) -> Option<u64> {
         let mut times = user_actions(self.shown()).rev().map(|(at_ns, _)| at_ns);
-        let first = times.find(|at_ns| !self.actions.continued_ns.contains(at_ns))?;
+        let first = times.find(|at_ns| !self.journal.is_continued(self.branch(), *at_ns))?;
         (self.live.is_none() && first > self.timeline.branch().first().now_ns()).then_some(first)
     }
 
@@ -37,7 +37,7 @@ impl Run {
         let mut later = user_actions(self.timeline.newest()).filter(|(at_ns, _)| *at_ns > now_ns);
         // The earlier lines of a task prepare its last one, except for a final restart.
         let first = later.next();
-        let rest = later.take_while(|(at_ns, _)| self.actions.continued_ns.contains(at_ns));
+        let rest = later.take_while(|(at_ns, _)| self.journal.is_continued(self.branch(), *at_ns));
         let main = rest
             .filter(|(_, action)| {
                 !matches!(

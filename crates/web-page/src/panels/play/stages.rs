@@ -73,7 +73,7 @@ pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Ht
                 if action.names.is_empty() { <Ahead /> }
             </ol>
             <p class="sentence" aria-live="polite">{ said }</p>
-            if call.is_none() && matches!(stopped, Some((_, Remedy::Repair))) {
+            if (call.is_none() || action.is_over) && matches!(stopped, Some((_, Remedy::Repair))) {
                 <p class="call hint">{ play::REMEDIES.html() }</p>
             } else {
                 <CallLine {call} />

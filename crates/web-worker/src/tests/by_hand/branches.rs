@@ -65,6 +65,21 @@ fn undo_after_a_reload_takes_back_the_last_write() {
 }
 
 #[test]
+fn undo_after_reloads_takes_back_a_whole_task() {
+    let mut tab = Tab::by_hand("etcd");
+    tab.write("cat");
+    tab.command(Command::Task(Task::CompactLog(tab.leader())));
+    tab.watch();
+    let all = tab.recorded();
+    let mut tab = tab.reloaded();
+    // This stores the restored lines again.
+    tab.type_in("help");
+    let mut tab = tab.reloaded();
+    undo(&mut tab);
+    assert_eq!((all.len(), tab.recorded()), (3, all[..1].to_vec()));
+}
+
+#[test]
 fn branch_after_a_reload_does_not_repeat_the_old_future() {
     let mut tab = Tab::by_hand("etcd");
     tab.type_in("on n2 put a 1");

@@ -147,7 +147,7 @@ pub(super) fn refusal(
             let stage =
                 StageView::of_cluster(Some(node), text!("stage" => "Vote refused"), sentence);
             Some((
-                Topic::Election(candidate),
+                Topic::Refusal(candidate),
                 stage.calling("raft.Step", format!("{request} from {candidate}"), branch),
             ))
         }

@@ -187,7 +187,7 @@ fn recorded(node: Node, index: u64, before: u64, sentinel: u64) -> StageView {
     let kept = index.saturating_sub(sentinel);
     let sentence = if sentinel > before.max(1) {
         say!(
-            "{node} records the snapshot at entry {index}. It keeps {kept} earlier entries in memory for slow followers."
+            "{node} records the snapshot at entry {index}. Its automatic log compaction leaves {kept} earlier entries for slow followers."
         )
     } else {
         say!(
