@@ -30,7 +30,7 @@ use crate::read::rows::{interrupted, newest_revision};
 use crate::read::wal::Contents;
 use crate::read::{ignored, leftovers, members};
 use crate::state::listing::Pages;
-use crate::verify::{alarm_warning, is_harmful, sequence, verify_with_suspect};
+use crate::verify::{alarm_warning, is_harmful, sequence, stale, verify_with_suspect};
 use crate::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
 };
@@ -234,7 +234,7 @@ fn check_omissions(
     let has = |kind| damage.iter().any(|damage| damage.kind == kind);
     let lacks_pages =
         || FileBackend::new(file.file().clone()).is_ok_and(|rows| has_detached_rows(&file, &rows));
-    let omits = has(DamageKind::StalePage)
+    let omits = (has(DamageKind::StalePage) && !stale::has_only_skipped_entries(source))
         || (has(DamageKind::CompactRevision) && interrupted_compaction(source).is_some())
         || (has(DamageKind::Value) && compacts_flaw)
         || (has(DamageKind::ConsistentIndex) && newest_revision(&file) > Some(revision))

@@ -8,6 +8,7 @@ use crate::matching::{Applied, Matching};
 use crate::read::rows::main_of;
 use crate::read::unloaded::{Unloaded, is_write};
 use crate::state::loss::Loss;
+use crate::verify::stale::is_ahead;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
 
 impl Sources<'_> {
@@ -54,6 +55,8 @@ impl Sources<'_> {
     pub(super) fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Phrase {
         let made_last =
             self.replayed_beyond(store, lost).and_then(|made| made.entry_of(store.revision()));
+        // A WAL that was cut and continued numbers its revisions differently.
+        let made_last = made_last.filter(|index| !is_ahead(self.directory, store, *index));
         let all = self.entries.keys().next_back().copied().unwrap_or(0);
         let made_last = made_last.or_else(|| {
             let (entries, unloaded) =

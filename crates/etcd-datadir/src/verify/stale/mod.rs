@@ -97,6 +97,19 @@ fn is_misaligned(directory: &DataDir, file: &BackendFile) -> bool {
     is_found && members::is_listed(directory)
 }
 
+/// Whether the tree has every row of the file, and only ends before its consistent index. etcd also leaves such a file when
+/// it continues a WAL that was cut.
+pub(crate) fn has_only_skipped_entries(directory: &DataDir) -> bool {
+    let file = directory.backend().ok().filter(|_| directory.stale() == Some(Stale::Misaligned));
+    file.and_then(|file| Tree::open(directory, file)).is_some_and(|tree| {
+        tree.last_reproducing_entry() == Some(0)
+            && tree
+                .file
+                .store(Rules::CURRENT)
+                .is_ok_and(|store| !is_ahead(directory, &store, tree.index))
+    })
+}
+
 /// Whether another finding already makes a repair rebuild the database at `path`, and keep the WAL.
 fn is_reported(directory: &DataDir, path: &str, found: &Verification) -> bool {
     let first = log_outline(directory).first().map(|first| first.index);

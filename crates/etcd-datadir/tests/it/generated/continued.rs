@@ -176,8 +176,8 @@ fn generated_continued_wal_never_changes_an_intact_database() {
 #[test]
 fn generated_rare_continued_wals_change_no_intact_database() {
     for seed in [
-        16, 133, 919, 1290, 1451, 1475, 3193, 4519, 6708, 10_879, 14_147, 15_510, 17_655, 18_316,
-        24_668, 26_663, 32_457, 33_676,
+        16, 133, 358, 919, 1008, 1290, 1451, 1475, 3193, 4519, 6708, 10_879, 14_147, 15_510,
+        17_655, 18_316, 24_668, 26_663, 32_457, 33_676,
     ] {
         assert_eq!(check(seed), Ok(()));
     }
@@ -186,7 +186,7 @@ fn generated_rare_continued_wals_change_no_intact_database() {
 /// Seeds in which only a compacted row, or one differing bit, shows that the histories part.
 #[test]
 fn generated_rare_damage_beside_a_continued_wal_changes_no_intact_row() {
-    for seed in [607, 628, 825, 2630, 2836, 3025, 3504, 4284, 6151, 6197, 9531, 870_014] {
+    for seed in [195, 607, 628, 825, 2630, 2836, 3025, 3504, 4284, 6151, 6197, 9531, 870_014] {
         assert_eq!(check_damaged(seed), Ok(()));
     }
 }
