@@ -174,6 +174,8 @@ pub fn remedies(world: &World) -> Vec<(Node, Remedy)> {
         Power::Off => (machine.boots() > 0).then_some(Remedy::Restart),
         Power::Failed(fatal) => match fatal.blames {
             Blame::Removed => None,
+            // It could not join the cluster, and has no files yet.
+            Blame::Nothing if !machine.has_log() => Some(Remedy::Restart),
             Blame::Signal | Blame::NoSpace | Blame::Call => Some(Remedy::Restart),
             Blame::Nothing | Blame::Checksum | Blame::Header | Blame::Snapshots | Blame::Epochs => {
                 Some(Remedy::Repair)

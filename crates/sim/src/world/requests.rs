@@ -12,6 +12,7 @@ use crate::engine::{self, Command, Ended, Operation, PATIENCE_NS, Subscription};
 use crate::machine::{Answer, Certainty, Input, Machine};
 use crate::queue::Due;
 use crate::trace::TraceEvent;
+use crate::view::Outcome;
 use crate::workload::Host as _;
 
 impl World {
@@ -149,7 +150,21 @@ impl World {
         }
     }
 
+    /// A wiped founder that is added again must not found the cluster once more, even if it reaches no other server.
+    fn retire_replaced_member(&mut self, Ended { operation, outcome, .. }: &Ended) {
+        let is_wiped = |machine: &&mut Machine| {
+            machine.boots() > 0 && machine.started_ns < operation.started_ns && !machine.has_log()
+        };
+        let added = operation.command.joining().filter(|_| *outcome == Outcome::Acknowledged);
+        if let Some(machine) =
+            added.and_then(|node| self.machines.get_mut(node.index())).filter(is_wiped)
+        {
+            machine.forget_identity();
+        }
+    }
+
     fn ended(&mut self, ended: &Arc<Ended>) {
+        self.retire_replaced_member(ended);
         self.checks.ended(&ended.operation, &ended.answer);
         if let Some(activity) = &mut self.activity {
             activity.ended(ended);

@@ -275,3 +275,14 @@ fn tasks_in_random_order_keep_the_invariants_and_replay() {
 fn tasks_that_changed_members_raise_no_false_alarm_after_a_reload() {
     [135, 238, 252].into_iter().for_each(play_randomly);
 }
+
+#[test]
+fn replaced_founder_that_first_starts_alone_still_joins_as_the_new_member() {
+    for fault in ["isolate n2\n14s restart n2", "reload"] {
+        let mut world = crate::support::world(&format!(
+            "cluster etcd nodes=3 seed=1\n7s on n1 member remove n2\n8s wipe n2\n13s on n1 member add n2\n14s {fault}\n16s heal\n16s restart n2\n"
+        ));
+        run_for(&mut world, 21);
+        assert!(typed(&mut world, "on n2 put a 1").ok, "{fault}");
+    }
+}

@@ -13,7 +13,6 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
     let of_node = [
         Task::Snapshot,
         Task::CompactLog,
-        |node| Task::SnapshotAfter(node, 50),
         Task::CompactKeys,
         Task::Defragment,
         Task::Purge,
@@ -22,6 +21,7 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
         Task::RemoveServer,
         Task::Repair,
         Task::Replace,
+        |node| Task::SnapshotAfter(node, 50),
     ];
     [&[write("/pet", "dog"), Task::AddServer][..], &of_key, &of_node.map(|task| task(node))]
         .concat()
@@ -89,7 +89,10 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
         Task::FlipBit(node) => {
             matches!(after.machine(node).power(), Power::Failed(fatal) if fatal.blames == Blame::Checksum)
         }
-        Task::Campaign(node) if is_etcd(after) => after.leader() == Some(node),
+        // A leader lets another server campaign.
+        Task::Campaign(node) if is_etcd(after) => {
+            after.leader().is_some_and(|leader| (leader == node) != (before.leader() == Some(node)))
+        }
         Task::Campaign(node) => {
             after.status(node).unwrap().term > before.machine(node).last_status().term
         }
@@ -104,8 +107,7 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
 /// Plays a task twice, unless its first effect rules that out.
 fn check(start: &World, task: &Task) {
     let mut world = start.clone();
-    let is_final = matches!(task, Task::FlipBit(_) | Task::RemoveServer(_))
-        || is_etcd(start) && matches!(task, Task::Campaign(_));
+    let is_final = matches!(task, Task::FlipBit(_) | Task::RemoveServer(_));
     for round in 0..2 {
         if !is_supported(start, task) || round == 1 && is_final {
             refusal(&world, task);
