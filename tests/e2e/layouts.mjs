@@ -32,7 +32,7 @@ async function welcome({ page }) {
   await button(page, "Crash the leader").click();
   await says("The write survived");
   await page.getByRole("button", { name: /^Restart n/ }).click();
-  await says("has caught up");
+  await says("has survived on its disk");
   await page.locator("#server-n3").click();
   await shows(page, "workbench");
   // The address follows the layout by a moment.

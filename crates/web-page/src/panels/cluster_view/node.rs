@@ -61,6 +61,8 @@ impl DiscState {
 pub(super) struct Props {
     pub(super) standing: DiscState,
     pub(super) place: Point,
+    /// The width of the picture, which the labels stay within.
+    pub(super) width: f64,
     pub(super) radius: f64,
     pub(super) detail: Detail,
     /// Whether its labels are above the disc.
@@ -177,7 +179,9 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
     let (role, term) = line.split_once(" · ").unwrap_or((&line, ""));
     let term = if props.has_term { term } else { "" };
     let (role_width, term_width) = (ems(role) * FONT, ems(term) * FONT + 6.0);
-    let edge = (role_width - term_width) / 2.0;
+    let inwards =
+        |width: f64| props.place.x.max(width / 2.0).min(props.width - width / 2.0) - props.place.x;
+    let edge = (role_width - term_width) / 2.0 + inwards(role_width + term_width + 6.0);
     html! {
         <>
             if *detail != Detail::Name && term.is_empty() {
@@ -190,7 +194,7 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
                     <tspan class="number" x={px(edge + 3.0 + term_width / 2.0)}>{ term }</tspan>
                 </text>
             }
-            if has_fine { <text class="under fine" y={px(first + 17.0)}>{ &standing.fine }</text> }
+            if has_fine { <text class="under fine" x={px(inwards(ems(&standing.fine) * FONT))} y={px(first + 17.0)}>{ &standing.fine }</text> }
         </>
     }
 }
