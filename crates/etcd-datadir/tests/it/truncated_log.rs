@@ -179,7 +179,7 @@ fn old_page_inside_a_value_is_restored_after_the_log_was_cut() {
     });
     let files = continued_with(&cut(machine.files(), 5), puts);
     let before = listed(&directory(files.clone()), 0);
-    // The header of a leaf, as etcd 3.4 wrote it, and one whose first byte is that of the value.
+    // The header of a leaf, as etcd 3.4 wrote it, and one whose first byte matches the value.
     for page in [8, b'a'] {
         let header = [page, 0, 0, 0, 0, 0, 0, 0, 2, 0, 10, 0, 0, 0, 0, 0];
         // Without its last entry, the WAL does not end at the database's revision.

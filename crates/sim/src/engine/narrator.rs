@@ -87,7 +87,7 @@ pub(crate) trait Work {
 pub(crate) enum Topic {
     /// This server's attempt to become leader.
     Election(Node),
-    /// A vote that this candidate did not get, which is told whoever wins.
+    /// A vote that this candidate did not get. It is a stage even if another candidate wins.
     Refusal(Node),
     /// Bringing this server up to date.
     CatchUp(Node),

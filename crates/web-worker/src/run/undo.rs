@@ -35,29 +35,21 @@ impl Run {
     pub(super) fn finish_undo(&mut self) {
         let now_ns = self.shown().now_ns();
         let mut later = user_actions(self.timeline.newest()).filter(|(at_ns, _)| *at_ns > now_ns);
-        // The earlier lines of a task prepare its last one, except for a final restart.
         let first = later.next();
         let rest = later.take_while(|(at_ns, _)| self.journal.is_continued(self.branch(), *at_ns));
-        let main = rest
-            .filter(|(_, action)| {
-                !matches!(
-                    action,
-                    Action::Fault(
-                        Fault::Crash(_)
-                            | Fault::Kill(_)
-                            | Fault::Stop(_)
-                            | Fault::Restart(_)
-                            | Fault::RestartExisting(_)
-                    )
-                )
-            })
-            .last()
-            .or(first);
+        let main = rest.filter(|(_, action)| !is_routine(&action.to_string())).last().or(first);
         let line = main.map(|(_, action)| (action.to_string(), named_server(action)));
         self.branch_off(Timeline::branch_without_future);
         self.actions.undone = line;
         self.playhead.move_to(self.shown().now_ns());
     }
+}
+
+/// Whether a line only stops or starts a server, or ends a session. The last other line of a task is its purpose.
+fn is_routine(line: &str) -> bool {
+    ["crash ", "kill ", "stop ", "restart ", "as admin close"]
+        .iter()
+        .any(|start| line.starts_with(start))
 }
 
 /// Lists the recorded actions with their times. A reload of the page is not an action of the user.

@@ -1,8 +1,7 @@
 //! The maintenance commands: `endpoint`, `alarm`, `defrag`, `snapshot` and `raft`.
 //!
-//! `snapshot take`, `snapshot at` and `raft compact` do not exist in etcdctl.
-//! They trigger work that a server normally schedules
-//! itself. The server name follows the command, as with `crash`.
+//! `snapshot take`, `snapshot at` and `raft compact` do not exist in etcdctl. They trigger work that a server normally
+//! schedules itself. The server name follows the command, as with `crash`.
 
 use std::fmt;
 
