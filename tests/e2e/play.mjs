@@ -202,6 +202,7 @@ async function keyboard(visitor) {
   await visitor.says("it was not synced");
   same(await page.evaluate(() => document.activeElement.textContent), "Restart n2", "the focus");
   await page.keyboard.press("u");
+  await visitor.says("Undone: crash n2");
   await page.locator("#server-n2.leader").waitFor();
 }
 

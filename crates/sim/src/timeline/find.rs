@@ -48,6 +48,12 @@ impl Wanted {
         }
     }
 
+    /// Like [`Wanted::is_ahead_of`], for a world that replays `later`. Its queue lacks the user's next action until it steps.
+    pub fn is_ahead_in_replay(&self, world: &World, later: &World) -> bool {
+        self.is_ahead_of(world)
+            || matches!((self, world.next_given_ns(later)), (Wanted::Time(at_ns), Some(next_ns)) if next_ns <= *at_ns)
+    }
+
     /// Whether the world has not reached the target yet. Text searches use the marks instead.
     pub fn is_ahead_of(&self, world: &World) -> bool {
         let progress = || world.machines().iter().map(Machine::progress);

@@ -225,7 +225,7 @@ impl Timeline {
     pub fn world_at(&self, at_ns: u64) -> World {
         let (Branch { newest, history, .. }, wanted) = (self.branch(), Wanted::Time(at_ns));
         let mut world = World::clone(history.last(|world| wanted.is_ahead_of(world)));
-        while wanted.is_ahead_of(&world) && world.step_again(newest).is_some() {}
+        while wanted.is_ahead_in_replay(&world, newest) && world.step_again(newest).is_some() {}
         world
     }
 

@@ -296,6 +296,16 @@ impl World {
         Some(self.event)
     }
 
+    /// Returns the time of the first action that [`World::step_again`] is about to schedule.
+    pub(crate) fn next_given_ns(&self, later: &World) -> Option<u64> {
+        let due = later
+            .given()
+            .iter()
+            .skip(self.given().len())
+            .take_while(|given| given.event == self.event);
+        due.filter(|given| given.action.is_some()).map(|given| given.at_ns).min()
+    }
+
     /// Replays the next event as it happened in `later`, a later state of the same run.
     pub(crate) fn step_again(&mut self, later: &World) -> Option<u64> {
         while let Some(given) = later.given().get(self.given().len())

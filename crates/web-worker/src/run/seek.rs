@@ -62,7 +62,7 @@ impl Run {
     }
 
     pub(super) fn is_ahead(&self, goal: &Goal) -> bool {
-        goal.moment.is_ahead_of(self.shown())
+        goal.moment.is_ahead_in_replay(self.shown(), self.world())
             && self
                 .timeline
                 .branch()

@@ -65,6 +65,23 @@ fn undo_after_a_reload_takes_back_the_last_write() {
 }
 
 #[test]
+fn undo_of_a_power_cut_keeps_the_interrupted_write() {
+    for (stage, is_in_the_past) in [("Sent", true), ("Written", false), ("Written", true)] {
+        let mut tab = Tab::by_hand("etcd");
+        tab.write("cat");
+        if is_in_the_past {
+            tab.watch();
+        }
+        tab.go_to(stage);
+        tab.cut_at(stage);
+        tab.watch();
+        let all = tab.recorded();
+        undo(&mut tab);
+        assert_eq!((all.len(), tab.recorded()), (2, all[..1].to_vec()), "{stage}");
+    }
+}
+
+#[test]
 fn undo_after_reloads_takes_back_a_whole_task() {
     let mut tab = Tab::by_hand("etcd");
     tab.write("cat");
