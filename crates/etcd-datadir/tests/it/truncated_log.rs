@@ -184,7 +184,7 @@ fn old_page_inside_a_value_is_restored_after_the_log_was_cut() {
         let header = [page, 0, 0, 0, 0, 0, 0, 0, 2, 0, 10, 0, 0, 0, 0, 0];
         // Without its last entry, the WAL does not end at the database's revision.
         let damaged = with_db_changed(cut(files.clone(), 1), b"an overflow page", |bytes| {
-            bytes[..16].copy_from_slice(&header)
+            bytes[..16].copy_from_slice(&header);
         });
         let repaired = directory(damaged).repair(None, 0, Vec::new()).unwrap();
         assert_eq!(listed(&directory(repaired.files), 0), before, "page {page}");

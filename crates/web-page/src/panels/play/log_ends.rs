@@ -20,7 +20,8 @@ pub(crate) fn log_ends(scene: &ViewModel, consensus: Consensus) -> Html {
     let name = |position: u64| if is_raft { position.to_string() } else { inside::zxid(position) };
     let columns = newest(&scene.logs);
     let row = |(node, log): (&NodeView, &LogView)| {
-        let last = log.last().0;
+        // A ZooKeeper server can have a snapshot and no log file.
+        let last = if is_raft || !log.contents.is_empty() { log.last().0 } else { 0 };
         html! {
             <div class={classes!((!Part::of(node).is_up()).then_some("gone"))} role="group" aria-label={play::log_of(node.node)}>
                 <b>{ &node.name }</b>
