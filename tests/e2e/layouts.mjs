@@ -37,7 +37,7 @@ async function welcome({ page }) {
   await shows(page, "workbench");
   // The address follows the layout by a moment.
   await until("the address of the workbench", async () => (await hash(page)) === "#workbench");
-  same(await page.locator(".server .who").innerText(), "Inside n3", "the selected server");
+  await page.locator(".server .who", { hasText: "Inside n3" }).waitFor();
   await page.locator("[data-drawer=console]").click();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
   await page.getByText("Speed: Auto").waitFor();
@@ -180,6 +180,7 @@ async function restored(visitor) {
   await inWindow(async (context) => {
     const reader = await Visitor.arrive(context, first);
     await until("the console", async () => (await reader.page.locator(".transcript .said").count()) === 2);
+    await reader.page.locator(".server-body .inside").waitFor({ state: "detached" });
     const texts = (selector) => reader.page.locator(selector).allInnerTexts();
     const seen = [await texts(".server .who"), await texts("[role=tab][aria-selected=true]"), await texts(".transcript .said")];
     same([...seen, (await reader.state()).event], [["Inside n3"], ["WAL"], ["OK", "greeting\nhello"], event], "what the link restores");

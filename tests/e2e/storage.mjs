@@ -70,7 +70,7 @@ async function reloaded(visitor) {
   const before = await drawn();
   await page.reload();
   same(await drawn(), before, "the values and colors");
-  same(await page.locator(".server .who").textContent(), "Inside n3", "the selected server");
+  await page.locator(".server .who", { hasText: "Inside n3" }).waitFor();
 }
 
 async function armed(visitor) {

@@ -34,12 +34,11 @@ impl Detail {
         }
     }
 
-    /// Returns the width of the text below a disc. With many servers, the neighbors leave no spare room for long
-    /// indexes.
-    fn width(self, servers: usize) -> f64 {
+    /// Returns the width of the text below a disc. A crowded view has no spare room for long indexes.
+    fn width(self, is_crowded: bool) -> f64 {
         match self {
             Detail::Name => 0.0,
-            Detail::Full if servers > 5 => 164.0,
+            Detail::Full if is_crowded => 164.0,
             Detail::Full | Detail::Short => 120.0,
         }
     }
@@ -172,8 +171,7 @@ impl Ring {
         let (words, beside) = (
             self.radius + self.detail.below().max(HALO),
             // Two of four servers are at the edges, where an ensemble's long labels need more room.
-            (self.radius + HALO)
-                .max(self.detail.width(self.places.len()) * if count == 4 { 0.7 } else { 0.5 }),
+            (self.radius + HALO).max(self.label_width() * if count == 4 { 0.7 } else { 0.5 }),
         );
         let is_flat = !self.zones.is_empty() || self.stage.height < FLAT;
         let is_row = count == 1 || is_flat && self.stage.width < NARROW && count <= 5;
@@ -206,6 +204,10 @@ impl Ring {
         }
         let apart = if is_row { 0.0 } else { 2.0 * self.radius + 30.0 };
         height >= above + words + apart && width >= 2.0 * beside
+    }
+
+    fn label_width(&self) -> f64 {
+        self.detail.width(self.places.len() > 5 && self.stage.width < NARROW)
     }
 
     /// Returns whether no two servers overlap.
@@ -244,7 +246,7 @@ impl Ring {
 
     /// Returns the area of a server's labels.
     fn words(&self, server: usize) -> Area {
-        let (width, height) = (self.detail.width(self.places.len()), self.detail.below());
+        let (width, height) = (self.label_width(), self.detail.below());
         Area::new(self.outside(server, self.radius + height / 2.0), Extent { width, height })
     }
 
