@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use etcd::mvcc::Bucket;
+use etcd::mvcc::{Bucket, Row};
 use etcd::request::{Compact, Request, RequestId};
 use etcd::server::Input;
-use etcd_datadir::{DataFile, ExportAs};
+use etcd_datadir::{DataFile, ExportAs, RepairError};
 
 use super::Random;
 use super::damage::{self, Stored};
@@ -144,8 +144,13 @@ fn check_damaged(seed: u64) -> Result<(), String> {
         return Ok(());
     }
     let failed = |what: String| format!("seed {seed}, {writes:?}, {damage:?}: {what}");
-    let repaired = directory(files).repair(None, 0, Vec::new());
-    let repaired = repaired.map_err(|error| failed(error.to_string()))?;
+    let repaired = match directory(files).repair(None, 0, Vec::new()) {
+        // The intact rows are only the history of deleted keys, and an empty result must be refused.
+        Err(RepairError::Empty) if !intact.iter().any(|name| is_live(name, &stored)) => {
+            return Ok(());
+        }
+        other => other.map_err(|error| failed(error.to_string()))?,
+    };
     let (_, kept) = rows(repaired.files);
     match intact.into_iter().find(|name| stored.get(*name) != kept.get(*name)) {
         Some(name) => {
@@ -154,6 +159,13 @@ fn check_damaged(seed: u64) -> Result<(), String> {
         }
         None => Ok(()),
     }
+}
+
+/// Whether a row's key still exists after the last row.
+fn is_live(name: &Bytes, rows: &BTreeMap<Bytes, Bytes>) -> bool {
+    let key_of = |row| Row::read(row).unwrap().key;
+    let (last, _) = rows.iter().rfind(|(_, row)| key_of(row) == key_of(&rows[name])).unwrap();
+    !is_tombstone(last)
 }
 
 fn check_all(seeds: Range<u64>, check: fn(u64) -> Result<(), String>) {
@@ -183,10 +195,13 @@ fn generated_rare_continued_wals_change_no_intact_database() {
     }
 }
 
-/// Seeds in which only a compacted row, or one differing bit, shows that the histories part.
+/// Seeds in which only a compacted row, or one differing bit, shows that the histories part. In the last seed, all
+/// live keys are on the damaged page.
 #[test]
 fn generated_rare_damage_beside_a_continued_wal_changes_no_intact_row() {
-    for seed in [195, 607, 628, 825, 2630, 2836, 3025, 3504, 4284, 6151, 6197, 9531, 870_014] {
+    for seed in
+        [195, 607, 628, 825, 2630, 2836, 3025, 3504, 4284, 6151, 6197, 9531, 870_014, 997_306]
+    {
         assert_eq!(check_damaged(seed), Ok(()));
     }
 }
