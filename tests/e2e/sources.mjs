@@ -37,7 +37,7 @@ async function toTheSource(visitor, screen) {
   await visitor.type("put greeting hello");
   await visitor.stage("Written");
   const line = await page.locator(".play-stages").getByRole("link", { name: "WAL.Save" }).getAttribute("href");
-  same(line, "https://github.com/etcd-io/etcd/blob/v3.4.34/wal/wal.go#L925", "where the entry is saved");
+  same(line, "https://github.com/etcd-io/etcd/blob/v3.6.14/server/storage/wal/wal.go#L955", "where the entry is saved");
   await visitor.choose("page", "Show source links");
   await looked(visitor, screen, "walk");
   await visitor.drawer("events");

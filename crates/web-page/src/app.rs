@@ -61,7 +61,7 @@ pub(crate) fn App(props: &Props) -> Html {
         <ContextProvider<Language> context={Language(language::current())}>
         <ContextProvider<Actions> context={actions.clone()}>
         <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
-        <ContextProvider<Sources> context={Sources(page.sources.clone())}>
+        <ContextProvider<Sources> context={Sources { table: page.sources.clone(), version: page.version.clone() }}>
             <div class="screen" data-layout={layout} data-framed={page.is_embedded.to_string()} inert={page.has_dialog()}>{ screen }</div>
             <ReadingCard reading={page.reading.clone()} />
             { cards::over(&actions, &page) }

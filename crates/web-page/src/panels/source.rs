@@ -2,20 +2,26 @@
 
 use std::rc::Rc;
 
+use ordered::Set;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::table::Action;
 use crate::actions::{site, use_actions, use_engine};
 use crate::model::page::PageEvent;
-use crate::model::sources::Source;
+use crate::model::sources::{Declaration, Source};
 use crate::words;
 
 use super::text::{button, within};
 
-/// The source link table, while links are enabled.
+/// What all source links depend on.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub(crate) struct Sources(pub(crate) Option<Rc<Vec<Source>>>);
+pub(crate) struct Sources {
+    /// The table, while links are enabled.
+    pub(crate) table: Option<Rc<Vec<Source>>>,
+    /// The version that the cluster runs.
+    pub(crate) version: Option<Rc<str>>,
+}
 
 /// How much detail to show.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,19 +46,19 @@ struct Props {
 #[component]
 fn Functions(Props { of, room }: &Props) -> Html {
     let (actions, engine) = (use_actions(), use_engine());
-    let Sources(table) = use_context().unwrap_or_default();
+    let Sources { table, version } = use_context().unwrap_or_default();
     let word = if table.is_some() { words::SOURCE_HIDE } else { words::SOURCE_SHOW };
     let switch = button("link", word, actions.running(Action::Source));
     let rows = table.iter().flat_map(|table| table.iter());
     let rows = rows.filter(|row| row.key == *of && row.engine == engine.facts.name);
     match room {
-        DetailLevel::Name => rows.map(|row| links(row, 1)).collect(),
+        DetailLevel::Name => rows.map(|row| links(row, version.as_deref(), 1)).collect(),
         DetailLevel::List => {
             let row = |row: &Source| {
                 within(
                     "p",
                     "",
-                    html! { <>{ words::source_label(&row.label) }{ links(row, usize::MAX) }</> },
+                    html! { <>{ words::source_label(&row.label) }{ links(row, version.as_deref(), usize::MAX) }</> },
                 )
             };
             within("div", "sources", html! { <>{ switch }{ for rows.map(row) }</> })
@@ -70,20 +76,30 @@ pub(crate) struct UpstreamProps {
 #[component]
 pub(crate) fn Upstream(props: &UpstreamProps) -> Html {
     use_language();
-    let table = use_table(true);
-    let link = |name: &String| {
-        let mut functions = table.iter().flat_map(|row| &row.functions);
-        let href = functions.find(|(own, _)| own == name).map(|(_, address)| address.clone());
-        html! { <a {href} target="_blank" rel="noreferrer"><code>{ name }</code></a> }
+    let found = use_declarations(&props.names);
+    let link = |(name, found): (&String, &Option<Declaration>)| {
+        let (name, href) = found.as_ref().map_or((name, None), |it| (&it.name, Some(&it.address)));
+        html! { <a href={href.cloned()} target="_blank" rel="noreferrer"><code>{ name }</code></a> }
     };
-    let is_first = |(own, _): &(String, String)| props.names.first() == Some(own);
-    let row = table.iter().find(|row| row.functions.iter().any(is_first));
-    html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().map(link) }{ row.map(|row| release(&row.release)) }</p> }
+    html! { <p class="upstream">{ words::UPSTREAM.spoken() }{ for props.names.iter().zip(&found).map(link) }{ tags(found.iter().flatten()) }</p> }
+}
+
+/// Looks up functions in the cluster's release. All are missing until the table has loaded.
+#[hook]
+pub(crate) fn use_declarations(names: &[String]) -> Vec<Option<Declaration>> {
+    let (engine, table) = (use_engine(), use_table(!names.is_empty()));
+    let Sources { version, .. } = use_context().unwrap_or_default();
+    let find = |name: &String| {
+        let rows = table.iter().filter(|row| row.engine == engine.facts.name);
+        let function = rows.flat_map(|row| &row.functions).find(|one| one.is_named(name))?;
+        Some(function.in_version(version.as_deref()).clone())
+    };
+    names.iter().map(find).collect()
 }
 
 /// Loads the table of upstream functions once it is wanted. It is empty until then.
 #[hook]
-pub(crate) fn use_table(is_wanted: bool) -> UseStateHandle<Vec<Source>> {
+fn use_table(is_wanted: bool) -> UseStateHandle<Vec<Source>> {
     let (actions, table) = (use_actions(), use_state(Vec::new));
     let loaded = table.setter();
     use_effect_with(is_wanted && table.is_empty(), move |is_missing| {
@@ -100,16 +116,18 @@ pub(crate) fn use_table(is_wanted: bool) -> UseStateHandle<Vec<Source>> {
     table
 }
 
-/// Links show one release, whichever the cluster runs. A full row names it, and a single link has it in its title.
-fn links(row: &Source, most: usize) -> Html {
-    let title = format!("{} · {}", words::source_label(&row.label), row.release);
-    let link = |(name, address): &(String, String)| {
-        html! { <a class="source" href={address.clone()} title={title.clone()} target="_blank" rel="noreferrer">{ name }</a> }
+/// A full row names the tags of its links, and a single link has the tag in its title.
+fn links(row: &Source, version: Option<&str>, most: usize) -> Html {
+    let all = || row.functions.iter().take(most).map(|function| function.in_version(version));
+    let link = |Declaration { name, address, tag }: &Declaration| {
+        let title = format!("{} · {tag}", words::source_label(&row.label));
+        html! { <a class="source" href={address.clone()} {title} target="_blank" rel="noreferrer">{ name }</a> }
     };
-    let release = (most > 1).then(|| release(&row.release));
-    row.functions.iter().take(most).map(link).chain(release).collect()
+    all().map(link).chain((most > 1).then(|| tags(all()))).collect()
 }
 
-fn release(tag: &str) -> Html {
-    html! { <small class="release">{ tag }</small> }
+/// Since 3.6, etcd and its Raft library have different tags.
+fn tags<'a>(declarations: impl Iterator<Item = &'a Declaration>) -> Html {
+    let tags: Set<&str> = declarations.map(|one| one.tag.as_str()).collect();
+    tags.iter().map(|tag| html! { <small class="release">{ *tag }</small> }).collect()
 }

@@ -11,7 +11,7 @@ use crate::actions::{Actions, browser, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
 use crate::model::view_model::Part;
-use crate::panels::source::use_table;
+use crate::panels::source::use_declarations;
 use crate::panels::text::ToHtml as _;
 use crate::panels::tile::halves;
 use crate::words::{self, play};
@@ -149,16 +149,14 @@ struct CallProps {
 
 #[component]
 fn CallLine(props: &CallProps) -> Html {
-    let (engine, table) = (use_engine(), use_table(props.call.is_some()));
+    let names = Vec::from_iter(props.call.as_ref().map(|call| call.function.clone()));
+    let found = use_declarations(&names).pop().flatten();
     let Some(Call { function, arguments, branch }) = &props.call else {
         return html! { <p class="call" /> };
     };
-    let mut rows = table.iter().filter(|row| row.engine == engine.facts.name);
-    let found = rows.find_map(|row| {
-        let (_, address) = row.functions.iter().find(|(name, _)| name == function)?;
-        Some((address.clone(), play::source_at(&row.release)))
-    });
-    let (href, title) = found.unzip();
+    let function = found.as_ref().map_or(function, |it| &it.name);
+    let (href, title) =
+        found.as_ref().map(|it| (it.address.clone(), play::source_at(&it.tag))).unzip();
     html! {
         <p class="call"><a {href} {title} target="_blank" rel="noreferrer">{ function }</a>{ format!("({arguments}) · ") }{ branch.html() }</p>
     }

@@ -1,4 +1,4 @@
-//! Describes the stages of an action on etcd. Function names are from the release that `www/sources.txt` links to.
+//! Describes the stages of an action on etcd. Function names are from 3.4; `www/sources.txt` has their later names.
 
 mod peers;
 mod startup;
