@@ -52,8 +52,8 @@ export async function chooseByKeys(page, name) {
 }
 
 /** Waits until the top bar says that the open cluster is saved. */
-async function isSaved(visitor) {
-  await visitor.cluster("My cluster");
+async function isSaved(visitor, name = "My cluster") {
+  await visitor.cluster(name);
   await visitor.page.locator(".storage", { hasText: "saved" }).waitFor();
 }
 
@@ -72,11 +72,18 @@ export const keeping = [
         await visitor.call("flushed");
         await visitor.reload();
         same(await visitor.output("get /greeting"), "there", "the session that was used last");
+        await isSaved(visitor, "Cluster 2");
+        const name = (await session(visitor, "Cluster 2")).getByLabel("Cluster name");
+        await name.fill("<b>Zoo");
+        await name.press("Enter");
+        await isSaved(visitor, "<b>Zoo");
         await openSession(visitor, "Cluster 1");
         same(await visitor.output("get greeting"), "greeting\nhello", "the first session");
         await visitor.drawer("console");
         same(await visitor.page.locator(".exchange .said").allInnerTexts(), ["OK"], "its console");
-        await openSession(visitor, "Cluster 2");
+        await isSaved(visitor);
+        await openSession(visitor, "<b>Zoo");
+        await isSaved(visitor, "<b>Zoo");
         same(await visitor.output("get /greeting"), "there", "the second session");
       }),
   },
@@ -211,7 +218,7 @@ export const keeping = [
           await guest.hurry();
           same(await guest.output("get greeting"), "greeting\nhello", "what the file holds");
           await guest.choose("cluster", "Save a copy");
-          await isSaved(guest);
+          await isSaved(guest, "Cluster 2");
           await page.getByRole("button", { name: "Close", exact: true }).click();
           await guest.output("put greeting again");
           await guest.call("flushed");

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim_view::Node;
 use sim_view::timeline::Mark;
 
-use crate::{Answer, Caption, ConsoleAnswer, Refusal, RequestId, StorageStatus};
+use crate::{Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, StorageStatus};
 
 /// A message from the worker to the UI.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +32,8 @@ pub enum Event {
     Opened(Opening),
     /// The tab's stored session from now on, for [`crate::Command::Tab`] after a reload.
     Home(u32),
+    /// That session's name, which may be empty. Sent after it opens, and when it is renamed.
+    Named(Entry),
     /// The answer to a command.
     Reply {
         /// The command's ID.

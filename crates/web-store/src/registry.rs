@@ -19,15 +19,17 @@ pub async fn list() -> Result<Vec<Entry>, StoreError> {
     Ok(reconciled(entries.collect(), databases.as_deref()))
 }
 
-/// Updates or creates a session's entry. An entry that ends up empty counts as deleted.
-pub async fn change(number: u32, change: Box<dyn FnOnce(&mut Entry)>) -> Result<(), StoreError> {
+/// Updates or creates a session's entry, and returns it. An entry that ends up empty counts as deleted.
+pub async fn change(number: u32, change: Box<dyn FnOnce(&mut Entry)>) -> Result<Entry, StoreError> {
     let database = Database::open(LIST, Durability::Relaxed).await?;
+    let mut entry = Entry::default();
     let changed = |record: &[u8]| {
-        let mut entry = read(number, record).unwrap_or_default();
+        entry = read(number, record).unwrap_or_default();
         change(&mut entry);
         seal(&postcard::to_allocvec(&entry).expect("plain data encodes"))
     };
-    database.change(Key::Session(number), changed).await
+    database.change(Key::Session(number), changed).await?;
+    Ok(Entry { number, ..entry })
 }
 
 fn read(number: u32, record: &[u8]) -> Option<Entry> {

@@ -203,6 +203,7 @@ impl Inner {
             Event::Panicked { .. } => self.stop(event),
             Event::Engine { .. }
             | Event::Opened(_)
+            | Event::Named(_)
             | Event::Timeline { .. }
             | Event::Console(_)
             | Event::Storage(_) => self.tell(event),

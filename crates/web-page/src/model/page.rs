@@ -67,6 +67,8 @@ pub(crate) struct Page {
     pub(crate) search: Option<Rc<RunSearch>>,
     /// Where the session is kept.
     pub(crate) storage: Option<StorageStatus>,
+    /// The list entry of the saved cluster that was opened last.
+    pub(crate) entry: Option<web_protocol::Entry>,
     /// How the session opened. Cleared when the user dismisses the notice.
     pub(crate) opening: Option<Opening>,
     /// Why the last action was rejected. Cleared when the user dismisses the notice.
@@ -131,6 +133,7 @@ impl Default for Page {
             timeline: Rc::default(),
             search: None,
             storage: None,
+            entry: None,
             opening: None,
             refusal: None,
             selected: None,

@@ -30,6 +30,8 @@ pub(crate) struct Props {
     layout: Option<Layout>,
     /// `etcd 3.4.34 · 3 servers`.
     cluster: Option<String>,
+    /// The saved cluster's name. The first one is "My cluster" until the user names it.
+    name: Option<String>,
     storage: Option<StorageStatus>,
     title: String,
     /// The list that the open story belongs to, and its number in the course.
@@ -64,6 +66,11 @@ impl Props {
                 .filter(|_| !page.reading.covers() && page.navigation.bare.is_some()),
             cluster: scene
                 .map(|scene| cluster(scene.nodes.len() - scene.annotations.removed.len())),
+            name: page
+                .entry
+                .as_ref()
+                .filter(|it| it.number > 1 || !it.name.is_empty())
+                .map(words::name),
             storage: page.storage.clone(),
             title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
             place: (story::list(page), lesson_number(page)),
@@ -187,9 +194,14 @@ fn badge(engine: &EngineText, bugs: &[String]) -> Html {
 fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     let is_saved = !matches!(props.storage, Some(StorageStatus::InMemory { .. }));
     let (state, why, class) = props.storage.as_ref().map(words::storage).unwrap_or_default();
+    let name = match &props.name {
+        _ if !is_saved => words::UNSAVED.spoken(),
+        Some(name) => name,
+        None => words::MINE.spoken(),
+    };
     let label = html! {
         <>
-            { if is_saved { words::MINE } else { words::UNSAVED } }
+            <bdi>{ name }</bdi>
             <span class="quiet wide">{ props.cluster.clone() }</span>
             <span class="storage" data-state={class} title={why}>{ state }</span>
         </>

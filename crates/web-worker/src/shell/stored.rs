@@ -7,7 +7,7 @@ use wasm_bindgen_futures::spawn_local;
 
 use super::Shell;
 use web_protocol::{
-    Answer, Command, Refusal, SessionAct, SessionLocation, StorageStatus, StoredSession,
+    Answer, Command, Event, Refusal, SessionAct, SessionLocation, StorageStatus, StoredSession,
 };
 use web_store::database::{Database, Durability, delete};
 use web_store::file::{self, FileError};
@@ -20,7 +20,7 @@ const ENLIST_EVERY_MS: f64 = 60_000.0;
 
 impl Shell {
     /// Updates the current session's list entry. A new session also gets its name.
-    pub(super) fn enlist(&self, name: Option<String>) {
+    pub(super) fn enlist(self: &Rc<Self>, name: Option<String>) {
         let (number, session) = (self.number(), self.session.borrow());
         let Some((number, session)) = number.zip(session.as_ref()) else { return };
         self.list_at_ms.set(self.now_ms() + ENLIST_EVERY_MS);
@@ -36,7 +36,21 @@ impl Shell {
             engine.clone_into(&mut entry.engine);
         };
         // The session is stored even if this update fails.
-        spawn_local(async move { drop(registry::change(number, Box::new(change)).await) });
+        let shell = Rc::clone(self);
+        spawn_local(async move { drop(shell.change_entry(number, Box::new(change)).await) });
+    }
+
+    /// Changes a list entry. The page gets that of the current session, for its name.
+    async fn change_entry(
+        &self,
+        number: u32,
+        change: Box<dyn FnOnce(&mut Entry)>,
+    ) -> Result<(), StoreError> {
+        let entry = registry::change(number, change).await?;
+        if self.number() == Some(number) {
+            self.say(&Event::Named(entry));
+        }
+        Ok(())
     }
 
     /// Returns the size of the current session's disks.
@@ -91,7 +105,7 @@ impl Shell {
             }
             SessionAct::Rename(name) => Box::new(move |entry| entry.rename(&name)),
         };
-        registry::change(number, change).await.map_err(failed)?;
+        self.change_entry(number, change).await.map_err(failed)?;
         Ok(Answer::Done)
     }
 

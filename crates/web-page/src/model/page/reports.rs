@@ -29,6 +29,7 @@ impl Page {
                 self.timeline = Rc::new(Timeline { branches, on, marks, planned });
             }
             Event::Console(lines) => self.console_mut().heard(lines),
+            Event::Named(entry) => self.entry = Some(entry),
             Event::Storage(status) => self.storage = Some(status),
             Event::Panicked { message, link } => {
                 self.worker = Worker::Stopped { message: message.to_string(), link }
