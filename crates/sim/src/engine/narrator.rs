@@ -49,6 +49,16 @@ pub(crate) trait Narrator: Sync {
     ) -> Option<(Topic, StageView)> {
         None
     }
+
+    /// Describes a message that `to` has just received, if `to` drops it without a response.
+    fn ignored(
+        &self,
+        _message: &Message,
+        _from: Node,
+        _to: &Machine,
+    ) -> Option<(Topic, StageView)> {
+        None
+    }
 }
 
 /// A write that has a position in the log.

@@ -1,6 +1,6 @@
 //! The stages of faults: what was injected, and why a server has stopped.
 
-use phrase::{say, text};
+use phrase::{Phrase, say, text};
 
 use super::last_write::cost;
 use super::request::quoted;
@@ -119,13 +119,8 @@ pub(super) fn outage(
     }
     let node = selected.filter(|node| stopped.contains(node)).or(stopped.first().copied())?;
     let Power::Failed(fatal) = world.machine(node).power() else {
-        let plain =
-            || say!("{node} loses power. Its memory is gone, and its disk keeps what was synced.");
-        return Some(StageView::inside(
-            node,
-            text!("stage" => "Power cut"),
-            cost(world, node).unwrap_or_else(plain),
-        ));
+        let sentence = power_cut(world, node, stopped.len() > 1 && world.up().next().is_none());
+        return Some(StageView::inside(node, text!("stage" => "Power cut"), sentence));
     };
     let sentence = match fatal.blames {
         Blame::Removed => {
@@ -147,6 +142,21 @@ pub(super) fn outage(
         _ => say!("{node} exits: {}", quoted(&fatal.reason)),
     };
     Some(StageView::inside(node, text!("stage" => "Exit"), sentence))
+}
+
+fn power_cut(world: &World, node: Node, hits_all: bool) -> Phrase {
+    match (cost(world, node), hits_all) {
+        (Some(cost), true) => Phrase::sentences([say!("All servers lose power."), cost]),
+        (Some(cost), false) => cost,
+        (None, true) => {
+            say!(
+                "All servers lose power. Their memory is gone, and their disks keep what was synced."
+            )
+        }
+        (None, false) => {
+            say!("{node} loses power. Its memory is gone, and its disk keeps what was synced.")
+        }
+    }
 }
 
 pub(super) fn may_cost_quorum(record: &TraceEvent) -> bool {

@@ -4,6 +4,7 @@ use phrase::{Phrase, say};
 
 use super::observer::narrator;
 use crate::base::Node;
+use crate::engine::storage::is_filler;
 use crate::view::{DiskLog, Label, Outcome, Query, Trail, TrailKind, TrailStep};
 use crate::viewer::Viewer;
 use crate::world::World;
@@ -89,7 +90,8 @@ impl LastWrite {
             .clients()
             .console_ended()
             .find(|ended| ended.operation.request == trail.request)?;
-        let command = Some(&ended.operation.command).filter(|command| command.key().is_some())?;
+        let command = &ended.operation.command;
+        command.key().filter(|key| !is_filler(key.as_bytes()))?;
         let last =
             log.unsynced.last().or(log.synced.last()).map(|tile| tile.last).max(log.snapshot);
         Some(LastWrite {

@@ -21,7 +21,8 @@ pub use self::faults::remedies;
 
 /// How far the copy runs after the last step. It blocks its caller meanwhile.
 const EVENTS_MAX: u64 = 20_000;
-const AHEAD_NS_MAX: u64 = 30 * SECOND_NS;
+/// No stage comes later than this after the last step.
+pub const AHEAD_NS_MAX: u64 = 30 * SECOND_NS;
 
 /// A stage at its point in the run.
 #[derive(Clone, Debug)]

@@ -7,8 +7,8 @@ use super::last_write::{LastWrite, last_written};
 use super::request::{Interrupted, Request};
 use super::{Stage, faults};
 use crate::base::{ClientId, MILLISECOND_NS, Node, SECOND_NS};
-use crate::engine::Operation;
 use crate::engine::narrator::{Narrator, Topic};
+use crate::engine::{Message, Operation};
 use crate::scenario::{Action, Fault};
 use crate::trace::TraceEvent;
 use crate::view::StageView;
@@ -33,8 +33,12 @@ pub(super) struct Observer {
     is_preparation: bool,
     /// The servers that the current line names.
     named: Vec<Node>,
+    /// Whether the current line asks for work on their files. A new ZooKeeper leader takes a snapshot unasked.
+    is_about_files: bool,
     /// The positions of the stages of each candidate's campaign. Only one campaign is kept, if possible the winner's.
     campaigns: Vec<(usize, Node)>,
+    /// The messages in flight from the servers that the current line names.
+    flights: Vec<(u64, Message)>,
     request: Option<Request>,
     interrupted: Option<Interrupted>,
     joining: Option<Joining>,
@@ -69,7 +73,9 @@ impl Observer {
             awaits_action: false,
             is_preparation: false,
             named: Vec::new(),
+            is_about_files: false,
             campaigns: Vec::new(),
+            flights: Vec::new(),
             request: None,
             interrupted: Interrupted::of(&world),
             joining: None,
@@ -204,8 +210,15 @@ impl Observer {
                         .and_then(|server| narrator.event(event, *node, server)),
                 );
             }
-            TraceEvent::Sent { from, to, message, .. } => {
+            TraceEvent::Sent { flight, from, to, message, .. } => {
                 self.offer(narrator.refusal(message, world.machine(*from), world.machine(*to)));
+                self.flights.extend(self.named.contains(from).then(|| (*flight, message.clone())));
+            }
+            TraceEvent::Delivered { flight, from, to } => {
+                if let Some(at) = self.flights.iter().position(|(own, _)| own == flight) {
+                    let (_, message) = self.flights.swap_remove(at);
+                    self.offer(narrator.ignored(&message, *from, world.machine(*to)));
+                }
             }
             _ => {}
         }
@@ -216,6 +229,8 @@ impl Observer {
             self.line_start = self.stages.len();
             self.extend_to_now();
         }
+        self.is_about_files =
+            matches!(action, Action::Client(_) | Action::Fault(Fault::Snapshot(_)));
         if let Action::Fault(fault) = action {
             self.named =
                 fault.targets().into_iter().flat_map(|target| self.world.targets(target)).collect();
@@ -267,7 +282,9 @@ impl Observer {
                 self.world.reaches_majority(node) || self.named.contains(&node)
             }
             Topic::CatchUp(node) => joining == Some(node),
-            Topic::Files(node) => joining.is_none() && self.named.contains(&node),
+            Topic::Files(node) => {
+                self.is_about_files && joining.is_none() && self.named.contains(&node)
+            }
             // A request for a key names no server.
             Topic::Members => self.request.is_some() && !self.named.is_empty(),
         };

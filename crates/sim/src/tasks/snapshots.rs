@@ -34,29 +34,46 @@ impl Trial {
         }
         self.await_startup_end(node)?;
         // With a large `snapCount`, only snapshots become old.
-        self.attempt(|trial| trial.purge_log(node)).or_else(|_| self.purge_file(node, |_| true))
+        self.attempt(|trial| trial.purge_log(node))
+            .or_else(|_| self.prepare_purge(node, &|trial| trial.purge_any(node)))
     }
 
     fn purge_log(&mut self, node: Node) -> Planned {
-        let layout = &self.world.spec().engine.engine().layout;
-        if log_sizes(layout, self.world.disk(node)).count() < 2 {
+        if self.log_file_sizes(node).len() < 2 {
             self.because(say!("A purge deletes only whole files, and {node} has one log file. So 100 writes come first."));
             self.write_many_fillers()?;
         }
-        self.purge_file(node, layout.is_log)
+        self.prepare_purge(node, &|trial| {
+            let before: u64 = trial.log_file_sizes(node).iter().sum();
+            trial.purge_any(node)?;
+            // A smaller change would not show in the gauge.
+            let is_visible = trial.log_file_sizes(node).iter().sum::<u64>() <= before / 4 * 3;
+            is_visible.then_some(()).ok_or_else(|| slow_disk(node))
+        })
     }
 
-    /// Takes snapshots until a wanted file is old, and then purges.
-    fn purge_file(&mut self, node: Node, is_wanted: fn(&str) -> bool) -> Planned {
+    fn purge_any(&mut self, node: Node) -> Planned {
+        if self.world.machine(node).old_files().is_empty() {
+            return Err(slow_disk(node));
+        }
+        self.act(&format!("purge {node}"))
+    }
+
+    /// Takes snapshots until `purge` succeeds. The oldest snapshot that stays needs the log file before it too.
+    fn prepare_purge(&mut self, node: Node, purge: &dyn Fn(&mut Trial) -> Planned) -> Planned {
         for _ in 0..=SNAPSHOTS_KEPT {
-            if self.world.machine(node).old_files().iter().any(|name| is_wanted(name)) {
-                return self.act(&format!("purge {node}"));
+            if self.attempt(purge).is_ok() {
+                return Ok(());
             }
             self.because(say!("A purge keeps the three newest snapshots, so {node} first needs more writes and snapshots."));
             self.snapshot_tree(node)?;
             self.await_saved(node)?;
         }
-        Err(slow_disk(node))
+        purge(self)
+    }
+
+    fn log_file_sizes(&self, node: Node) -> Vec<u64> {
+        log_sizes(&self.world.spec().engine.engine().layout, self.world.disk(node)).collect()
     }
 
     fn await_saved(&mut self, node: Node) -> Planned {

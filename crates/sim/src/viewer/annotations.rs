@@ -104,8 +104,11 @@ fn is_outdated(requests: &Requests, activity: &Activity) -> bool {
             && other.count > FEW_REQUESTS
             && matches!(other.client, Client::Load(_))
     };
+    has_ended(requests) && activity.clients.iter().any(is_later)
+}
+
+fn has_ended(requests: &Requests) -> bool {
     requests.ended.as_ref().is_some_and(|ended| ended.operation.request == requests.request)
-        && activity.clients.iter().any(is_later)
 }
 
 fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientView> {
@@ -119,7 +122,9 @@ fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientVie
         }
         Client::Load(_) => true,
     };
-    let mut shown: Vec<&Requests> = activity.clients.iter().rev().filter(is_shown).collect();
+    let has_left = |one: &Requests| !is_guided && one.command.verb() == "close" && has_ended(one);
+    let mut shown: Vec<&Requests> =
+        activity.clients.iter().rev().filter(|one| is_shown(one) && !has_left(one)).collect();
     // Busy workloads would take turns at the end of the list.
     ordered::sort_by_key(&mut shown, |one| match one.client {
         Client::External(_) => Client::External(0),

@@ -15,7 +15,8 @@ impl World {
 
     /// Whether a machine is known not to be a member: it was removed, or was never added.
     ///
-    /// A starting server may have an old member list. While no server serves, only the machine's own state counts.
+    /// A starting server may have an old member list. While no server serves, only the machine's own state counts, and
+    /// the lists that an ensemble's servers have saved.
     pub fn is_outside(&self, node: Node) -> bool {
         if self.witness().is_some_and(|witness| self.is_serving(witness)) {
             return !self.members().contains(&node);
@@ -23,7 +24,22 @@ impl World {
         let machine = self.machine(node);
         let was_removed =
             matches!(machine.power(), Power::Failed(fatal) if fatal.blames == Blame::Removed);
-        was_removed || node.0 > self.founders && machine.boots() == 0
+        was_removed || node.0 > self.founders && machine.boots() == 0 || self.is_unlisted(node)
+    }
+
+    /// Whether a majority of an ensemble is running, and no other running server lists the machine. An etcd server
+    /// rebuilds its list from the log, so its list proves nothing until it serves.
+    fn is_unlisted(&self, node: Node) -> bool {
+        if !self.has_connections() {
+            return false;
+        }
+        let others = self.machines.iter().filter(|machine| machine.node() != node);
+        let servers = others.filter_map(Machine::server).filter(|server| !server.is_booting());
+        let lists: Vec<_> = servers.map(|server| server.members()).collect();
+        let omits = |list: &Vec<(Node, bool)>| {
+            2 * lists.len() > list.len() && list.iter().all(|(member, _)| *member != node)
+        };
+        !lists.is_empty() && lists.iter().all(omits)
     }
 
     /// Adds machines that are off and empty, until there are `nodes`.

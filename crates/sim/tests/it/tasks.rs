@@ -235,8 +235,9 @@ fn tasks_leave_views_of_an_added_and_repaired_server() {
     }
 }
 
-/// Plays random tasks and faults, and then checks that the cluster still takes a write.
-fn play_randomly(seed: u64) {
+/// Plays random tasks and faults, and then checks that the cluster still takes a write. It draws from the first
+/// `kinds` tasks, so that a recorded seed keeps its run when tasks are added.
+fn play_randomly(seed: u64, kinds: usize) {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut below = |bound: usize| random.next_u32() as usize % bound;
     let mut world =
@@ -248,7 +249,7 @@ fn play_randomly(seed: u64) {
             1 => drop(typed(&mut world, &format!("isolate {node}"))),
             2 | 3 => drop((typed(&mut world, "heal"), typed(&mut world, "restart all"))),
             4 => reload(&mut world),
-            _ => drop(begin(&mut world, &all_tasks(node)[below(15)])),
+            _ => drop(begin(&mut world, &all_tasks(node)[below(kinds)])),
         }
         world.run_until(world.now_ns() + [1, 20_000_000, 2_000_000_000][below(3)]);
     }
@@ -266,14 +267,17 @@ fn play_randomly(seed: u64) {
 #[test]
 #[ignore = "long tier: slow"]
 fn tasks_in_random_order_keep_the_invariants_and_replay() {
-    let fails = |seed: &u64| std::panic::catch_unwind(|| play_randomly(*seed)).is_err();
+    let kinds = all_tasks(Node(1)).len();
+    let fails = |seed: &u64| std::panic::catch_unwind(|| play_randomly(*seed, kinds)).is_err();
     assert_eq!(seeds(0..100).filter(fails).collect::<Vec<_>>(), [0; 0]);
 }
 
 #[test]
 #[ignore = "long tier: slow"]
 fn tasks_that_changed_members_raise_no_false_alarm_after_a_reload() {
-    [135, 238, 252].into_iter().for_each(play_randomly);
+    for seed in [135, 238, 252] {
+        play_randomly(seed, 15);
+    }
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! Puts messages and log entries into the words of the pictures. Each kind of message has one sentence.
 
+use ::etcd::membership::promote_context;
 use ::etcd::proto::LoggedRequest;
 use bytes::Bytes;
 use phrase::{Phrase, say};
-use raft::{Entry, EntryType, MessageType as Type};
+use raft::{ConfChange, ConfChangeType, Entry, EntryType, MessageType as Type};
 
 use super::{Message, logged};
 use crate::view::{Content, Label};
@@ -69,6 +70,7 @@ pub(super) fn content_of(entry_type: i32, term: u64, data: &Bytes) -> Content {
     let request = match (entry_type, LoggedRequest::decode(data)) {
         // The first members are added in term 1, before any election.
         (1, _) if term == 1 => return Content::Internal,
+        (1, _) => return member_change(data).map_or_else(summary, Content::Command),
         (0, Ok(LoggedRequest::Empty)) => return Content::Empty,
         (0, Ok(LoggedRequest::V2(_))) => return Content::Internal,
         (0, Ok(LoggedRequest::V3(request))) => request,
@@ -85,4 +87,17 @@ pub(super) fn content_of(entry_type: i32, term: u64, data: &Bytes) -> Content {
     } else {
         summary()
     }
+}
+
+/// A member ID would fill the tile.
+fn member_change(data: &Bytes) -> Option<Label> {
+    let ConfChange { change_type, node_id, context, .. } = ConfChange::decode(data).ok()?;
+    let text = match change_type {
+        ConfChangeType::AddNode if context == promote_context(node_id).as_bytes() => "promote",
+        ConfChangeType::AddNode => "+ member",
+        ConfChangeType::AddLearnerNode => "+ learner",
+        ConfChangeType::UpdateNode => "update",
+        ConfChangeType::RemoveNode => "− member",
+    };
+    Some(Label::Other(text.to_owned()))
 }

@@ -54,6 +54,9 @@ fn headline(packet: &Packet) -> Option<Phrase> {
 }
 
 pub(super) fn label(txn: &Txn) -> Label {
+    if txn.path() == Some(::zookeeper::tree::CONFIG) {
+        return Label::Other(txn.name().to_owned());
+    }
     if let Txn::SetData { path, data: Some(data), .. }
     | Txn::Create(::zookeeper::txn::Create { path, data: Some(data), .. }) = txn
     {

@@ -86,4 +86,9 @@ impl narrator::Narrator for Narrator {
         let super::Message::Raft(message) = message.etcd() else { return None };
         peers::refusal(message, from, to)
     }
+
+    fn ignored(&self, message: &Message, from: Node, to: &Machine) -> Option<(Topic, StageView)> {
+        let super::Message::Raft(message) = message.etcd() else { return None };
+        Some((Topic::Refusal(from), peers::vote_ignored(message, from, to)?))
+    }
 }

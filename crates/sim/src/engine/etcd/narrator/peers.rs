@@ -155,6 +155,38 @@ pub(super) fn refusal(
     }
 }
 
+/// Describes a request for a vote that arrives during the leader's lease (thesis 4.2.3).
+pub(super) fn vote_ignored(
+    message: &raft::Message,
+    candidate: Node,
+    to: &Machine,
+) -> Option<StageView> {
+    let (node, own) = (to.node(), view(to.server()?));
+    // Only a leadership transfer gives the request a context.
+    let is_request = matches!(message.msg_type, MessageType::Vote | MessageType::PreVote)
+        && message.context().is_empty()
+        && message.term > own.term();
+    let is_in_lease =
+        own.leader() != raft::NONE && own.election().elapsed < own.config().election_ticks;
+    let bugs = own.config().bugs.core;
+    let votes_anyway = bugs.with(raft::Bug::VoteInLease) == bugs;
+    if !is_request || !is_in_lease || votes_anyway {
+        return None;
+    }
+    let sentence = if own.role() == Role::Leader {
+        say!("{node} ignores {candidate}: it is the leader, and has not lost its majority yet.")
+    } else {
+        say!(
+            "{node} ignores {candidate}: it has heard from the leader within the election timeout."
+        )
+    };
+    Some(StageView::of_cluster(Some(node), text!("stage" => "Ignored"), sentence).calling(
+        "raft.Step",
+        format!("{} from {candidate}", message.msg_type),
+        say!("inLease is true: do not respond"),
+    ))
+}
+
 fn append_rejected(node: Node, message: &raft::Message, view: View<'_>) -> StageView {
     let (index, last) = (message.index, view.log().last_index);
     let sentence = if last < index {
