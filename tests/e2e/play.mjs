@@ -17,7 +17,9 @@ const width = async (page, selector) => (await page.locator(`.inside ${selector}
 async function press({ page }, name) {
   const bar = page.locator(".play-stages");
   const before = await bar.getAttribute("data-action");
-  const button = page.getByRole("button", { name, exact: true }).or(page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true })).first();
+  const [shown, listed] = [page.getByRole("button", { name, exact: true }), page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true })];
+  await shown.or(listed).first().waitFor({ state: "attached" });
+  const button = ((await shown.count()) > 0 ? shown : listed).first();
   const menu = await button.evaluate((one) => one.closest("[popover]")?.id);
   if (menu) await page.locator(`[popovertarget=${menu}]`).click();
   await button.click();
@@ -83,6 +85,18 @@ async function lose(visitor, { replay }) {
       same(await page.locator(".inside .tile", { hasText: "pet=cat" }).count(), 0, "tiles of the lost write");
     },
   });
+}
+
+async function loseEverywhere(visitor) {
+  const { page } = visitor;
+  await press(visitor, "Write");
+  await visitor.stage("Written");
+  await page.locator(".play-stages .cut.all").waitFor();
+  await press(visitor, "Crash all servers");
+  await walk(visitor, { "Power cut": () => visitor.says(/^All servers lose power.*it was not synced/) });
+  await press(visitor, "Restart all servers");
+  await walk(visitor, { Ready: () => visitor.says("pet=cat is lost") });
+  same(await page.locator(".node .value", { hasText: "cat" }).count(), 0, "servers with the lost write");
 }
 
 async function keep(visitor, { replay }) {
@@ -178,6 +192,7 @@ async function findAgain(visitor, _, context) {
   await shows(page, ".timeline .branch", "branch 1");
   await visitor.says(/^Undone: .*pet dog/);
   await shows(page, ".node.leader .value", "cat");
+  await until("another value to write", async () => (await page.locator(".play-client input").last().inputValue()) !== "cat");
   await press(visitor, "Delete this key");
   await visitor.stage("Written");
   await fromTopBar(visitor, "Share");
@@ -202,7 +217,7 @@ async function keyboard(visitor) {
   await visitor.says("it was not synced");
   same(await page.evaluate(() => document.activeElement.textContent), "Restart n2", "the focus");
   await page.keyboard.press("u");
-  await visitor.says("Undone: crash n2");
+  await visitor.says("has written <i>`k`='-<img> to its WAL");
   await page.locator("#server-n2.leader").waitFor();
 }
 
@@ -232,6 +247,7 @@ function journey(claim, test, cluster, screen, options = {}) {
 
 const TASKS = [
   ["a write is lost before its fsync", lose, [ETCD, STANDALONE]],
+  ["a write is lost on all servers", loseEverywhere, [ETCD, ENSEMBLE]],
   ["a write is kept after its fsync", keep, [ETCD, ENSEMBLE]],
   ["the log, the key history and the file shrink", shrink, [ETCD]],
   ["a snapshot lets old files be purged", purge, [STANDALONE, ENSEMBLE]],

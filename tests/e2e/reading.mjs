@@ -185,6 +185,9 @@ export const reading = [
         const { playing, nodes } = await visitor.state();
         same([playing, nodes.length], [true, 1], "one server, which runs without Play");
         await until("it to lead", async () => (await visitor.state()).leader === "n1");
+        await page.locator(".inside .database .tile.hue").first().waitFor();
+        const rows = await page.locator(".inside .database .tile.hue").evaluateAll((all) => all.map((one) => one.title));
+        same([rows.at(-1), await page.locator("#server-n1 .value").textContent()], ["config/colour=green", "green"], "the newest value in the files");
         await page.getByRole("button", { name: "Share" }).click();
         await page.getByText("a link carries no disks").waitFor();
         await page.getByRole("button", { name: "Save to a file" }).waitFor();

@@ -49,8 +49,13 @@ pub enum Command {
     Task(sim_view::Task),
     /// Goes to a stage of the last action, counted from 0, and pauses there.
     GoToStage(usize),
-    /// Cuts the power of the server that acts at a stage of the last action, and plays on.
-    CutPower(usize),
+    /// Cuts the power at a stage of the last action, and plays on.
+    CutPower {
+        /// The stage, counted from 0.
+        at: usize,
+        /// Whether it hits all servers, or only the server that acts at the stage.
+        hits_all: bool,
+    },
     /// Goes back to before the last action. What is undone remains as a branch.
     Undo,
     /// Selects the speed *Auto*, until [`Command::Play`] names another.

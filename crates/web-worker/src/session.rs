@@ -142,7 +142,7 @@ impl Session {
     /// Returns the outputs since the last call.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         let shown = self.run.shown();
-        let is_earlier = shown.event() < self.run.world().event();
+        let is_earlier = shown.event() < self.run.world().event() && !self.run.is_undoing();
         let until_ns = is_earlier.then(|| shown.now_ns());
         // Send the transcript first, because the UI looks up a reply's line in it.
         let lines = self.run.journal.news(self.run.branch(), until_ns).map(Output::Say);
@@ -210,7 +210,7 @@ impl Session {
             }
             Command::Task(task) => _ = self.act(|run| run.start(&task)),
             Command::GoToStage(at) => self.run.go_to_stage(at),
-            Command::CutPower(at) => self.run.cut_power(at),
+            Command::CutPower { at, hits_all } => self.run.cut_power(at, hits_all),
             Command::Undo => self.run.undo(),
             Command::AutoSpeed => self.run.choose_auto(),
             Command::Pause => self.run.pause(),

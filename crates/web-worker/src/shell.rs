@@ -247,7 +247,7 @@ impl Shell {
             | Command::Predict { .. }
             | Command::Task(_)
             | Command::GoToStage(_)
-            | Command::CutPower(_)
+            | Command::CutPower { .. }
             | Command::Undo
             | Command::AutoSpeed
             | Command::Pause

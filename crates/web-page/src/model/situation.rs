@@ -18,6 +18,8 @@ pub(crate) enum Situation {
     Loaded,
     /// This is the only server.
     Alone(Node),
+    /// A leader, and a member that is not running.
+    Incomplete(Node, Node),
     Led(Node),
 }
 
@@ -36,7 +38,11 @@ impl Situation {
                 .map_or(Situation::NoLeader, |one| Situation::Elected(one.node)),
             Some(_) if !scene.clients.loads.is_empty() => Situation::Loaded,
             Some(leader) if scene.nodes.len() == 1 => Situation::Alone(leader),
-            Some(leader) => Situation::Led(leader),
+            Some(leader) => {
+                scene.action.remedies.first().map_or(Situation::Led(leader), |(down, _)| {
+                    Situation::Incomplete(leader, *down)
+                })
+            }
         }
     }
 }

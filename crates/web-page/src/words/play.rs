@@ -15,9 +15,7 @@ pub(crate) const REMOVED: Text = text!("server" => "removed");
 pub(crate) const SETUP_ENTRY: Text = text!("kind of entry" => "setup");
 pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
 pub(crate) const CUT_HERE: Text = text!("Cut the power here");
-pub(crate) const REMEDIES: Text = text!(
-    "Repair corrects its own files. Replace erases its disk, so only what other servers have comes back."
-);
+pub(crate) const CUT_ALL_TITLE: Text = text!("Cut the power of every server at this stage");
 pub(crate) const WRITE: Text = text!("client" => "Write");
 pub(crate) const READ: Text = text!("client" => "Read");
 pub(crate) const DELETE: Text = text!("Delete this key");
@@ -70,6 +68,11 @@ pub(crate) fn situation(situation: Situation) -> String {
         Situation::Alone(node) => said!(
             "{node} is the only server. Write a value, and cut the power on its way to the disk."
         ),
+        Situation::Incomplete(leader, down) => {
+            said!(
+                "{leader} is the leader. {down} is down, and must later catch up with every write that it misses."
+            )
+        }
         Situation::Led(node) => {
             said!("{node} is the leader. Write a value, and cut the power on its way to the disk.")
         }
@@ -78,6 +81,12 @@ pub(crate) fn situation(situation: Situation) -> String {
 
 pub(crate) fn cut_title(node: Node) -> String {
     said!("Crash {node} at this stage")
+}
+
+pub(crate) fn remedies(node: Node) -> String {
+    said!(
+        "{node} refuses its files. Repair corrects them. Replace erases its disk, so only what other servers have comes back."
+    )
 }
 
 pub(crate) fn repair(node: Node) -> String {

@@ -13,6 +13,7 @@ use web_protocol::{ConsoleLine, RequestId};
 use super::Run;
 use super::console::{Ask, printed};
 use super::stages::Progress;
+use super::undo::pictured;
 use crate::journal::{CONTINUED_LINES, OWN_LINES};
 
 /// The user's last action.
@@ -186,7 +187,7 @@ impl Run {
     }
 
     pub(super) fn action_view(&self) -> ActionView {
-        let (refusal, world) = (self.actions.refusal.clone(), self.shown());
+        let (refusal, world) = (self.actions.refusal.clone(), pictured(&self.timeline, &self.mode));
         let idle = ActionView {
             number: self.actions.count,
             refusal,
@@ -205,9 +206,21 @@ impl Run {
             names: stages.iter().map(|stage| stage.view.name.clone()).collect(),
             stage: self.shown_stage().map(|at| (at, stages[at].view.clone())),
             is_over,
+            remedies: idle
+                .remedies
+                .iter()
+                .copied()
+                .filter(|(node, _)| !will_restart(action, world, *node))
+                .collect(),
             ..idle
         }
     }
+}
+
+/// Whether a later line of the action brings back the server anyway.
+fn will_restart(action: &Action, world: &World, node: Node) -> bool {
+    let line = format!("restart {node}");
+    action.preview.steps.iter().any(|step| step.event >= world.event() && step.line == line)
 }
 
 fn outcome(world: &World) -> (Option<Node>, u64) {

@@ -48,7 +48,7 @@ impl Run {
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
         self.frames = self.frames.wrapping_add(1);
         let mut view = self.staged_view();
-        view.cluster.now_ns = self.clock_ns();
+        view.cluster.now_ns = self.clock_ns().max(view.cluster.now_ns);
         view.cluster.narration = self.shown().narrate(self.clock_ns(), &self.guesses);
         if let Some(game) = self.game() {
             game.attempt.show(&mut view);

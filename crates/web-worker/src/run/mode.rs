@@ -104,6 +104,10 @@ impl Mode {
         matches!(self, Mode::Playing(Play { is_quick: true, until: Until::Question, .. }))
     }
 
+    pub(super) fn is_undoing(&self) -> bool {
+        self.goal().is_some_and(|goal| goal.is_undo)
+    }
+
     pub(super) fn goal(&self) -> Option<&Goal> {
         if let Mode::Seeking(goal) = self { Some(goal) } else { None }
     }

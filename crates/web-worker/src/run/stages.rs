@@ -12,6 +12,7 @@ use web_protocol::Speed;
 use super::Run;
 use super::mode::Mode;
 use super::pace::{Pace, STAGE_NS};
+use super::undo::pictured;
 
 /// How far an action has played.
 #[derive(Default)]
@@ -126,8 +127,8 @@ impl Run {
         }
     }
 
-    /// Cuts the power of the server that acts at a stage.
-    pub fn cut_power(&mut self, at: usize) {
+    /// Cuts the power of the server that acts at a stage, or of all servers.
+    pub fn cut_power(&mut self, at: usize, hits_all: bool) {
         if let Some(node) = self.stage(at).and_then(|stage| stage.view.node) {
             // Playback may have reached the next stage since the user clicked.
             if self.shown_stage() != Some(at) {
@@ -136,7 +137,7 @@ impl Run {
             self.act(|_| {});
             self.play_steps(vec![Step {
                 event: self.shown().event(),
-                line: format!("crash {node}"),
+                line: if hits_all { "crash all".to_owned() } else { format!("crash {node}") },
                 reason: None,
             }]);
         }
@@ -144,7 +145,7 @@ impl Run {
 
     /// Builds the view of the displayed time, without what the later stages of the same event do.
     pub(super) fn staged_view(&mut self) -> View {
-        let (mut query, world) = (self.query, self.timeline.shown());
+        let (mut query, world) = (self.query, pictured(&self.timeline, &self.mode));
         let stage = self.shown_stage().and_then(|at| self.stage(at));
         let picture = stage.and_then(|Stage { event, at_ns, view }| {
             let node = view.node?;

@@ -2,6 +2,7 @@
 //! branch that is left still has the action.
 
 use sim::scenario::{Action, Fault, Node, Statement, Target};
+use sim::stages::AHEAD_NS_MAX;
 use sim::timeline::{Timeline, Wanted};
 use sim::world::World;
 
@@ -31,6 +32,11 @@ impl Run {
         }
     }
 
+    /// Whether the way back is still being replayed.
+    pub fn is_undoing(&self) -> bool {
+        self.mode.is_undoing()
+    }
+
     /// Starts the branch, once the seek has arrived.
     pub(super) fn finish_undo(&mut self) {
         let now_ns = self.shown().now_ns();
@@ -40,9 +46,33 @@ impl Run {
         let main = rest.filter(|(_, action)| !is_routine(&action.to_string())).last().or(first);
         let line = main.map(|(_, action)| (action.to_string(), named_server(action)));
         self.branch_off(Timeline::branch_without_future);
-        self.actions.undone = line;
         self.playhead.move_to(self.shown().now_ns());
+        if self.recall_interrupted_action() {
+            self.pause();
+        } else {
+            self.actions.forget_last();
+            self.actions.undone = line;
+        }
     }
+
+    /// Brings back the stages of an action that the undone action had interrupted, and returns whether there is one.
+    fn recall_interrupted_action(&mut self) -> bool {
+        let (event, now_ns) = (self.shown().event(), self.shown().now_ns());
+        let last = user_actions(self.shown()).next_back();
+        if last.is_none_or(|(at_ns, _)| at_ns + AHEAD_NS_MAX < now_ns) {
+            return false;
+        }
+        self.actions.forget_last();
+        self.recall_action();
+        let last_stage = self.current_action().and_then(|action| action.preview.stages.last());
+        last_stage.is_some_and(|stage| stage.event > event)
+    }
+}
+
+/// Returns the world to draw. The way back can replay from a much earlier checkpoint, whose states would look like a loss
+/// of data.
+pub(super) fn pictured<'a>(timeline: &'a Timeline, mode: &Mode) -> &'a World {
+    if mode.is_undoing() { timeline.newest() } else { timeline.shown() }
 }
 
 /// Whether a line only stops or starts a server, or ends a session. The last other line of a task is its purpose.

@@ -19,6 +19,8 @@ const SMALL_CARD: Extent = Extent { width: 102.0, height: 56.0 };
 pub(super) const TINY_CARD: Extent = Extent { width: 78.0, height: 22.0 };
 /// The size of one vote.
 pub(super) const VOTE: Extent = Extent { width: 40.0, height: 20.0 };
+/// The room for "1 of 3 pre-votes".
+const TALLY_WIDTH: f64 = 116.0;
 /// With more voters, only the count is drawn.
 pub(super) const VOTERS_MAX: usize = 5;
 
@@ -64,9 +66,9 @@ impl Ring {
         for &(candidate, voters) in &wanted.tallies {
             let size = match u32::try_from(voters) {
                 Ok(count) if voters <= VOTERS_MAX && !is_small => {
-                    Extent { width: (VOTE.width * f64::from(count)).max(104.0), height: 38.0 }
+                    Extent { width: (VOTE.width * f64::from(count)).max(TALLY_WIDTH), height: 38.0 }
                 }
-                _ => Extent { width: 96.0, height: 18.0 },
+                _ => Extent { width: TALLY_WIDTH, height: 18.0 },
             };
             let place = self.places.get(candidate.index()).copied().unwrap_or_default();
             let inwards = if place.x > self.stage.width / 2.0 + 1.0 { -1.0 } else { 1.0 };

@@ -59,9 +59,10 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         picked: page.picked_message().cloned(),
     };
     let (selected, possible) = (page.looked_at().map(|node| node.node), controls.possible);
+    let stored = scene.annotations.values.iter().flatten().next().map(|value| value.text.clone());
     html! {
         <div class="play-cluster">
-            if !page.is_embedded { <Client /> }
+            if !page.is_embedded { <Client {stored} /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
             if let Some(node) = selected { <ServerActions {node} {possible} has_marked={!page.marked.is_empty()} /> }
             if !page.is_embedded { { log_ends(&scene, page.engine.consensus) } }

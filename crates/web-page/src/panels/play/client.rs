@@ -1,10 +1,10 @@
 //! The client bar: a key, a value, and the buttons that send them to the cluster.
 
 use sim_view::Task;
-use web_sys::HtmlInputElement;
+use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
-use crate::actions::{use_actions, use_engine};
+use crate::actions::{browser, use_actions, use_engine};
 use crate::panels::menu::{item, menu};
 use crate::panels::text::ToHtml as _;
 use crate::words::{inside, play};
@@ -12,14 +12,28 @@ use crate::words::{inside, play};
 /// The values that *Write* fills in, in turn. Each has its own color.
 const VALUES: [&str; 6] = ["cat", "dog", "fox", "owl", "cow", "elk"];
 
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// The value that the servers show.
+    pub(crate) stored: Option<String>,
+}
+
 #[component]
-pub(crate) fn Client() -> Html {
+pub(crate) fn Client(Props { stored }: &Props) -> Html {
     let (actions, engine, key, value) =
         (use_actions(), use_engine(), use_node_ref(), use_node_ref());
     // The fields own their text, so that a frame never overwrites what the user types.
     use_effect_with((key.clone(), value.clone(), engine.first_key), |(key, value, first_key)| {
         fill(key, first_key);
         fill(value, VALUES[0]);
+    });
+    // After a reload or Undo, a second write of the stored value could not be told from the first.
+    use_effect_with((value.clone(), stored.clone()), |(field, stored)| {
+        let is_typing = field.cast::<Element>() == browser::document().active_element();
+        let is_offered = |value: &&str| VALUES.contains(value) && *value == text(field);
+        if let Some(value) = stored.as_deref().filter(is_offered).filter(|_| !is_typing) {
+            fill(field, after(value));
+        }
     });
     let of_key = |task: fn(String) -> Task| {
         let key = key.clone();

@@ -35,6 +35,7 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
         more.splice(
             0..0,
             [
+                item("narrow", play::ADD_SERVER, Some(actions.starting(Task::AddServer))),
                 item("", play::remove(node), Some(actions.starting(Task::RemoveServer(node)))),
                 line(play::CRASH_ALL, "crash all"),
                 line(play::RESTART_ALL, "restart all"),

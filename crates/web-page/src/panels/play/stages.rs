@@ -22,6 +22,8 @@ pub(crate) struct Props {
     situation: Situation,
     /// The running server that the stage is about.
     victim: Option<Node>,
+    /// Whether other servers are running too.
+    has_others: bool,
     /// The stopped server to offer a way back for.
     stopped: Option<(Node, Remedy)>,
 }
@@ -40,13 +42,14 @@ impl Props {
             action: scene.action.clone(),
             situation: Situation::of(scene),
             victim: stage.as_ref().and_then(|(_, stage)| stage.node).filter(is_up),
+            has_others: scene.nodes.iter().filter(|view| Part::of(view).is_up()).count() > 1,
             stopped: selected.or(remedies.first()).copied(),
         })
     }
 }
 
 #[component]
-pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Html {
+pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
     use_kept_focus(&next);
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
@@ -66,6 +69,9 @@ pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Ht
             .map_or_else(|| play::situation(*situation), |(line, _)| play::undone(line))
             .into(),
     };
+    let restartable = action.remedies.iter().filter(|(_, remedy)| *remedy == Remedy::Restart);
+    let are_several_down = restartable.count() > 1;
+    let are_all_down = are_several_down && *situation == Situation::AllDown;
     html! {
         <section class="play-stages" aria-label={play::STAGES.spoken()} data-action={action.number.to_string()} data-over={action.is_over.to_string()}>
             <ol>
@@ -73,21 +79,30 @@ pub(crate) fn Stages(Props { action, situation, victim, stopped }: &Props) -> Ht
                 if action.names.is_empty() { <Ahead /> }
             </ol>
             <p class="sentence" aria-live="polite">{ said }</p>
-            if (call.is_none() || action.is_over) && matches!(stopped, Some((_, Remedy::Repair))) {
-                <p class="call hint">{ play::REMEDIES.html() }</p>
+            if let Some((node, Remedy::Repair)) = stopped.filter(|_| call.is_none() || action.is_over) {
+                <p class="call hint">{ play::remedies(node) }</p>
             } else {
                 <CallLine {call} />
             }
             <div class="next" ref={next}>
-                { stopped.map(|(node, remedy)| way_back(&actions, node, remedy)) }
-                if *situation == Situation::AllDown && action.remedies.len() > 1 {
-                    <button onclick={actions.clicking(|actions| actions.play_line("restart all".to_owned()))}>{ play::RESTART_ALL.html() }</button>
+                if are_several_down {
+                    <button class={classes!(are_all_down.then_some("strong"))} onclick={actions.clicking(|actions| actions.play_line("restart all".to_owned()))}>{ play::RESTART_ALL.html() }</button>
                 }
-                if let Some((at, node)) = at.zip(*victim) {
-                    <button class="cut" title={play::cut_title(node)} onclick={actions.sending(Command::CutPower(at))}>{ play::CUT_HERE.html() }<small aria-hidden="true">{ node.to_string() }</small></button>
-                }
+                { stopped.map(|(node, remedy)| way_back(&actions, node, remedy, !are_all_down)) }
+                { at.zip(*victim).map(|(at, node)| power_cuts(&actions, at, node, *has_others && stopped.is_none())) }
             </div>
         </section>
+    }
+}
+
+/// Draws the buttons that cut the power at a stage.
+fn power_cuts(actions: &Actions, at: usize, node: Node, offers_all: bool) -> Html {
+    let cut = |hits_all| actions.sending(Command::CutPower { at, hits_all });
+    html! {
+        <>
+            <button class="cut" title={play::cut_title(node)} onclick={cut(false)}>{ play::CUT_HERE.html() }<small aria-hidden="true">{ node.to_string() }</small></button>
+            if offers_all { <button class="cut all" title={play::CUT_ALL_TITLE.spoken()} onclick={cut(true)}>{ play::CRASH_ALL.html() }</button> }
+        </>
     }
 }
 
@@ -128,14 +143,15 @@ pub(crate) fn sentence(stage: &StageView) -> Html {
 }
 
 /// Draws the buttons that bring back a server.
-pub(crate) fn way_back(actions: &Actions, node: Node, remedy: Remedy) -> Html {
+fn way_back(actions: &Actions, node: Node, remedy: Remedy, is_main: bool) -> Html {
+    let class = is_main.then_some("strong");
     match remedy {
         Remedy::Restart => {
-            html! { <button class="strong" onclick={actions.playing_on("restart", node)}>{ words::restart(node) }</button> }
+            html! { <button {class} onclick={actions.playing_on("restart", node)}>{ words::restart(node) }</button> }
         }
         Remedy::Repair => html! {
             <>
-                <button class="strong" onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
+                <button {class} onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
                 <button onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
             </>
         },

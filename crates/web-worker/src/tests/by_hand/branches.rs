@@ -65,7 +65,27 @@ fn undo_after_a_reload_takes_back_the_last_write() {
 }
 
 #[test]
-fn undo_of_a_power_cut_keeps_the_interrupted_write() {
+fn undo_after_a_reload_shows_no_earlier_state_on_its_way() {
+    let mut tab = Tab::by_hand("etcd");
+    tab.write("cat");
+    tab.write("dog");
+    tab.watch();
+    let mut tab = tab.reloaded();
+    let before = tab.frame().view.annotations.values;
+    tab.command(Command::Undo);
+    let mut turns = 0;
+    while tab.frame().playback.span.is_passing {
+        assert_eq!(tab.frame().view.annotations.values, before);
+        let mut looks = 0..1;
+        tab.session.run_mut().turn(0, &mut || looks.next().is_none());
+        turns += 1;
+    }
+    assert!(turns > 1, "the way back has frames");
+    assert_ne!(tab.frame().view.annotations.values, before);
+}
+
+#[test]
+fn undo_of_a_power_cut_pauses_at_the_stage_of_the_interrupted_write() {
     for (stage, is_in_the_past) in [("Sent", true), ("Written", false), ("Written", true)] {
         let mut tab = Tab::by_hand("etcd");
         tab.write("cat");
@@ -78,6 +98,12 @@ fn undo_of_a_power_cut_keeps_the_interrupted_write() {
         let all = tab.recorded();
         undo(&mut tab);
         assert_eq!((all.len(), tab.recorded()), (2, all[..1].to_vec()), "{stage}");
+        let Frame { action, playback, .. } = tab.frame();
+        let (_, shown) = action.stage.expect("the write has its stages again");
+        assert!(shown.name == stage && !playback.playing, "paused at {}", shown.name);
+        tab.command(Command::Play { speed: None });
+        assert_eq!(tab.watch().last().unwrap().name, "In the database");
+        tab.assert_replays();
     }
 }
 

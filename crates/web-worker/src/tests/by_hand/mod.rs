@@ -81,7 +81,7 @@ impl Tab {
 
     fn cut_at(&mut self, name: &str) {
         let at = self.stage_named(name);
-        self.command(Command::CutPower(at));
+        self.command(Command::CutPower { at, hits_all: false });
     }
 
     /// Plays the action to its end in turns of 100 ms, selecting servers as the page does. Returns each turn's frame.

@@ -40,6 +40,10 @@ fn make_move(tab: &mut Tab, line: &str) {
     match (name, task(name, node)) {
         (_, Some(task)) => tab.command(Command::Task(task)),
         ("Cut", _) => tab.cut_at(rest),
+        ("CutAll", _) => {
+            let at = tab.stage_named(rest);
+            tab.command(Command::CutPower { at, hits_all: true });
+        }
         ("At", _) => tab.go_to(rest),
         _ => tab.type_in(line),
     }
@@ -173,7 +177,7 @@ fn cut_at_every_stage(preset: &str, moves: &str) {
         let node = tab.frame().action.stage.and_then(|(_, stage)| stage.node);
         let Some(node) = node.filter(|node| tab.world().machine(*node).is_up()) else { continue };
         let event = tab.world().event();
-        tab.command(Command::CutPower(at));
+        tab.command(Command::CutPower { at, hits_all: false });
         tab.go_to("Power cut");
         assert!(!tab.world().machine(node).is_up() && tab.world().event() <= event + 3, "{place}");
         tab.command(Command::Play { speed: None });
@@ -216,6 +220,15 @@ fn power_cut_at_any_stage_of_any_action_keeps_earlier_writes() {
 }
 
 #[test]
+fn remedy_is_not_offered_for_a_server_that_the_task_restarts() {
+    let mut tab = Tab::by_hand("etcd");
+    make_move(&mut tab, "FlipBit n1");
+    let mut offered: Vec<_> = tab.frames().into_iter().map(|it| it.action.remedies).collect();
+    offered.dedup();
+    assert_eq!(offered, [vec![], vec![(Node(1), sim::view::Remedy::Repair)]]);
+}
+
+#[test]
 fn preparation_leaves_the_users_key_in_the_picture() {
     for (preset, task, key) in
         [("etcd", "CompactKeys n2", "pet"), ("zookeeper", "Purge n1", "/pet")]
@@ -229,4 +242,30 @@ fn preparation_leaves_the_users_key_in_the_picture() {
         );
         assert!(tab.recorded().iter().any(|line| line.contains("filler")), "{preset}");
     }
+}
+
+#[test]
+fn removed_ensemble_member_stays_removed_during_an_election() {
+    let mut tab = Tab::by_hand("ensemble-3");
+    for line in ["AddServer", "RemoveServer n4", "Campaign n1"] {
+        make_move(&mut tab, line);
+    }
+    for Frame { view, action, .. } in tab.frames() {
+        assert_eq!((&view.annotations.removed[..], action.remedies), (&[Node(4)][..], vec![]));
+        assert_eq!(view.annotations.clients, [], "the administrator has closed the session");
+    }
+}
+
+#[test]
+fn purge_shrinks_the_log_although_its_oldest_file_is_small() {
+    let mut tab = Tab::by_hand("ensemble-3");
+    tab.look_at(Node(1));
+    for line in ["Write", "crash n1", "restart n1", "WriteMany"] {
+        make_move(&mut tab, line);
+    }
+    let log_bytes =
+        |tab: &mut Tab| tab.frames().pop().unwrap().view.storage.unwrap().wal.gauge.size;
+    let before = log_bytes(&mut tab);
+    make_move(&mut tab, "Purge n1");
+    assert!(log_bytes(&mut tab) < before / 5 * 4, "{before} bytes before");
 }
