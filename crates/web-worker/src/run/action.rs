@@ -145,7 +145,7 @@ impl Run {
         event
     }
 
-    fn enter_due_steps(&mut self) {
+    pub(super) fn enter_due_steps(&mut self) {
         while let Some(action) = self.actions.last.as_mut().filter(|_| !self.timeline.is_earlier())
             && let Some(step) = action.preview.steps.get(action.entered)
             && step.event <= self.timeline.newest().event()

@@ -79,6 +79,8 @@ impl Run {
     /// Executes the events that are due after some real time, until `out_of_time`. Returns the resulting replies.
     pub fn turn(&mut self, elapsed_ns: u64, out_of_time: &mut dyn FnMut() -> bool) -> Vec<Reply> {
         let mut replies = std::mem::take(&mut self.unanswered);
+        // Saving finishes the current nanosecond, and may so have reached the event of a task's next line.
+        self.enter_due_steps();
         let stops = self.stops();
         let pause_ns = self.pause_ns();
         self.advance(elapsed_ns);
