@@ -181,7 +181,7 @@ pub(crate) fn down_from(now: String, before: Option<String>) -> String {
 }
 
 pub(crate) fn unchanged(now: &str) -> String {
-    said!("{now}, unchanged: etcd deletes only whole files")
+    said!("{now}, unchanged: only whole files are deleted")
 }
 
 /// Says what a power cut did to unsynced entries.

@@ -232,10 +232,7 @@ impl Ring {
             .iter()
             .map(|(_, card)| card)
             .chain(self.tallies.iter().map(|(_, tally)| tally));
-        // Seats that touch read as one.
-        let Extent { width, height } = area.extent;
-        let spaced = Area::new(area.middle, Extent { width: width + 8.0, height: height + 8.0 });
-        !seats.any(|seat| seat.overlaps(spaced))
+        !seats.any(|seat| seat.overlaps(area))
     }
 
     pub(super) fn misses_servers(&self, area: Area) -> bool {

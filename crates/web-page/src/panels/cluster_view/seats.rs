@@ -79,7 +79,8 @@ impl Ring {
                 Point { x: place.x + inwards * 400.0, y: place.y + 120.0 },
             );
             // A tally that would hide a server or a label is left out. The Messages panel has every vote.
-            if self.is_clear_of(area) && !self.covers_label(area) {
+            let hides_moved_label = self.zones.iter().any(|zone| self.label(*zone).overlaps(area));
+            if self.is_clear_of(area) && !self.covers_label(area) && !hides_moved_label {
                 self.tallies.push((candidate, area));
             }
         }
@@ -187,6 +188,7 @@ impl Ring {
                 (!self.misses_seats(*area), 6_000.0),
                 (self.covers_label(*area), 2_000.0),
                 (is_nearer_another, 1_000.0),
+                (!self.misses_seats(with_margin(*area)), 500.0),
                 (server.is_some() && self.covers_link(*area), 200.0),
             ];
             let covered: f64 = covered.iter().filter(|(is, _)| *is).map(|(_, cost)| cost).sum();
@@ -222,6 +224,11 @@ impl Ring {
             (1..20).any(|step| area.distance(one.towards(other, f64::from(step) / 20.0)) < 4.0)
         })
     }
+}
+
+/// Seats that touch would read as one.
+fn with_margin(Area { middle, extent }: Area) -> Area {
+    Area::new(middle, Extent { width: extent.width + 8.0, height: extent.height + 8.0 })
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use web_protocol::Command;
 use web_sys::Element;
 use yew::prelude::*;
 
+use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
@@ -165,6 +166,7 @@ struct CallProps {
 
 #[component]
 fn CallLine(props: &CallProps) -> Html {
+    use_language();
     let names = Vec::from_iter(props.call.as_ref().map(|call| call.function.clone()));
     let found = use_declarations(&names).pop().flatten();
     let Some(Call { function, arguments, branch }) = &props.call else {

@@ -88,7 +88,11 @@ impl Tab {
     fn frames(&mut self) -> Vec<Frame<View>> {
         let mut frames: Vec<Frame<View>> = Vec::new();
         while frames.last().is_none_or(|frame| !frame.action.is_over) {
-            assert!(frames.len() < 300, "an action takes at most 30 s: {:?}", self.frame().action);
+            assert!(
+                frames.len() < 300,
+                "an action takes at most 30 s: {:?}",
+                frames.last().map(|frame| (&frame.action, &frame.playback))
+            );
             self.real_ns += 100_000_000 - TURN_NS;
             self.play(1);
             let frame = self.frame();

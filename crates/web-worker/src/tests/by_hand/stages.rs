@@ -244,6 +244,7 @@ fn preparation_leaves_the_users_key_in_the_picture() {
     }
 }
 
+/// The removal ends in the middle of a nanosecond, so it is a save that reaches the event of the election's line.
 #[test]
 fn removed_ensemble_member_stays_removed_during_an_election() {
     let mut tab = Tab::by_hand("ensemble-3");
