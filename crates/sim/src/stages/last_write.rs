@@ -114,6 +114,11 @@ impl LastWrite {
             (false, false) if trail.is_committed() && trail.overwritten_in.is_none() => say!(
                 "{node} got {label} back from {leader}. To lose a write everywhere, crash all servers before their fsync."
             ),
+            (false, false) if trail.overwritten_in.is_some() => {
+                say!(
+                    "{node} is back. The write {label} is lost: neither its disk nor the new leader has it."
+                )
+            }
             (false, _) => {
                 say!("{node} is back. The write {label} is lost: it was not on this disk.")
             }

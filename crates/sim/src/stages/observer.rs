@@ -162,10 +162,14 @@ impl Observer {
     /// Adds the stages whose names the current line does not have yet. Servers retry, and several do the same.
     fn add_new(&mut self, views: impl IntoIterator<Item = StageView>) {
         for view in views {
-            if self.stages[self.line_start..].iter().all(|known| known.view.name != view.name) {
+            if !self.has_stage(&view.name) {
                 self.add(view);
             }
         }
+    }
+
+    fn has_stage(&self, name: &Phrase) -> bool {
+        self.stages[self.line_start..].iter().any(|known| known.view.name == *name)
     }
 
     /// Runs one event. Returns false if there is none.
@@ -381,6 +385,11 @@ impl Observer {
             Some(fate) => fate,
             None if leader == node => {
                 say!("{node} serves clients again, with the data from its disk.")
+            }
+            None if self.has_stage(&text!("stage" => "Snapshot sent").into()) => {
+                say!(
+                    "{node} has caught up with a snapshot from {leader}, in place of the old log entries."
+                )
             }
             None => say!("{node} has caught up, and follows {leader}."),
         };

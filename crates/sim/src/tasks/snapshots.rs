@@ -34,42 +34,46 @@ impl Trial {
         }
         self.await_startup_end(node)?;
         // With a large `snapCount`, only snapshots become old.
-        self.attempt(|trial| trial.purge_log(node))
-            .or_else(|_| self.prepare_purge(node, &|trial| trial.purge_any(node)))
+        self.attempt(|trial| trial.purge_log(node)).or_else(|_| self.purge_to(node, u64::MAX))
     }
 
     fn purge_log(&mut self, node: Node) -> Planned {
         if self.log_file_sizes(node).len() < 2 {
+            // Old snapshots are reason enough, and more writes could leave the log longer than it is.
+            if self.purge_old_files(node).is_ok() {
+                return Ok(());
+            }
             self.because(say!("A purge deletes only whole files, and {node} has one log file. So 100 writes come first."));
             self.write_many_fillers()?;
         }
-        self.prepare_purge(node, &|trial| {
-            let before: u64 = trial.log_file_sizes(node).iter().sum();
-            trial.purge_any(node)?;
-            // A smaller change would not show in the gauge.
-            let is_visible = trial.log_file_sizes(node).iter().sum::<u64>() <= before / 4 * 3;
-            is_visible.then_some(()).ok_or_else(|| slow_disk(node))
-        })
+        // A smaller change would not show in the gauge.
+        self.purge_to(node, self.log_file_sizes(node).iter().sum::<u64>() / 4 * 3)
     }
 
-    fn purge_any(&mut self, node: Node) -> Planned {
-        if self.world.machine(node).old_files().is_empty() {
-            return Err(slow_disk(node));
-        }
-        self.act(&format!("purge {node}"))
-    }
-
-    /// Takes snapshots until `purge` succeeds. The oldest snapshot that stays needs the log file before it too.
-    fn prepare_purge(&mut self, node: Node, purge: &dyn Fn(&mut Trial) -> Planned) -> Planned {
+    /// Takes snapshots until a purge leaves at most `log_bytes`, or until more snapshots would not help.
+    fn purge_to(&mut self, node: Node, log_bytes: u64) -> Planned {
+        let purge_enough = |trial: &mut Trial| {
+            trial.purge_old_files(node)?;
+            let is_enough = trial.log_file_sizes(node).iter().sum::<u64>() <= log_bytes;
+            is_enough.then_some(()).ok_or_else(|| slow_disk(node))
+        };
+        // The oldest snapshot that stays also needs the log file before it.
         for _ in 0..=SNAPSHOTS_KEPT {
-            if self.attempt(purge).is_ok() {
+            if self.attempt(purge_enough).is_ok() {
                 return Ok(());
             }
             self.because(say!("A purge keeps the three newest snapshots, so {node} first needs more writes and snapshots."));
             self.snapshot_tree(node)?;
             self.await_saved(node)?;
         }
-        purge(self)
+        self.purge_old_files(node)
+    }
+
+    fn purge_old_files(&mut self, node: Node) -> Planned {
+        if self.world.machine(node).old_files().is_empty() {
+            return Err(slow_disk(node));
+        }
+        self.act(&format!("purge {node}"))
     }
 
     fn log_file_sizes(&self, node: Node) -> Vec<u64> {

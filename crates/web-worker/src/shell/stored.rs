@@ -40,7 +40,7 @@ impl Shell {
         spawn_local(async move { drop(shell.change_entry(number, Box::new(change)).await) });
     }
 
-    /// Changes a list entry. The page gets that of the current session, for its name.
+    /// Changes a list entry. The page shows the current session's name, so it gets that session's entry.
     async fn change_entry(
         &self,
         number: u32,

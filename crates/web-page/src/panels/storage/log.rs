@@ -103,7 +103,7 @@ fn files(canvas: &Canvas<'_>) -> String {
         None if is_idle && canvas.has_changed(StorageChange::LogCompacted) => {
             words::unchanged(&now)
         }
-        before => words::down_from(now, before.map(size)),
+        before => words::down_from(now, before.map(size).filter(|it| *it != size(wal.gauge.size))),
     }
 }
 

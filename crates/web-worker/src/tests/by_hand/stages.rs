@@ -268,5 +268,9 @@ fn purge_shrinks_the_log_although_its_oldest_file_is_small() {
         |tab: &mut Tab| tab.frames().pop().unwrap().view.storage.unwrap().wal.gauge.size;
     let before = log_bytes(&mut tab);
     make_move(&mut tab, "Purge n1");
-    assert!(log_bytes(&mut tab) < before / 5 * 4, "{before} bytes before");
+    let after = log_bytes(&mut tab);
+    assert!(after < before / 5 * 4, "{before} bytes before, {after} after");
+    make_move(&mut tab, "Snapshot n1");
+    make_move(&mut tab, "Purge n1");
+    assert_eq!(tab.frame().action.names, ["Purged"], "an old snapshot needs no preparation");
 }
