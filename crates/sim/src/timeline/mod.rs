@@ -220,13 +220,12 @@ impl Timeline {
         self.begin_branch(world);
     }
 
-    /// Replays the last world at or before a time. The actions that the user gave it are scheduled.
+    /// Replays the last world at or before a time.
     #[must_use]
     pub fn world_at(&self, at_ns: u64) -> World {
         let (Branch { newest, history, .. }, wanted) = (self.branch(), Wanted::Time(at_ns));
         let mut world = World::clone(history.last(|world| wanted.is_ahead_of(world)));
         while wanted.is_ahead_in_replay(&world, newest) && world.step_again(newest).is_some() {}
-        world.give_again(newest);
         world
     }
 

@@ -308,12 +308,6 @@ impl World {
 
     /// Replays the next event as it happened in `later`, a later state of the same run.
     pub(crate) fn step_again(&mut self, later: &World) -> Option<u64> {
-        self.give_again(later);
-        self.step()
-    }
-
-    /// Schedules the actions that `later` was given after this event.
-    pub(crate) fn give_again(&mut self, later: &World) {
         while let Some(given) = later.given().get(self.given().len())
             && given.event == self.event
         {
@@ -322,6 +316,7 @@ impl World {
                 None => self.drop_future(),
             }
         }
+        self.step()
     }
 
     /// Whether the cluster is an ensemble, whose servers communicate over TCP connections.

@@ -45,7 +45,7 @@ impl Actions {
         (self.last, self.refusal, self.undone) = (None, None, None);
     }
 
-    fn begin(&mut self, preview: Preview, line: String) {
+    pub(super) fn begin(&mut self, preview: Preview, line: String) {
         let action =
             Action { preview, progress: Progress::default(), entered: 0, line, outcome: None };
         self.forget_last();

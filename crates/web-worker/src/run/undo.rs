@@ -2,7 +2,7 @@
 //! branch that is left still has the action.
 
 use sim::scenario::{Action, Fault, Node, Statement, Target};
-use sim::stages::AHEAD_NS_MAX;
+use sim::stages::{AHEAD_NS_MAX, Preview};
 use sim::timeline::{Timeline, Wanted};
 use sim::world::World;
 
@@ -50,7 +50,6 @@ impl Run {
         if self.recall_interrupted_action() {
             self.pause();
         } else {
-            self.actions.forget_last();
             self.actions.undone = line;
         }
     }
@@ -58,14 +57,26 @@ impl Run {
     /// Brings back the stages of an action that the undone action had interrupted, and returns whether there is one.
     fn recall_interrupted_action(&mut self) -> bool {
         let (event, now_ns) = (self.shown().event(), self.shown().now_ns());
-        let last = user_actions(self.shown()).next_back();
-        if last.is_none_or(|(at_ns, _)| at_ns + AHEAD_NS_MAX < now_ns) {
+        let Some(Statement::At(at_ns, action)) =
+            self.shown().recorded_lines().last().map(|line| line.statement.clone())
+        else {
+            return false;
+        };
+        let is_replayable = at_ns > self.timeline.branch().first().now_ns();
+        let is_recent = now_ns <= at_ns + AHEAD_NS_MAX;
+        if !is_replayable || !is_recent || matches!(action, Action::Fault(Fault::Reload(_))) {
             return false;
         }
-        self.actions.forget_last();
-        self.recall_action();
-        let last_stage = self.current_action().and_then(|action| action.preview.stages.last());
-        last_stage.is_some_and(|stage| stage.event > event)
+        // A replayed world lacks the action, or after a reload also has the undone ones.
+        let mut start = self.timeline.world_at(at_ns - 1);
+        start.cancel_actions();
+        start.schedule(at_ns, action.clone(), 0);
+        let preview = Preview::of(&start, Vec::new(), self.query.node);
+        let is_interrupted = preview.stages.last().is_some_and(|stage| stage.event > event);
+        if is_interrupted {
+            self.actions.begin(preview, action.to_string());
+        }
+        is_interrupted
     }
 }
 

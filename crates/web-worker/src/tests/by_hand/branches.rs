@@ -52,6 +52,8 @@ fn undo_after_a_reload_takes_back_the_last_write() {
         tab.watch();
         let mut tab = tab.reloaded();
         undo(&mut tab);
+        let action = tab.frame().action;
+        assert!(action.undone.is_some() && action.stage.is_none(), "{preset}: {action:?}");
         play_on(&mut tab);
         tab.assert_replays();
         let mut tab = tab.reloaded();
