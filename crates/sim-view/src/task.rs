@@ -44,4 +44,6 @@ pub enum Task {
     Repair(Node),
     /// Starts a server with an empty disk, as a new member if the engine requires that.
     Replace(Node),
+    /// Starts the servers that are not running.
+    RestartAll,
 }

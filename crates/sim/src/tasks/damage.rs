@@ -1,4 +1,4 @@
-//! Plans damage to a server's log, and its repair.
+//! Plans damage to a server's log, its repair, and the restart after an outage.
 
 use phrase::say;
 
@@ -64,6 +64,19 @@ impl Trial {
         self.act(&format!("repair-files {node}"))?;
         self.act(&format!("restart {node}"))?;
         self.await_started(node).map_err(|_| beyond_repair())
+    }
+
+    /// A paused run can restart within a message's latency. That message would bring back a write that every server lost.
+    pub(super) fn restart_all(&mut self) -> Planned {
+        let reason = say!(
+            "A restart takes longer than a message, so this waits until the messages in flight are lost."
+        );
+        self.wait(reason, &|world| {
+            let is_down = |node| !world.machine(node).is_up();
+            let mut flights = world.network().flights();
+            !flights.any(|(_, one)| !one.is_held() && is_down(one.from) && is_down(one.to))
+        });
+        self.act("restart all")
     }
 
     fn flip_and_restart(&mut self, node: Node) -> Planned {

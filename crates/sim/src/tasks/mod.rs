@@ -54,6 +54,7 @@ pub fn plan(world: &World, task: &Task) -> Result<Vec<Step>, Phrase> {
         Task::Purge(node) => trial.purge(*node),
         Task::Campaign(node) => trial.campaign(*node),
         Task::Repair(node) => trial.repair(*node),
+        Task::RestartAll => trial.restart_all(),
     };
     match planned {
         Ok(()) => Ok(trial.into_steps()),

@@ -181,7 +181,7 @@ pub(crate) fn down_from(now: String, before: Option<String>) -> String {
 }
 
 pub(crate) fn unchanged(now: &str) -> String {
-    said!("{now}, unchanged: only whole files are deleted")
+    said!("{now}, unchanged until a file is purged")
 }
 
 /// Says what a power cut did to unsynced entries.

@@ -23,8 +23,13 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
         Task::Replace,
         |node| Task::SnapshotAfter(node, 50),
     ];
-    [&[write("/pet", "dog"), Task::AddServer][..], &of_key, &of_node.map(|task| task(node))]
-        .concat()
+    [
+        &[write("/pet", "dog"), Task::AddServer][..],
+        &of_key,
+        &of_node.map(|task| task(node)),
+        &[Task::RestartAll],
+    ]
+    .concat()
 }
 
 fn is_etcd(world: &World) -> bool {
@@ -67,6 +72,7 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
             value(after, key) == Some(wanted.clone().into())
         }
         Task::Read(_) => true,
+        Task::RestartAll => after.members().into_iter().all(is_member),
         Task::Delete(ref key) => value(after, key).is_none(),
         Task::WriteMany(ref key) => value(after, key).is_some_and(|value| value.ends_with(b"0100")),
         Task::Snapshot(node) => snapshots(after, node).len() > snapshots(before, node).len(),

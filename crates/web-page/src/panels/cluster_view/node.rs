@@ -105,6 +105,7 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
 /// Smaller discs fit only a number, so the disc itself takes the role's shape.
 const TINY: f64 = 18.0;
 const FEW: usize = 5;
+const PHONE_WIDTH: f64 = 440.0;
 
 /// Whether a server knows its log and keys. One that is starting has not read them yet.
 fn has_state(part: Part) -> bool {
@@ -177,7 +178,9 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
         engine.server_line(standing.part, standing.term)
     };
     let (role, term) = line.split_once(" · ").unwrap_or((&line, ""));
-    let term = if props.has_term { term } else { "" };
+    // On a phone, the longest role leaves no room for the term, which a pre-vote does not change.
+    let is_crowded = standing.part == Part::PreCandidate && props.width < PHONE_WIDTH;
+    let term = if props.has_term && !is_crowded { term } else { "" };
     let (role_width, term_width) = (ems(role) * FONT, ems(term) * FONT + 6.0);
     let inwards =
         |width: f64| props.place.x.max(width / 2.0).min(props.width - width / 2.0) - props.place.x;

@@ -23,9 +23,7 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
     let (actions, has_peers) =
         (use_actions(), use_engine().facts.consensus != Consensus::Standalone);
     let power = if possible.has(Action::Crash) { Action::Crash } else { Action::Restart };
-    let line = |word: phrase::Text, line: &'static str| {
-        item("", word, Some(actions.clicking(|actions| actions.play_line(line.to_owned()))))
-    };
+    let crash_all = actions.clicking(|actions| actions.play_line("crash all".to_owned()));
     let mut more = vec![item(
         "",
         words::OPEN_SERVER_DISK,
@@ -37,8 +35,8 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
             [
                 item("narrow", play::ADD_SERVER, Some(actions.starting(Task::AddServer))),
                 item("", play::remove(node), Some(actions.starting(Task::RemoveServer(node)))),
-                line(play::CRASH_ALL, "crash all"),
-                line(play::RESTART_ALL, "restart all"),
+                item("", play::CRASH_ALL, Some(crash_all)),
+                item("", play::RESTART_ALL, Some(actions.starting(Task::RestartAll))),
                 action_item(&actions, possible, Action::Mark),
                 action_item(&actions, possible, Action::Heal),
             ],

@@ -87,7 +87,7 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
             }
             <div class="next" ref={next}>
                 if are_several_down {
-                    <button class={classes!(are_all_down.then_some("strong"))} onclick={actions.clicking(|actions| actions.play_line("restart all".to_owned()))}>{ play::RESTART_ALL.html() }</button>
+                    <button class={classes!(are_all_down.then_some("strong"))} onclick={actions.starting(Task::RestartAll)}>{ play::RESTART_ALL.html() }</button>
                 }
                 { stopped.map(|(node, remedy)| way_back(&actions, node, remedy, !are_all_down)) }
                 { at.zip(*victim).map(|(at, node)| power_cuts(&actions, at, node, *has_others && stopped.is_none())) }

@@ -27,6 +27,7 @@ fn task(name: &str, node: Node) -> Option<Task> {
         "FlipBit" => Task::FlipBit(node),
         "Campaign" => Task::Campaign(node),
         "AddServer" => Task::AddServer,
+        "RestartAll" => Task::RestartAll,
         "RemoveServer" => Task::RemoveServer(node),
         "Repair" => Task::Repair(node),
         "Replace" => Task::Replace(node),
@@ -273,4 +274,14 @@ fn purge_shrinks_the_log_although_its_oldest_file_is_small() {
     make_move(&mut tab, "Snapshot n1");
     make_move(&mut tab, "Purge n1");
     assert_eq!(tab.frame().action.names, ["Purged"], "an old snapshot needs no preparation");
+}
+
+#[test]
+fn restart_of_all_servers_at_their_power_cut_does_not_bring_back_the_write() {
+    let mut tab = Tab::by_hand("etcd");
+    for line in ["Write", "CutAll Written", "At Power cut", "RestartAll"] {
+        make_move(&mut tab, line);
+    }
+    let last = tab.watch().pop().unwrap().sentence;
+    assert!(last.contains("pet=cat is lost"), "{last}");
 }
