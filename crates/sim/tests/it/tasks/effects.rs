@@ -5,7 +5,7 @@ use sim::scenario::SECOND_NS;
 use sim::view::Task;
 use sim::{Node, World};
 
-use super::bench::{assert_sound, follower, play, presets, refusal, reload, started, write};
+use super::bench::{assert_sound, begin, follower, play, presets, refusal, reload, started, write};
 use crate::support::{typed, world};
 
 pub(super) fn all_tasks(node: Node) -> Vec<Task> {
@@ -23,13 +23,8 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
         Task::Replace,
         |node| Task::SnapshotAfter(node, 50),
     ];
-    [
-        &[write("/pet", "dog"), Task::AddServer][..],
-        &of_key,
-        &of_node.map(|task| task(node)),
-        &[Task::RestartAll],
-    ]
-    .concat()
+    [&[write("/pet", "dog"), Task::AddServer][..], &of_key, &of_node.map(|task| task(node))]
+        .concat()
 }
 
 fn is_etcd(world: &World) -> bool {
@@ -72,7 +67,7 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
             value(after, key) == Some(wanted.clone().into())
         }
         Task::Read(_) => true,
-        Task::RestartAll => after.members().into_iter().all(is_member),
+        Task::RestartAll => (1..=before.spec().nodes).map(Node).all(is_member),
         Task::Delete(ref key) => value(after, key).is_none(),
         Task::WriteMany(ref key) => value(after, key).is_some_and(|value| value.ends_with(b"0100")),
         Task::Snapshot(node) => snapshots(after, node).len() > snapshots(before, node).len(),
@@ -146,6 +141,26 @@ fn tasks_work_on_a_new_cluster_of_each_kind() {
             assert!(has_effect(&start, &world, task), "{task:?}\n{}", world.recorded());
             assert_sound(world);
         }
+    }
+}
+
+#[test]
+fn tasks_restart_all_servers_without_a_write_that_was_only_in_flight() {
+    for preset in &presets()[..2] {
+        let mut world = started(preset);
+        // The first write also opens ZooKeeper's session.
+        play(&mut world, &write("/pet", "cat"));
+        let leader = world.leader().unwrap();
+        let last_index = |world: &World| world.status(leader).unwrap().last_index;
+        let known = last_index(&world);
+        begin(&mut world, &write("/pet", "dog")).unwrap();
+        world.run_while(world.now_ns() + SECOND_NS, |world| last_index(world) == known);
+        typed(&mut world, "crash all");
+        let down = world.clone();
+        play(&mut world, &Task::RestartAll);
+        assert!(has_effect(&down, &world, &Task::RestartAll), "{}", world.recorded());
+        assert_eq!(value(&world, "/pet").unwrap(), b"cat", "{}", world.recorded());
+        assert_sound(world);
     }
 }
 
