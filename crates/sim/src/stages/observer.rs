@@ -306,7 +306,16 @@ impl Observer {
         }
     }
 
+    /// Servers that restart together boot in consecutive events of one instant. Its stages show all of them booting.
+    fn extend_stages_of_instant(&mut self) {
+        let now = (self.world.event(), self.world.now_ns());
+        for stage in self.stages.iter_mut().rev().take_while(|stage| stage.at_ns == now.1) {
+            (stage.event, self.end) = (now.0, now);
+        }
+    }
+
     fn booted(&mut self, node: Node) {
+        self.extend_stages_of_instant();
         let is_other_shown = self.selected.is_some_and(|selected| {
             selected != node
                 && self.named.contains(&selected)

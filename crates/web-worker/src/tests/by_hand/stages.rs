@@ -285,3 +285,19 @@ fn restart_of_all_servers_at_their_power_cut_does_not_bring_back_the_write() {
     let last = tab.watch().pop().unwrap().sentence;
     assert!(last.contains("pet=cat is lost"), "{last}");
 }
+
+#[test]
+fn restart_of_all_servers_shows_none_of_them_down_at_any_stage() {
+    for preset in ["etcd", "ensemble-3"] {
+        let mut tab = Tab::by_hand(preset);
+        tab.look_at(Node(1));
+        for line in ["crash all", "RestartAll"] {
+            make_move(&mut tab, line);
+        }
+        let stages = tab.watch().len();
+        for at in (tab.stage_named("Load snapshot")..stages).rev() {
+            tab.command(Command::GoToStage(at));
+            assert_eq!(tab.frame().action.remedies, [], "{preset}, stage {at}");
+        }
+    }
+}

@@ -65,6 +65,8 @@ fn campaign(node: Node, role: Role, term: u64) -> Option<StageView> {
 fn received(node: Node, first: u64, last: u64, view: View<'_>) -> StageView {
     let sentence = if write::overwrites(first, view) {
         say!("Entry {first} on {node} conflicts with the leader's log, so {node} replaces it.")
+    } else if let Some(term) = term_begun_by(last, view).filter(|_| first == last) {
+        say!("{node} gets the leader's entry {last}: the empty entry that starts term {term}.")
     } else if first == last {
         say!("{node} gets entry {last} from the leader.")
     } else {
@@ -74,6 +76,12 @@ fn received(node: Node, first: u64, last: u64, view: View<'_>) -> StageView {
         call: Some(write::append(first, last, view)),
         ..StageView::inside(node, text!("stage" => "Catch up"), sentence)
     }
+}
+
+/// Returns the term of an entry that a new leader appended. It can have the index of a write that was just lost.
+fn term_begun_by(index: u64, view: View<'_>) -> Option<u64> {
+    let entry = view.entries(index..index + 1).pop()?;
+    (entry.data.is_empty() && view.term_at(index - 1)? < entry.term).then_some(entry.term)
 }
 
 fn snapshot_sent(leader: Node, to: Node, index: u64) -> StageView {
