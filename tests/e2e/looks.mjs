@@ -120,10 +120,15 @@ async function mainStates(visitor, screen, context, address) {
   await page.locator("[data-layout=welcome] .node").first().waitFor();
   await picture(visitor, screen, "1-first");
   const leader = await settled(visitor);
+  // Welcome makes a write of its own if the picture takes long enough.
+  await visitor.drawer("console");
+  const said = page.locator(".exchange .said");
+  await until("Welcome's write to end", async () => (await said.count()) === (await page.locator(".exchange").count()));
+  const earlier = await said.allInnerTexts();
   for (const line of ["put greeting hello", "put colour green", "put greeting again", "get greeting"]) {
     await visitor.type(line);
   }
-  same(await page.locator(".exchange .said").allInnerTexts(), ["OK", "OK", "OK", "greeting\nagain"], "the console");
+  same(await said.allInnerTexts(), [...earlier, "OK", "OK", "OK", "greeting\nagain"], "the console");
   await page.locator(`#server-${leader}`).click();
   await picture(visitor, screen, "2-written");
   await accessible(visitor, "written");
