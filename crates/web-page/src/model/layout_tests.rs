@@ -159,3 +159,8 @@ fn drawer_of_the_console_opens_for_long_output_and_a_write_leaves_it_open() {
     assert_eq!(page.drawer, Some(Drawer::Console));
     assert_eq!(answered(page, "OK\n").drawer, Some(Drawer::Console));
 }
+
+#[test]
+fn story_address_never_starts_in_the_workbench() {
+    assert_eq!(visit("#exercise/member-down").navigation.layout, Layout::Story);
+}

@@ -173,7 +173,10 @@ impl Page {
         theme: Theme,
         draft: Option<Rc<str>>,
     ) -> Page {
+        // The workbench's prompt must not appear first, or it could take what the user pastes for an exercise.
+        let is_story = matches!(address, Address::Story { .. });
         let navigation = Navigation {
+            layout: if is_story { Layout::Story } else { Layout::Workbench },
             bare: (*address != Address::Bare || is_embedded).then_some(Layout::Workbench),
             origin: if matches!(address, Address::Link(_)) { Origin::Link } else { Origin::User },
             ..Navigation::default()
