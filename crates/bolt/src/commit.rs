@@ -11,7 +11,7 @@
 
 use std::sync::Arc;
 
-use disk::{Disk, Ticket};
+use disk::{Disk, Purpose, Ticket};
 
 use super::db::{Db, DbError};
 use super::spill::Plan;
@@ -46,7 +46,7 @@ impl Commit {
         if let Some(len) = wanted_bytes(db, &plan) {
             disk.set_len(db.id, len)?;
             db.grown_bytes = len;
-            let ticket = disk.sync_file(db.id)?;
+            let ticket = disk.sync_file_for(db.id, Purpose::Pages)?;
             return Ok(Commit { plan, ticket, phase: Phase::Grow });
         }
         Commit::write_data(db, plan, disk)
@@ -82,7 +82,7 @@ impl Commit {
             disk.write(db.id, offset, bytes)?;
             ranges.push(offset..offset + bytes.len() as u64);
         }
-        let ticket = disk.sync_file(db.id)?;
+        let ticket = disk.sync_file_for(db.id, Purpose::Pages)?;
         db.file.refresh(disk, db.id, ranges, plan.meta)?;
         db.free = plan.free.clone();
         Ok(Commit { plan, ticket, phase: Phase::Data })
@@ -95,7 +95,7 @@ impl Commit {
         let head = meta.to_bytes(meta.number());
         page[..head.len()].copy_from_slice(&head);
         disk.write(db.id, meta.number() * u64::from(meta.page_bytes), &page)?;
-        let ticket = disk.sync_file(db.id)?;
+        let ticket = disk.sync_file_for(db.id, Purpose::Meta)?;
         Ok(Commit { ticket, phase: Phase::Meta, ..self })
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Source: bbolt 1.3.6 `db.go`, with the options that etcd sets.
 
-use disk::{Disk, DiskError, FileId, Ticket};
+use disk::{Disk, DiskError, FileId, Purpose, Ticket};
 use phrase::Say;
 
 use super::commit::Commit;
@@ -89,7 +89,7 @@ impl Db {
             options.page_bytes
         );
         disk.write(id, 0, &first_pages(options.page_bytes))?;
-        let ticket = disk.sync_file(id)?;
+        let ticket = disk.sync_file_for(id, Purpose::Pages)?;
         Ok((Db::open(disk, id, options)?, ticket))
     }
 

@@ -159,14 +159,21 @@ impl Disk {
         if !self.power.watches.is_empty() {
             self.observe(operation, subject);
         }
+        if self.recording.is_some() {
+            self.record(operation, subject);
+        }
         Ok(())
     }
 
-    fn observe(&mut self, operation: Operation, subject: &OperationTarget) {
-        let path = match subject {
+    pub(crate) fn path_of_target(&self, target: &OperationTarget) -> String {
+        match target {
             OperationTarget::Path(path) => (*path).to_owned(),
             OperationTarget::File(file) => self.path_of(*file).unwrap_or_default(),
-        };
+        }
+    }
+
+    fn observe(&mut self, operation: Operation, subject: &OperationTarget) {
+        let path = self.path_of_target(subject);
         let mut lost = false;
         self.power.watches.retain_mut(|watch| {
             if watch.operation != operation || !path.contains(watch.path_contains) {

@@ -13,7 +13,7 @@ use crate::feed::Feed;
 use crate::file::{FILE_BYTES_MAX, File};
 use crate::page::PAGE_BYTES;
 use crate::sync::Sync;
-use crate::{DiskError, Ticket};
+use crate::{DiskError, Purpose, Recorded, Ticket};
 
 /// An inode number. It identifies a file or directory across renames and is never reused on the same disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -66,6 +66,8 @@ pub struct Disk {
     pub(crate) power: PowerLossTrigger,
     pub(crate) faults: Faults,
     pub(crate) corruptions: u32,
+    pub(crate) skipped: Vec<Purpose>,
+    pub(crate) recording: Option<Vec<Recorded>>,
 }
 
 impl Disk {
@@ -84,6 +86,8 @@ impl Disk {
             power: PowerLossTrigger::default(),
             faults: Faults::default(),
             corruptions: 0,
+            skipped: Vec::new(),
+            recording: None,
         }
     }
 
@@ -131,6 +135,9 @@ impl Disk {
     pub fn write(&mut self, file: FileId, offset: u64, data: &[u8]) -> Result<(), DiskError> {
         self.operate(Operation::Write, &OperationTarget::File(file))?;
         let end = offset.checked_add(data.len() as u64);
+        if let Some(recorded) = self.last_recorded() {
+            recorded.bytes = offset..end.unwrap_or(u64::MAX);
+        }
         if end.is_none_or(|end| end > FILE_BYTES_MAX) {
             return Err(DiskError::NoSpace);
         }

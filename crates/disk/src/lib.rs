@@ -19,7 +19,8 @@
 //! A backing store persists a disk incrementally with [`Disk::take_dirty`], [`Disk::export_page`] and
 //! [`Disk::export_metadata`], and restores it with [`Disk::import`].
 //!
-//! [`Faults`] injects device failures: I/O errors, syncs that falsely report success, and a full disk.
+//! [`Faults`] injects device failures: I/O errors, syncs that falsely report success, and a full disk. [`Disk::skip_syncs`]
+//! switches off the syncs that have a given [`Purpose`].
 //!
 //! The model has no hard links, symbolic links, permissions or timestamps. If a sector is overwritten while a sync of
 //! its previous contents is in flight, a crash leaves either the durable or the live contents, never the version in
@@ -37,6 +38,7 @@ mod mapping;
 mod names;
 mod page;
 mod page_table;
+mod recording;
 mod sync;
 
 pub use crash::{CrashReport, Operation, Unsynced, Watch};
@@ -47,4 +49,5 @@ pub use feed::{Dirty, PageKey};
 pub use file::FILE_BYTES_MAX;
 pub use mapping::Mapping;
 pub use page::{PAGE_BYTES, SECTOR_BYTES};
-pub use sync::Ticket;
+pub use recording::Recorded;
+pub use sync::{Purpose, Ticket};

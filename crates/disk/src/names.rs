@@ -70,6 +70,9 @@ impl Disk {
     /// Renames a file or directory, replacing any file or empty directory at the new path.
     pub fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
         self.operate(Operation::Rename, &OperationTarget::Path(to))?;
+        if let Some(recorded) = self.last_recorded() {
+            recorded.from = Some(from.to_owned());
+        }
         let (from_directory, from_name) = self.parent(from)?;
         let (to_directory, to_name) = self.parent(to)?;
         let file = self.resolve(from)?;

@@ -13,6 +13,21 @@ use crate::{Disk, DiskError, FileId};
 )]
 pub struct Ticket(pub u64);
 
+/// What a sync protects. [`Disk::skip_syncs`] selects syncs by their purpose.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// The records of a log.
+    Log,
+    /// The data pages of a database.
+    Pages,
+    /// The page that commits a database's transaction.
+    Meta,
+    /// The contents of a snapshot.
+    Snapshot,
+    /// The names in a directory. Every directory sync has this purpose.
+    Directory,
+}
+
 /// The state of a file when its sync was issued.
 #[derive(Clone)]
 pub(crate) struct FileSync {
@@ -32,7 +47,7 @@ pub(crate) enum Sync {
         directory: FileId,
         before: u64,
     },
-    /// Nothing is left to do, because a later sync of the same file completed first.
+    /// Nothing is left to do, because a later sync of the same file completed first, or the sync is skipped.
     Covered,
 }
 
@@ -55,12 +70,36 @@ impl Disk {
         Ok(self.issue(Sync::File { file, covers }))
     }
 
+    /// Like [`Disk::sync_file`], for a sync that can be skipped.
+    pub fn sync_file_for(&mut self, file: FileId, purpose: Purpose) -> Result<Ticket, DiskError> {
+        let ticket = self.sync_file(file)?;
+        Ok(self.assign(ticket, purpose))
+    }
+
     /// Starts a sync of the directory's current entries.
     pub fn sync_dir(&mut self, path: &str) -> Result<Ticket, DiskError> {
         self.operate(Operation::SyncDir, &OperationTarget::Path(path))?;
         let directory = self.resolve(path)?;
         self.directory(directory, path)?;
-        Ok(self.issue(Sync::Directory { directory, before: self.journal.next }))
+        let ticket = self.issue(Sync::Directory { directory, before: self.journal.next });
+        Ok(self.assign(ticket, Purpose::Directory))
+    }
+
+    /// From now on, syncs with these purposes make nothing durable. They still return a ticket, and their data stays
+    /// unsynced, so another sync of the same file covers it. The setting is not exported.
+    pub fn skip_syncs(&mut self, purposes: Vec<Purpose>) {
+        self.skipped = purposes;
+    }
+
+    /// Gives the sync that has just started its purpose.
+    fn assign(&mut self, ticket: Ticket, purpose: Purpose) -> Ticket {
+        if let Some(recorded) = self.last_recorded() {
+            recorded.purpose = Some(purpose);
+        }
+        if self.skipped.contains(&purpose) {
+            self.syncs.insert(ticket, Sync::Covered);
+        }
+        ticket
     }
 
     fn issue(&mut self, sync: Sync) -> Ticket {

@@ -1,6 +1,6 @@
 //! Tests how device faults appear to a process, and what data survives a subsequent power loss.
 
-use disk::{Disk, DiskError, Faults, FileId, Operation, PAGE_BYTES, SECTOR_BYTES, Watch};
+use disk::{Disk, DiskError, Faults, FileId, Operation, PAGE_BYTES, Purpose, SECTOR_BYTES, Watch};
 
 fn sync(disk: &mut Disk, file: FileId) -> Result<(), DiskError> {
     let ticket = disk.sync_file(file).unwrap();
@@ -161,4 +161,15 @@ fn a_watch_cuts_the_power_right_after_its_operation() {
     assert!(disk.exists("/w"), "the renaming itself was done");
     disk.crash(&mut |_| false);
     assert!(!disk.exists("/w") && !disk.tripped());
+}
+
+#[test]
+fn skipped_sync_succeeds_and_leaves_its_data_to_a_sync_with_another_purpose() {
+    let (mut disk, file) = settled();
+    disk.skip_syncs(vec![Purpose::Pages]);
+    disk.write(file, 10, &[2]).unwrap();
+    for (purpose, is_durable) in [(Purpose::Pages, false), (Purpose::Meta, true)] {
+        let ticket = disk.sync_file_for(file, purpose).unwrap();
+        assert_eq!((disk.end_sync(ticket), disk.is_durable(file, 10..11)), (Ok(()), is_durable));
+    }
 }

@@ -5,7 +5,7 @@
 //! .snap.db   bytes in tmp<n> ─ sync file ─► rename ─ sync directory ─► done
 //! ```
 
-use disk::{Disk, DiskError, FileId, Ticket};
+use disk::{Disk, DiskError, FileId, Purpose, Ticket};
 
 use super::{DatabaseName, SnapName, encode};
 use crate::bugs::{Bug, Bugs};
@@ -76,7 +76,8 @@ impl SaveFile {
     ) -> Result<SaveFile, DiskError> {
         let path = format!("{directory}/{}", temporary.as_ref().unwrap_or(&name));
         let file = empty_file(disk, &path)?;
-        let written = disk.write(file, 0, bytes).and_then(|()| disk.sync_file(file));
+        let written =
+            disk.write(file, 0, bytes).and_then(|()| disk.sync_file_for(file, Purpose::Snapshot));
         let ticket = match written {
             Ok(ticket) => ticket,
             Err(error) => {

@@ -1,6 +1,6 @@
 //! Repairs a torn record at the end of the WAL. This is the only damage that a server repairs automatically.
 
-use disk::{Disk, FileId, Ticket};
+use disk::{Disk, FileId, Purpose, Ticket};
 
 use crate::bugs::{Bug, Bugs};
 
@@ -53,7 +53,7 @@ pub fn repair(disk: &mut Disk, directory: &str, bugs: Bugs) -> Result<Repair, Wa
     let broken = format!("{path}.broken");
     copy(disk, file, &broken)?;
     disk.set_len(file, good_bytes)?;
-    let ticket = disk.sync_file(file)?;
+    let ticket = disk.sync_file_for(file, Purpose::Log)?;
     Ok(Repair { segment, good_bytes, broken: Some(broken), ticket: Some(ticket) })
 }
 

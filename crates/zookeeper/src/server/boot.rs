@@ -11,7 +11,7 @@
 
 use std::sync::Arc;
 
-use disk::{Disk, DiskError, Ticket};
+use disk::{Disk, DiskError, Purpose, Ticket};
 
 use super::running::Running;
 use super::saving::Saving;
@@ -92,7 +92,7 @@ pub(super) fn sync_what_was_read(
             let file = disk.open(&log.file.path)?;
             // The newest log may have been truncated.
             if place + 1 == files.logs.len() || !disk.is_durable(file, 0..disk.data_end(file)) {
-                tickets.push(disk.sync_file(file)?);
+                tickets.push(disk.sync_file_for(file, Purpose::Log)?);
             }
         }
         let mut directories =

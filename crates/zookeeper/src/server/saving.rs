@@ -7,7 +7,7 @@
 //!
 //! Upstream uses the first method only for snapshots received from a leader.
 
-use disk::{Disk, DiskError, FileId, Ticket};
+use disk::{Disk, DiskError, FileId, Purpose, Ticket};
 
 use super::{Cause, Fatal, ServerConfig};
 use crate::Zxid;
@@ -100,7 +100,9 @@ impl Saving {
         let end = writer.clone().finish(Some(digest), None);
         self.write(disk, &end)?;
         self.step = if self.is_synced {
-            Step::Syncing(disk.sync_file(self.file).map_err(|error| failed(&error))?)
+            Step::Syncing(
+                disk.sync_file_for(self.file, Purpose::Snapshot).map_err(|error| failed(&error))?,
+            )
         } else {
             Step::Done
         };

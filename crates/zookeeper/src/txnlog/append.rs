@@ -11,7 +11,7 @@
 //!
 //! Source: release-3.8, `FileTxnLog.java`, `FilePadding.java`.
 
-use disk::{Disk, DiskError, FileId, Ticket};
+use disk::{Disk, DiskError, FileId, Purpose, Ticket};
 
 use super::{COMPLETE, HEADER_BYTES, MAGIC, Replay};
 use crate::Zxid;
@@ -127,7 +127,7 @@ impl TxnLog {
         self.flush(disk)?;
         let mut tickets = Vec::new();
         for file in std::mem::take(&mut self.unsynced) {
-            tickets.push(disk.sync_file(file)?);
+            tickets.push(disk.sync_file_for(file, Purpose::Log)?);
         }
         if std::mem::take(&mut self.has_new_name) {
             tickets.push(disk.sync_dir(&self.directory)?);

@@ -18,7 +18,7 @@
 
 use ordered::Set;
 
-use ::disk::{Disk, Ticket};
+use ::disk::{Disk, Purpose, Ticket};
 
 use super::disk::{BackendError, BackendOptions, DiskBackend};
 use bolt::{Db, DbError, directory_of};
@@ -56,7 +56,8 @@ impl Opening {
         };
         if let Some(id) = known.filter(|id| disk.len(*id) > 0) {
             let db = Db::open(disk, id, options.db).map_err(failed)?;
-            let synced = disk.sync_file(id).map_err(|error| failed(error.into()))?;
+            let synced =
+                disk.sync_file_for(id, Purpose::Meta).map_err(|error| failed(error.into()))?;
             return Opening::synced(disk, DiskBackend::new(path, options, db), synced);
         }
         let (db, synced) = match known {

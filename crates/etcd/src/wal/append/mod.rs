@@ -38,7 +38,7 @@ use ordered::Set;
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use disk::{Disk, DiskError, FileId, Ticket};
+use disk::{Disk, DiskError, FileId, Purpose, Ticket};
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::Bugs;
@@ -175,7 +175,8 @@ impl Wal {
         wal.encoder.metadata(&wal.metadata, &mut frames);
         wal.encoder.snapshot(&SnapshotMark::default(), &mut frames);
         wal.append(disk, &frames)?;
-        wal.waiting = Set::from([disk.sync_file(file)?, disk.sync_dir(&temporary)?]);
+        wal.waiting =
+            Set::from([disk.sync_file_for(file, Purpose::Log)?, disk.sync_dir(&temporary)?]);
         Ok(wal)
     }
 
@@ -206,7 +207,8 @@ impl Wal {
         wal.held = names.iter().copied().collect();
         zero_tail(disk, file, wal.end)?;
         wal.phase = Phase::OpenSync;
-        wal.waiting = Set::from([disk.sync_file(file)?, disk.sync_dir(directory)?]);
+        wal.waiting =
+            Set::from([disk.sync_file_for(file, Purpose::Log)?, disk.sync_dir(directory)?]);
         for parent in ancestors(directory) {
             wal.waiting.insert(disk.sync_dir(parent)?);
         }

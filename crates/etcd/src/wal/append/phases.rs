@@ -1,6 +1,6 @@
 //! The WAL operations that span several fsyncs: creating the WAL, cutting a segment, and then writing the queued saves.
 
-use disk::{Disk, DiskError, FileId};
+use disk::{Disk, DiskError, FileId, Purpose};
 
 use crate::bugs::Bug;
 
@@ -36,7 +36,7 @@ impl Wal {
 
     pub(super) fn begin_cut(&mut self, disk: &mut Disk) -> Result<(), WalError> {
         disk.set_len(self.file, self.end)?;
-        self.waiting.insert(disk.sync_file(self.file)?);
+        self.waiting.insert(disk.sync_file_for(self.file, Purpose::Log)?);
         self.phase = Phase::CutOldSync;
         Ok(())
     }
@@ -52,7 +52,7 @@ impl Wal {
         self.encoder.metadata(&self.metadata, &mut frames);
         self.encoder.hard_state(&self.state, &mut frames);
         disk.write(file, 0, &frames)?;
-        self.waiting.insert(disk.sync_file(file)?);
+        self.waiting.insert(disk.sync_file_for(file, Purpose::Log)?);
         self.phase = Phase::CutNewSync { file, end: frames.len() as u64, segment };
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Writes a save to the disk's live image, and tracks which saves are durable.
 
-use disk::Disk;
+use disk::{Disk, Purpose};
 
 use super::{Save, SaveId, Unsaved, Wal};
 use crate::wal::{SnapshotMark, WalError, WalEvent};
@@ -44,7 +44,8 @@ impl Wal {
             self.unsaved.push_back(Unsaved { save, ticket: None, is_cutting: true });
             return self.begin_cut(disk);
         }
-        let ticket = if is_synced { Some(disk.sync_file(self.file)?) } else { None };
+        let ticket =
+            if is_synced { Some(disk.sync_file_for(self.file, Purpose::Log)?) } else { None };
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         self.settle();
         Ok(())
@@ -60,13 +61,13 @@ impl Wal {
         self.encoder.snapshot(mark, &mut frames);
         self.last_index = self.last_index.max(mark.index);
         self.append_save(disk, save, &frames)?;
-        let ticket = Some(disk.sync_file(self.file)?);
+        let ticket = Some(disk.sync_file_for(self.file, Purpose::Log)?);
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         Ok(())
     }
 
     pub(super) fn write_sync(&mut self, disk: &mut Disk, save: SaveId) -> Result<(), WalError> {
-        let ticket = Some(disk.sync_file(self.file)?);
+        let ticket = Some(disk.sync_file_for(self.file, Purpose::Log)?);
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         Ok(())
     }

@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use disk::{Disk, DiskError, Ticket};
+use disk::{Disk, DiskError, Purpose, Ticket};
 
 use super::epochs::Epoch;
 use super::{ExitReason, Io, Peer, Proposal, QuorumEvent, Segment, ServerId};
@@ -186,7 +186,7 @@ fn rename(disk: &mut Disk, path: &str) -> Result<Ticket, DiskError> {
 fn cut(disk: &mut Disk, path: &str, length: u64) -> Result<Ticket, DiskError> {
     let file = disk.open(path)?;
     disk.set_len(file, length)?;
-    disk.sync_file(file)
+    disk.sync_file_for(file, Purpose::Log)
 }
 
 fn remove(disk: &mut Disk, path: &str) -> Result<Ticket, DiskError> {
