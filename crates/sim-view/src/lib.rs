@@ -12,6 +12,7 @@ pub mod timeline;
 mod annotations;
 mod challenge;
 mod cluster;
+mod crash_test;
 mod diagram;
 mod directory;
 mod ensemble;
@@ -42,6 +43,9 @@ pub use challenge::{ChallengeView, MOVES_MAX, MoveView};
 pub use cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LoadView,
     LogLine, LossView, MessageClass, MessageView, NodeView, OperationView, WatcherView,
+};
+pub use crash_test::{
+    CellId, CrashCell, CrashGrid, CrashMode, CrashOptions, CrashRow, CrashTestView, CrashVerdict,
 };
 pub use diagram::{DiagramView, Fate, Hop, MessageCard, Party, Tag};
 pub use directory::{DirectoryView, PageUse, PagesView, SnapshotMark, TickKind, TickView};

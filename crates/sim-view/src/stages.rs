@@ -95,6 +95,8 @@ pub struct ActionView {
     pub stage: Option<(usize, StageView)>,
     /// Whether the action has played to its end.
     pub is_over: bool,
+    /// Whether to offer a crash test of the action.
+    pub can_test: bool,
     /// Why the last task was not possible.
     pub refusal: Option<Phrase>,
     /// The line that *Undo* has just taken back, and the server that it names.

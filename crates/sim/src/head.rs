@@ -66,6 +66,10 @@ pub struct Head {
     pub(crate) waiting: Vec<(u64, Scheduled)>,
     /// The enabled injected bugs.
     pub(crate) bugs: Set<BugId>,
+    /// The fsyncs that are switched off. They follow the other fields only if there are any, so the format is the same
+    /// for all other worlds.
+    #[serde(skip)]
+    pub(crate) skipped_syncs: Vec<String>,
 }
 
 /// Why saved metadata cannot be used.
@@ -105,7 +109,12 @@ pub fn head_of_disks(cluster: &str) -> Vec<u8> {
 impl Head {
     /// Serializes the head for storage.
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).expect("a head is plain data")
+        let bytes = if self.skipped_syncs.is_empty() {
+            postcard::to_allocvec(self)
+        } else {
+            postcard::to_allocvec(&(self, &self.skipped_syncs))
+        };
+        bytes.expect("a head is plain data")
     }
 
     /// Deserializes the output of [`Head::encode`].
@@ -117,12 +126,18 @@ impl Head {
             postcard::take_from_bytes::<u32>(bytes).map_err(|_| HeadError::Malformed)?;
         let head = match format.cmp(&FORMAT) {
             Ordering::Greater => return Err(HeadError::Newer(format)),
-            Ordering::Equal => postcard::from_bytes(bytes),
+            Ordering::Equal => Head::of_this_format(bytes),
             Ordering::Less => postcard::take_from_bytes(bytes).map(|(it, _)| Head::taken_over(it)),
         };
         let head = head.map_err(|_| HeadError::Malformed)?;
         head.check()?;
         Ok(head)
+    }
+
+    fn of_this_format(bytes: &[u8]) -> postcard::Result<Head> {
+        let (head, rest) = postcard::take_from_bytes(bytes)?;
+        let skipped_syncs = if rest.is_empty() { Vec::new() } else { postcard::from_bytes(rest)? };
+        Ok(Head { skipped_syncs, ..head })
     }
 
     /// Whether the head was migrated from an older format, which loses more state than a power cut.
@@ -153,6 +168,7 @@ impl Head {
             fired: FaultNames::default(),
             waiting: Vec::new(),
             bugs: Set::new(),
+            skipped_syncs: Vec::new(),
             outline,
         }
     }

@@ -3,6 +3,7 @@
 //! A module imports only modules below it in this list. `tests/it/engines.rs` checks the order.
 //!
 //! ```text
+//! crash_test   cuts the power at every disk operation of an action
 //! tasks        turns the goal behind a button into scenario lines
 //! shrink       finds a smaller scenario that violates the same invariant
 //! seed_search  runs one seed of a seed search
@@ -68,6 +69,7 @@ pub mod challenge;
 pub mod check;
 pub mod client;
 pub mod console;
+pub mod crash_test;
 pub mod engine;
 mod event_key;
 pub mod fault;

@@ -4,6 +4,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::CrashTestLink;
+
 /// The sender's additions to a link.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caption {
@@ -15,6 +17,8 @@ pub struct Caption {
     pub plays: bool,
     /// Layout, server, tab and drawer, as `page::model::screen` writes them.
     pub screen: String,
+    /// The crash test that the sender had open.
+    pub crash_test: Option<CrashTestLink>,
 }
 
 impl Caption {
@@ -39,7 +43,9 @@ impl Caption {
             (line(&self.title, Self::TITLE_MAX), line(&self.sentence, Self::SENTENCE_MAX));
         let (screen, plays) =
             (line(&self.screen, Self::TITLE_MAX), if self.plays { "plays" } else { "" });
-        format!("title {title}\nsays {sentence}\nscreen {screen}\n{plays}")
+        let test =
+            self.crash_test.as_ref().map(|test| format!("\ntest {test}")).unwrap_or_default();
+        format!("title {title}\nsays {sentence}\nscreen {screen}\n{plays}{test}")
     }
 
     /// Decodes the link's `view` field. Accepts any input.
@@ -50,6 +56,7 @@ impl Caption {
             sentence: line(part("says ").unwrap_or_default(), Self::SENTENCE_MAX),
             plays: part("plays").is_some(),
             screen: line(part("screen ").unwrap_or_default(), Self::TITLE_MAX),
+            crash_test: part("test ").and_then(CrashTestLink::parse),
         }
     }
 }
@@ -69,6 +76,7 @@ mod tests {
             sentence: "é".repeat(length),
             plays: false,
             screen: title.into(),
+            crash_test: None,
         };
         let (sent, expected) = (caption("选举\nplays", 999), caption("选举 plays", 280));
         assert_eq!(Caption::decode(&sent.encode()), expected);

@@ -56,6 +56,15 @@ pub enum Command {
         /// Whether it hits all servers, or only the server that acts at the stage.
         hits_all: bool,
     },
+    /// Opens, changes or closes the crash test of the last action. Frames have its grid, or say why there is none.
+    CrashTest(crate::CrashTestAct),
+    /// Asks for [`Answer::Link`](crate::Answer::Link) to the recovery in the crash test's selected cell.
+    Recovery {
+        /// Identifies the reply.
+        id: RequestId,
+        /// See [`Caption::screen`].
+        screen: String,
+    },
     /// Goes back to before the last action. What is undone remains as a branch.
     Undo,
     /// Selects the speed *Auto*, until [`Command::Play`] names another.
@@ -316,6 +325,34 @@ pub enum Command {
     ContinueInMemory,
     /// Takes the session from the tab that holds it. That tab continues in memory and shows a notice.
     TakeOver,
+}
+
+impl Command {
+    /// Whether the command acts on the open run, or shows another point in its time.
+    pub fn moves_run(&self) -> bool {
+        matches!(
+            self,
+            Command::Console { .. }
+                | Command::Perform { .. }
+                | Command::Task(_)
+                | Command::GoToStage(_)
+                | Command::CutPower { .. }
+                | Command::Undo
+                | Command::Play { .. }
+                | Command::PlayToStop
+                | Command::GoToStep { .. }
+                | Command::Predict { .. }
+                | Command::Step { .. }
+                | Command::Seek { .. }
+                | Command::SeekTime { .. }
+                | Command::Find { .. }
+                | Command::NextMark
+                | Command::NextTurn(_)
+                | Command::Newest
+                | Command::Branch { .. }
+                | Command::Beside { other: Some(_), .. }
+        )
+    }
 }
 
 /// A change to the attempt at an exercise.

@@ -55,6 +55,8 @@ pub struct Frame<View> {
     pub playback: Playback,
     /// The stages of the user's last action.
     pub action: sim_view::ActionView,
+    /// The open crash test. The servers in `view` then belong to its selected cell.
+    pub crash_test: Option<Box<sim_view::CrashTestView>>,
     /// Everything that panels draw.
     pub view: View,
 }
@@ -88,6 +90,7 @@ mod tests {
             number: 7,
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
+            crash_test: None,
             view: vec![1_u64, u64::MAX],
         };
         let bytes = frame.encode().expect("plain data encodes");

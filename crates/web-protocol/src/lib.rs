@@ -15,6 +15,7 @@
 
 mod caption;
 mod command;
+mod crash_test;
 pub mod decoder;
 pub mod element;
 mod event;
@@ -32,6 +33,7 @@ pub use command::{
     BranchAct, Command, ExerciseAct, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
     SessionAct,
 };
+pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
 pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};

@@ -180,6 +180,9 @@ impl Session {
     /// Handles a command for this session. Returns the command if it concerns another session.
     pub fn command(&mut self, command: Command) -> Option<Command> {
         self.is_stale = true;
+        if command.moves_run() {
+            self.run.leave_crash_test();
+        }
         match command {
             Command::Console { id, at, line, drive } => {
                 self.console(ConsoleLine { id, at, line, at_ns: 0, answer: None }, drive);
@@ -193,24 +196,19 @@ impl Session {
                 self.answer(vec![reply]);
             }
             Command::Branch { id, branch, act } => self.branch(id, branch, act),
-            Command::Play { speed } => {
-                self.run.play(speed);
-                self.try_again();
-            }
-            Command::PlayToStop => {
-                self.run.play_to_stop();
-                self.try_again();
-            }
-            Command::Predict { answer } => {
-                self.run.predict(answer);
-                self.try_again();
-            }
+            Command::Play { speed } => self.play_with(|run| run.play(speed)),
+            Command::PlayToStop => self.play_with(Run::play_to_stop),
+            Command::Predict { answer } => self.play_with(|run| run.predict(answer)),
             Command::GoToStep { number, is_animated } => {
                 self.run.go_to_step(number as usize, is_animated);
             }
             Command::Task(task) => _ = self.act(|run| run.start(&task)),
             Command::GoToStage(at) => self.run.go_to_stage(at),
             Command::CutPower { at, hits_all } => self.run.cut_power(at, hits_all),
+            Command::CrashTest(act) => self.run.change_crash_test(act),
+            Command::Recovery { id, screen } => {
+                self.reply((id, self.run.link_to_recovery(screen).map(Answer::Link)));
+            }
             Command::Undo => self.run.undo(),
             Command::AutoSpeed => self.run.choose_auto(),
             Command::Pause => self.run.pause(),
@@ -275,6 +273,11 @@ impl Session {
             | Command::TakeOver) => return Some(other),
         }
         None
+    }
+
+    fn play_with(&mut self, play: impl FnOnce(&mut Run)) {
+        play(&mut self.run);
+        self.try_again();
     }
 
     fn branch(&mut self, id: RequestId, branch: u32, act: BranchAct) {

@@ -212,6 +212,7 @@ impl Shell {
             | Command::Text { id }
             | Command::Link { id }
             | Command::Share { id, .. }
+            | Command::Recovery { id, .. }
             | Command::Follow { id, .. }
             | Command::Caption { id, .. }
             | Command::Beside { id, .. }
@@ -248,6 +249,7 @@ impl Shell {
             | Command::Task(_)
             | Command::GoToStage(_)
             | Command::CutPower { .. }
+            | Command::CrashTest(_)
             | Command::Undo
             | Command::AutoSpeed
             | Command::Pause

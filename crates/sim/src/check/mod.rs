@@ -98,6 +98,9 @@ pub trait Checker {
     /// A disk fault was injected that the server is not required to survive.
     fn excuse(&mut self, _: Node, _: Excuse) {}
 
+    /// A server may lose data at any time, for a cause that the caller has reported.
+    fn may_lose_data(&mut self, _: Node) {}
+
     /// A server's disk was repaired.
     fn disk_repaired(&mut self, _: Node) {}
 
@@ -199,5 +202,23 @@ pub trait Checker {
     /// Whether no leader can be elected because every running server would need the vote of a removed member.
     fn needs_removed_member(&self) -> bool {
         false
+    }
+}
+
+/// A checker that checks nothing.
+#[derive(Clone)]
+pub struct Unchecked(pub(crate) CheckResults);
+
+impl Checker for Unchecked {
+    fn results(&self) -> &CheckResults {
+        &self.0
+    }
+
+    fn results_mut(&mut self) -> &mut CheckResults {
+        &mut self.0
+    }
+
+    fn invariants(&self) -> Vec<Invariant> {
+        Vec::new()
     }
 }

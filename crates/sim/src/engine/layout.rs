@@ -1,6 +1,7 @@
 //! Describes where an engine's servers store their files.
 
-use disk::Operation;
+use disk::{Operation, Purpose};
+use phrase::Text;
 
 /// The paths that faults, scenarios and the CLI refer to.
 #[derive(Debug)]
@@ -16,8 +17,22 @@ pub struct Layout {
     /// The files that a server reads at startup, each with its minimum number of sectors. The file most certain to be
     /// read comes first.
     pub(crate) read_at_boot: &'static [(&'static str, usize)],
+    /// The fsyncs that `skip-sync` can switch off.
+    pub fsyncs: &'static [Fsync],
     /// The disk operations at which a crash can be triggered.
     pub(crate) disk_points: &'static [DiskPoint],
+}
+
+/// One kind of fsync.
+#[derive(Debug)]
+pub struct Fsync {
+    /// The name in the scenario language.
+    pub name: &'static str,
+    pub(crate) purpose: Purpose,
+    /// How a sentence refers to it.
+    pub(crate) noun: Text,
+    /// Says why a crash test can pass without it, and when it is needed.
+    pub(crate) need: Text,
 }
 
 /// A crash [point](crate::fault::POINTS) that is defined by an operation on a path.
@@ -33,6 +48,16 @@ impl Layout {
     /// Resolves a path from a scenario, which is absolute or relative to the data directory.
     pub(crate) fn absolute(&self, path: &str) -> String {
         if path.starts_with('/') { path.to_owned() } else { format!("{}/{path}", self.data_dir) }
+    }
+
+    /// Returns the name of the fsyncs with a purpose.
+    pub(crate) fn fsync_for(&self, purpose: Purpose) -> Option<&'static str> {
+        self.fsyncs.iter().find(|fsync| fsync.purpose == purpose).map(|fsync| fsync.name)
+    }
+
+    /// Returns the fsyncs that have these names.
+    pub(crate) fn fsyncs_named(&self, names: &[String]) -> impl Iterator<Item = &'static Fsync> {
+        self.fsyncs.iter().filter(|fsync| names.iter().any(|name| name == fsync.name))
     }
 
     /// Looks up the disk operation for a crash point's name.

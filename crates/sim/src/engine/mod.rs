@@ -8,6 +8,8 @@
 //! them, as in `command.etcd()`.
 
 mod contract;
+pub(crate) mod data;
+pub(crate) mod durability;
 mod layout;
 pub(crate) mod narrator;
 mod operation;
@@ -36,7 +38,7 @@ pub(crate) use self::etcd::{Happening, Launch, ServerLogs, defragmented};
 /// The engine-specific workloads, exported for the workload table.
 pub use self::etcd::{Mix, Operator};
 pub use self::etcd::{RestoreOptions, ServerFlags, ServerLog};
-pub use self::layout::{DiskPoint, Layout};
+pub use self::layout::{DiskPoint, Fsync, Layout};
 pub use self::operation::{Ended, Operation, PATIENCE_NS, Progress};
 pub(crate) use self::recovery::Steps;
 pub use self::row::Engine;
@@ -45,7 +47,7 @@ pub use self::stream::{Change, SessionState, StreamResponse, Subscription, Watch
 pub(crate) use self::stream::{compacted, digest, is_compacted};
 pub use self::zookeeper::Sessions;
 use crate::base::{Node, Outcome};
-use crate::check::Checker;
+use crate::check::{Checker, Unchecked};
 use crate::machine::Process;
 use crate::view::Reply;
 
@@ -197,19 +199,21 @@ macro_rules! engines {
         #[derive(Clone)]
         pub enum Checks {
             $($(#[doc = $doc])* $variant(Box<$module::Checks>),)*
+            /// No checks, for a run that is judged in another way and is not displayed.
+            Off(Box<Unchecked>),
         }
 
         impl Deref for Checks {
             type Target = dyn Checker;
 
             fn deref(&self) -> &(dyn Checker + 'static) {
-                match self { $(Checks::$variant(own) => &**own,)* }
+                match self { $(Checks::$variant(own) => &**own,)* Checks::Off(own) => &**own }
             }
         }
 
         impl DerefMut for Checks {
             fn deref_mut(&mut self) -> &mut (dyn Checker + 'static) {
-                match self { $(Checks::$variant(own) => &mut **own,)* }
+                match self { $(Checks::$variant(own) => &mut **own,)* Checks::Off(own) => &mut **own }
             }
         }
 

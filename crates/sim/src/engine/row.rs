@@ -86,6 +86,8 @@ pub struct Engine {
     pub(crate) checks: fn(&[Machine]) -> Checks,
     /// Describes the stages of an action.
     pub(crate) narrator: &'static dyn super::narrator::Narrator,
+    /// Describes disk operations and data for a crash test.
+    pub(crate) durability: super::durability::Durability,
     /// The invariants for each kind of cluster that the engine supports, in table order.
     pub invariants: fn() -> Vec<Vec<Invariant>>,
     /// Adds the details that a server's status does not contain to its summary, at a virtual time.

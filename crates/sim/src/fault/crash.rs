@@ -23,15 +23,40 @@ impl Survivors {
     ];
 
     /// Consumes the next word if it names a crash mode.
-    pub(super) fn take(words: &mut Words) -> Option<Survivors> {
-        let found = Self::WORDS.iter().find(|(_, word)| words.take_if(word));
-        found.map(|(survivors, _)| *survivors)
+    pub(super) fn take(words: &mut Words) -> Result<Option<Survivors>, Problem> {
+        if !words.take_if("keep") {
+            let found = Self::WORDS.iter().find(|(_, word)| words.take_if(word));
+            return Ok(found.map(|(survivors, _)| *survivors));
+        }
+        let list = words.expect(text!("numbers of unsynced writes, such as `1,3`"))?;
+        let bits = list.text.split(',').try_fold(0, |bits, number| {
+            let number = list.part(number, 0).number_in(
+                1,
+                u32::BITS.into(),
+                text!("expected" => "a number"),
+            )?;
+            Ok(bits | 1 << (number - 1))
+        });
+        bits.map(|bits| Some(Survivors::Only(bits)))
+    }
+
+    /// Like `take`, unless the command already has a mode.
+    pub(super) fn or_take(
+        given: Option<Survivors>,
+        words: &mut Words,
+    ) -> Result<Survivors, Problem> {
+        given.map_or_else(|| Survivors::take(words).map(Option::unwrap_or_default), Ok)
     }
 }
 
 /// Prints the mode with a leading space, or nothing for the default.
 impl fmt::Display for Survivors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Survivors::Only(bits) = self {
+            let kept =
+                (0..u32::BITS).filter(|bit| bits >> bit & 1 == 1).map(|bit| (bit + 1).to_string());
+            return write!(f, " keep {}", kept.collect::<Vec<_>>().join(","));
+        }
         match Self::WORDS.iter().find(|(survivors, _)| survivors == self) {
             Some((_, word)) => write!(f, " {word}"),
             None => Ok(()),
@@ -58,7 +83,7 @@ pub(super) static KIND: Kind = Kind {
     verb: Some(Verb {
         name: "crash",
         group: Group::Machines,
-        usage: "crash SERVER|leader|all [torn|reordered|nameless|flushed] \
+        usage: "crash SERVER|leader|all [torn|reordered|nameless|flushed|keep N,…] \
                 [at disk-operation N | during POINT [nth N]]",
         help: text!("cuts the power; some or all unsynced data is lost"),
         example: "crash leader",
@@ -92,7 +117,7 @@ fn draw(plan: &mut Draw) {
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let target = words.target(context)?;
-    let mut survivors = Survivors::take(words);
+    let survivors = Survivors::take(words)?;
     if words.take_if("during") {
         return CrashDuring::parse(words, target, survivors)
             .map(|crash| Action::Fault(crash.into()));
@@ -109,9 +134,8 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
             text!("expected" => "a number"),
         )?;
         at_disk_operation = Some(crate::scenario::small(number));
-        survivors = survivors.or_else(|| Survivors::take(words));
     }
-    let survivors = survivors.unwrap_or_default();
+    let survivors = Survivors::or_take(survivors, words)?;
     Ok(Action::Fault(Crash { target, survivors, at_disk_operation }.into()))
 }
 

@@ -162,7 +162,7 @@ impl CrashDuring {
                 text!("expected" => "a number"),
             )?;
         }
-        let survivors = survivors.or_else(|| Survivors::take(words)).unwrap_or_default();
+        let survivors = Survivors::or_take(survivors, words)?;
         Ok(CrashDuring { target, survivors, point, nth: crate::scenario::small(nth) })
     }
 }

@@ -223,6 +223,8 @@ kinds! {
     Purge = upkeep::purge(target),
     /// A data directory is repaired.
     RepairFiles = upkeep::repair_files(target),
+    /// Some fsyncs are switched off.
+    SkipSync = skip_sync,
 }
 
 /// Returns the names of all fault kinds and crash points. Repairs are not included.
@@ -244,6 +246,7 @@ impl Fault {
             | Fault::Reorder(Reorder { ppm, .. }) => *ppm > 0,
             Fault::Skew(skew) => skew.rate != Rate::TRUE,
             Fault::IsolateClient(isolate) => !isolate.heals,
+            Fault::SkipSync(skip) => !skip.names.is_empty(),
             _ => self.kind().survival != Survival::NoFault,
         }
     }

@@ -113,6 +113,7 @@ impl Machine {
             memory,
             keeps_starts: false,
             started: None,
+            operations: None,
         }
     }
 }

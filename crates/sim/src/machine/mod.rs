@@ -21,7 +21,7 @@ mod upkeep;
 use std::fmt;
 use std::sync::Arc;
 
-use disk::{CrashReport, Disk};
+use disk::{CrashReport, Disk, Recorded};
 use ordered::Set;
 
 pub use self::answer::{Answer, Certainty};
@@ -131,6 +131,8 @@ pub struct Machine {
     /// Whether to keep a copy of the last startup for inspection.
     keeps_starts: bool,
     started: Option<Arc<Started>>,
+    /// The disk operations of the process, while they are being recorded.
+    pub(crate) operations: Option<Vec<Recorded>>,
 }
 
 /// The result of one step.
@@ -209,6 +211,11 @@ impl Machine {
     /// Keeps a copy of each later startup for inspection.
     pub(crate) fn keep_starts(&mut self) {
         self.keeps_starts = true;
+    }
+
+    /// Stops keeping copies of startups.
+    pub(crate) fn forget_starts(&mut self) {
+        (self.keeps_starts, self.started) = (false, None);
     }
 
     /// Returns the copy of the last startup.
@@ -305,7 +312,13 @@ impl Machine {
         self.shown_ns = self.shown_ns.max(self.clock.show(now_ns));
         let mut effects = Effects::default();
         let is_boot = matches!(input, Input::Boot);
+        if self.operations.is_some() {
+            self.disk.start_recording();
+        }
         let ended = server.step(self.shown_ns, input, &mut self.disk, &mut effects);
+        if let Some(operations) = &mut self.operations {
+            operations.extend(self.disk.stop_recording());
+        }
         if self.disk.tripped() {
             return self.tripped(effects.trace);
         }

@@ -21,15 +21,21 @@ pub enum Survivors {
     Nameless,
     /// Everything survives, as if the page cache had just been flushed.
     Everything,
+    /// Exactly the writes whose bits are set survive, in the order of [`disk::Disk::crash`]. The first is bit 0.
+    Only(u32),
 }
 
 impl Survivors {
     /// Returns a function that decides whether each unsynced write survives. A page's sectors are passed consecutively.
     pub(super) fn draw(self, stream: &mut Stream) -> impl FnMut(Unsynced) -> bool {
-        let mut page = (None, false);
+        let (mut page, mut position) = ((None, false), 0);
         move |thing| match self {
             Survivors::Nothing => false,
             Survivors::Everything => true,
+            Survivors::Only(bits) => {
+                position += 1;
+                bits.checked_shr(position - 1).is_some_and(|rest| rest & 1 == 1)
+            }
             Survivors::Torn => stream.below(2) == 1,
             Survivors::Nameless => {
                 !matches!(thing, Unsynced::Name { .. } | Unsynced::Removal { .. })

@@ -17,9 +17,19 @@ use super::word::{Words, quoted};
 use crate::view::{Stage, Staging};
 
 /// The web app's panels that a remark can refer to.
-const PANELS: [&str; 11] = [
-    "storage", "messages", "logs", "raft", "loop", "wal", "keys", "recovery", "sessions",
-    "ensemble", "console",
+const PANELS: [&str; 12] = [
+    "storage",
+    "messages",
+    "logs",
+    "raft",
+    "loop",
+    "wal",
+    "keys",
+    "recovery",
+    "sessions",
+    "ensemble",
+    "console",
+    "crash-test",
 ];
 
 /// The clauses that can follow `look`, in any order.

@@ -162,6 +162,13 @@ pub enum Expected {
     SameData,
     /// At most this many acknowledged writes are missing from all running servers.
     LostWrites(u64),
+    /// The server serves clients, and its data has this hash.
+    Data {
+        /// The server.
+        node: Node,
+        /// The hash of the lasting keys, the members and the compact revision.
+        hash: u64,
+    },
 }
 
 /// What a watch can receive.
@@ -191,7 +198,7 @@ pub enum Received {
 
 const RECEIVED: [&str; 5] = ["put", "del", "revision", "compacted", "complete"];
 
-const WHAT: [&str; 32] = [
+const WHAT: [&str; 33] = [
     "leader",
     "value",
     "absent",
@@ -224,6 +231,7 @@ const WHAT: [&str; 32] = [
     "members",
     "same-data",
     "lost-writes",
+    "data",
 ];
 
 /// The keywords that can follow a condition.
@@ -246,7 +254,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect stored SERVER INDEX · expect term SERVER N · expect waiting · \
             expect answer COMMAND TEXT · expect elapsed TIME · \
             expect writable [SERVER] [SIZE] [within TIME] · expect members N · expect same-data · \
-            expect lost-writes N · expect … [within TIME]",
+            expect lost-writes N · expect data SERVER HASH · expect … [within TIME]",
     help: text!("checks that a condition is true now, or within a time"),
     example: "expect leader within 3s",
     parse,
@@ -280,6 +288,10 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
         "writable" => writable(words, context)?,
         "members" => Expected::Members(number(words, text!("expected" => "a number"))?),
         "same-data" => Expected::SameData,
+        "data" => {
+            let (node, expected) = (words.node(context)?, text!("a hash such as `0x1f`"));
+            Expected::Data { node, hash: words.expect(expected)?.number(expected)? }
+        }
         "lost-writes" => Expected::LostWrites(number(words, text!("expected" => "a number"))?),
         "synced" => {
             let node = words.node(context)?;
@@ -503,6 +515,7 @@ impl fmt::Display for Expected {
             Expected::Members(count) => write!(f, "members {count}"),
             Expected::SameData => f.write_str("same-data"),
             Expected::LostWrites(most) => write!(f, "lost-writes {most}"),
+            Expected::Data { node, hash } => write!(f, "data {node} {hash:#x}"),
             Expected::Waiting => f.write_str("waiting"),
             Expected::Answer { command, text } => {
                 write!(f, "answer {} {}", quoted(command), quoted(text))

@@ -1,11 +1,12 @@
-//! Applies disk faults: bit flips, bad sectors, and pages that are written early or never.
+//! Applies disk faults: bit flips, bad sectors, skipped fsyncs, and pages that are written early or never.
 
-use disk::{DiskError, Faults};
+use disk::{DiskError, Faults, Recorded};
+use phrase::say;
 
 use super::World;
 use crate::activity::Flipped;
 use crate::base::Node;
-use crate::machine::{Excuse, Survivors};
+use crate::machine::{Excuse, Machine, Survivors};
 use crate::trace::TraceEvent;
 
 impl World {
@@ -38,6 +39,44 @@ impl World {
         let mut faults = disk.faults().clone();
         set(&mut faults);
         disk.set_faults(faults);
+    }
+
+    /// Returns the names of the fsyncs that `skip-sync` has switched off.
+    pub fn skipped_syncs(&self) -> &[String] {
+        &self.skipped_syncs
+    }
+
+    pub(super) fn skip_syncs(&mut self, names: Vec<String>) {
+        self.skipped_syncs = names;
+        (0..self.machines.len()).for_each(|index| self.skip_syncs_on(Node::at(index)));
+    }
+
+    /// A disk forgets the setting when it is saved or replaced, so each startup repeats this.
+    pub(super) fn skip_syncs_on(&mut self, node: Node) {
+        let layout = &self.spec.engine.engine().layout;
+        let purposes =
+            layout.fsyncs_named(&self.skipped_syncs).map(|fsync| fsync.purpose).collect();
+        self.machine_mut(node).disk.skip_syncs(purposes);
+        if !self.skipped_syncs.is_empty() {
+            self.fired.insert("skip-sync");
+            self.checks.results_mut().may_lose_writes(say!("`skip-sync` switched off an fsync"));
+            self.checks.may_lose_data(node);
+        }
+    }
+
+    /// Starts or stops recording the disk operations of all server processes.
+    pub(crate) fn record_disk_operations(&mut self, is_on: bool) {
+        for machine in &mut self.machines {
+            machine.operations = is_on.then(Vec::new);
+        }
+    }
+
+    /// Collects the recorded disk operations of each server.
+    pub(crate) fn take_disk_operations(&mut self) -> Vec<(Node, Vec<Recorded>)> {
+        let take = |machine: &mut Machine| {
+            Some((machine.node(), std::mem::take(machine.operations.as_mut()?)))
+        };
+        self.machines.iter_mut().filter_map(take).filter(|(_, all)| !all.is_empty()).collect()
     }
 
     pub(crate) fn repair_disk(&mut self, node: Node) {

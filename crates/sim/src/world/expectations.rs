@@ -97,6 +97,7 @@ impl World {
                 self.find_writable(*node, *bytes, *within_ns)
             }
             Expected::Members(count) => self.find_members(*count),
+            Expected::Data { node, hash } => self.find_data(*node, *hash),
             Expected::SameData => self.find_same_data(),
             Expected::LostWrites(most) => self.find_few_lost(*most),
             Expected::Watch(crate::scenario::Received::Complete) => self.find_complete_watches(),

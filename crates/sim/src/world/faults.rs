@@ -103,6 +103,7 @@ impl World {
             Fault::DiskRot(rot) => self.rot(rot.node, rot.record.0),
             Fault::DiskRemove(remove) => self.remove_file(remove.node, &remove.path.0),
             Fault::DiskMend(mend) => self.on_each(mend.target, &World::repair_disk),
+            Fault::SkipSync(skip) => self.skip_syncs(skip.names),
             Fault::Wipe(wipe) => self.on_each(wipe.target, &World::wipe),
 
             Fault::Campaign(job) => self.on_each(job.target, &World::campaign),

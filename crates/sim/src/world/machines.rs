@@ -62,6 +62,7 @@ impl World {
             // This also covers a new member, which was unknown when the disk filled up.
             self.checks.excuse(node, Excuse::Full);
         }
+        self.skip_syncs_on(node);
         self.record(TraceEvent::Booted(node, boots));
         if self.has_connections() {
             self.settle_connections();

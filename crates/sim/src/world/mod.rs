@@ -49,6 +49,7 @@ pub use run::CommandState;
 use crate::activity::Activity;
 use crate::base::{ClientId, Node};
 use crate::bugs::BugId;
+use crate::check::{CheckResults, Unchecked};
 use crate::client::Clients;
 use crate::engine::Checks;
 use crate::engine::ServerLogs;
@@ -88,6 +89,8 @@ pub struct World {
     pub(crate) activity: Option<Box<Activity>>,
     checks: Checks,
     bugs: Set<BugId>,
+    /// The names of the fsyncs that are switched off.
+    skipped_syncs: Vec<String>,
     next_action: u64,
     /// Deliveries to external clients, from the last event or since they were last collected.
     deliveries: Vec<Delivery>,
@@ -156,6 +159,7 @@ impl World {
             queue,
             checks,
             bugs: Set::new(),
+            skipped_syncs: Vec::new(),
             machines,
             host: Host::new(None).expect("a new host has no damage"),
             logs: None,
@@ -341,6 +345,22 @@ impl World {
         let mut copy = self.clone();
         copy.trace.shorten();
         copy
+    }
+
+    /// Returns a copy for many short runs. It keeps recent records, and nothing that only the pictures need.
+    pub(crate) fn for_trials(&self) -> World {
+        let mut copy = World { logs: None, activity: None, given: None, ..self.checkpoint() };
+        copy.trace.forget();
+        copy.keep_records();
+        copy.machines.iter_mut().for_each(Machine::forget_starts);
+        copy
+    }
+
+    /// Stops checking invariants and pending expectations. Neither affects what the servers and clients do.
+    pub(crate) fn stop_checking(&mut self) {
+        self.checks = Checks::Off(Box::new(Unchecked(CheckResults::new())));
+        self.open.clear();
+        self.trails = Trails::default();
     }
 
     fn trace_requests(&mut self, record: &Record) {

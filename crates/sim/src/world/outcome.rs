@@ -5,6 +5,7 @@ use phrase::{Phrase, say, text};
 use super::{CommandState, World};
 use crate::base::{Node, Outcome, print_time};
 use crate::check::LostWrite;
+use crate::engine::data::Data;
 use crate::scenario::{Action, ClientAction, Target};
 
 /// The key that `writable` tries.
@@ -125,6 +126,18 @@ impl World {
             (_, data) if data != wanted.1 => Err(say!("{first} and {node} have different data")),
             _ => Ok(()),
         })
+    }
+
+    /// Returns what clients can read from a server, if it serves them.
+    pub(crate) fn data(&self, node: Node) -> Option<Data> {
+        (self.spec.engine.engine().durability.data)(self.machine(node).server()?)
+    }
+
+    pub(super) fn find_data(&self, node: Node, wanted: u64) -> Result<(), Phrase> {
+        match self.data(node).ok_or_else(|| say!("{node} is not serving clients"))?.hash() {
+            found if found == wanted => Ok(()),
+            found => Err(say!("the hash of {node}'s data is {}", format!("{found:#x}"))),
+        }
     }
 
     pub(super) fn find_few_lost(&self, most: u64) -> Result<(), Phrase> {

@@ -126,6 +126,11 @@ impl World {
         at_ns
     }
 
+    /// Whether an action is scheduled for this time or earlier.
+    pub(crate) fn has_action_due(&self, until_ns: u64) -> bool {
+        self.queue.actions().any(|(due_ns, _)| due_ns <= until_ns)
+    }
+
     /// When the next event is due.
     pub fn next_event_ns(&self) -> Option<u64> {
         self.queue.next_ns()

@@ -37,6 +37,7 @@ impl World {
             drawn: self.drawn.clone(),
             fired: self.fired.clone(),
             bugs: self.bugs.clone(),
+            skipped_syncs: self.skipped_syncs.clone(),
             waiting: self
                 .queue
                 .actions()
@@ -90,6 +91,7 @@ impl World {
             queue,
             checks,
             bugs: head.bugs,
+            skipped_syncs: head.skipped_syncs,
             machines,
             host,
             logs: None,

@@ -43,6 +43,7 @@ const LAYERS: &[&[&str]] = &[
     &["stages"],
     &["seed_search"],
     &["shrink"],
+    &["crash_test"],
 ];
 
 #[test]

@@ -9,6 +9,7 @@ mod challenges;
 mod chaos;
 mod console_lines;
 mod corruption;
+mod crash_test;
 mod engines;
 mod ensemble;
 mod ensemble_invariants;

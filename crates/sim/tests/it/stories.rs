@@ -126,7 +126,7 @@ fn is_drawn(step: &Step, look: &HighlightView) -> bool {
             is_up && awaited_key(&step.cue).is_none_or(has)
         }
         ("sessions", Inside::Zookeeper(_)) => is_up,
-        ("storage" | "messages", _) => is_up || step.awaits_outage,
+        ("storage" | "messages" | "crash-test", _) => is_up || step.awaits_outage,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {

@@ -5,6 +5,7 @@
 
 pub(crate) mod api;
 pub(crate) mod browser;
+pub(crate) mod crash_test;
 mod decoder;
 pub(crate) mod files;
 pub(crate) mod keyboard;

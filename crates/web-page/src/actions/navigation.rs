@@ -132,11 +132,11 @@ pub(crate) fn open_workbench(actions: &Actions) {
     actions.dispatch(PageEvent::Go(Layout::Workbench));
 }
 
-/// Shows the user's cluster in the workbench. The run of a story or of Welcome is closed.
+/// Shows the user's cluster in the workbench. The run of a story, of Welcome or of a crash test is closed.
 fn return_to_workbench(actions: &Actions) {
-    let origin = actions.page().navigation.origin.clone();
+    let navigation = actions.page().navigation.clone();
     open_workbench(actions);
-    if matches!(origin, Origin::Demo | Origin::Story(_)) {
+    if matches!(navigation.origin, Origin::Demo | Origin::Story(_)) || navigation.is_recovery() {
         actions.ask(|id| Command::Return { id });
     }
 }

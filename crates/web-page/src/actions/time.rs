@@ -13,12 +13,14 @@ pub(crate) fn play_or_pause(actions: &Actions, playing: bool) {
     actions.send(if playing { Command::Pause } else { Command::Play { speed: None } });
 }
 
-/// Pauses the workbench at the first violation of a run that plays. A script decides for itself when to pause.
+/// Pauses the workbench at the first violation of a run that plays. A script decides for itself when to pause, and
+/// the recovery of a crash test is meant to show what follows a violation.
 #[hook]
 pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
     let (actions, scene) = (actions.clone(), page.scene.as_ref());
     let is_watched = page.navigation.layout == Layout::Workbench
         && !page.navigation.is_scripted
+        && !page.navigation.is_recovery()
         && !page.is_embedded;
     let pauses = is_watched
         && scene.is_some_and(|scene| scene.playback.playing && scene.narration.is_none());

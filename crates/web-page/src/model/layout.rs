@@ -3,7 +3,10 @@
 //! The layout determines the [`Address`]. `actions::navigation` maps an address back to a run and a layout. An open
 //! data directory covers any layout.
 
-use sim_view::Node;
+use std::rc::Rc;
+
+use phrase::Phrase;
+use sim_view::{CrashTestView, Node};
 
 use web_protocol::Opening;
 
@@ -67,6 +70,15 @@ pub(crate) enum Origin {
     Story(String),
 }
 
+/// Whether the open run is a recovery that the user has opened from a crash test.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Recovery {
+    #[default]
+    No,
+    Opening,
+    Open,
+}
+
 /// What decides the layout.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Navigation {
@@ -74,6 +86,11 @@ pub(crate) struct Navigation {
     /// The layout of the address without a fragment; unknown until the worker has looked for a saved cluster.
     pub(crate) bare: Option<Layout>,
     pub(crate) origin: Origin,
+    pub(crate) recovery: Recovery,
+    /// What the crash test says about that recovery.
+    pub(crate) verdict: Phrase,
+    /// The story's crash test that the user has left for that recovery. It opens again on the way back.
+    pub(crate) left_test: Option<Rc<CrashTestView>>,
     /// Whether the worker is still opening the run of `origin`. Until then, frames are of the previous run.
     pub(crate) is_loading: bool,
     /// How many runs are being opened, including those that the user has left since.
@@ -86,7 +103,29 @@ pub(crate) struct Navigation {
     pub(super) own_screen: String,
 }
 
+impl Navigation {
+    pub(crate) fn is_recovery(&self) -> bool {
+        self.recovery != Recovery::No
+    }
+
+    /// Notes that another run has opened.
+    pub(super) fn follow_recovery(&mut self) {
+        self.left_test.take_if(|_| self.recovery == Recovery::No);
+        self.recovery =
+            if self.recovery == Recovery::Opening { Recovery::Open } else { Recovery::No };
+    }
+}
+
 impl Page {
+    /// Notes that the worker is asked to open a recovery from the crash test.
+    pub(super) fn watch_recovery(&mut self) {
+        let test = self.scene.as_ref().and_then(|scene| scene.crash_test.clone());
+        let cell = test.as_ref().and_then(|test| test.grid.cell(test.selected?));
+        self.navigation.verdict = cell.map(|cell| cell.sentence.clone()).unwrap_or_default();
+        self.navigation.left_test = test.filter(|_| self.navigation.layout == Layout::Story);
+        self.navigation.recovery = Recovery::Opening;
+    }
+
     /// Returns the address of what is shown; none while the link in the address is that address.
     pub(crate) fn address(&self) -> Option<Address> {
         let Navigation { layout, bare, origin, .. } = &self.navigation;
@@ -193,12 +232,13 @@ impl Page {
         if self.navigation.layout == Layout::Story {
             return format!("story {}", self.story.step);
         }
+        self.workbench_screen(self.drawer)
+    }
+
+    /// Describes the selected server, its panel and a drawer.
+    pub(crate) fn workbench_screen(&self, drawer: Option<Drawer>) -> String {
         let server = self.looked_at().map_or("", |server| &server.name);
-        format!(
-            "workbench {server} {} {}",
-            self.inspected.tab.id(),
-            self.drawer.map_or("", Drawer::id)
-        )
+        format!("workbench {server} {} {}", self.inspected.tab.id(), drawer.map_or("", Drawer::id))
     }
 
     /// Restores what [`Page::screen`] wrote, as far as this run has it.

@@ -246,6 +246,7 @@ impl Page {
             PageEvent::Go(layout) => self.go(layout),
             PageEvent::Loading(origin, step) => self.load(origin, step),
             PageEvent::Loaded(origin) => self.loaded(&origin),
+            PageEvent::Watching => self.watch_recovery(),
             PageEvent::Scripted => self.scripted(),
             PageEvent::Drawer(drawer) => self.drawer = drawer,
             PageEvent::Step(step) => self.story.go(step),

@@ -7,9 +7,9 @@ use std::rc::Rc;
 use sim_view::exercise::ExerciseView;
 use sim_view::invariant::Violation;
 use sim_view::{
-    ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, DiagramView,
-    ExpectationView, InvariantView, LogLine, LogView, MessageCard, NarrationView, Node, NodeView,
-    Role, ServerView, SideView, StorageView, Trail, View, WalView, WriteView,
+    ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, CrashTestView,
+    DiagramView, ExpectationView, InvariantView, LogLine, LogView, MessageCard, NarrationView,
+    Node, NodeView, Role, ServerView, SideView, StorageView, Trail, View, WalView, WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -73,6 +73,8 @@ pub(crate) struct ViewModel {
     pub(crate) trail: Option<Rc<Trail>>,
     /// The stages of the user's last action.
     pub(crate) action: Rc<ActionView>,
+    /// The open crash test. The view then shows the servers of its selected cell.
+    pub(crate) crash_test: Option<Rc<CrashTestView>>,
 }
 
 /// A server's details, split into parts.
@@ -120,6 +122,9 @@ impl ViewModel {
             writes: keep(before.map(|scene| &scene.writes), writes),
             trail: trail.map(|trail| keep(trail_before, trail)),
             action: keep(before.map(|scene| &scene.action), picture.action),
+            crash_test: picture
+                .crash_test
+                .map(|now| keep(before.and_then(|scene| scene.crash_test.as_ref()), *now)),
             ..ViewModel::of_cluster(before, picture.playback, cluster)
         }
     }
@@ -159,6 +164,7 @@ impl ViewModel {
             writes: Rc::default(),
             trail: None,
             action: Rc::default(),
+            crash_test: None,
         }
     }
 
@@ -276,6 +282,7 @@ mod tests {
             number: 1,
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
+            crash_test: None,
             view,
         }
     }

@@ -3,8 +3,8 @@
 use phrase::Text;
 use yew::prelude::*;
 
-use crate::actions::{Actions, browser, sessions};
-use crate::model::layout::Layout;
+use crate::actions::{Actions, browser, crash_test, sessions};
+use crate::model::layout::{Layout, Recovery};
 use crate::model::page::{Page, PageEvent};
 use crate::panels::text::ToHtml as _;
 use crate::words;
@@ -19,7 +19,11 @@ use super::text::around;
 /// Draws the notices, one below the other.
 pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
     let (layout, mut all) = (page.navigation.layout, Vec::new());
-    if !page.navigation.is_loading && !layout.is_list() {
+    if page.navigation.recovery == Recovery::Open && layout == Layout::Workbench && page.visiting()
+    {
+        let back = act(actions, words::crash_test::BACK, true, crash_test::go_back);
+        all.push(notice("plain", words::crash_test::watching(&page.navigation.verdict), back));
+    } else if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
         all.extend(page.opening.as_ref().map(|began| opening(actions, began, layout)));
     }

@@ -11,6 +11,7 @@ macro_rules! said {
 
 mod actions;
 mod course;
+pub(crate) mod crash_test;
 mod directory;
 mod engine;
 mod ensemble;

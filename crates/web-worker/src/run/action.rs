@@ -2,6 +2,7 @@
 
 use phrase::{Phrase, say};
 use sim::console::{self, Entered};
+use sim::crash_test::is_offered;
 use sim::scenario::{Node, Statement};
 use sim::stages::{Preview, remedies};
 use sim::tasks::{self, Step};
@@ -28,6 +29,13 @@ pub(super) struct Action {
     outcome: Option<(Option<Node>, u64)>,
 }
 
+impl Action {
+    /// Returns the last line of a task, or the line that the user has typed.
+    fn purpose(&self) -> &str {
+        self.preview.steps.last().map_or(&self.line, |step| &step.line)
+    }
+}
+
 /// What the run remembers of the user's actions.
 #[derive(Default)]
 pub(super) struct Actions {
@@ -35,7 +43,7 @@ pub(super) struct Actions {
     count: u32,
     own_lines: u32,
     /// Why the last task was not possible.
-    refusal: Option<Phrase>,
+    pub(super) refusal: Option<Phrase>,
     /// The line that *Undo* has just taken back, and the server that it names.
     pub(super) undone: Option<(String, Option<Node>)>,
 }
@@ -206,6 +214,7 @@ impl Run {
             names: stages.iter().map(|stage| stage.view.name.clone()).collect(),
             stage: self.shown_stage().map(|at| (at, stages[at].view.clone())),
             is_over,
+            can_test: self.live.is_none() && is_offered(action.purpose(), world),
             remedies: idle
                 .remedies
                 .iter()

@@ -41,13 +41,16 @@ impl Run {
     }
 
     fn node_named(&self, name: &str) -> Option<Node> {
-        (1..=self.world().spec().nodes).map(Node).find(|node| node.to_string() == name)
+        (1..=self.crashed().unwrap_or(self.world()).spec().nodes)
+            .map(Node)
+            .find(|node| node.to_string() == name)
     }
 
     /// Builds and encodes a frame.
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
         self.frames = self.frames.wrapping_add(1);
         let mut view = self.staged_view();
+        self.show_crashed(&mut view);
         view.cluster.now_ns = self.clock_ns().max(view.cluster.now_ns);
         view.cluster.narration = self.shown().narrate(self.clock_ns(), &self.guesses);
         if let Some(game) = self.game() {
@@ -81,6 +84,7 @@ impl Run {
             number: self.frames,
             playback: self.playback(stalled),
             action: self.action_view(),
+            crash_test: self.crash_test_view(),
             view,
         };
         frame.encode().expect("a picture is plain data")
@@ -122,10 +126,11 @@ impl Run {
     /// Returns a server's disk contents at the displayed point in time.
     pub fn disk(&self, node: Node) -> Result<Answer, Refusal> {
         let refused = |message: Phrase| Refusal::NotPossible { message };
-        if !(1..=self.world().spec().nodes).contains(&node.0) {
+        let world = self.crashed().unwrap_or(self.shown());
+        if !(1..=world.spec().nodes).contains(&node.0) {
             return Err(refused(say!("server" => "there is no {node}")));
         }
-        let contents = contents(self.shown(), node).map(Answer::Disk);
+        let contents = contents(world, node).map(Answer::Disk);
         contents.map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
     }
 
@@ -182,7 +187,8 @@ impl Run {
 
     /// Returns a link that also restores the sender's layout and selection.
     pub fn share(&self, screen: String) -> Result<String, Refusal> {
-        self.link_with(Caption { screen, ..Caption::default() }.encode())
+        self.share_crash_test(&screen)
+            .unwrap_or_else(|| self.link_with(Caption { screen, ..Caption::default() }.encode()))
     }
 
     fn link_with(&self, view: String) -> Result<String, Refusal> {
@@ -192,9 +198,7 @@ impl Run {
             return Err(Refusal::NotPossible { message });
         }
         if !self.world().remembers_all() {
-            let message =
-                say!("it cannot be replayed from its actions alone, and a link carries no disks");
-            return Err(Refusal::NotPossible { message });
+            return Err(not_replayable());
         }
         // The moves of a challenge say where its link opens.
         let (event, fingerprint) = if self.game().is_some() || self.exercise().is_some() {
@@ -208,11 +212,16 @@ impl Run {
     }
 }
 
+pub(super) fn not_replayable() -> Refusal {
+    let message = say!("it cannot be replayed from its actions alone, and a link carries no disks");
+    Refusal::NotPossible { message }
+}
+
 /// Adds a caption to a link.
 pub fn captioned(link: &str, caption: Caption) -> Result<Answer, Refusal> {
     let link = Link::decode(link).and_then(|link| {
-        let screen = Caption::decode(&link.view).screen;
-        Link { view: Caption { screen, ..caption }.encode(), ..link }.encode()
+        let Caption { screen, crash_test, .. } = Caption::decode(&link.view);
+        Link { view: Caption { screen, crash_test, ..caption }.encode(), ..link }.encode()
     });
     link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.say() })
 }

@@ -8,6 +8,7 @@
 //! | `story` | going to a story step, immediately or animated |
 //! | `action` | the user's last action, and the lines of a task |
 //! | `stages` | the speed *Auto*, and a power cut at a stage |
+//! | `crash_test` | the crash test of the last action |
 //! | `undo` | taking back the last action |
 //! | `animation` | playing to a story step, or through a turn of a challenge |
 //! | `pace` | the speed on the way to a stage, a step or the end of a turn |
@@ -26,6 +27,7 @@ mod animation;
 mod branches;
 mod challenge;
 mod console;
+mod crash_test;
 mod exercise;
 mod follow;
 mod frame;
@@ -58,6 +60,7 @@ use self::animation::Animation;
 use self::branches::TimelineVersion;
 use self::challenge::Game;
 use self::console::Ask;
+use self::crash_test::OpenTest;
 use self::mode::{Mode, Until};
 use self::script::Script;
 use super::journal::Journal;
@@ -85,6 +88,7 @@ pub struct Run {
     /// Whether the speed that the user chose last is *Auto*.
     chose_auto: Option<bool>,
     actions: Actions,
+    crash_test: Option<Box<OpenTest>>,
     playhead: Playhead,
     mode: Mode,
     /// The playback mode when the user left the latest event.
@@ -128,6 +132,7 @@ impl Run {
             is_by_hand: false,
             chose_auto: None,
             actions: Actions::default(),
+            crash_test: None,
             mode: Mode::of(playing.then_some(Until::Question)),
             at_newest: None,
             after_question: Until::Stop,

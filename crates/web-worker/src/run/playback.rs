@@ -19,7 +19,10 @@ const QUIET_PACE: u32 = 10;
 impl Run {
     /// Whether a turn would do anything.
     pub fn is_moving(&self) -> bool {
-        !matches!(self.mode, Mode::Paused) || self.is_driven() || self.is_beside_behind()
+        !matches!(self.mode, Mode::Paused)
+            || self.is_driven()
+            || self.is_beside_behind()
+            || self.is_crash_testing()
     }
 
     fn is_beside_behind(&self) -> bool {
@@ -103,6 +106,7 @@ impl Run {
         if let Some(beside) = &mut self.beside {
             beside.follow(&self.timeline, clock_ns, out_of_time);
         }
+        self.advance_crash_test(out_of_time);
         if !self.mode.is_behind() {
             self.recall();
         }

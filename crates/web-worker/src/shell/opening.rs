@@ -162,6 +162,9 @@ impl Shell {
             self.session.borrow_mut().as_mut().filter(|_| !is_told && !caption.plays)
         {
             session.run_mut().recall_action();
+            if let Some(test) = &caption.crash_test {
+                session.run_mut().open_linked_crash_test(test);
+            }
         }
         // Several steps can share an event.
         let step = caption.step().filter(|_| !caption.plays);

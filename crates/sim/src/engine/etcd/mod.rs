@@ -6,6 +6,7 @@ mod command;
 mod config;
 mod describe;
 mod disarm;
+mod durability;
 mod event;
 mod flags;
 mod identity;
@@ -102,6 +103,7 @@ pub(super) static ENGINE: Engine = Engine {
     loads: &["mix", "operator"],
     bugs: bugs::BUGS,
     narrator: &narrator::Narrator,
+    durability: durability::DURABILITY,
     layout: layout::LAYOUT,
     member_id: identity::member_id,
     may_start: identity::may_start,

@@ -4,6 +4,7 @@ mod bugs;
 mod checks;
 mod client;
 mod command;
+mod durability;
 mod ensemble;
 mod event;
 mod exit;
@@ -68,6 +69,7 @@ pub(super) static ENGINE: Engine = Engine {
     loads: &["sessions"],
     bugs: bugs::BUGS,
     narrator: &narrator::Narrator,
+    durability: durability::DURABILITY,
     layout: layout::LAYOUT,
     member_id: |_, node, _, _| node.0.into(),
     may_start: |_, _| Ok(()),

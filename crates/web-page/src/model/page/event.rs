@@ -104,6 +104,8 @@ pub(crate) enum PageEvent {
     Loading(Origin, u32),
     /// That run has opened, or will not.
     Loaded(Origin),
+    /// The worker is asked to open a recovery from the crash test.
+    Watching,
     /// A script has called the page's API.
     Scripted,
     /// A drawer was opened, or the open one was closed.

@@ -57,6 +57,7 @@ impl Page {
             self.said_event = 0;
             // The search results belong to the previous run.
             self.search = None;
+            self.navigation.follow_recovery();
             self.navigate_to(&opening);
             if matches!(opening, Opening::Recovered(_)) {
                 self.selected = self.selected_before_reload.take();
@@ -87,6 +88,7 @@ impl Page {
         self.selected = self.selected.filter(|node| scene.node(*node).is_some()).or(scene.leader);
         self.follow_stage(&scene);
         self.follow_undo(&scene);
+        self.follow_cell(&scene);
         self.say(&scene);
         self.learn_names(&scene);
         self.follow_story(&scene);
@@ -95,6 +97,8 @@ impl Page {
             && !scene.violations.is_empty()
             && scene.challenge.is_none()
             && scene.exercise.is_none()
+            && scene.crash_test.is_none()
+            && !self.navigation.is_recovery()
         {
             self.drawer = Some(Drawer::Invariants);
         }
@@ -125,6 +129,18 @@ impl Page {
         if let Some((_, Some(node))) = scene.action.undone
             && is_new
             && scene.node(node).is_some()
+        {
+            self.select(node);
+        }
+    }
+
+    /// Selects the server that a newly selected cell of the crash test is about.
+    fn follow_cell(&mut self, scene: &ViewModel) {
+        let cell = |scene: &ViewModel| {
+            scene.crash_test.as_ref().and_then(|test| test.selected.zip(test.server))
+        };
+        if let Some((_, node)) =
+            cell(scene).filter(|now| Some(*now) != self.scene.as_ref().and_then(cell))
         {
             self.select(node);
         }

@@ -63,7 +63,9 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
     } else {
         html! { <TopBar key="top" ..topbar::Props::of(page) /> }
     };
-    (name, html! { <>{ top }<main key={name} data-task={task}>{ inside }</main></> })
+    let has_test = page.scene.as_ref().is_some_and(|scene| scene.crash_test.is_some());
+    let class = classes!(has_test.then_some("testing"));
+    (name, html! { <>{ top }<main key={name} {class} data-task={task}>{ inside }</main></> })
 }
 
 /// Takes the place of the cluster view until there is a frame. A notice says why none will come.

@@ -20,6 +20,7 @@ use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::console::Console;
 use crate::panels::menu::action_button;
 use crate::panels::notices::notices;
+use crate::panels::play::crash_test::{self, Grid};
 use crate::panels::sentence::{self, sentence};
 use crate::panels::server::{self, Server, point};
 use crate::panels::source::Upstream;
@@ -31,6 +32,8 @@ use web_protocol::{Command, Other};
 
 /// The element that gets the focus when a story opens.
 const SENTENCE: &str = "sentence";
+/// The panel that shows the crash test of the story's last action.
+const CRASH_TEST: &str = "crash-test";
 
 pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let (Some(scene), Some(narration)) = (&page.scene, page.narration()) else {
@@ -61,7 +64,7 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
     html! {
         <>
             { notices(actions, page) }
-            <Effects title={words::story_title(&narration.title)} {is_split} shown={(page.story.clone(), scene.server.clone())} />
+            <Effects title={words::story_title(&narration.title)} {is_split} has_test={is_there && panel == CRASH_TEST} shown={(page.story.clone(), scene.server.clone())} />
             { steps(actions, &page.story, narration) }
             <section class="say" id={SENTENCE} tabindex="-1" data-hidden={hidden.clone()}>
                 <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>
@@ -88,12 +91,19 @@ fn one_run(
         return html! { <Both {own} {other} step={page.story.reached.unwrap_or(1).max(1)} /> };
     }
     let has_panel = !staging.hide.iter().any(|part| part == "log");
-    if let Some(server) = page.looked_at().filter(|_| panel == Panel::Storage.id()) {
+    if let Some(server) =
+        page.looked_at().filter(|_| [Panel::Storage.id(), CRASH_TEST].contains(&panel))
+    {
+        let test = crash_test::Props::of(page);
+        let class = classes!("server", test.is_none().then_some("whole"));
         return html! {
-            <section class="server whole" aria-label={server.name.clone()} tabindex="0">
-                { storage::tabs::draw(actions, EngineText::of(page.engine), scene, server.node) }
-                if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
-            </section>
+            <>
+                if let Some(props) = test { <Grid ..props /> }
+                <section {class} aria-label={server.name.clone()} tabindex="0">
+                    { storage::tabs::draw(actions, EngineText::of(page.engine), scene, server.node) }
+                    if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
+                </section>
+            </>
         };
     }
     html! {
@@ -236,11 +246,12 @@ fn buttons(actions: &Actions, page: &Page, narration: &NarrationView, is_there: 
 struct EffectsProps {
     title: String,
     is_split: bool,
+    has_test: bool,
     /// Changes when the panel may have something else to point at.
     shown: (Story, Option<crate::model::view_model::Depth>),
 }
 
-/// Names the document, asks for the run without the bug, and scrolls to what a step points at.
+/// Names the document, asks for the run without the bug or for a crash test, and scrolls to what a step points at.
 #[component]
 fn Effects(props: &EffectsProps) -> Html {
     let actions = use_actions();
@@ -249,6 +260,14 @@ fn Effects(props: &EffectsProps) -> Html {
     use_effect_with(props.title.clone(), move |_| {
         if !is_embedded {
             browser::focus_element(SENTENCE);
+        }
+    });
+    use_effect_with(props.has_test, {
+        let actions = actions.clone();
+        move |&has_test| {
+            if has_test {
+                crate::actions::crash_test::open_in_story(&actions);
+            }
         }
     });
     use_effect_with(props.is_split, move |&is_split| {

@@ -12,6 +12,7 @@ use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
 use crate::panels::play::client::Client;
+use crate::panels::play::crash_test::{self, Finding, Grid};
 use crate::panels::play::log_ends::log_ends;
 use crate::panels::play::servers::ServerActions;
 use crate::panels::play::stages::{self, Stages};
@@ -44,7 +45,13 @@ pub(super) fn embedded(actions: &Actions, page: &Page, motion: &SharedMotion) ->
 }
 
 fn stages(page: &Page) -> Html {
-    html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
+    html! {
+        if let Some(props) = crash_test::Props::of(page) {
+            <Finding ..props />
+        } else if let Some(props) = stages::Props::of(page) {
+            <Stages ..props />
+        }
+    }
 }
 
 fn two_runs(page: &Page, motion: &SharedMotion) -> Option<Html> {
@@ -53,6 +60,9 @@ fn two_runs(page: &Page, motion: &SharedMotion) -> Option<Html> {
 
 fn stage(page: &Page, motion: &SharedMotion) -> Html {
     let Some(scene) = page.scene.clone() else { return super::starting(page) };
+    if let Some(props) = crash_test::Props::of(page) {
+        return html! { <Grid ..props /> };
+    }
     let controls = Controls {
         marked: page.marked.clone(),
         possible: Possible::on(page),

@@ -2,13 +2,14 @@
 
 use std::rc::Rc;
 
-use sim_view::{ActionView, Call, Node, Remedy, StageView, Task};
+use phrase::Phrase;
+use sim_view::{ActionView, Call, CrashOptions, Label, Node, Remedy, StageView, Task};
 use web_protocol::Command;
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
-use crate::actions::{Actions, browser, use_actions, use_engine};
+use crate::actions::{Actions, browser, crash_test, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
 use crate::model::view_model::Part;
@@ -54,7 +55,7 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
     let (actions, next) = (use_actions(), use_node_ref());
     use_kept_focus(&next);
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
-    let name = |(own, name): (usize, &phrase::Phrase)| {
+    let name = |(own, name): (usize, &Phrase)| {
         html! {
             <li><button class={classes!((Some(own) < at).then_some("done"))} aria-current={(Some(own) == at).then_some("step")}
                 title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::GoToStage(own))}>{ name.html() }</button></li>
@@ -91,6 +92,9 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
                 }
                 { stopped.map(|(node, remedy)| way_back(&actions, node, remedy, !are_all_down)) }
                 { at.zip(*victim).map(|(at, node)| power_cuts(&actions, at, node, *has_others && stopped.is_none())) }
+                if action.can_test {
+                    <button class="test" title={words::crash_test::TEST_TITLE.spoken()} onclick={actions.clicking(|actions| crash_test::open(actions, CrashOptions::default()))}>{ words::crash_test::TEST.html() }</button>
+                }
             </div>
         </section>
     }
@@ -132,9 +136,13 @@ fn Ahead() -> Html {
 
 /// Draws a stage's sentence. The write in it is shortened as on its tile.
 pub(crate) fn sentence(stage: &StageView) -> Html {
-    let text = stage.sentence.spoken();
-    let split =
-        stage.label.as_ref().and_then(|label| Some((label, text.split_once(&label.to_string())?)));
+    emphasized(&stage.sentence, stage.label.as_ref())
+}
+
+/// Draws a sentence that may name a write.
+pub(super) fn emphasized(sentence: &Phrase, write: Option<&Label>) -> Html {
+    let text = sentence.spoken();
+    let split = write.and_then(|label| Some((label, text.split_once(&label.to_string())?)));
     match split {
         Some((label, (before, after))) => {
             html! { <>{ before }<b><bdi>{ halves(label).concat() }</bdi></b>{ after }</> }

@@ -52,7 +52,7 @@ pub(crate) struct Props {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Setting {
     Workbench,
-    /// A story or Welcome.
+    /// A story, Welcome or a crash test.
     Guided,
     /// A lesson, beside another server.
     Paired,
@@ -67,7 +67,7 @@ impl Props {
             view: page.depth()?.storage.clone()?,
             node: server.node,
             part: Part::of(server),
-            setting: if *layout == Layout::Workbench {
+            setting: if *layout == Layout::Workbench && scene.crash_test.is_none() {
                 Setting::Workbench
             } else {
                 Setting::Guided
@@ -75,7 +75,8 @@ impl Props {
             pinned: page.inspected.entry.filter(|_| *layout == Layout::Story),
             is_loaded: !scene.clients.loads.is_empty(),
             is_armed: scene.annotations.armed.contains(&server.node),
-            is_saved: matches!(page.storage, Some(StorageStatus::Persistent { .. })),
+            is_saved: scene.crash_test.is_none()
+                && matches!(page.storage, Some(StorageStatus::Persistent { .. })),
         })
     }
 }

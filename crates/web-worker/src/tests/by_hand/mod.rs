@@ -1,6 +1,7 @@
 //! Tests of playing by hand at the speed *Auto*, through the commands and frames of a stored session.
 
 mod branches;
+mod crash_test;
 mod stages;
 
 use sim::view::{Node, Picture, StageView, Task};

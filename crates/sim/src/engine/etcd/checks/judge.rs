@@ -225,6 +225,10 @@ impl Checker for Checks {
         self.of_mut(node).0.add_excuse(node, excuse);
     }
 
+    fn may_lose_data(&mut self, node: Node) {
+        self.of_mut(node).0.add_excuse(node, Excuse::Lost);
+    }
+
     fn disk_repaired(&mut self, node: Node) {
         let shadow = self.of_mut(node).0.facts.shadows.of_mut(node);
         shadow.excuses.retain(|excuse| *excuse == Excuse::Lost);

@@ -380,12 +380,18 @@ impl Checker for Checks {
     }
 
     fn excuse(&mut self, node: Node, excuse: Excuse) {
-        self.faults(node).add(excuse);
         if excuse == Excuse::Lost {
             self.shared.results.disk_lost_data(node);
-            self.shared.forget_watches();
-            self.in_ensemble(|ensemble, _| ensemble.lost_data(node));
+            self.may_lose_data(node);
+        } else {
+            self.faults(node).add(excuse);
         }
+    }
+
+    fn may_lose_data(&mut self, node: Node) {
+        self.faults(node).add(Excuse::Lost);
+        self.shared.forget_watches();
+        self.in_ensemble(|ensemble, _| ensemble.lost_data(node));
     }
 
     fn disk_repaired(&mut self, node: Node) {

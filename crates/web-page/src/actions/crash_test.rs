@@ -1,0 +1,65 @@
+//! Opens a crash test, and the recovery of one of its cells.
+
+use phrase::Say as _;
+use sim_view::CrashOptions;
+use wasm_bindgen_futures::spawn_local;
+use web_protocol::{Answer, Command, CrashTestAct, Refusal};
+
+use super::{Actions, browser};
+use crate::model::address::Address;
+use crate::model::inspected::Panel;
+use crate::model::layout::Layout;
+use crate::model::page::PageEvent;
+
+/// Tests the last action, or repeats the open test with other options.
+pub(crate) fn open(actions: &Actions, options: CrashOptions) {
+    actions.dispatch(PageEvent::Show(Panel::Storage));
+    actions.send(Command::CrashTest(CrashTestAct::Open(options)));
+}
+
+/// Opens a story's test, as the user has left it for a recovery.
+pub(crate) fn open_in_story(actions: &Actions) {
+    let Some(left) = actions.page().navigation.left_test.clone() else {
+        return open(actions, CrashOptions::default());
+    };
+    open(actions, CrashOptions { only: left.grid.only, skipped: Some(left.grid.skipped.clone()) });
+    if let Some(cell) = left.selected.filter(|_| left.is_chosen) {
+        actions.send(Command::CrashTest(CrashTestAct::Select(cell)));
+    }
+}
+
+/// Plays the selected cell's run. The browser's Back button returns to the grid.
+pub(crate) fn watch(actions: &Actions) {
+    let actions = actions.clone();
+    spawn_local(async move {
+        if let Err(refusal) = open_recovery(&actions).await {
+            actions.dispatch(PageEvent::Refused(refusal.say()));
+        }
+    });
+}
+
+async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
+    let page = actions.page();
+    let screen = page.workbench_screen(None);
+    let Answer::Link(text) = actions.request(|id| Command::Recovery { id, screen }).await? else {
+        return Ok(());
+    };
+    // A saved cluster waits for the user's return. An unsaved run survives only as a link in the history.
+    if page.in_memory() && page.navigation.layout == Layout::Workbench {
+        let screen = page.screen();
+        if let Answer::Link(grid) = actions.request(|id| Command::Share { id, screen }).await? {
+            browser::set_address(&Address::Link(grid), false);
+        }
+    }
+    browser::set_address(&Address::Link(text.clone()), true);
+    actions.dispatch(PageEvent::Watching);
+    actions.request(|id| Command::Load { id, text }).await?;
+    actions.send(Command::Play { speed: None });
+    Ok(())
+}
+
+/// Returns from a recovery to its grid.
+pub(crate) fn go_back(_: &Actions) {
+    // This fails only in a frame without a history, which never gets to a recovery.
+    _ = browser::window().history().and_then(|history| history.back());
+}
