@@ -9,8 +9,9 @@
 use clap::{Parser, Subcommand};
 
 use crate::{
-    bugs, completions, diff, do_command, export, get, hashkv, history, hunt, inspect, lab, link,
-    log, objects, open, repair, reports, run, serve, shell, shrink, stand_in, tree, verify,
+    bugs, completions, crash_test, diff, do_command, export, get, hashkv, history, hunt, inspect,
+    lab, link, log, objects, open, repair, reports, run, serve, shell, shrink, stand_in, tree,
+    verify,
 };
 
 /// The exit codes, as shown in the help and the manual page.
@@ -85,6 +86,14 @@ pub(crate) enum Command {
     /// contain them.
     #[command(after_long_help = example("quorarium run www/scenarios/chaos.scn --seed 17"))]
     Run(run::Arguments),
+    /// Cut the power at every disk operation of one action, and check each recovery.
+    ///
+    /// Each run restarts the servers, reads, writes and reads again. It fails if a server does not start, an acknowledged
+    /// write is gone, or the data is wrong. Put `skip-sync` before the action to test it without an fsync.
+    ///
+    /// Does not mask the passwords and values in the scenario: the grid, its link and the JSON can contain them.
+    #[command(after_long_help = example("quorarium crash-test write.scn --only n1"))]
+    CrashTest(crash_test::Arguments),
     /// Run a scenario with many seeds to find invariant violations.
     ///
     /// Prints each failing seed, then a summary. Reproduce a failing seed with `quorarium run --seed`.

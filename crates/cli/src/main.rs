@@ -10,6 +10,7 @@ mod bugs;
 mod bump;
 mod commands;
 mod completions;
+mod crash_test;
 mod diff;
 mod do_command;
 mod encryption;
@@ -99,6 +100,7 @@ fn run(command: Command) -> Result<ExitCode, Failure> {
         Command::Run(arguments) => run::run(&arguments),
         Command::Shell(arguments) => shell::run(&arguments),
         Command::Hunt(arguments) => hunt::run(&arguments),
+        Command::CrashTest(arguments) => crash_test::run(&arguments),
         Command::Shrink(arguments) => shrink::run(&arguments),
         Command::Bugs(arguments) => bugs::run(&arguments),
         Command::Link(arguments) => link::run(&arguments),

@@ -12,7 +12,8 @@ client.sync("/")
 
 def show(path):
     data, stat = client.get(path)
-    print(json.dumps({"path": path, "data_length": len(data or b""), **stat._asdict()}))
+    data = data or b""
+    print(json.dumps({"path": path, "data": data.decode("latin-1"), "data_length": len(data), **stat._asdict()}))
     for name in client.get_children(path):
         show(f"{path}/{name}")
 

@@ -9,6 +9,7 @@ mod acceptance;
 mod acceptance_repair;
 mod acceptance_simulated;
 mod challenges;
+mod crash_test;
 mod data_loss;
 mod directories;
 mod docs;

@@ -39,14 +39,15 @@ const SCENARIO: &str = "cluster zookeeper nodes=3 seed=1 snapCount=4
 ";
 
 /// A running server, killed on drop.
-struct Member {
+pub(crate) struct Member {
     child: Child,
     address: Ipv4Addr,
     log: PathBuf,
 }
 
 impl Member {
-    fn start(directory: &Path, address: Ipv4Addr, all: &[Ipv4Addr]) -> Member {
+    /// Starts a member of the ensemble `all`, or a standalone server if that is empty.
+    pub(crate) fn start(directory: &Path, address: Ipv4Addr, all: &[Ipv4Addr]) -> Member {
         let line = |(id, address)| format!("server.{id}={address}:2888:3888");
         let settings = format!(
             "dataDir={}\nclientPortAddress={address}\nclientPort=2181\ntickTime=2000\ninitLimit=30\nsyncLimit=30\n\
@@ -68,7 +69,7 @@ impl Member {
         Member { child, address, log }
     }
 
-    fn log(&self) -> String {
+    pub(crate) fn log(&self) -> String {
         fs::read_to_string(&self.log).unwrap()
     }
 
@@ -83,23 +84,33 @@ impl Member {
 
     /// Returns the server's mode once it is serving.
     fn serves(&mut self) -> String {
+        self.started().unwrap_or_else(|| panic!("{}", self.log()))
+    }
+
+    /// Like `serves`, but returns `None` if the server exits.
+    pub(crate) fn started(&mut self) -> Option<String> {
         let begun = Instant::now();
         loop {
-            if let Some(mode) = self.mode() {
+            let mode = self.mode();
+            if mode.is_some() || self.child.try_wait().unwrap().is_some() {
                 return mode;
             }
-            let runs = self.child.try_wait().unwrap().is_none();
-            assert!(runs && begun.elapsed() < PATIENCE, "{}", self.log());
+            assert!(begun.elapsed() < PATIENCE, "{}", self.log());
             std::thread::sleep(Duration::from_millis(100));
         }
     }
 
     fn tree(&self) -> Tree {
+        tree(&self.nodes())
+    }
+
+    /// Returns a line of JSON for each node.
+    pub(crate) fn nodes(&self) -> Vec<u8> {
         let mut dump = python();
         dump.args(["-c", include_str!("kazoo_tree.py"), &format!("{}:2181", self.address)]);
         let output = dump.output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        tree(&output.stdout)
+        output.stdout
     }
 }
 
@@ -128,6 +139,13 @@ fn tree(lines: &[u8]) -> Tree {
     };
     let nodes = str::from_utf8(lines).unwrap().lines().map(node);
     nodes.filter(|(path, _)| path != "/" && !path.starts_with("/zookeeper")).collect()
+}
+
+/// Whether ZooKeeper, Java and kazoo are installed. Prints a message if not.
+pub(crate) fn has_programs() -> bool {
+    reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8")
+        && reference::program("Java", Command::new("java").arg("-version"), "version")
+        && has_kazoo()
 }
 
 /// The folders of the three servers.
@@ -161,11 +179,7 @@ fn an_exported_member_has_its_id_and_epochs_and_nothing_wrong() {
 #[test]
 #[ignore = "long tier: needs a real ZooKeeper"]
 fn real_servers_boot_from_simulated_ones_elect_and_have_an_equal_tree() {
-    let is_there = reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8");
-    if !is_there
-        || !reference::program("Java", Command::new("java").arg("-version"), "version")
-        || !has_kazoo()
-    {
+    if !has_programs() {
         return;
     }
     let directories = exported("ensemble-real");

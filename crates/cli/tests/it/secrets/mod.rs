@@ -80,6 +80,7 @@ const ON_SCENARIO: &[Case] = &[
     (Shows, "run DIR", JSON),
     (Shows, "hunt DIR --seeds 14..15", JSON),
     (Shows, "shrink DIR --runs 1", JSON),
+    (Shows, "crash-test DIR --line 3 --only n1", JSON),
     (Shows, "link DIR", &[]),
     (Shows, "open LINK", &[]),
     (Masks, "reports PARENT", JSON),
