@@ -125,6 +125,7 @@ async function mainStates(visitor, screen, context, address) {
   const said = page.locator(".exchange .said");
   await until("Welcome's write to end", async () => (await said.count()) === (await page.locator(".exchange").count()));
   const earlier = await said.allInnerTexts();
+  same(earlier, earlier.length === 0 ? [] : ["OK"], "the console after Welcome");
   for (const line of ["put greeting hello", "put colour green", "put greeting again", "get greeting"]) {
     await visitor.type(line);
   }
