@@ -1,0 +1,117 @@
+// The crash test of the user's last action: its grid, its switches, and the ways from a cell to a recovery and back.
+
+import { execFileSync } from "node:child_process";
+import { CLI, Visitor, check, same } from "./harness.mjs";
+import { accessible, fromTopBar, illegible } from "./looks.mjs";
+import { visit } from "./session.mjs";
+
+const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
+
+const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
+const cells = (page) => page.locator(".crash-test tbody td").allTextContents();
+const filled = (page, has = "td") => page.locator(`.crash-test[data-done=true]:has(${has})`).waitFor({ timeout: 120_000 });
+
+/** Writes a second value on a new cluster, and tests that write. */
+async function testWrite(visitor, cluster) {
+  const { page } = visitor;
+  await page.locator(".node").first().waitFor();
+  if (cluster) {
+    await visitor.choose("cluster", cluster);
+    await page.getByLabel("Path", { exact: true }).waitFor();
+  }
+  for (const value of ["cat", "dog"]) {
+    await click(page, "Write");
+    await page.locator(".play-stages .sentence b", { hasText: value }).waitFor();
+  }
+  await click(page, "Test every crash point");
+  await filled(page);
+}
+
+async function switchOff(visitor, name) {
+  await visitor.page.getByRole("checkbox", { name }).first().click();
+  await filled(visitor.page, "td.failed");
+}
+
+async function wholeJourney(visitor) {
+  const { page } = visitor;
+  await testWrite(visitor, "ZooKeeper, 1 server");
+  await visitor.says("no acknowledged write is lost");
+  await page.locator(".after-cut[data-fate=lost]", { hasText: "pet=dog" }).waitFor();
+  await switchOff(visitor, "fsync the log");
+  await visitor.says("the client has OK, and /pet=dog is gone");
+  same(await page.evaluate(illegible, ".play-stages, .crash-test"), [], "cut or covered text");
+  const grid = await cells(page);
+
+  await click(page, "Watch this recovery");
+  await page.locator(".play-stages li", { hasText: "Replay log" }).waitFor();
+  await page.locator("#server-n1 .value", { hasText: "cat" }).waitFor();
+  await click(page, "Back to the crash test");
+  await filled(page, "td.failed");
+  same(await cells(page), grid, "the grid after the recovery");
+
+  await click(page, "Close");
+  await page.locator("#server-n1 .value", { hasText: "dog" }).waitFor();
+  const text = await visitor.call("link").then((link) => execFileSync(CLI, ["open", link], { encoding: "utf8" }));
+  check(!/crash|skip-sync/.test(text), `the user's cluster has only the user's actions: ${text}`);
+}
+
+async function threeServers(visitor, context) {
+  const { page } = visitor;
+  await testWrite(visitor);
+  await accessible(visitor, "a crash test");
+  await switchOff(visitor, "fsync the WAL");
+  same(await page.evaluate(illegible, ".play-stages, .crash-test header, .crash-test footer"), [], "cut or covered text");
+  await visitor.says("the client has OK, and pet=dog is gone");
+  await page.locator(".crash-test .disks button", { hasText: "n3" }).click();
+  await visitor.says("Inside n3");
+
+  // The run has violated an invariant before its power cut. It must still play to its end.
+  await click(page, "Watch this recovery");
+  await page.locator(".play-stages button.done", { hasText: "Replay WAL" }).waitFor();
+  await page.locator(".play-stages [aria-current]", { hasText: "Ready" }).waitFor({ timeout: 120_000 });
+  await click(page, "Back to the crash test");
+  await filled(page, "td.failed");
+
+  await visitor.choose("victims", "n2");
+  await page.getByRole("columnheader", { name: "The power fails before n2 can" }).waitFor();
+  await filled(page);
+  await page.locator(".crash-test td button").nth(4).click();
+  await page.locator(".crash-test td button").nth(4).and(page.locator("[aria-pressed=true]")).waitFor();
+
+  await fromTopBar(visitor, "Share");
+  const other = await Visitor.arrive(context, await page.getByLabel("Link", { exact: true }).inputValue());
+  await filled(other.page);
+  same(await cells(other.page), await cells(page), "the grid in a link");
+  await other.page.locator(".crash-test td button").nth(4).and(other.page.locator("[aria-pressed=true]")).waitFor();
+  await click(other.page, "Watch this recovery");
+  await click(other.page, "Back to the crash test");
+  await filled(other.page);
+  same(await cells(other.page), await cells(page), "the grid of an unsaved run after a recovery");
+}
+
+async function lesson(visitor) {
+  const { page } = visitor;
+  await filled(page);
+  await switchOff(visitor, "fsync the WAL");
+  await page.locator(".crash-test .found", { hasText: "pet=fox is gone" }).waitFor();
+  await click(page, "Watch this recovery");
+  await visitor.says("on a copy of your cluster. Without the WAL's fsync, the client has OK");
+  same(await page.getByText("invariants are violated").count(), 0, "drawers over the disk");
+  await click(page, "Back to the crash test");
+  await filled(page, "td.failed");
+  await page.getByRole("button", { name: "Back" }).click();
+  await page.locator(".crash-test").waitFor({ state: "detached" });
+}
+
+const onScreens = (claim, hash, test) =>
+  Object.entries(SCREENS).map(([screen, viewport]) => ({
+    claim: `crash test: ${claim} (${screen})`,
+    journey: test === wholeJourney && screen === "laptop",
+    test: ({ address }) => visit({ address: address + hash }, test, { viewport }),
+  }));
+
+export const crashTest = [
+  ...onScreens("a skipped fsync loses a write, and its recovery plays", "#workbench", wholeJourney),
+  ...onScreens("a link opens the same cell of three servers", "#workbench", threeServers),
+  ...onScreens("the lesson ends in the grid", "#why-fsync/7", lesson),
+];
