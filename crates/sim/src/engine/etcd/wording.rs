@@ -24,7 +24,7 @@ pub(super) fn message(message: &Message) -> Option<(Phrase, Phrase)> {
 
 fn raft_message(message: &raft::Message) -> Option<(Phrase, Phrase)> {
     let raft::Message { index, reject, .. } = *message;
-    let log_end = || say!("my log ends at {index}");
+    let log_end = || say!("my last entry is {index}, from term {}", message.log_term);
     let headline = match (message.msg_type, &message.entries[..]) {
         (Type::Vote, _) => return Some((say!("Vote for me?"), log_end())),
         (Type::PreVote, _) => return Some((say!("Would you vote for me?"), log_end())),

@@ -4,15 +4,22 @@ use sim::scenario::{Action, Remark, Statement};
 
 use super::{lessons, play, remarks, stories, versions};
 
+/// The steps that state a rule, which would be wrong in fewer words.
+const RULES: [(&str, usize); 4] =
+    [("ensemble-highest-zxid", 7), ("figure-7", 9), ("find-the-order", 6), ("split", 6)];
+
 #[test]
-fn a_lesson_step_has_at_most_14_words_and_marks_its_new_word() {
+fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
     let (lessons, mut wrong) = (lessons(), Vec::new());
-    assert_eq!(lessons.len(), 20);
+    assert_eq!(lessons.len(), 21);
     for (name, scenario) in lessons {
-        for step in versions(scenario).iter().flat_map(play) {
+        for (step, number) in
+            versions(scenario).iter().flat_map(|one| play(one).into_iter().zip(1..))
+        {
+            let words_max = if RULES.contains(&(name.as_str(), number)) { 22 } else { 14 };
             let marks = if step.cue.staging.word.is_some() { 2 } else { 0 };
             let text = step.text();
-            if text.split(' ').count() > 14 || text.matches('*').count() != marks {
+            if text.split(' ').count() > words_max || text.matches('*').count() != marks {
                 wrong.push(format!("{name}: {text}"));
             }
         }
