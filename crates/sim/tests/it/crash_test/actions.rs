@@ -1,4 +1,4 @@
-//! Sweeps each kind of action. With all fsyncs, no run fails and no invariant is violated.
+//! Sweeps each kind of action. With all fsyncs, no invariant is violated, and a run fails only if a real server would.
 
 use sim::Node;
 use sim::view::CrashOptions;
@@ -11,17 +11,25 @@ pub(super) fn named(name: &str) -> &'static Case {
 }
 
 fn sweep(case: &Case, text: &str, only: Option<Node>) {
+    let is_first_start = case.name.ends_with("first start");
     let grid = finished(text, &CrashOptions { only, skipped: None }, |run| {
         let scenario = run.scenario().unwrap().to_string();
+        // The CLI's tests show that real ZooKeeper does not start from a torn first snapshot either.
+        let is_as_real =
+            |why: &str| is_first_start && why.contains("Not able to find valid snapshots");
         assert!(
-            run.failure.is_none() && !scenario.contains("expect violation"),
+            run.failure.as_deref().is_none_or(is_as_real) && !scenario.contains("expect violation"),
             "{:?}\n{scenario}",
             run.failure
         );
     });
     let has_row = grid.rows.iter().any(|row| row.operation.starts_with(case.row));
     assert!(only.is_some() || has_row, "{}: {:#?}", case.name, lines(&grid));
-    assert!(only.is_some() || grid.notices.is_empty(), "{}: {:?}", case.name, grid.notices);
+    let mut notices: Vec<&str> = grid.notices.iter().map(phrase::Phrase::english).collect();
+    notices.retain(|notice| !notice.ends_with("if its only snapshot is torn."));
+    let early = ["The servers are still starting, so the rows include their startup."];
+    let expected = if is_first_start { &early[..] } else { &[] };
+    assert!(only.is_some() || notices == expected, "{}: {notices:?}", case.name);
 }
 
 #[test]
