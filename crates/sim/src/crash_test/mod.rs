@@ -38,7 +38,7 @@ use self::control::Control;
 use self::cut::{Cut, Unsynced};
 use self::row::Row;
 pub use self::run::Run;
-pub use self::subject::{Subject, is_offered};
+pub use self::subject::{Subject, is_offered, purpose_of};
 use self::survey::{Point, Survey};
 use self::trial::{Failure, Finding};
 use self::words::Words;

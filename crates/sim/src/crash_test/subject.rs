@@ -40,14 +40,7 @@ impl Subject {
     /// Takes the user's last action. If it has several lines, takes the one that is its purpose.
     pub fn of_preview(preview: &Preview) -> Result<Subject, Phrase> {
         let steps = &preview.steps[..];
-        let changes_members = |step: &Step| {
-            ["member add", "member remove", "reconfig -"]
-                .iter()
-                .any(|verb| step.line.contains(verb))
-        };
-        let last = steps.iter().rposition(changes_members);
-        let last = last.or_else(|| steps.iter().rposition(|step| !step.line.ends_with(" close")));
-        let own = match last.map(|last| &steps[..=last]) {
+        let own = match purpose_of(steps).map(|last| &steps[..=last]) {
             // A log compaction changes only memory. The snapshot before it does the writing.
             Some(all @ [.., snapshot, compact])
                 if snapshot.line.starts_with("snapshot take")
@@ -178,6 +171,15 @@ pub(super) fn scenario_of(
     let statements = world.recorded_lines().iter().map(|line| line.statement.clone()).chain(more);
     let lines = statements.map(|statement| Line { number: 0, statement }).collect();
     world.remembers_all().then(|| Scenario { lines, ..Scenario::new(world.spec().initial()) })
+}
+
+/// Returns the position of the line that a task is for: a membership change, or else its last request or fault.
+pub fn purpose_of(steps: &[Step]) -> Option<usize> {
+    let changes_members = |step: &Step| {
+        ["member add", "member remove", "reconfig -"].iter().any(|verb| step.line.contains(verb))
+    };
+    let last = steps.iter().rposition(changes_members);
+    last.or_else(|| steps.iter().rposition(|step| !step.line.ends_with(" close")))
 }
 
 /// Whether the workbench offers a test of this command, because it usually makes a server write.

@@ -2,7 +2,7 @@
 
 use phrase::{Phrase, say};
 use sim::console::{self, Entered};
-use sim::crash_test::is_offered;
+use sim::crash_test::{is_offered, purpose_of};
 use sim::scenario::{Node, Statement};
 use sim::stages::{Preview, remedies};
 use sim::tasks::{self, Step};
@@ -30,9 +30,10 @@ pub(super) struct Action {
 }
 
 impl Action {
-    /// Returns the last line of a task, or the line that the user has typed.
+    /// Returns the main line of a task, or the line that the user has typed.
     fn purpose(&self) -> &str {
-        self.preview.steps.last().map_or(&self.line, |step| &step.line)
+        let steps = &self.preview.steps;
+        purpose_of(steps).map_or(&self.line, |at| &steps[at].line)
     }
 }
 
