@@ -58,20 +58,23 @@ async function wholeJourney(visitor) {
 async function threeServers(visitor, context) {
   const { page } = visitor;
   await testWrite(visitor);
-  await accessible(visitor, "a crash test");
   await switchOff(visitor, "fsync the WAL");
   same(await page.evaluate(illegible, ".play-stages, .crash-test header, .crash-test footer"), [], "cut or covered text");
   await visitor.says("the client has OK, and pet=dog is gone");
   await page.locator(".crash-test .disks button", { hasText: "n3" }).click();
-  await visitor.says("Inside n3");
+  await page.getByRole("heading", { name: "Inside n3" }).waitFor();
 
   // The run has violated an invariant before its power cut. It must still play to its end.
   await click(page, "Watch this recovery");
   await page.locator(".play-stages button.done", { hasText: "Replay WAL" }).waitFor();
-  await page.locator(".play-stages [aria-current]", { hasText: "Ready" }).waitFor({ timeout: 120_000 });
+  await page.locator(".node.leader").waitFor();
+  await page.getByRole("button", { name: "Play", exact: true }).waitFor();
+  await page.locator(".node.leader .value", { hasText: "cat" }).waitFor();
   await click(page, "Back to the crash test");
   await filled(page, "td.failed");
 
+  // This calls the page's API, after which no run pauses automatically.
+  await accessible(visitor, "a crash test");
   await visitor.choose("victims", "n2");
   await page.getByRole("columnheader", { name: "The power fails before n2 can" }).waitFor();
   await filled(page);
@@ -95,7 +98,7 @@ async function lesson(visitor) {
   await switchOff(visitor, "fsync the WAL");
   await page.locator(".crash-test .found", { hasText: "pet=fox is gone" }).waitFor();
   await click(page, "Watch this recovery");
-  await visitor.says("on a copy of your cluster. Without the WAL's fsync, the client has OK");
+  await page.locator(".notice", { hasText: "Without the WAL's fsync, the client has OK" }).waitFor();
   same(await page.getByText("invariants are violated").count(), 0, "drawers over the disk");
   await click(page, "Back to the crash test");
   await filled(page, "td.failed");
