@@ -302,7 +302,8 @@ impl Shell {
             session.keep_from_now_on(keeper);
         }
         self.settle(store);
-        self.enlist(Some(title));
+        // A cluster that is saved again keeps its name.
+        self.enlist((!was_deleted).then_some(title));
         Ok(Answer::Done)
     }
 
