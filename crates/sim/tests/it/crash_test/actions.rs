@@ -10,13 +10,13 @@ pub(super) fn named(name: &str) -> &'static Case {
     CASES.iter().find(|case| case.name == name).unwrap()
 }
 
-fn sweep(case: &Case, text: &str, only: Option<Node>) {
+fn sweep(case: &Case, nodes: u32, only: Option<Node>) {
     let is_first_start = case.name.ends_with("first start");
-    let grid = finished(text, &CrashOptions { only, skipped: None }, |run| {
+    let may_tear = is_first_start && nodes > 1;
+    let grid = finished(&case.text(nodes), &CrashOptions { only, skipped: None }, |run| {
         let scenario = run.scenario().unwrap().to_string();
         // The CLI's tests show that real ZooKeeper does not start from a torn first snapshot either.
-        let is_as_real =
-            |why: &str| is_first_start && why.contains("Not able to find valid snapshots");
+        let is_as_real = |why: &str| may_tear && why.contains("Not able to find valid snapshots");
         assert!(
             run.failure.as_deref().is_none_or(is_as_real) && !scenario.contains("expect violation"),
             "{:?}\n{scenario}",
@@ -26,7 +26,7 @@ fn sweep(case: &Case, text: &str, only: Option<Node>) {
     let has_row = grid.rows.iter().any(|row| row.operation.starts_with(case.row));
     assert!(only.is_some() || has_row, "{}: {:#?}", case.name, lines(&grid));
     let mut notices: Vec<&str> = grid.notices.iter().map(phrase::Phrase::english).collect();
-    notices.retain(|notice| !notice.ends_with("if its only snapshot is torn."));
+    notices.retain(|notice| !(may_tear && notice.ends_with("if its only snapshot is torn.")));
     let early = ["The servers are still starting, so the rows include their startup."];
     let expected = if is_first_start { &early[..] } else { &[] };
     assert!(only.is_some() || notices == expected, "{}: {notices:?}", case.name);
@@ -35,7 +35,7 @@ fn sweep(case: &Case, text: &str, only: Option<Node>) {
 #[test]
 fn sweep_of_each_action_on_one_server_finds_nothing() {
     for case in CASES.iter().filter(|case| case.nodes_min == 1) {
-        sweep(case, &case.text(1), None);
+        sweep(case, 1, None);
     }
 }
 
@@ -44,7 +44,7 @@ fn sweep_of_each_action_on_one_server_finds_nothing() {
 fn sweep_of_each_action_on_three_servers_finds_nothing() {
     for case in CASES {
         for only in [None, Some(Node(1)), Some(Node(2)), Some(Node(3))] {
-            sweep(case, &case.text(3), only);
+            sweep(case, 3, only);
         }
     }
 }
