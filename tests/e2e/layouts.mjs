@@ -145,8 +145,8 @@ async function workbench(visitor) {
   await visitor.output("partition n1 n2 | n3 n4 n5");
   await visitor.call("pause");
   await button(page, "Step ›").waitFor();
-  await page.locator(".zone").first().waitFor();
-  same(await page.locator(".zone text").allTextContents(), ["Minority · 2 of 5 · no quorum", "Majority · 3 of 5 · has quorum"], "the sides");
+  await page.locator(".stage .side").first().waitFor();
+  same(await page.locator(".stage .side").allTextContents(), ["2 of 5 · no quorum", "3 of 5 · has quorum"], "the sides");
   for (const name of ["n1", "n2", "n3", "n4", "n5"]) {
     await page.locator(`#server-${name}`).click();
     const acts = await page.getByRole("group", { name, exact: true }).boundingBox();
@@ -154,9 +154,9 @@ async function workbench(visitor) {
     check(acts.y >= server.y + server.height, `the actions of ${name} cover it`);
   }
   await visitor.output("crash n3");
-  await page.locator(".zone", { hasText: "Majority · 3 of 5 · no quorum" }).waitFor();
+  await page.locator(".stage .side", { hasText: "3 of 5 · no quorum" }).waitFor();
   await button(page, "Heal partition").click();
-  await page.locator(".zone").first().waitFor({ state: "detached" });
+  await page.locator(".stage .wall").waitFor({ state: "detached" });
   await visitor.drawer("events");
   await page.locator("[popovertarget=speed-menu]").click();
   await page.keyboard.press("Escape");

@@ -34,6 +34,8 @@ pub(crate) struct Report {
     warnings: Vec<FirstWarning>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     remarks: Vec<RemarkRow>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) unreached: Option<sim::world::Unreached>,
     expects: Vec<Expect>,
     violations: Vec<violation::Row>,
     #[serde(skip)]
@@ -143,6 +145,7 @@ impl Report {
             exits: entries().filter_map(Exit::of).collect(),
             warnings: entries().filter_map(FirstWarning::of).collect(),
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
+            unreached: None,
             expects: world.judgements().iter().map(Expect::of).collect(),
             violations: found.iter().map(|one| violation::Row::of(one, whole)).collect(),
             challenge: None,
@@ -174,7 +177,9 @@ impl Report {
 
     /// Whether all expectations were met and there was no unexpected violation.
     pub(crate) fn is_well(&self) -> bool {
-        let is_as_expected = !self.unannounced && self.expects.iter().all(|expect| expect.ok);
+        let is_as_expected = !self.unannounced
+            && self.unreached.is_none()
+            && self.expects.iter().all(|expect| expect.ok);
         self.challenge.as_ref().map_or(is_as_expected, |verdict| verdict.solved)
     }
 }
@@ -233,7 +238,7 @@ impl RemarkRow {
                 answer: right.map(|place| answers[place].clone()),
                 answers: answers.clone(),
             }),
-            Remark::Meanwhile(_) | Remark::Reason(..) => None,
+            Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) => None,
         }
     }
 }

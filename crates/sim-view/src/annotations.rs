@@ -4,7 +4,7 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
-use crate::{Color, Label};
+use crate::{Color, Label, MessageCard};
 
 /// What the cluster picture adds to the servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,8 +17,10 @@ pub struct Annotations {
     pub remarks: Vec<Phrase>,
     /// The few clients that were active last, in a fixed order.
     pub clients: Vec<ClientView>,
-    /// The votes of the candidates, and of a leader that has just won. Stories and challenges keep a leader's votes.
+    /// The votes of the candidates, and of a leader that has just won.
     pub tallies: Vec<Tally>,
+    /// In a story, the messages in flight that a step is about, one for each link.
+    pub flights: Vec<MessageCard>,
     /// The running servers that will lose power at a crash point or a disk operation.
     pub armed: Vec<Node>,
     /// The servers that have run, and are no longer members.
@@ -39,10 +41,34 @@ pub struct Value {
 pub enum Client {
     /// The console, which also sends a scenario's commands.
     Console,
+    /// A client that `as` has named.
+    Named(ClientName),
     /// All clients of a workload, by the number of the first.
     Load(u32),
     /// A connection of an external client.
     External(u32),
+    /// An etcd watch, by its number.
+    Watcher(u64),
+}
+
+/// The start of a client's name, in a form that can be copied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ClientName([u8; 24]);
+
+impl ClientName {
+    /// Keeps as many characters of a name as fit.
+    pub fn new(name: &str) -> ClientName {
+        let mut bytes = [0; 24];
+        let length = name.floor_char_boundary(bytes.len());
+        bytes[..length].copy_from_slice(&name.as_bytes()[..length]);
+        ClientName(bytes)
+    }
+}
+
+impl std::fmt::Display for ClientName {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(String::from_utf8_lossy(&self.0).trim_end_matches('\0'))
+    }
 }
 
 /// A client with its latest request.
@@ -50,8 +76,6 @@ pub enum Client {
 pub struct ClientView {
     /// The client.
     pub client: Client,
-    /// The name after `as`, if the request had one.
-    pub name: Option<String>,
     /// The server of the request; `None` for a workload that spreads its requests.
     pub node: Option<Node>,
     /// The request.
@@ -60,6 +84,8 @@ pub struct ClientView {
     pub requests: u64,
     /// What the client knows about the request. A busy workload keeps its last reply until replies stop.
     pub reply: Reply,
+    /// Whether the client has a session, but no connection to a server.
+    pub is_disconnected: bool,
 }
 
 /// What a client knows about a request.
@@ -77,6 +103,16 @@ pub enum Reply {
     TimedOut,
     /// The connection ended without a reply.
     Lost,
+    /// The request succeeded, and the client has lost its connection since.
+    Disconnected,
+    /// The client has died.
+    Dead,
+    /// A transaction has run its `else` branch.
+    CompareFailed,
+    /// A watch waits for this revision.
+    Needs(i64),
+    /// A watch has ended.
+    Canceled,
 }
 
 /// The votes that have reached a candidate.

@@ -27,6 +27,12 @@ pub struct ChallengeView {
     pub choices: Vec<(MoveView, bool)>,
     /// What the last move did, or else who leads.
     pub news: Phrase,
+    /// Once the goals cannot be met any more: the move that decided it, counted from 1, and why.
+    pub dead_end: Option<(usize, String)>,
+    /// The time since the starting position.
+    pub elapsed_ns: u64,
+    /// ZooKeeper's sessions, as its leader or else its most advanced server knows them.
+    pub sessions: Option<crate::SessionsView>,
     /// The hints, from the smallest to the largest.
     pub hints: Vec<String>,
     /// The number of moves in the author's solution.

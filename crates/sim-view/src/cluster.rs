@@ -132,6 +132,8 @@ pub enum Endpoint {
     /// An external client's connection, as an index into [`ClientsView::external`].
     #[serde(rename = "Program")]
     External(u32),
+    /// A client that `as` has named.
+    Named(crate::ClientName),
 }
 
 /// The class of a message, which determines its color and shape.

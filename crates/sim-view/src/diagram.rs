@@ -53,6 +53,13 @@ pub struct Hop {
     pub tag: Option<Tag>,
 }
 
+impl Hop {
+    /// Whether this is the reply to a client's request. Its ID follows that of the request.
+    pub fn answers(&self, request: &Hop) -> bool {
+        self.class == MessageClass::Reply && self.id == request.id + 1
+    }
+}
+
 /// What a client's message carries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Tag {

@@ -38,7 +38,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::base::{Node, Outcome, RecordPosition, RequestKind, Role, Timer, Tone};
 
-pub use annotations::{Annotations, Client, ClientView, Reply, Tally, Value};
+pub use annotations::{Annotations, Client, ClientName, ClientView, Reply, Tally, Value};
 pub use challenge::{ChallengeView, MOVES_MAX, MoveView};
 pub use cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LoadView,
@@ -67,7 +67,7 @@ pub use storage::{
     DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Revisions, Stage,
     StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample, Trees,
 };
-pub use story::{GuessView, HighlightView, NarrationView, Staging};
+pub use story::{GuessView, HighlightView, NarrationView, Staging, TryView};
 pub use task::Task;
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};

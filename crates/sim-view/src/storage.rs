@@ -230,6 +230,8 @@ pub enum Transfer {
     Commit(u64),
     /// From the database to a new database file.
     Defragment,
+    /// From the leader to the database.
+    Install,
 }
 
 /// A change of a server's storage that leaves no trace in its state.
@@ -247,6 +249,8 @@ pub enum StorageChange {
     TornRecordCut,
     /// Old revisions were deleted from the database.
     KeysCompacted,
+    /// An fsync failed.
+    SyncFailed,
 }
 
 /// A stage of a startup, in the order in which they run.

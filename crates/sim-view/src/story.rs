@@ -1,5 +1,6 @@
 //! A story at one point in time: its sentence, its question, and what the pictures show for it.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::Stage;
@@ -24,7 +25,7 @@ pub struct NarrationView {
     pub upcoming: String,
     /// The panel to highlight.
     pub look: Option<HighlightView>,
-    /// The step's clauses. `follow` and `hide` include those of earlier steps.
+    /// The step's clauses. `follow`, `hide` and `figure` include those of earlier steps.
     pub staging: Staging,
     /// The message in flight that the step waits for.
     pub message: Option<u64>,
@@ -38,6 +39,21 @@ pub struct NarrationView {
     pub right: Option<usize>,
     /// The result of the previous step's question.
     pub guess: Option<GuessView>,
+    /// What the reader can try in the workbench after this step.
+    pub task: Option<TryView>,
+    /// In a run with an injected bug: the step from which the story without the bug goes on differently.
+    pub fixed_from: Option<u32>,
+    /// Why the next step is never reached, once the run has given up on it.
+    pub unreached: Option<Phrase>,
+}
+
+/// Something to try in the workbench.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TryView {
+    /// What to do.
+    pub task: String,
+    /// What happens then.
+    pub result: String,
 }
 
 /// How a step is presented, apart from its panel.
@@ -49,6 +65,12 @@ pub struct Staging {
     pub follow: Option<String>,
     /// The parts of the pictures that are not drawn until a step introduces their word.
     pub hide: Vec<String>,
+    /// The hidden parts that are drawn from this step on.
+    pub show: Vec<String>,
+    /// The parts that the step is about.
+    pub focus: Vec<String>,
+    /// A name for each server's log. With these, the logs are drawn like a figure of the Raft paper.
+    pub figure: Vec<String>,
     /// The word that the step introduces.
     pub word: Option<String>,
     /// The server that the reader is asked to click, and the command that the story then runs on it.

@@ -27,8 +27,12 @@ impl Label {
     }
 
     /// Shortens a value. A workload's values are counters with leading zeros, so their end tells them apart.
+    /// Of a very large one, the size says more.
     pub fn value(value: &[u8]) -> String {
         match value.last_chunk::<5>() {
+            _ if value.len() >= 100_000 && value.starts_with(b"0000") => {
+                crate::base::print_size(value.len() as u64)
+            }
             Some(end) if value.len() > 8 && value.starts_with(b"0000") => {
                 format!("…{}", files::report::excerpt(end))
             }

@@ -14,7 +14,7 @@ use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
 use crate::engine::{Ballot, Command, Ended};
 use crate::scenario::{Action, ClientCall, ExternalAction};
 use crate::trace::{Record, TraceEvent};
-use crate::view::Client;
+use crate::view::{Client, ClientName};
 
 /// The number of role changes kept for each server, of partitions, and of clients.
 const KEPT: usize = 32;
@@ -56,7 +56,8 @@ pub(crate) struct Flipped {
 #[derive(Clone, Debug)]
 pub(crate) struct Campaign {
     pub(crate) is_pre_vote: bool,
-    term: u64,
+    pub(crate) term: u64,
+    pub(crate) won_ns: Option<u64>,
     /// Once it is won: when the election is over. An action ends it early, because it may change the voters.
     over_ns: Option<u64>,
     /// The votes in order of arrival, with the candidate's own first.
@@ -89,11 +90,16 @@ fn push<T>(list: &mut VecDeque<T>, item: T) {
     list.push_back(item);
 }
 
+/// Returns the name after a command's `as`.
+pub(crate) fn name_of(command: &Command) -> Option<ClientName> {
+    command.session()?.client_name().map(ClientName::new)
+}
+
 impl Activity {
     /// Returns a client as the pictures draw it. They omit the clients that keep leases alive.
-    pub(crate) fn client(&self, client: ClientId) -> Option<Client> {
+    pub(crate) fn client(&self, client: ClientId, command: &Command) -> Option<Client> {
         match client {
-            ClientId::CONSOLE => Some(Client::Console),
+            ClientId::CONSOLE => Some(name_of(command).map_or(Client::Console, Client::Named)),
             ClientId::Simulated(number) => {
                 let (first, count) = self.loads.range(..=number).next_back()?;
                 (number - first < *count).then_some(Client::Load(*first))
@@ -133,7 +139,7 @@ impl Activity {
             }
             TraceEvent::Lost { flight, .. } => drop(self.ballots.remove(flight)),
             TraceEvent::Requested { request, client, node, command, .. } => {
-                if let Some(client) = self.client(*client) {
+                if let Some(client) = self.client(*client, command) {
                     self.requested(client, *request, *node, command);
                 }
             }
@@ -164,11 +170,18 @@ impl Activity {
                 let is_pre_vote = role == Role::PreCandidate;
                 self.campaigns.insert(
                     node,
-                    Campaign { is_pre_vote, term, over_ns: None, votes: vec![(node, true)] },
+                    Campaign {
+                        is_pre_vote,
+                        term,
+                        won_ns: None,
+                        over_ns: None,
+                        votes: vec![(node, true)],
+                    },
                 );
             }
             Some((Role::Leader, _)) => {
                 if let Some(campaign) = self.campaigns.get_mut(&node) {
+                    campaign.won_ns.get_or_insert(at_ns);
                     campaign.over_ns.get_or_insert(at_ns + VICTORY_NS);
                 }
             }
@@ -215,7 +228,7 @@ impl Activity {
 
     /// Notes the end of a request.
     pub(crate) fn ended(&mut self, ended: &Arc<Ended>) {
-        let client = self.client(ended.operation.client);
+        let client = self.client(ended.operation.client, &ended.operation.command);
         let Some(requests) = self.clients.iter_mut().rfind(|one| Some(one.client) == client) else {
             return;
         };
@@ -244,13 +257,18 @@ impl Campaign {
 
     /// Counts a vote that has arrived. An ensemble member's later vote replaces its earlier one.
     fn count(&mut self, voter: Node, ballot: Ballot) {
+        // A candidate that tries again reports no new role, so only its votes tell about the new term.
+        if let Some(term) = ballot.term.filter(|term| *term > self.term && !ballot.is_pre_vote) {
+            self.term = term;
+            self.votes.truncate(1);
+        }
         let is_mine = ballot.is_pre_vote == self.is_pre_vote
             && ballot.term.is_none_or(|term| term == self.term);
-        // A member that joins an ensemble later first votes for itself, which refuses nothing.
-        let is_joining = self.over_ns.is_some() && ballot.term.is_none() && !ballot.is_granted;
-        if is_mine && !is_joining && !self.votes.contains(&(voter, ballot.is_granted)) {
+        if is_mine && !self.votes.contains(&(voter, ballot.is_granted)) {
             self.votes.retain(|(known, _)| *known != voter);
-            self.votes.push((voter, ballot.is_granted));
+            // An ensemble member that votes for another refuses nothing, because it may still switch.
+            let is_counted = ballot.is_granted || ballot.is_pre_vote || ballot.term.is_some();
+            self.votes.extend(is_counted.then_some((voter, ballot.is_granted)));
         }
     }
 }

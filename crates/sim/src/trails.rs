@@ -20,7 +20,7 @@ use crate::engine::{Command, LogStep, Message, ServerEvent};
 use crate::machine::{Compactions, Proposed};
 use crate::rule::MessageKind;
 use crate::trace::{Record, TraceEvent};
-use crate::view::{Ending, Trail, TrailKind, TrailStep, WriteView};
+use crate::view::{Ending, Label, Trail, TrailKind, TrailStep, WriteView};
 
 const TRAILS_KEPT: usize = 16;
 const WRITES_FOLLOWED: usize = 4;
@@ -116,6 +116,16 @@ impl Trails {
             self.writes().map(|write| write.followed(unwritten)).collect();
         writes.reverse();
         writes
+    }
+
+    /// Returns the entry of the latest request that has this label.
+    pub(crate) fn entry_of(&self, label: &Label) -> Option<(u64, u64)> {
+        self.trails
+            .iter()
+            .rfind(|one| one.command.label() == *label)?
+            .followed(&|_| None)
+            .view
+            .entry
     }
 
     /// Whether the console has sent no request yet.

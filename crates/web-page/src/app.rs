@@ -54,6 +54,7 @@ pub(crate) fn App(props: &Props) -> Html {
     browser::use_clipboard(&page, &actions);
     time::use_pause_at_violation(&page, &actions);
     story::use_progress(&page, &actions);
+    crate::actions::attempts::use_kept_attempt(&page, &actions);
     use_selection(&page, &actions);
     use_drop(actions.reader());
     let (layout, screen) = layouts::draw(&actions, &page, &motion);

@@ -362,6 +362,8 @@ pub enum ExerciseAct {
     Enter(String),
     /// Keeps only this many lines.
     GoBack(usize),
+    /// Starts over with these lines.
+    Replace(Vec<String>),
     /// Judges the repair.
     Check,
 }

@@ -99,12 +99,23 @@ fn passages_of(scenario: &str) -> Vec<Passage> {
 /// Returns the sentence of a line, or its question and the answers.
 fn remark(line: &str) -> Option<Vec<String>> {
     let mut words = shlex::split(line)?.into_iter();
-    let verbs = ["note", "meanwhile", "ask", "reason", "play", "goal", "hint", "debrief"];
+    let verbs = [
+        "note",
+        "meanwhile",
+        "ask",
+        "reason",
+        "try",
+        "play",
+        "goal",
+        "dead-end",
+        "hint",
+        "debrief",
+    ];
     let verb = words.find(|word| verbs.contains(&word.as_str()))?;
     let words: Vec<String> = words.filter(|word| !word.starts_with("answer=")).collect();
     Some(match verb.as_str() {
-        "ask" => words,
-        "goal" => vec![words.first()?.clone()],
+        "ask" | "try" => words,
+        "goal" | "dead-end" => vec![words.first()?.clone()],
         "reason" | "play" => vec![words.get(1..)?.join(" ")],
         _ => vec![words.join(" ")],
     })

@@ -30,6 +30,8 @@ struct ServerPast {
     /// Whether the server has worked since its files were measured.
     has_worked: bool,
     power_cut: Option<Arc<PowerCut>>,
+    /// When an fsync last failed.
+    failed_sync_ns: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +61,14 @@ impl StoragePast {
 
     pub(crate) fn last_power_cut(&self, node: Node) -> Option<&Arc<PowerCut>> {
         self.servers.get(&node)?.power_cut.as_ref()
+    }
+
+    pub(crate) fn failed_sync_ns(&self, node: Node) -> Option<u64> {
+        self.servers.get(&node)?.failed_sync_ns
+    }
+
+    pub(crate) fn sync_failed(&mut self, now_ns: u64, node: Node) {
+        self.servers.get_or_default(node).failed_sync_ns = Some(now_ns);
     }
 
     /// Notes that a machine has just lost power.

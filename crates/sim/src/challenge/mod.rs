@@ -4,8 +4,11 @@
 //! requests are lost except during a `campaign`. These rules are ordinary actions, so an [`Attempt`] contains an
 //! ordinary scenario, which every tool can replay. Undo is an attempt with fewer moves.
 //!
-//! Goals are checked after every event from the end of the setup. They are met in order, and stay met.
+//! Goals are checked after every event from the end of the setup. They are met in order, and stay met. Dead ends are
+//! checked after every move.
 
+mod election;
+mod losses;
 mod news;
 mod turns;
 mod words;
@@ -18,7 +21,7 @@ use self::turns::Table;
 use crate::scenario::{
     Action, Challenge, Expected, Line, Move, Scenario, Statement, parse_command,
 };
-use crate::view::{ChallengeView, Role, View};
+use crate::view::{ChallengeView, MoveView, Role, View};
 
 /// The most events in an attempt. Twenty elections of seven servers take a quarter of that.
 const EVENTS_MAX: u64 = 3_000_000;
@@ -53,6 +56,8 @@ pub struct Attempt {
     pub key: Option<String>,
     /// What holds for each server besides its role.
     remarks: Vec<Phrase>,
+    /// The server whose election was the last move.
+    candidate: Option<crate::base::Node>,
 }
 
 impl Attempt {
@@ -67,12 +72,25 @@ impl Attempt {
         challenge.setup.iter().try_for_each(|one| table.play(one))?;
         table.begin(challenge.goals.clone());
         let (at_start, mut news) = (Snapshot::of(&table).leader(), Vec::new());
+        let mut dead_end = None;
         for one in moves {
             let before = Snapshot::of(&table);
             table.play(one)?;
             news.push(before.changes(one, &table));
+            let reached = challenge
+                .dead_ends
+                .iter()
+                .find(|end| end.when.iter().all(|it| table.world.meets(it)));
+            dead_end = dead_end.or(reached.map(|end| (news.len(), end.text.clone())));
         }
         let described = |one: &Move| words::describe(one, scenario.cluster.context());
+        let choice = |one: &Move| {
+            let view = described(one);
+            match election::obstacle(&table, one) {
+                Some(help) => (MoveView { help, ..view }, false),
+                None => (view, table.can(one)),
+            }
+        };
         let mut heading =
             scenario.heading.iter().filter(|line| !crate::scenario::is_translation(line));
         let view = ChallengeView {
@@ -82,8 +100,11 @@ impl Attempt {
             goals: challenge.goals.iter().map(|goal| goal.text.clone()).collect(),
             met: table.met.len(),
             moves: moves.iter().map(described).collect(),
-            choices: challenge.allowed.iter().map(|one| (described(one), table.can(one))).collect(),
+            choices: challenge.allowed.iter().map(choice).collect(),
             news: news.last().cloned().unwrap_or(at_start),
+            dead_end: dead_end.filter(|_| table.met.len() < challenge.goals.len()),
+            elapsed_ns: table.now_ns - table.begun_ns,
+            sessions: losses::sessions(&table.world),
             hints: challenge.hints.clone(),
             best: Some(challenge.solution.len()).filter(|best| *best > 0),
             debrief: challenge.debrief.clone(),
@@ -99,6 +120,10 @@ impl Attempt {
             view,
             key,
             remarks,
+            candidate: moves
+                .last()
+                .filter(|one| matches!(one, Move::Campaign(_)))
+                .and_then(Move::server),
         })
     }
 
@@ -107,7 +132,10 @@ impl Attempt {
         let met = self.met.iter().filter(|(at_ns, _)| *at_ns <= view.cluster.now_ns).count();
         view.challenge = Some(ChallengeView { met, ..self.view.clone() });
         view.annotations.remarks.clone_from(&self.remarks);
-        view.annotations.tallies.retain(|tally| !tally.is_pre_vote);
+        // Older votes would look like acknowledgments.
+        view.annotations
+            .tallies
+            .retain(|tally| Some(tally.candidate) == self.candidate && !tally.is_pre_vote);
         view.cluster.losses.clear();
         for node in view.cluster.nodes.iter_mut().filter(|node| node.role == Role::PreCandidate) {
             node.role = Role::Follower;

@@ -2,12 +2,14 @@
 
 use phrase::{Phrase, say, text};
 
+use super::election::refusals;
+use super::losses::Holdings;
 use super::turns::Table;
 use super::words::crash_point;
 use crate::base::{Node, Outcome, RequestKind, Role};
 use crate::engine::Ended;
 use crate::machine::{Machine, Power};
-use crate::scenario::{Action, Expected, Fault, Move, Received};
+use crate::scenario::{Action, Condition, Expected, Fault, Move, Received};
 
 /// What the news compare.
 pub(super) struct Snapshot {
@@ -16,6 +18,7 @@ pub(super) struct Snapshot {
     /// The server that leads in the highest term.
     leader: Option<Node>,
     is_watch_canceled: bool,
+    holdings: Holdings,
 }
 
 #[derive(Clone, Copy)]
@@ -27,6 +30,9 @@ struct Server {
     /// The last term in which it voted for itself.
     stood: Option<u64>,
     applied: u64,
+    term: u64,
+    /// The messages that wait for it while it is paused.
+    waiting: usize,
 }
 
 impl Snapshot {
@@ -39,6 +45,8 @@ impl Snapshot {
                 leads: (is_up && status.role == Role::Leader).then_some(status.term),
                 stood: (status.vote == Some(machine.node())).then_some(status.term),
                 applied: status.applied,
+                term: status.term,
+                waiting: machine.waiting_messages(),
             }
         };
         let world = &table.world;
@@ -46,6 +54,7 @@ impl Snapshot {
             now_ns: table.now_ns,
             servers: world.machines().iter().map(server).collect(),
             leader: world.leader(),
+            holdings: Holdings::of(world),
             is_watch_canceled: world.find(&Expected::Watch(Received::AnyCompacted)).is_ok(),
         }
     }
@@ -57,7 +66,7 @@ impl Snapshot {
     /// Describes a move that was played since this snapshot.
     pub(super) fn changes(&self, played: &Move, table: &Table) -> Phrase {
         let after = Snapshot::of(table);
-        let mut sentences = Vec::from_iter(self.effect(played));
+        let mut sentences = Vec::from_iter(self.effect(played, &after));
         let servers = table.world.machines().iter().zip(self.servers.iter().zip(&after.servers));
         // A crash is the cause of an election more often than its effect.
         for is_up in [false, true] {
@@ -69,9 +78,12 @@ impl Snapshot {
         if let Move::Campaign(node) = played {
             sentences.extend(self.failed_campaign(*node, &after, table));
         }
+        sentences.extend(self.holdings.lost_until(&after.holdings, &table.world));
         let clients = table.world.clients();
         let ended = clients.console_ended().filter(|ended| ended.at_ns >= self.now_ns);
-        sentences.extend(ended.map(|ended| response(ended)));
+        sentences.extend(
+            ended.flat_map(|ended| [Some(response(ended)), near_miss(ended, table)]).flatten(),
+        );
         if clients.all_pending().any(|operation| operation.started_ns >= self.now_ns) {
             sentences.push(say!("The client waits."));
         }
@@ -82,7 +94,7 @@ impl Snapshot {
     }
 
     /// Describes what the comparison does not show.
-    fn effect(&self, played: &Move) -> Option<Phrase> {
+    fn effect(&self, played: &Move, after: &Snapshot) -> Option<Phrase> {
         let fault = match played {
             Move::Campaign(_) | Move::Wait => return Some(say!("A minute passes.")),
             Move::Stall(node) => return Some(say!("{node}’s disk no longer completes an fsync.")),
@@ -92,7 +104,7 @@ impl Snapshot {
         Some(match (fault, played.server()) {
             (Fault::Heal(_), _) => say!("All servers are connected again."),
             (Fault::Isolate(_), Some(node)) if self.servers[node.index()].leads.is_some() => {
-                say!("{node} is cut off. No time has passed, so it is still the leader.")
+                say!("{node} is cut off. No time has passed, so it still acts as the leader.")
             }
             (Fault::Isolate(_), Some(node)) => {
                 say!("{node} is cut off. No time has passed, so it has not noticed.")
@@ -100,7 +112,16 @@ impl Snapshot {
             (Fault::Pause(_), Some(node)) => {
                 say!("{node} is paused. It handles no messages and no timeouts.")
             }
-            (Fault::Resume(_), Some(node)) => say!("{node} runs again."),
+            (Fault::Resume(_), Some(node)) => {
+                let (old, term) = (self.servers[node.index()], after.servers[node.index()].term);
+                if old.waiting > 0 && term > old.term {
+                    say!(
+                        "{node} runs again, and reads the messages that arrived during its pause. They tell it about term {term}."
+                    )
+                } else {
+                    say!("{node} runs again.")
+                }
+            }
             (Fault::Wipe(_), Some(node)) => say!("{node} has an empty disk."),
             (Fault::CrashDuring(crash), Some(node)) => {
                 say!("{node} will crash {}.", crash_point(crash.point()))
@@ -121,17 +142,10 @@ impl Snapshot {
                 say!("{node} stands for term {}, and does not lead.", status.term)
             }
             (None, None) => {
-                let voters = table.world.up().filter(|voter| {
-                    let is_reached = table.world.network().connected(node, *voter);
-                    *voter == node || is_reached && !table.world.machine(*voter).is_paused()
-                });
-                if voters.count() > self.servers.len() / 2 {
-                    say!(
-                        "{node} gets too few votes. A server refuses if it has a leader or a newer log."
-                    )
-                } else {
-                    say!("{node} gets too few votes: it cannot reach a majority.")
-                }
+                let failed = say!("{node} gets too few votes.");
+                Phrase::sentences(
+                    [failed].into_iter().chain(refusals(table, node)).collect::<Vec<_>>(),
+                )
             }
         })
     }
@@ -176,6 +190,18 @@ fn response(ended: &Ended) -> Phrase {
     }
 }
 
+/// Points out a local read that has the answer which the next goal wants from a linearizable one.
+fn near_miss(ended: &Ended, table: &Table) -> Option<Phrase> {
+    let sent = ended.operation.command.to_string();
+    let is_wanted = |condition: &Condition| {
+        matches!(&condition.what, Expected::Answer { command, text }
+            if *command == sent.replace(" --consistency=s", "") && *command != sent && *text == ended.last_line())
+    };
+    let is_near =
+        ended.outcome == Outcome::Acknowledged && table.next_goal()?.when.iter().any(is_wanted);
+    is_near.then(|| say!("A local read may be stale, so the goal needs a linearizable read."))
+}
+
 /// Returns what holds for each server besides its role.
 pub(super) fn remarks(table: &Table) -> Vec<Phrase> {
     let mut watches = crate::viewer::cluster_view(&table.world).clients.watchers;
@@ -184,13 +210,9 @@ pub(super) fn remarks(table: &Table) -> Vec<Phrase> {
         let status = table.world.status(machine.node());
         // Revisions matter only to a watch.
         let revision = status.as_ref().filter(|_| !watches.is_empty());
-        let own = watches.iter().filter(|watch| watch.node == machine.node());
-        // A phone has no room for the long form beside a watch.
-        let revision = revision.map(|status| match own.clone().next() {
-            Some(_) => say!("server" => "rev {0}", status.revision),
-            None => say!("server" => "revision {0}", status.revision),
-        });
-        let needs = own.map(|watch| say!("server" => "watch needs {0}", watch.next_revision));
+        let revision = revision.map(|status| say!("server" => "revision {0}", status.revision));
+        let waiting = Some(machine.waiting_messages()).filter(|count| *count > 0);
+        let waiting = waiting.map(|count| say!("server" => "messages waiting: {count}"));
         let is_leaderless =
             status.is_some_and(|status| status.leader.is_none()) && !table.world.has_connections();
         let facts = [
@@ -200,7 +222,7 @@ pub(super) fn remarks(table: &Table) -> Vec<Phrase> {
             (machine.is_armed(), text!("server" => "about to crash")),
         ];
         let facts = facts.into_iter().filter(|(is, _)| *is).map(|(_, word)| Phrase::from(word));
-        Phrase::list(facts.chain(revision).chain(needs))
+        Phrase::list(facts.chain(waiting).chain(revision))
     };
     table.world.machines().iter().map(remark).collect()
 }

@@ -23,7 +23,7 @@ pub(super) struct Table {
     pub(super) stalled: Vec<Node>,
     goals: Vec<Goal>,
     /// When the player's first move begins.
-    begun_ns: u64,
+    pub(super) begun_ns: u64,
     moves: usize,
     /// When each goal was met, and in which move.
     pub(super) met: Vec<(u64, usize)>,
@@ -52,6 +52,11 @@ impl Table {
         }
         table.stop_all_votes();
         Ok(table)
+    }
+
+    /// Returns the goal that is due next.
+    pub(super) fn next_goal(&self) -> Option<&Goal> {
+        self.goals.get(self.met.len())
     }
 
     /// Ends the setup.

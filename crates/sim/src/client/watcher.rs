@@ -96,6 +96,11 @@ pub(crate) struct Connect {
 }
 
 impl Watcher {
+    /// Whether the client of a session has died.
+    pub fn has_vanished(&self) -> bool {
+        self.ended == Some(VANISHED.into())
+    }
+
     pub(crate) fn head(&self) -> WatcherHead {
         WatcherHead {
             watcher: self.watcher,

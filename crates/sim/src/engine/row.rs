@@ -112,6 +112,8 @@ pub(crate) struct ClusterState<'a> {
     /// The groups of connected servers.
     pub(crate) groups: &'a [Vec<Node>],
     pub(crate) checks: &'a Checks,
+    /// The sessions of the console's clients, which outlive the servers that know their owners.
+    pub(crate) sessions: &'a [&'a super::Session],
 }
 
 /// A client's error messages for a request that got no response.

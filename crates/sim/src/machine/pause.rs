@@ -53,6 +53,11 @@ impl Machine {
         self.pause.is_some()
     }
 
+    /// Returns how many messages wait for a paused process.
+    pub(crate) fn waiting_messages(&self) -> usize {
+        self.pause.as_ref().map_or(0, |pause| pause.messages)
+    }
+
     /// Whether another message fits. A paused process has a limited buffer.
     pub(crate) fn has_capacity(&self) -> bool {
         self.pause.as_ref().is_none_or(|pause| pause.messages < RECEIVED_MAX)

@@ -4,6 +4,7 @@
 //! setup 'campaign n1' 'crash n3'
 //! play turns 'n3 is down.'
 //! goal 'n3 is the leader' leader n3
+//! dead-end 'n3 has exited for good.' failed n3
 //! allow crash restart campaign
 //! hint 'Let n3 catch up first.'
 //! solution 'restart n3' 'crash n1' 'campaign n3'
@@ -28,8 +29,8 @@ use super::{Action, ClientAction, Condition, Context, Target};
 use crate::base::Node;
 use crate::view::MOVES_MAX;
 
-const KEYWORDS: [&str; 8] =
-    ["setup", "play", "goal", "allow", "hint", "solution", "debrief", "moves"];
+const KEYWORDS: [&str; 9] =
+    ["setup", "play", "goal", "dead-end", "allow", "hint", "solution", "debrief", "moves"];
 /// The most servers. The picture has room for their labels, and each link needs a rule that stops vote requests.
 const SERVERS_MAX: u32 = 7;
 /// The most goals, hints and allowed commands.
@@ -52,6 +53,9 @@ pub struct Challenge {
     pub position: String,
     /// The goals, in the order in which they must be met.
     pub goals: Vec<Goal>,
+    /// The positions from which the goals cannot be met, each with the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub dead_ends: Vec<Goal>,
     /// The allowed moves, with one for each server that a command applies to.
     pub allowed: Vec<Move>,
     /// The hints.
@@ -272,13 +276,18 @@ fn add(
                 .then(ShellLines::default);
             challenge.position = sentence(words)?;
         }
-        "goal" => {
+        "dead-end" if challenge.shell.is_some() => {
+            return Err(Problem::new(column, text!("an exercise has no dead ends"), ""));
+        }
+        "goal" | "dead-end" => {
             let text = words.expect(text!("the goal in quotes, and its condition"))?.text;
             let goal = Goal {
                 text,
                 when: Condition::parse_all(words, context, challenge.shell.is_some())?,
             };
-            push(&mut challenge.goals, goal, ITEMS_MAX, column)?;
+            let list =
+                if keyword == "goal" { &mut challenge.goals } else { &mut challenge.dead_ends };
+            push(list, goal, ITEMS_MAX, column)?;
         }
         "allow" if challenge.shell.is_some() => {
             return Err(Problem::new(column, text!("an exercise allows every command"), ""));
@@ -322,9 +331,11 @@ impl fmt::Display for Challenge {
         write_list(f, "setup", &self.setup)?;
         let kind = if self.shell.is_some() { "shell" } else { "turns" };
         writeln!(f, "play {kind} {}", quoted(&self.position))?;
-        for Goal { text, when } in &self.goals {
-            let when: Vec<String> = when.iter().map(ToString::to_string).collect();
-            writeln!(f, "goal {} {}", quoted(text), when.join(" and "))?;
+        for (keyword, list) in [("goal", &self.goals), ("dead-end", &self.dead_ends)] {
+            for Goal { text, when } in list {
+                let when: Vec<String> = when.iter().map(ToString::to_string).collect();
+                writeln!(f, "{keyword} {} {}", quoted(text), when.join(" and "))?;
+            }
         }
         write_list(f, "allow", &self.commands)?;
         self.hints.iter().try_for_each(|hint| writeln!(f, "hint {}", quoted(hint)))?;

@@ -11,7 +11,7 @@ use phrase::text;
 use serde::Serialize;
 
 use super::error::Problem;
-use super::expect::{self, Expected};
+use super::expect::{self, Expected, Write};
 use super::node::{Context, Target};
 use super::word::{Words, quoted};
 use crate::view::{Stage, Staging};
@@ -33,12 +33,20 @@ const PANELS: [&str; 12] = [
 ];
 
 /// The clauses that can follow `look`, in any order.
-pub(super) const CLAUSES: [&str; 7] =
-    ["stage", "follow", "hide", "word", "click", "beside", "source"];
+pub(super) const CLAUSES: [&str; 10] =
+    ["stage", "follow", "hide", "show", "focus", "figure", "word", "click", "beside", "source"];
 
-/// The parts of the pictures that `hide` accepts.
-pub const PARTS: [&str; 9] =
-    ["log", "leader", "majority", "commit", "timer", "term", "vote", "forecast", "WAL"];
+/// The parts of the pictures that `hide` and `show` accept.
+pub const PARTS: [&str; 18] = [
+    "client", "log", "leader", "majority", "commit", "timer", "term", "vote", "forecast",
+    "raft-log", "WAL", "index", "batch", "database", "sentinel", "snapshot", "sizes", "names",
+];
+
+/// The parts that `focus` accepts.
+const FOCUSED: [&str; 11] = [
+    "raft-log", "WAL", "index", "batch", "database", "sentinel", "snapshot", "timer", "vote",
+    "zxid", "order",
+];
 
 /// The commands that `click` can announce.
 const CLICKS: [&str; 6] = ["crash", "kill", "restart", "isolate", "pause", "resume"];
@@ -95,6 +103,9 @@ pub struct Highlight {
     pub server: Target,
     /// The log entry or transaction to highlight, if any.
     pub index: Option<u64>,
+    /// The write whose entry is highlighted, if it is named in place of an index.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub write: Option<Write>,
 }
 
 impl Cue {
@@ -134,7 +145,13 @@ fn staging(words: &mut Words, context: Context) -> Result<Staging, Problem> {
                 let names = argument(text!("functions such as `WAL.Save,WAL.sync`"))?;
                 staging.sources = names.split(',').map(str::to_owned).collect();
             }
-            "hide" => staging.hide = parts(words)?,
+            "figure" => {
+                let names = argument(text!("names for the logs, such as `a,b,c`"))?;
+                staging.figure = names.split(',').map(str::to_owned).collect();
+            }
+            "hide" => staging.hide = parts(words, &PARTS)?,
+            "show" => staging.show = parts(words, &PARTS)?,
+            "focus" => staging.focus = parts(words, &FOCUSED)?,
             "stage" => {
                 let name = words.one_of(&STAGES.map(|(_, name)| name), text!("unknown stage"))?;
                 staging.stage = STAGES.iter().find(|(_, own)| *own == name).map(|it| it.0);
@@ -148,23 +165,29 @@ fn staging(words: &mut Words, context: Context) -> Result<Staging, Problem> {
     Ok(staging)
 }
 
-fn parts(words: &mut Words) -> Result<Vec<String>, Problem> {
-    let expected = text!("parts of the picture, such as `term,timer`");
+fn parts(words: &mut Words, known: &[&str]) -> Result<Vec<String>, Problem> {
+    let expected = text!("parts of the picture, such as `timer,vote`");
     let list = words.expect(expected)?;
     let parts: Vec<String> = list.text.split(',').map(str::to_owned).collect();
-    match parts.iter().find(|part| !PARTS.contains(&part.as_str())) {
-        Some(part) => Err(list.problem(text!("unknown part in"), expected).suggest(part, PARTS)),
+    match parts.iter().find(|part| !known.contains(&part.as_str())) {
+        Some(part) => Err(list
+            .problem(text!("unknown part in"), expected)
+            .suggest(part, known.iter().copied())),
         None => Ok(parts),
     }
 }
 
 fn write_staging(f: &mut fmt::Formatter<'_>, staging: &Staging) -> fmt::Result {
-    let Staging { stage, follow, hide, word, click, beside, sources } = staging;
+    let Staging { stage, follow, hide, show, focus, figure, word, click, beside, sources } =
+        staging;
     let list = |items: &[String]| (!items.is_empty()).then(|| quoted(&items.join(",")));
     let arguments = [
         STAGES.iter().find(|(own, _)| Some(*own) == *stage).map(|(_, name)| (*name).to_owned()),
         follow.as_deref().map(quoted),
         list(hide),
+        list(show),
+        list(focus),
+        list(figure),
         word.as_deref().map(quoted),
         click.as_ref().map(|(node, verb)| format!("{node} {verb}")),
         beside.as_deref().map(quoted),
@@ -234,7 +257,8 @@ impl Highlight {
         let panel = words.one_of(&PANELS, text!("unknown panel"))?;
         let server = words.one_target(context)?;
         let is_number = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
-        let index = if words.peek().is_some_and(is_number) {
+        let write = Write::parse(words);
+        let index = if write.is_none() && words.peek().is_some_and(is_number) {
             Some(words.expect(text!("expected" => "an index"))?.number_in(
                 0,
                 u64::MAX,
@@ -243,7 +267,7 @@ impl Highlight {
         } else {
             None
         };
-        Ok(Highlight { panel, server, index })
+        Ok(Highlight { panel, server, index, write })
     }
 }
 
@@ -259,9 +283,10 @@ impl fmt::Display for Cue {
             write!(f, "{} {what} ", if place == 0 { "when" } else { "and" })?;
         }
         f.write_str(if self.is_then { "then " } else { "" })?;
-        if let Some(Highlight { panel, server, index }) = &self.look {
+        if let Some(Highlight { panel, server, index, write }) = &self.look {
             write!(f, "look {panel} {server} ")?;
             index.map_or(Ok(()), |index| write!(f, "{} ", expect::place(index)))?;
+            write.iter().try_for_each(|write| write!(f, "{write} "))?;
         }
         write_staging(f, &self.staging)
     }

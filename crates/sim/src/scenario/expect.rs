@@ -169,6 +169,34 @@ pub enum Expected {
         /// The hash of the lasting keys, the members and the compact revision.
         hash: u64,
     },
+    /// The server has synced the entry of a write.
+    WriteStored(Node, Write),
+    /// The server has committed the entry of a write.
+    WriteCommitted(Node, Write),
+}
+
+/// Names the log entry of the latest request that sets a key to a value: `color=red`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Write {
+    /// The key.
+    pub key: String,
+    /// The value.
+    pub value: String,
+}
+
+impl Write {
+    /// Takes the next word if it names a write.
+    pub(super) fn parse(words: &mut Words) -> Option<Write> {
+        let (key, value) = words.peek()?.split_once('=')?;
+        let write = Write { key: key.to_owned(), value: value.to_owned() };
+        words.take().map(|_| write)
+    }
+}
+
+impl fmt::Display for Write {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&quoted(&format!("{}={}", self.key, self.value)))
+    }
 }
 
 /// What a watch can receive.
@@ -246,12 +274,12 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect watch put KEY VALUE · expect watch del KEY · \
             expect watch revision N · expect watch compacted [N] · expect watch complete · \
             expect violation CHECK · expect no-violation · expect linearizable · \
-            expect log SERVER INDEX TERM · expect committed SERVER INDEX · \
+            expect log SERVER INDEX TERM · expect committed SERVER INDEX|KEY=VALUE · \
             expect campaigning SERVER · expect apart SERVER · expect together · \
             expect acknowledged N · expect ready SERVER · \
             expect synced SERVER diff|trunc|snap · expect epoch N · expect same-tree · \
             expect message SERVER->SERVER KIND · expect holds SERVER KEY VALUE · \
-            expect stored SERVER INDEX · expect term SERVER N · expect waiting · \
+            expect stored SERVER INDEX|KEY=VALUE · expect term SERVER N · expect waiting · \
             expect answer COMMAND TEXT · expect elapsed TIME · \
             expect writable [SERVER] [SIZE] [within TIME] · expect members N · expect same-data · \
             expect lost-writes N · expect data SERVER HASH · expect … [within TIME]",
@@ -330,10 +358,7 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
                 term: number(words, text!("expected" => "a term"))?,
             }
         }
-        "committed" => Expected::Committed {
-            node: words.node(context)?,
-            index: number(words, text!("expected" => "an index"))?,
-        },
+        what @ ("committed" | "stored") => entry(words, context, what == "stored")?,
         "campaigning" => Expected::Campaigning(words.node(context)?),
         "apart" => Expected::Apart(words.node(context)?),
         "together" => Expected::Together,
@@ -344,10 +369,6 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
             let (node, (key, value)) = (words.node(context)?, key_value(words)?);
             Expected::Holds { node, key, value }
         }
-        "stored" => Expected::Stored {
-            node: words.node(context)?,
-            index: number(words, text!("expected" => "an index"))?,
-        },
         "term" => Expected::Term {
             node: words.node(context)?,
             term: number(words, text!("expected" => "a term"))?,
@@ -355,6 +376,23 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
         "waiting" => Expected::Waiting,
         "answer" => answer(words, context)?,
         _ => Expected::Elapsed(words.expect(text!("a time such as `3s`"))?.time()?),
+    })
+}
+
+/// Parses the rest of `stored` or `committed`.
+fn entry(words: &mut Words, context: Context, is_stored: bool) -> Result<Expected, Problem> {
+    let node = words.node(context)?;
+    Ok(match Write::parse(words) {
+        Some(write) if is_stored => Expected::WriteStored(node, write),
+        Some(write) => Expected::WriteCommitted(node, write),
+        None => {
+            let index = number(words, text!("an index, or a write such as `color=red`"))?;
+            if is_stored {
+                Expected::Stored { node, index }
+            } else {
+                Expected::Committed { node, index }
+            }
+        }
     })
 }
 
@@ -499,6 +537,8 @@ impl fmt::Display for Expected {
                 write!(f, "holds {node} {} {}", quoted(key), quoted(value))
             }
             Expected::Stored { node, index } => write!(f, "stored {node} {}", place(*index)),
+            Expected::WriteStored(node, write) => write!(f, "stored {node} {write}"),
+            Expected::WriteCommitted(node, write) => write!(f, "committed {node} {write}"),
             Expected::Term { node, term } => write!(f, "term {node} {term}"),
             Expected::Writable { node, bytes, within_ns } => {
                 f.write_str("writable")?;

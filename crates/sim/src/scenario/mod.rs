@@ -59,7 +59,7 @@ pub use cluster::{ClusterSpec, Count, NODES_MAX};
 pub(crate) use cluster::{small, time_or_milliseconds, yes_or_no};
 pub use cue::{Condition, Cue, Highlight, PARTS, Runs};
 pub use error::ParseError;
-pub use expect::{Expectation, Expected, Received};
+pub use expect::{Expectation, Expected, Received, Write};
 pub use external::{ClientCall, ExternalAction};
 pub use fault_names::FaultNames;
 pub use files::decode_text;
@@ -365,8 +365,11 @@ impl Reader {
             Remark::Reason(..) if has_clauses => {
                 return Err(Problem::new(column, text!("`reason` takes no cue"), expected));
             }
+            Remark::Try(_) if has_clauses => {
+                return Err(Problem::new(column, text!("`try` takes no cue"), expected));
+            }
             Remark::Reason(answer, _) => self.check_reason(answer, column)?,
-            Remark::Note(_) | Remark::Ask(_) | Remark::Meanwhile(_) => {}
+            Remark::Note(_) | Remark::Ask(_) | Remark::Meanwhile(_) | Remark::Try(_) => {}
         }
         let is_question = |line: &Line| {
             let Statement::Say(at_ns, earlier, remark) = &line.statement else { return false };

@@ -4,6 +4,7 @@
 //! - `ask 'Can n2 win?' yes no answer=no` asks for a prediction, and the web app waits for the answer.
 //! - `reason yes 'Its log is behind.'` follows a question, and explains one of its answers.
 //! - `meanwhile 'n2 asks for votes.'` is shown until the next note or question is due.
+//! - `try 'Crash n2.' 'Writes go on.'` follows a step, and offers a task in the workbench with its result.
 
 use std::fmt;
 
@@ -12,6 +13,7 @@ use serde::Serialize;
 
 use super::error::Problem;
 use super::word::{Words, quoted};
+use crate::view::TryView;
 
 /// The maximum number of answers to a question.
 const ANSWERS_MAX: usize = 6;
@@ -29,6 +31,8 @@ pub enum Remark {
     Meanwhile(String),
     /// An answer to the preceding question, and why it is right or wrong.
     Reason(String, String),
+    /// A task that the preceding step offers.
+    Try(TryView),
 }
 
 /// A multiple-choice question that asks the user for a prediction.
@@ -54,6 +58,10 @@ impl Remark {
         if words.take_if("reason") {
             let answer = words.expect(text!("a listed answer"))?.text;
             return sentence(words).map(|text| Some(Remark::Reason(answer, text)));
+        }
+        if words.take_if("try") {
+            let task = words.expect(text!("a task in quotes and its result"))?.text;
+            return sentence(words).map(|result| Some(Remark::Try(TryView { task, result })));
         }
         if !words.take_if("ask") {
             return Ok(None);
@@ -105,6 +113,9 @@ impl fmt::Display for Remark {
             Remark::Note(text) => write!(f, "note {}", quoted(text)),
             Remark::Meanwhile(text) => write!(f, "meanwhile {}", quoted(text)),
             Remark::Reason(answer, text) => write!(f, "reason {} {}", quoted(answer), quoted(text)),
+            Remark::Try(TryView { task, result }) => {
+                write!(f, "try {} {}", quoted(task), quoted(result))
+            }
             Remark::Ask(Question { text, answers, right }) => {
                 write!(f, "ask {}", quoted(text))?;
                 answers.iter().try_for_each(|answer| write!(f, " {}", quoted(answer)))?;

@@ -234,7 +234,7 @@ fn received(command: &str, answer: &WatchAnswer) -> Vec<String> {
     lines
 }
 
-/// Formats a remark as a comment. `meanwhile` and `reason` remarks are omitted.
+/// Formats a remark as a comment. Only notes and questions are printed.
 fn remark(remark: &Remark) -> Option<String> {
     Some(match remark {
         Remark::Note(text) => format!("# {text}"),
@@ -242,7 +242,7 @@ fn remark(remark: &Remark) -> Option<String> {
             let right = right.map_or_else(String::new, |place| format!(" {}", answers[place]));
             format!("# {text} ({}){right}", answers.join(", "))
         }
-        Remark::Meanwhile(_) | Remark::Reason(..) => return None,
+        Remark::Meanwhile(_) | Remark::Reason(..) | Remark::Try(_) => return None,
     })
 }
 

@@ -3,12 +3,15 @@
 use files::report::excerpt;
 
 use crate::activity::{Activity, Campaign, Requests};
-use crate::base::{MILLISECOND_NS, Node, Role};
+use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
+use crate::client::Watcher;
 use crate::engine::Ended;
 use crate::engine::storage::is_filler;
 use crate::machine::Machine;
 use crate::trails::Followed;
-use crate::view::{Annotations, Client, ClientView, Color, Label, NodeView, Reply, Tally, Value};
+use crate::view::{
+    Annotations, Client, ClientName, ClientView, Color, Label, NodeView, Reply, Tally, Value,
+};
 use crate::world::World;
 
 const CLIENTS_SHOWN: usize = 4;
@@ -45,6 +48,11 @@ pub(super) fn annotations(
         tallies: activity
             .map(|activity| tallies(world, activity, nodes, is_guided))
             .unwrap_or_default(),
+        flights: if world.narration().is_some() {
+            super::diagram::flights(world)
+        } else {
+            Vec::new()
+        },
         armed: world.machines().iter().filter(is_armed).map(Machine::node).collect(),
         removed: nodes
             .iter()
@@ -120,7 +128,10 @@ fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientVie
         Client::Console => {
             is_guided || world.clients().workloads().next().is_some() || !is_outdated(one, activity)
         }
-        Client::Load(_) => true,
+        Client::Named(name) => {
+            is_guided || session(world, Some(name)).is_some_and(|it| it.ended.is_none())
+        }
+        Client::Load(_) | Client::Watcher(_) => true,
     };
     let has_left = |one: &Requests| !is_guided && one.command.verb() == "close" && has_ended(one);
     let mut shown: Vec<&Requests> =
@@ -128,11 +139,61 @@ fn clients(world: &World, activity: &Activity, is_guided: bool) -> Vec<ClientVie
     // Busy workloads would take turns at the end of the list.
     ordered::sort_by_key(&mut shown, |one| match one.client {
         Client::External(_) => Client::External(0),
-        client @ (Client::Console | Client::Load(_)) => client,
+        Client::Named(_) => Client::Console,
+        client @ (Client::Console | Client::Load(_) | Client::Watcher(_)) => client,
     });
     shown.truncate(CLIENTS_SHOWN);
-    ordered::sort_by_key(&mut shown, |one| one.client);
-    shown.into_iter().map(|one| client(world, one)).collect()
+    let mut views: Vec<ClientView> = shown.into_iter().map(|one| client(world, one)).collect();
+    for view in world
+        .clients()
+        .watchers()
+        .filter(|_| is_guided)
+        .filter_map(|one| silent_client(world, one).or_else(|| watcher(one)))
+    {
+        if views.len() < CLIENTS_SHOWN && views.iter().all(|known| known.client != view.client) {
+            views.push(view);
+        }
+    }
+    ordered::sort_by_key(&mut views, |view| view.client);
+    views
+}
+
+/// Returns the latest session of a named client, or of the console.
+fn session(world: &World, name: Option<ClientName>) -> Option<&Watcher> {
+    let mut own = world.clients().watchers().filter(|one| one.client == ClientId::CONSOLE);
+    own.rfind(|one| one.session().is_some() && one.client_name().map(ClientName::new) == name)
+}
+
+/// Describes a named client by its session alone, for one that has sent no request yet.
+fn silent_client(world: &World, session: &Watcher) -> Option<ClientView> {
+    Some(ClientView {
+        client: Client::Named(ClientName::new(session.client_name()?)),
+        node: Some(session.node),
+        label: Label::Other("connect".to_owned()),
+        requests: 1,
+        reply: if world.is_connected(session) { Reply::Ok } else { Reply::Waiting },
+        is_disconnected: false,
+    })
+}
+
+/// Describes an etcd watch that a scenario has started.
+fn watcher(watch: &Watcher) -> Option<ClientView> {
+    // A card has room for the first revision, or else for the key.
+    let typed = watch.typed();
+    let start = typed.find("--rev ").unwrap_or(0);
+    let label = typed[start..].split(' ').take(2).collect::<Vec<_>>().join(" ");
+    (watch.session().is_none() && watch.client == ClientId::CONSOLE).then(|| ClientView {
+        client: Client::Watcher(watch.watcher),
+        node: Some(watch.node),
+        label: Label::Other(label),
+        requests: 1,
+        reply: if watch.ended.is_some() {
+            Reply::Canceled
+        } else {
+            Reply::Needs(watch.next_revision())
+        },
+        is_disconnected: watch.stream.is_none(),
+    })
 }
 
 fn client(world: &World, requests: &Requests) -> ClientView {
@@ -141,21 +202,27 @@ fn client(world: &World, requests: &Requests) -> ClientView {
         ended.operation.request == requests.request
             || is_busy && ended.at_ns + STALLED_NS > world.now_ns()
     };
+    let own = match requests.client {
+        Client::Named(name) => session(world, Some(name)),
+        Client::Console if world.narration().is_some() => session(world, None),
+        Client::Console | Client::Load(_) | Client::External(_) | Client::Watcher(_) => None,
+    };
+    let is_disconnected = own.is_some_and(|it| !world.is_connected(it));
     let reply = match requests.ended.as_deref().filter(is_current).map(reply) {
+        _ if own.is_some_and(Watcher::has_vanished) => Reply::Dead,
         Some(_) if requests.is_lost => Reply::Lost,
+        Some(Reply::Ok) if is_disconnected => Reply::Disconnected,
         Some(Reply::Read(_)) if is_busy => Reply::Ok,
         reply => reply.unwrap_or(Reply::Waiting),
     };
     let is_settled = !is_busy || requests.at_node >= requests.count.min(SETTLED_REQUESTS);
     ClientView {
         client: requests.client,
-        name: requests
-            .command
-            .session()
-            .and_then(|session| session.client_name().map(str::to_owned)),
-        node: is_settled.then_some(requests.node),
+        node: is_settled
+            .then_some(own.filter(|_| !is_disconnected).map_or(requests.node, |it| it.node)),
         label: requests.command.label(),
         requests: if is_busy { requests.count } else { 1 },
+        is_disconnected: is_disconnected && reply != Reply::Waiting,
         reply,
     }
 }
@@ -163,10 +230,13 @@ fn client(world: &World, requests: &Requests) -> ClientView {
 fn tallies(world: &World, activity: &Activity, nodes: &[NodeView], is_guided: bool) -> Vec<Tally> {
     let voters = super::voters(world);
     let tally = |(candidate, campaign): (&Node, &Campaign)| {
-        let counted = campaign.votes.iter().filter(|(voter, _)| voters.contains(voter));
+        let node = &nodes[candidate.index()];
+        let is_new_try =
+            node.phase.is_none() && node.role == Role::Candidate && node.term > campaign.term;
+        let arrived = if is_new_try { &campaign.votes[..1] } else { &campaign.votes[..] };
+        let counted = arrived.iter().filter(|(voter, _)| voters.contains(voter));
         let cast = |is_granted| counted.clone().filter(move |(_, vote)| *vote == is_granted);
-        let silent =
-            voters.iter().filter(|voter| campaign.votes.iter().all(|(own, _)| own != *voter));
+        let silent = voters.iter().filter(|voter| arrived.iter().all(|(own, _)| own != *voter));
         let heard = cast(true).chain(cast(false)).map(|(voter, vote)| (*voter, Some(*vote)));
         let all = heard.chain(silent.map(|voter| (*voter, None))).collect();
         Tally { candidate: *candidate, is_pre_vote: campaign.is_pre_vote, votes: all }
@@ -177,7 +247,12 @@ fn tallies(world: &World, activity: &Activity, nodes: &[NodeView], is_guided: bo
         voters.len() > 1
             && (node.phase.is_none() || node.role == Role::Leader || node.vote == Some(**candidate))
     };
-    let shown =
-        activity.campaigns.iter().filter(|(_, one)| is_guided || !one.is_over(world.now_ns()));
+    // Votes that stay beside a leader look like acknowledgments of its entries.
+    let is_shown = |one: &Campaign| {
+        let is_told = one.won_ns.is_some_and(|won_ns| world.has_told_since(won_ns));
+        let is_challenge = is_guided && world.narration().is_none();
+        is_challenge || !one.is_over(world.now_ns()) && !is_told
+    };
+    let shown = activity.campaigns.iter().filter(|(_, one)| is_shown(one));
     shown.filter(is_standing).map(tally).collect()
 }

@@ -9,7 +9,7 @@ use super::messages::{class_of, client_message};
 use crate::activity::Activity;
 use crate::base::{Node, Outcome};
 use crate::engine::{Command, Message, Progress};
-use crate::network::{HELD_NS, LossReason};
+use crate::network::{Flight, HELD_NS, LossReason};
 use crate::rule::MessageKind;
 use crate::trace::{Record, TraceEvent};
 use crate::view::{
@@ -36,6 +36,7 @@ pub fn diagram(world: &World) -> DiagramView {
     let mut hops = Hops::of(world, activity).shown();
     let first_ns = world.trace().latest().last().map_or(world.now_ns(), |record| record.at_ns);
     let begun_ns = world.lesson_begins_ns().filter(|begun_ns| *begun_ns <= world.now_ns());
+    let begun_ns = begun_ns.map(|begun_ns| begun_ns.max(load_ended_ns(world, &hops)));
     let early = hops.iter().take_while(|hop| Some(hop.sent_ns) < begun_ns).count();
     let surplus = hops.len().saturating_sub(HOPS_MAX).max(early);
     hops.drain(..surplus);
@@ -54,6 +55,42 @@ pub fn diagram(world: &World) -> DiagramView {
     }
 }
 
+/// Returns when a workload of several requests has ended, or 0. In a lesson, it only prepares the cluster.
+fn load_ended_ns(world: &World, hops: &[Hop]) -> u64 {
+    let mut replies = hops.iter().filter(|hop| matches!(hop.to, Party::Client(Client::Load(_))));
+    let last = replies.nth(1).map(|second| replies.next_back().unwrap_or(second));
+    last.filter(|_| world.clients().workloads().next().is_none()).map_or(0, |hop| hop.ends_ns)
+}
+
+/// Returns the messages that a story's picture keeps while it stands still, one for each link: those that the step waits
+/// for, and those that carry a command to a running server.
+pub(super) fn flights(world: &World) -> Vec<MessageCard> {
+    let (awaited, mut links) = (world.awaited_messages(), BTreeMap::new());
+    for (id, flight) in world.network().flights() {
+        let is_awaited = awaited.contains(&id);
+        let is_write = flight.message.command().is_some()
+            && !flight.is_held()
+            && world.machine(flight.to).is_up();
+        if is_awaited || is_write {
+            let newest = links.entry((flight.from, flight.to)).or_insert((is_awaited, id));
+            *newest = (is_awaited, id).max(*newest);
+        }
+    }
+    let shown =
+        world.network().flights().filter(|(id, _)| links.values().any(|(_, own)| own == id));
+    shown.map(|(id, flight)| peer_card(flight_hop(id, flight), &flight.message)).collect()
+}
+
+fn flight_hop(id: u64, flight: &Flight) -> Hop {
+    peer_hop(id, (flight.from, flight.to), &flight.message, flight.sent_ns, flight.arrives_ns)
+}
+
+fn peer_card(hop: Hop, message: &Message) -> MessageCard {
+    let (kind, term, summary) = message.describe();
+    let (headline, fields) = message.wording().unwrap_or_else(|| (kind.as_str().into(), summary));
+    MessageCard { hop, headline, term, fields, command: message.command(), kind }
+}
+
 /// Puts a recent message into words.
 pub fn card(world: &World, id: u64) -> Option<MessageCard> {
     let found =
@@ -61,21 +98,11 @@ pub fn card(world: &World, id: u64) -> Option<MessageCard> {
     // The trace omits the responses to heartbeats, and forgets a message that is held for long.
     let (hop, payload) = found.or_else(|| {
         let (_, flight) = world.network().flights().find(|(own, _)| *own == id)?;
-        let hop = peer_hop(
-            id,
-            (flight.from, flight.to),
-            &flight.message,
-            flight.sent_ns,
-            flight.arrives_ns,
-        );
-        Some((hop, Payload::Peer(&flight.message)))
+        Some((flight_hop(id, flight), Payload::Peer(&flight.message)))
     })?;
     let (Payload::Request(command) | Payload::Reply(command)) = payload else {
         let Payload::Peer(message) = payload else { return None };
-        let (kind, term, summary) = message.describe();
-        let (headline, fields) =
-            message.wording().unwrap_or_else(|| (kind.as_str().into(), summary));
-        return Some(MessageCard { hop, headline, term, fields, command: message.command(), kind });
+        return Some(peer_card(hop, message));
     };
     let headline = match (payload, command.label(), command.key()) {
         (Payload::Reply(_), ..) => say!("Here is your reply."),
@@ -180,7 +207,7 @@ impl<'a> Hops<'a> {
             }
             TraceEvent::Delivered { flight, .. } => _ = self.end(*flight, at_ns, Fate::Arrives),
             TraceEvent::Requested { request, client, node, command, .. } => {
-                let Some(client) = self.activity.client(*client) else { return };
+                let Some(client) = self.activity.client(*client, command) else { return };
                 let tag =
                     (!matches!(client, Client::Load(_))).then(|| Tag::Request(command.label()));
                 let way = (Party::Client(client), Party::Server(*node));
@@ -240,7 +267,7 @@ impl<'a> Hops<'a> {
         }
     }
 
-    /// Makes routine messages and their acknowledgments faint, and omits responses that say nothing new.
+    /// Makes routine messages and their acknowledgments faint, and omits handshakes and responses that say nothing new.
     fn shown(self) -> Vec<Hop> {
         // For each leader and follower: the last acknowledged entry, and the last entry sent that is not routine.
         let mut links: BTreeMap<(Node, Node), (u64, u64)> = BTreeMap::new();
@@ -250,7 +277,9 @@ impl<'a> Hops<'a> {
             else {
                 return Some(hop);
             };
-            hop.is_faint = message.is_routine();
+            // The trace has no responses to heartbeats, so one for a read would seem to get none.
+            hop.is_faint = message.is_routine()
+                || message.kind() == MessageKind::Heartbeat && hop.fate == Fate::Arrives;
             if let Some(index) = message.acknowledged() {
                 let (known, awaited) = links.entry((to, from)).or_default();
                 hop.is_faint = *known >= *awaited && *known > 0;
@@ -259,7 +288,8 @@ impl<'a> Hops<'a> {
             if let Some(last) = message.last_entry().filter(|_| !hop.is_faint) {
                 links.entry((from, to)).or_default().1 = last;
             }
-            (message.kind() != MessageKind::HeartbeatResponse).then_some(hop)
+            let is_handshake = hop.is_faint && message.kind() == MessageKind::Other;
+            (message.kind() != MessageKind::HeartbeatResponse && !is_handshake).then_some(hop)
         };
         self.all.into_iter().filter_map(show).collect()
     }

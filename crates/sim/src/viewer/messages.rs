@@ -2,6 +2,8 @@
 
 use phrase::Phrase;
 
+use crate::activity::name_of;
+use crate::base::ClientId;
 use crate::client::Clients;
 use crate::engine::{Message, Operation, Part, Progress};
 use crate::network::{Flight, Loss};
@@ -75,10 +77,12 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
     let place = (0..)
         .zip(clients.external())
         .find(|(_, (client, ..))| Some(*client) == operation.client.external());
-    let client = place
-        .map_or(Endpoint::Client(clients.shown_as(operation.client)), |(place, _)| {
-            Endpoint::External(place)
-        });
+    let name = name_of(&operation.command).filter(|_| operation.client == ClientId::CONSOLE);
+    let client = match (place, name) {
+        (Some((place, _)), _) => Endpoint::External(place),
+        (None, Some(name)) => Endpoint::Named(name),
+        (None, None) => Endpoint::Client(clients.shown_as(operation.client)),
+    };
     let server = Endpoint::Node(operation.node);
     let id = client_message(operation.request, false);
     let message = |id, from, to, class, sent_ns, arrives_ns| MessageView {

@@ -50,7 +50,15 @@ pub(super) fn inside(
     query: &Query,
 ) -> (WalView, Inside) {
     let (now_ns, machines, checks) = (world.now_ns(), world.machines(), world.checks());
-    let cluster = ClusterState { now_ns, machines, groups: &world.network().groups(), checks };
+    let own = world.clients().watchers().filter(|one| one.client == crate::base::ClientId::CONSOLE);
+    let sessions: Vec<_> = own.filter_map(|one| Some(&one.session()?.session)).collect();
+    let cluster = ClusterState {
+        now_ns,
+        machines,
+        groups: &world.network().groups(),
+        checks,
+        sessions: &sessions,
+    };
     (world.spec().engine.engine().inside)(caches, &cluster, machine, query)
 }
 

@@ -15,7 +15,8 @@ use crate::engine::{Caches, Server};
 use crate::machine::{Effects, Input, Machine, Started};
 use crate::trace::{Record, TraceEvent};
 use crate::view::{
-    DiskLog, Query, Stage, StateView, StorageView, Tile, TileState, Transfer, WriteView,
+    DiskLog, Query, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer,
+    WriteView,
 };
 use crate::world::World;
 
@@ -115,6 +116,10 @@ fn current(
 ) -> StorageView {
     let (mut view, node) =
         ((world.spec().engine.engine().storage.view)(caches, subject), subject.node);
+    let failed_ns = world.activity.as_ref().and_then(|past| past.storage.failed_sync_ns(node));
+    if failed_ns.is_some_and(|at_ns| at_ns + RECENT_NS > world.now_ns()) {
+        view.changes.push(StorageChange::SyncFailed);
+    }
     if subject.server.is_some() {
         let started = recent(world)
             .take_while(|record| !matches!(record.what, TraceEvent::Booted(own, _) if own == node));
@@ -122,6 +127,9 @@ fn current(
             let TraceEvent::Reported(own, event) = &record.what else { return None };
             event.storage_change().filter(|_| *own == node)
         }));
+        let is_installed = view.changes.contains(&StorageChange::SnapshotInstalled)
+            && matches!(view.state, StateView::Revisions(_));
+        view.transfer = view.transfer.or(is_installed.then_some(Transfer::Install));
         view.transfer = view.transfer.or_else(|| transfer(world, node, &view, write?));
     }
     view

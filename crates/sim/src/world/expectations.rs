@@ -13,8 +13,10 @@ use crate::invariant::{Invariant, State};
 use crate::judge::Judgement;
 use crate::machine::{Machine, Power};
 use crate::queue::Due;
+use crate::scenario::Write;
 use crate::scenario::{Expectation, Expected};
 use crate::trace::TraceEvent;
+use crate::view::Label;
 
 impl World {
     /// Starts polling an expectation.
@@ -151,6 +153,11 @@ impl World {
             },
             Expected::Holds { node, key, value } => self.find_held(*node, key, value),
             Expected::Stored { node, index } => self.find_stored(*node, *index),
+            Expected::WriteStored(node, write) => {
+                self.find_stored(*node, self.find_entry(*node, write)?)
+            }
+            Expected::WriteCommitted(node, write) => self
+                .find(&Expected::Committed { node: *node, index: self.find_entry(*node, write)? }),
             Expected::Term { node, term } => match self.status(*node) {
                 Some(status) if status.term == *term => Ok(()),
                 Some(status) => Err(say!("{node} is in term {}", status.term)),
@@ -174,12 +181,28 @@ impl World {
         let flights = self.network.flights().filter(|(_, flight)| {
             (flight.from, flight.to) == (from, to) && flight.message.kind().name() == kind
         });
-        flights.map(|(id, _)| id).max()
+        flights.max_by_key(|(id, flight)| (!flight.message.is_routine(), *id)).map(|(id, _)| id)
     }
 
     fn find_held(&self, node: Node, key: &str, wanted: &str) -> Result<(), Phrase> {
         let server = self.machine(node).server().ok_or_else(|| say!("{node} is not running"))?;
         find_value(server.value(key.as_bytes()), wanted)
+    }
+
+    /// Returns the index and term of a write's entry. An ensemble's entries have term 0 here.
+    pub(super) fn entry_of(&self, write: &Write) -> Option<(u64, u64)> {
+        self.trails.entry_of(&Label::put(write.key.as_bytes(), write.value.as_bytes()))
+    }
+
+    /// Returns the index of a write's entry, unless the server's log has another entry there.
+    fn find_entry(&self, node: Node, write: &Write) -> Result<u64, Phrase> {
+        let is_own = |(index, term): &(u64, u64)| {
+            *term == 0 || self.checks.term_of(node, *index) == Some(*term)
+        };
+        let entry = self.entry_of(write).filter(is_own);
+        entry
+            .map(|(index, _)| index)
+            .ok_or_else(|| say!("{node} has no entry for {}", write.to_string()))
     }
 
     fn find_stored(&self, node: Node, index: u64) -> Result<(), Phrase> {

@@ -36,4 +36,17 @@ impl World {
     pub(super) fn is_cut_off(&self, client: ClientId, session: &Session, node: Node) -> bool {
         !client.is_automatic() && self.clients.cuts.is_cut(None, session.client_name(), node)
     }
+
+    /// Whether a session's client reaches a server that has accepted it. Only an ensemble tells the client so.
+    pub(crate) fn is_connected(&self, watcher: &crate::client::Watcher) -> bool {
+        let is_cut_off = watcher
+            .session()
+            .is_some_and(|own| self.is_cut_off(watcher.client, &own.session, watcher.node));
+        !is_cut_off
+            && if self.has_connections() {
+                watcher.is_connected()
+            } else {
+                watcher.stream.is_some()
+            }
+    }
 }

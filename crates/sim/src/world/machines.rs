@@ -123,6 +123,9 @@ impl World {
         self.record(TraceEvent::Synced(node, ticket));
         let ended = self.machine_mut(node).complete(ticket);
         self.checks.synced(&self.machines[node.index()], ended.is_ok());
+        if let Some(activity) = self.activity.as_mut().filter(|_| ended.is_err()) {
+            activity.storage.sync_failed(self.now_ns, node);
+        }
         let machine = self.machine(node);
         if machine.is_up() && machine.boots() == boot {
             let input = match ended {

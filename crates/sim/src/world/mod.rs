@@ -42,8 +42,8 @@ use std::sync::Arc;
 use ordered::Set;
 
 pub use external::Delivery;
-pub use narration::Guess;
 use narration::Narration;
+pub use narration::{Guess, Unreached};
 pub use run::CommandState;
 
 use crate::activity::Activity;

@@ -6,6 +6,8 @@
 
 use std::sync::Arc;
 
+use phrase::{Phrase, say};
+
 use super::World;
 use super::stops::{self, Due, Stop};
 use crate::base::Node;
@@ -29,6 +31,27 @@ pub(super) struct Narration {
 
 /// A stop's index and the user's answer to its question, or `None` if the user skipped the question.
 pub type Guess = (usize, Option<usize>);
+
+/// A step whose conditions are never true at the same time. The story cannot go on past it.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct Unreached {
+    /// The step's number, from 1.
+    pub step: usize,
+    /// Its line in the scenario.
+    pub line: u32,
+    /// Its conditions.
+    pub when: String,
+}
+
+impl Unreached {
+    /// Says which step it is, and what it waits for.
+    pub fn say(&self) -> Phrase {
+        let Unreached { step, line, when } = self;
+        say!(
+            "Step {step} is never reached. Line {line} waits for `{when}`, which does not become true."
+        )
+    }
+}
 
 impl Narration {
     pub(super) fn of(scenario: &Scenario) -> Narration {
@@ -135,29 +158,59 @@ impl Narration {
             look: stop
                 .and_then(|stop| Some(highlight_view(world, stop.look.as_ref()?, &stop.when))),
             staging: self.staging(number),
-            message: stop.and_then(|stop| awaited_message(world, &stop.when)),
+            message: stop.and_then(|stop| awaited_messages(world, &stop.when).next()),
             words: self.stops[..number].iter().map(introduced).collect(),
             reasons: stop.map(|stop| stop.reasons.clone()).unwrap_or_default(),
             right: open.and_then(|(_, question)| question.right),
             answers: open.map_or_else(Vec::new, |(_, question)| question.answers.clone()),
             guess,
+            task: stop.and_then(|stop| stop.task.clone()),
+            // The first step only announces the bug.
+            fixed_from: (1..)
+                .zip(&*self.stops)
+                .skip(1)
+                .find(|(_, stop)| stop.is_of_bug)
+                .map(|it| it.0),
+            unreached: self.unreached(world, number).map(|step| step.say()),
         })
     }
 
-    /// Returns the clauses of a step, counted from 1. A part is hidden if a later step introduces its word, or if a step has
-    /// hidden it and no step has introduced it yet. The first step's clauses also apply before it.
+    /// Returns the stop after the first `reached`, if the run no longer waits for its conditions.
+    fn unreached(&self, world: &World, reached: usize) -> Option<Unreached> {
+        let stop = self.stops.get(reached).filter(|stop| stop.due == Due::WhenMet)?;
+        let is_over = world.now_ns >= stop.at_ns.saturating_add(PATIENCE_NS)
+            || world.next_event_ns().is_none();
+        (is_over && self.times().nth(reached).is_none()).then(|| Unreached {
+            step: reached + 1,
+            line: stop.lines.first().copied().unwrap_or(0),
+            when: stop.when.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and "),
+        })
+    }
+
+    /// Returns the clauses of a step, counted from 1. The last step that hides, shows or introduces a part decides
+    /// whether it is hidden. Before that, it is hidden if a later step introduces it. The first step's clauses also apply
+    /// before it.
     fn staging(&self, number: usize) -> Staging {
         let (past, later) = self.stops.split_at(number.max(1));
-        let introduces = |stops: &[Stop], part: &str| {
-            stops.iter().any(|stop| stop.staging.word.as_deref() == Some(part))
-        };
+        let introduces = |stop: &Stop, part: &str| stop.staging.word.as_deref() == Some(part);
         let is_hidden = |part: &&str| {
-            let hides = |stop: &Stop| stop.staging.hide.iter().any(|own| own == part);
-            !introduces(past, part) && (introduces(later, part) || past.iter().any(hides))
+            let has = |parts: &[String]| parts.iter().any(|own| own == part);
+            let shows = |stop: &Stop| introduces(stop, part) || has(&stop.staging.show);
+            let last = past.iter().rfind(|stop| shows(stop) || has(&stop.staging.hide));
+            last.map_or_else(
+                || later.iter().any(|stop| introduces(stop, part)),
+                |stop| !shows(stop),
+            )
         };
         Staging {
             follow: past.iter().rev().find_map(|stop| stop.staging.follow.clone()),
             hide: PARTS.into_iter().filter(is_hidden).map(str::to_owned).collect(),
+            figure: past
+                .iter()
+                .map(|stop| &stop.staging.figure)
+                .rfind(|names| !names.is_empty())
+                .cloned()
+                .unwrap_or_default(),
             ..past[past.len() - 1].staging.clone()
         }
     }
@@ -191,6 +244,30 @@ impl World {
         let reached = self.narration.reached(until_ns.max(self.now_ns));
         let next = self.narration.stops.get(reached).filter(|_| reached < number);
         next.is_some_and(|stop| self.now_ns < stop.at_ns.saturating_add(PATIENCE_NS))
+    }
+
+    /// Finds the first step that the story never reaches. A copy of the world runs on to find out.
+    pub fn unreached_step(&self) -> Option<Unreached> {
+        let steps = self.narration.stops.len();
+        if self.narration.times().count() == steps {
+            return None;
+        }
+        let mut world = self.clone();
+        while world.is_before_stop(steps) && world.step().is_some() {}
+        world.narration.unreached(&world, world.narration.times().count())
+    }
+
+    /// Whether a story has stopped for a condition at or after a time, and has moved on since.
+    pub(crate) fn has_told_since(&self, since_ns: u64) -> bool {
+        self.narration.met_ns.iter().any(|met_ns| (since_ns..self.now_ns).contains(met_ns))
+    }
+
+    /// Returns the messages in flight that the current step waits for.
+    pub(crate) fn awaited_messages(&self) -> Vec<u64> {
+        let place = self.narration.reached(self.now_ns).checked_sub(1);
+        place.map_or_else(Vec::new, |place| {
+            awaited_messages(self, &self.narration.stops[place].when).collect()
+        })
     }
 
     /// Returns the time of a stop, counted from 1, unless an unmet condition precedes it.
@@ -237,8 +314,8 @@ impl World {
     }
 }
 
-fn awaited_message(world: &World, when: &[Condition]) -> Option<u64> {
-    when.iter().filter(|condition| condition.is_true).find_map(|condition| {
+fn awaited_messages(world: &World, when: &[Condition]) -> impl Iterator<Item = u64> {
+    when.iter().filter(|condition| condition.is_true).filter_map(|condition| {
         let Expected::Message { from, to, kind } = &condition.what else { return None };
         world.flight_of(*from, *to, kind)
     })
@@ -247,7 +324,8 @@ fn awaited_message(world: &World, when: &[Condition]) -> Option<u64> {
 /// Adds the servers and key from a step's conditions, so that the web app highlights what was checked.
 #[expect(clippy::wildcard_enum_match_arm, reason = "other conditions name no entry or key")]
 fn highlight_view(world: &World, look: &Highlight, when: &[Condition]) -> HighlightView {
-    let Highlight { panel, server, index } = look.clone();
+    let Highlight { panel, server, index, write } = look.clone();
+    let index = index.or_else(|| Some(world.entry_of(write.as_ref()?)?.0));
     let node =
         world.targets(server).first().copied().or_else(|| world.witness()).unwrap_or(Node(1));
     let mut view = HighlightView { panel, node, index, holders: Vec::new(), key: None };
@@ -256,6 +334,9 @@ fn highlight_view(world: &World, look: &Highlight, when: &[Condition]) -> Highli
             Expected::Log { node, index: at, .. } | Expected::Stored { node, index: at }
                 if Some(*at) == index =>
             {
+                view.holders.push(*node);
+            }
+            Expected::WriteStored(node, own) if Some(own) == write.as_ref() => {
                 view.holders.push(*node);
             }
             Expected::Value { key, .. } | Expected::Absent { key } if view.key.is_none() => {

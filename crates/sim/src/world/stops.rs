@@ -1,9 +1,10 @@
 //! Reads a scenario's comments and remarks into the stops of its story. A comment takes the time of the line after it.
 
 use crate::scenario::{
-    Action, Condition, Cue, Highlight, Line, Question, Remark, Scenario, Statement, is_translation,
+    Action, Condition, Cue, Highlight, Line, Question, Remark, Runs, Scenario, Statement,
+    is_translation,
 };
-use crate::view::{GuessView, Staging};
+use crate::view::{GuessView, Staging, TryView};
 
 /// When a stop is due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,6 +32,9 @@ pub(super) struct Stop {
     pub(super) question: Option<Question>,
     /// The reason for each answer to the question.
     pub(super) reasons: Vec<String>,
+    pub(super) task: Option<TryView>,
+    /// Whether only the run with the injected bug has this stop.
+    pub(super) is_of_bug: bool,
     /// The line numbers of the stop's notes and questions.
     pub(super) lines: Vec<u32>,
 }
@@ -125,6 +129,13 @@ impl Reader {
                 self.meanwhile = Some((at_ns, text.clone()));
                 return;
             }
+            Remark::Try(task) => {
+                return self
+                    .stops
+                    .last_mut()
+                    .into_iter()
+                    .for_each(|stop| stop.task = Some(task.clone()));
+            }
             Remark::Reason(answer, reason) => {
                 let asking = self.stops.last_mut().filter(|_| !self.is_skipping);
                 return asking.into_iter().for_each(|stop| stop.explain(answer, reason));
@@ -139,6 +150,7 @@ impl Reader {
             stop.staging = staging;
         }
         stop.say(text);
+        stop.is_of_bug |= runs == Runs::Broken;
         stop.look = look.or(stop.look.take());
         stop.question = question.or(stop.question.take());
         stop.lines.push(line);

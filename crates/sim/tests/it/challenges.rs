@@ -127,12 +127,106 @@ fn challenge_verdicts_depend_on_the_outcome() {
 }
 
 #[test]
-fn challenge_solutions_use_only_buttons_that_are_enabled() {
+fn challenge_news_name_the_event_that_decided_a_move() {
+    let figure_8 = "crash n2 during replication; campaign n1; on n1 get photo --keys-only --consistency=s; crash n1; \
+                    restart n2; restart n3; campaign n3; on n3 get photo --keys-only --consistency=s";
+    for (name, moves, event) in [
+        ("figure-8", figure_8, "the goal needs a linearizable read"),
+        (
+            "old-news",
+            "pause n1; campaign n2; isolate n1; resume n1",
+            "during its pause. They tell it about term 3.",
+        ),
+        (
+            "timed-out",
+            "campaign n2; restart n1",
+            "overwrites color=blue on n1. That was its last copy.",
+        ),
+        (
+            "two-of-five",
+            "crash n1; restart n3; restart n4; restart n5; campaign n3",
+            "overwrites color=blue on n2.",
+        ),
+        (
+            "take-the-lead",
+            "crash n1; restart n3; campaign n3",
+            "n1 is down. n2 refuses: it has entry 10, and n3 does not.",
+        ),
+        ("two-owners", "isolate n1; wait", "A’s session expires, so the leader deletes /lock."),
+        ("dead-owner", "wait; wait", "A’s session expires, so the leader deletes /lock."),
+    ] {
+        let news = attempt(&parsed(&text(name)), moves).view.news.to_string();
+        assert!(news.contains(event), "{name}: {news}");
+        // In two-of-five, n1 is down and still has a copy.
+        assert_eq!(news.contains("last copy"), name == "timed-out", "{name}: {news}");
+    }
+}
+
+#[test]
+fn challenge_offers_no_election_under_a_working_leader() {
+    let scenario = parsed(&text("old-news"));
+    let can_campaign = |moves| {
+        let choices = attempt(&scenario, moves).view.choices;
+        ["campaign n1", "campaign n2"]
+            .map(|line| choices.iter().any(|(one, can)| *can && one.line == line))
+    };
+    assert_eq!(can_campaign(""), [false, false]);
+    assert_eq!(can_campaign("isolate n2"), [false, true]);
+    assert_eq!(can_campaign("isolate n1"), [true, true]);
+    assert_eq!(can_campaign("pause n1"), [false, true]);
+}
+
+/// Moves that lead into a dead end with their last one.
+const DEAD_ENDS: [(&str, &str); 9] = [
+    ("timed-out", "campaign n2"),
+    ("timed-out", "campaign n3"),
+    ("two-of-five", "crash n1; restart n3; restart n4; campaign n2"),
+    ("ok-means-ok", "on n1 put color blue"),
+    ("one-new-disk", "restart n3"),
+    ("old-news", "on n1 put color blue"),
+    ("figure-8", "campaign n1"),
+    ("two-owners", "isolate n1; wait; as B create -e /lock B; heal"),
+    ("dead-owner", "wait; wait"),
+];
+
+#[test]
+fn challenge_announces_a_dead_end_at_the_move_that_leads_there() {
+    for (name, moves) in DEAD_ENDS {
+        let view = attempt(&parsed(&text(name)), moves).view;
+        assert_eq!(
+            view.dead_end.map(|(number, _)| number),
+            Some(view.moves.len()),
+            "{name}: {moves}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "long tier: slow"]
+fn challenge_in_a_dead_end_is_solved_by_no_later_moves() {
+    for (name, moves) in DEAD_ENDS {
+        let scenario = parsed(&text(name));
+        let challenge = scenario.challenge.as_ref().unwrap();
+        let solution: Vec<String> = challenge.solution.iter().map(ToString::to_string).collect();
+        // Each allowed move is tried before each end of the solution.
+        for (first, skipped) in
+            challenge.allowed.iter().flat_map(|one| [(one, 0), (one, solution.len() / 2)])
+        {
+            let moves = format!("{moves}; {first}; {}", solution[skipped..].join("; "));
+            assert!(!attempt(&scenario, &moves).view.is_solved(), "{name}: {moves}");
+        }
+    }
+}
+
+#[test]
+fn challenge_solutions_use_only_enabled_buttons_and_pass_no_dead_end() {
     for (name, ..) in CASES {
         let scenario = parsed(&text(name));
         let solution = &scenario.challenge.as_ref().unwrap().solution;
         for (done, next) in solution.iter().enumerate() {
-            let choices = Attempt::new(&scenario, &solution[..done], false).unwrap().view.choices;
+            let view = Attempt::new(&scenario, &solution[..done], false).unwrap().view;
+            assert_eq!(view.dead_end, None, "{name}, before {next}");
+            let choices = view.choices;
             let is_enabled = choices.iter().any(|(one, can)| *can && one.line == next.to_string());
             assert!(is_enabled, "{name}: {next}");
         }

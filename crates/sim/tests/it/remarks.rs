@@ -157,3 +157,46 @@ fn a_question_that_cannot_be_answered_is_refused_where_it_stands() {
         assert!(error.to_string().contains(part), "{text}: {error}");
     }
 }
+
+#[test]
+fn remark_that_is_never_reached_is_named_with_its_line() {
+    let unreached = |lines: &str| {
+        let scenario = Scenario::parse(&format!("cluster etcd nodes=3 seed=1\n{lines}")).unwrap();
+        World::of_scenario(&scenario).unreached_step().map(|it| (it.step, it.line, it.when))
+    };
+    assert_eq!(unreached("1s when leader note a\n1s then note b\n2s note c\n"), None);
+    assert_eq!(unreached("1s when elapsed 30s note 'after the end'\n2s end\n"), None);
+    let never = Some((2, 3, "leader and down n2".to_owned()));
+    assert_eq!(
+        unreached("1s when leader note a\n1s when leader and down n2 note b\n2s note c\n"),
+        never
+    );
+    assert_eq!(
+        unreached("1s crash all\n1s when leader note a\n"),
+        Some((1, 3, "leader".to_owned()))
+    );
+}
+
+#[test]
+fn remark_names_a_write_whatever_its_index() {
+    for (nodes, index) in [(1, 5), (3, 9), (5, 13)] {
+        let text = format!(
+            "cluster etcd nodes={nodes} seed=1\n3s      put color red\n\
+             3s      when stored n1 color=red and committed n1 color=red look logs n1 color=red show vote focus timer note here\n\
+             3s      try 'Crash n1.' 'It is down.'\n"
+        );
+        let scenario = Scenario::parse(&text).unwrap();
+        assert_eq!(scenario.to_string(), text);
+        let mut world = World::of_scenario(&scenario);
+        while world.is_before_stop(1) && world.step().is_some() {}
+        assert_eq!(world.narration().and_then(|it| it.look?.index), Some(index), "{nodes} servers");
+    }
+}
+
+#[test]
+fn remark_about_a_write_is_false_once_its_entry_is_overwritten() {
+    let text = "cluster etcd nodes=3 seed=1\n2s isolate n1\n2s on n1 put color red\n\
+                2.1s when stored n1 color=red and not stored n2 color=red note a\n6s heal\n\
+                6s when committed n1 9 and not stored n1 color=red and not committed n1 color=red note b\n";
+    assert_eq!(World::of_scenario(&Scenario::parse(text).unwrap()).unreached_step(), None);
+}

@@ -57,7 +57,9 @@ fn marks(scenario: &Scenario) -> (usize, Vec<Mark>) {
     let servers = world.machines().len();
     let lane = |end| match end {
         Endpoint::Node(node) => Some(node.index()),
-        Endpoint::Client(_) | Endpoint::External(_) => (servers == 1).then_some(1),
+        Endpoint::Client(_) | Endpoint::External(_) | Endpoint::Named(_) => {
+            (servers == 1).then_some(1)
+        }
     };
     let (mut roles, mut seen, mut marks) =
         (vec![' '; servers], std::collections::BTreeSet::new(), Vec::new());

@@ -27,6 +27,7 @@ pub(super) const LANGUAGE_KEY: &str = "quorarium-language";
 const WARNED_KEY: &str = "quorarium-deletion-warning";
 /// In the storage of this tab only.
 const SERVER_KEY: &str = "quorarium-selected-server";
+const ATTEMPT_KEY: &str = "quorarium-selected-attempt";
 const DRAFT_KEY: &str = "quorarium-scenario";
 /// The names of the finished lessons and challenges, separated by spaces.
 const FINISHED_KEY: &str = "quorarium-finished";
@@ -136,6 +137,21 @@ pub(crate) fn use_stored_server(server: Option<Node>) {
             .zip(tab_storage())
             .map(|(Node(number), storage)| storage.set_item(SERVER_KEY, &number.to_string()));
     });
+}
+
+/// Returns the attempt that this tab has made at an address.
+pub(super) fn kept_attempt(address: &str) -> Option<String> {
+    attempt_storage()?.get_item(&format!("{ATTEMPT_KEY}{address}")).ok()?
+}
+
+/// Saves an attempt. If storage is blocked or full, a reload starts over.
+pub(super) fn keep_attempt(address: &str, lines: &str) {
+    let _ = attempt_storage().map(|it| it.set_item(&format!("{ATTEMPT_KEY}{address}"), lines));
+}
+
+/// A frame keeps its attempts too, since the page around it may be reloaded.
+fn attempt_storage() -> Option<Storage> {
+    window().session_storage().ok().flatten()
 }
 
 /// Returns the theme saved by an earlier visit.

@@ -4,6 +4,7 @@
 //! or call a function in a submodule.
 
 pub(crate) mod api;
+pub(crate) mod attempts;
 pub(crate) mod browser;
 pub(crate) mod crash_test;
 mod decoder;

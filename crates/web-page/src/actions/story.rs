@@ -10,6 +10,7 @@ use crate::model::card::{Card, Share, SharedRun};
 use crate::model::course;
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::Listing;
+use crate::model::story::Trial;
 use web_protocol::{Command, ExerciseAct};
 
 use super::{Actions, browser, navigation};
@@ -55,6 +56,15 @@ pub(crate) fn clicked(actions: &Actions, node: Node) {
         Some(_) => actions.dispatch(PageEvent::Missed(node)),
         None => {}
     }
+}
+
+/// Opens the run in the workbench, with the task of the step.
+pub(crate) fn try_it(actions: &Actions) {
+    let page = actions.page();
+    let task = page.narration().and_then(|narration| narration.task.clone());
+    let sequel = page.listed().map(|_| sequel(&page));
+    navigation::open_workbench(actions);
+    actions.dispatch(PageEvent::Try(task.map(|task| Trial { task, sequel })));
 }
 
 /// Replaces the attempt at the open challenge with its first `kept` moves and a new one.
@@ -110,7 +120,7 @@ pub(crate) fn copy_link(actions: &Actions) {
 pub(crate) fn sequel(page: &Page) -> Address {
     let next =
         page.scenarios.as_ref().zip(page.listed()).and_then(|(all, one)| course::sequel(all, one));
-    next.map_or_else(|| list(page), |next| Address::story(&next.name))
+    page.fixed_step().or_else(|| Some(Address::story(&next?.name))).unwrap_or_else(|| list(page))
 }
 
 /// Returns the list that the open story or challenge belongs to.

@@ -178,6 +178,7 @@ impl Page {
         self.navigation.may_be_story = origin == Origin::File;
         (self.navigation.origin, self.navigation.is_loading) = (origin, true);
         self.navigation.loads += 1;
+        self.refusal = None;
         self.story = Story { step, ..Story::default() };
     }
 

@@ -13,6 +13,7 @@ pub(crate) mod invariants;
 pub(crate) mod layout;
 pub(crate) mod logs;
 pub(crate) mod page;
+pub(crate) mod requests;
 pub(crate) mod sandbox;
 pub(crate) mod scenarios;
 pub(crate) mod search;

@@ -251,6 +251,7 @@ impl Page {
             PageEvent::Drawer(drawer) => self.drawer = drawer,
             PageEvent::Step(step) => self.story.go(step),
             PageEvent::Missed(node) => self.story.missed = Some(node),
+            PageEvent::Try(trial) => self.story.trial = trial,
             PageEvent::ShowCluster => self.story.shows_cluster = true,
             PageEvent::Hint(count) => self.story.show_hint(count),
             PageEvent::Finished(names) => {

@@ -3,12 +3,13 @@
 use std::rc::Rc;
 
 use sim_view::exercise::{ExerciseView, Verdict};
-use sim_view::{ChallengeView, HighlightView, NarrationView, Node};
+use sim_view::{ChallengeView, HighlightView, NarrationView, Node, TryView};
 
+use super::address::Address;
 use super::inspected::Panel;
 use super::layout::{Layout, Origin};
 use super::page::Page;
-use super::scenarios::{Scenario, named};
+use super::scenarios::{Scenario, WITHOUT_BUG, named};
 use super::view_model::ViewModel;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -25,8 +26,17 @@ pub(crate) struct Story {
     pub(crate) hint: Option<usize>,
     /// Whether the user has asked for the picture of an exercise.
     pub(crate) shows_cluster: bool,
+    pub(crate) trial: Option<Trial>,
     /// How many hints the user has asked for.
     pub(super) hints: usize,
+}
+
+/// A lesson's task, while the user tries it in the workbench.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Trial {
+    pub(crate) task: TryView,
+    /// Where the course goes on, if the lesson belongs to it.
+    pub(crate) sequel: Option<Address>,
 }
 
 impl Story {
@@ -68,10 +78,20 @@ impl Page {
         Some(named(self.scenarios.as_ref()?, name)?.0)
     }
 
+    /// Returns the step at which the site's story goes on without its injected bug, if the open run has that bug.
+    pub(crate) fn fixed_step(&self) -> Option<Address> {
+        let step = self.narration()?.fixed_from?;
+        Some(Address::Story {
+            name: format!("{}{WITHOUT_BUG}", self.listed()?.name),
+            step: Some(step),
+        })
+    }
+
     /// Returns the name of the site's story or challenge, once the user is at its last step or has solved it.
     pub(crate) fn just_finished(&self) -> Option<&str> {
         let is_read =
-            self.narration().is_some_and(|it| it.number == it.of && self.story.has_arrived());
+            self.narration().is_some_and(|it| it.number == it.of && self.story.has_arrived())
+                && self.fixed_step().is_none();
         let is_solved = self.challenge().is_some_and(|it| it.is_solved() && !it.is_fixed);
         let is_repaired =
             self.exercise().and_then(|it| it.verdict.as_ref()).is_some_and(Verdict::is_passed);

@@ -21,6 +21,9 @@ use super::tile::{color_of, command, tint};
 /// With more columns that are not folded, a tile has room only for its term's number and its value.
 const ROOMY: usize = 5;
 
+/// The entries in a figure, as in Figure 7 of the Raft paper.
+const FIGURE_COLUMNS: u64 = 12;
+
 type Row = (Node, Part, LogView);
 
 /// The servers that have run, with their logs.
@@ -34,12 +37,16 @@ pub(crate) struct Cluster {
     /// authoritative.
     leader: Option<Node>,
     writes: Rc<Vec<WriteView>>,
+    /// The number of voters, including those that have never run.
+    voters: usize,
     /// Whether a workload is running.
     is_loaded: bool,
     /// An entry that gets a column to itself.
     pub(crate) focus: Option<u64>,
     /// The servers in whose logs the entry of `focus` is highlighted.
     pub(crate) pointed: Vec<Node>,
+    /// The names of the logs in a figure of the Raft paper. Empty unless a story draws them as that figure.
+    figure: Vec<String>,
 }
 
 impl Cluster {
@@ -67,9 +74,15 @@ impl Cluster {
             cuts,
             leader,
             writes: scene.writes.clone(),
+            voters: scene.logs.iter().filter(|log| log.is_voter).count(),
             is_loaded: !scene.clients.loads.is_empty(),
             focus: None,
             pointed: Vec::new(),
+            figure: scene
+                .narration
+                .as_ref()
+                .map(|story| story.staging.figure.clone())
+                .unwrap_or_default(),
         }
     }
 
@@ -79,6 +92,22 @@ impl Cluster {
 
     pub(crate) fn log(&self, node: Option<Node>) -> Option<&LogView> {
         self.rows.iter().find(|row| Some(row.0) == node).map(|row| &row.2)
+    }
+
+    /// Returns how many entries come before the one that is drawn as entry 1. A figure starts after the snapshot.
+    fn uncounted(&self) -> u64 {
+        let sentinels = self.rows.iter().map(|(.., log)| log.sentinel.0);
+        sentinels.min().filter(|_| !self.figure.is_empty()).unwrap_or(0)
+    }
+
+    fn columns(&self) -> Vec<Column> {
+        if self.figure.is_empty() {
+            return columns(&self.logs(), self.focus);
+        }
+        (1..=FIGURE_COLUMNS)
+            .map(|number| self.uncounted() + number)
+            .map(|index| (index, index))
+            .collect()
     }
 
     /// Draws the logs in these columns. Entries that the log of the same server in `twin` does not have are marked. With
@@ -91,22 +120,25 @@ impl Cluster {
         actions: Option<&Actions>,
     ) -> Html {
         let logs = [self.logs(), twin.map(Cluster::logs).unwrap_or_default()].concat();
+        let width = |column| {
+            if self.figure.is_empty() { Width::of(&logs, column, self.focus) } else { Width::Entry }
+        };
         let widths: Vec<(Column, Width)> =
-            columns.iter().map(|column| (*column, Width::of(&logs, *column, self.focus))).collect();
+            columns.iter().map(|column| (*column, width(*column))).collect();
         let row = |row @ (node, part, log): &Row| {
             let twin = twin.and_then(|twin| twin.log(Some(*node)));
             let label = words::log_outline(log);
             html! {
                 <div class={classes!("logs-row", self.cuts.contains(node).then_some("cut"), part.is_gone().then_some("gone"))}>
-                    <span class={classes!(part.class(), (selected == Some(*node)).then_some("selected"))} data-name={node.to_string()}>{ role_inline(*part) }{ node.to_string() }</span>
+                    <span class={classes!(part.class(), (selected == Some(*node)).then_some("selected"))} data-name={node.to_string()}>{ role_inline(*part) }{ node.to_string() }if let Some(name) = self.figure.get(node.index()) { <i>{ name }</i> }</span>
                     <div class="terms" role="group" aria-label={label}>{ for widths.iter().map(|column| self.tile(row, *column, twin, actions)) }</div>
                 </div>
             }
         };
         let is_dense = widths.iter().filter(|(_, width)| *width != Width::Fold).count() > ROOMY;
         html! {
-            <div class={classes!("logs-table", is_dense.then_some("dense"))}>
-                { head(&logs, &widths) }
+            <div class={classes!("logs-table", is_dense.then_some("dense"), (!self.figure.is_empty()).then_some("figure"))}>
+                { head(&logs, &widths, self.uncounted()) }
                 { for self.rows.iter().map(row) }
                 if twin.is_none() && !is_dense && self.rows.len() > 1 { { self.counts(&widths) } }
             </div>
@@ -124,7 +156,11 @@ impl Cluster {
         let plain =
             |class, text: String| html! { <span class={classes!(class, width)}>{ text }</span> };
         // The heading of a column names its first and last entry.
-        let names = |last| [first, last].map(|index| Reference::Entry(index).id()).join(" ");
+        let names = |last| {
+            [first, last]
+                .map(|index| Reference::Entry(index.saturating_sub(self.uncounted())).id())
+                .join(" ")
+        };
         let (terms, last, state) = match cell(log, (first, end)) {
             Cell::Missing if log.is_damaged && first == log.last().0 + 1 => {
                 return plain("broken", "✖".into());
@@ -199,12 +235,12 @@ impl Cluster {
             let copies =
                 |term: &u64| stored.iter().filter(|it| it.is_none_or(|it| it == *term)).count();
             let holders = stored.iter().flatten().map(copies).max().unwrap_or(stored.len());
-            let has_majority = holders > voters.len() / 2;
+            let has_majority = holders > self.voters / 2;
             let is_clear = has_majority || holders == stored.len();
             let is_counted = first == last && width != Width::Fold && is_clear && holders > 0;
             html! {
                 <span class={classes!(width.class(), has_majority.then_some("agreed"))}>
-                    if is_counted { { words::disks(holders, voters.len()) }<u>{ words::majority(has_majority).html() }</u> }
+                    if is_counted { { words::disks(holders, self.voters) }<u>{ words::majority(has_majority).html() }</u> }
                 </span>
             }
         };
@@ -216,7 +252,7 @@ impl Cluster {
         let kind = |(class, word): &(&'static str, phrase::Text)| html! { <span data-for={*class}><i class={*class} />{ word.html() }</span> };
         html! {
             <>
-                { self.table(&columns(&self.logs(), self.focus), selected, None, actions) }
+                { self.table(&self.columns(), selected, None, actions) }
                 <div class="logs-legend" aria-hidden="true">{ for words::LOGS_LEGEND.iter().map(kind) }</div>
             </>
         }
@@ -246,19 +282,19 @@ impl Cluster {
         side(one).is_some() && side(one) == side(other)
     }
 
-    /// Draws the predicted election result for a server. A story asks only what the logs allow.
-    fn election(&self, node: Node, is_story: bool) -> Option<Html> {
+    /// Draws the predicted election result for a server.
+    fn election(&self, node: Node) -> Option<Html> {
         let candidate = self.log(Some(node))?;
         let groups = self.grouped(&|log| log.is_voter.then(|| log.last()));
         let grants = |nodes: &[Node]| {
             self.log(nodes.first().copied()).is_some_and(|log| would_vote(log, candidate))
         };
-        let voters = groups.iter().map(|(_, nodes)| nodes.len()).sum();
+        let voters = self.voters;
         let granted =
             groups.iter().filter(|(_, nodes)| grants(nodes)).map(|(_, nodes)| nodes.len()).sum();
         let reachable =
             groups.iter().filter(|(_, nodes)| grants(nodes)).flat_map(|(_, nodes)| nodes);
-        let reachable = reachable.filter(|voter| is_story || self.can_reach(node, **voter)).count();
+        let reachable = reachable.filter(|voter| self.can_reach(node, **voter)).count();
         let (can_win, verdict, why) =
             words::election(node, candidate.is_voter, [granted, reachable], voters);
         let row = |((index, term), nodes): &((u64, u64), Vec<Node>)| {
@@ -297,31 +333,6 @@ impl Cluster {
             ],
         ))
     }
-
-    /// Draws which disks have an entry at an index, for each term. A log that is compacted in memory does not tell.
-    fn holders(&self, index: u64) -> Option<Html> {
-        if self.rows.iter().any(|(.., log)| index < log.sentinel.0) {
-            return None;
-        }
-        let groups =
-            self.grouped(&|log| Some((index, log.term(index).filter(|_| index <= log.stable)?)));
-        let row = |((_, term), nodes): &((u64, u64), Vec<Node>)| {
-            let disks = self.rows.iter().map(|row| {
-                within("i", if nodes.contains(&row.0) { "has" } else { "" }, row.0.to_string())
-            });
-            around(
-                "tr",
-                "",
-                vec![
-                    within("td", "", words::of_term(*term)),
-                    around("td", "disks", disks.collect()),
-                ],
-            )
-        };
-        let table = around("table", "", groups.iter().map(row).collect());
-        (!groups.is_empty())
-            .then(|| around("div", "box", vec![within("h3", "", words::which_disks(index)), table]))
-    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -332,7 +343,7 @@ pub(crate) struct Props {
     pub(crate) is_story: bool,
 }
 
-/// The tab. It explains the entry that a story points at, or an election where the logs would decide it.
+/// The tab. It explains an election where the logs would decide it.
 #[component]
 pub(crate) fn Logs(Props { cluster, title, selected, is_story }: &Props) -> Html {
     let (actions, logs) = (use_actions(), cluster.logs());
@@ -342,12 +353,8 @@ pub(crate) fn Logs(Props { cluster, title, selected, is_story }: &Props) -> Html
     let is_uneven = logs.iter().any(|log| differs(&logs, (0, log.last().0)));
     // Behind a leader, logs differ whenever a write is being replicated.
     let is_open = cluster.leader.is_none_or(|leader| leader != *selected && !cluster.is_loaded);
-    let below = match cluster.focus {
-        Some(index) => cluster.holders(index),
-        None => {
-            cluster.election(*selected, *is_story).filter(|_| is_uneven && (is_open || *is_story))
-        }
-    };
+    let is_asked = cluster.focus.is_none() && is_uneven && (is_open || *is_story);
+    let below = is_asked.then(|| cluster.election(*selected)).flatten();
     html! {
         <div class="logs">
             <header>{ title.clone() }{ (!is_story).then(|| explained(&words::LOGS_EXPLAINED)) }</header>
@@ -402,10 +409,11 @@ impl Width {
 }
 
 /// Draws the indices over the columns. Long ones lose their leading digits where a dense table has no room.
-fn head(logs: &[&LogView], widths: &[(Column, Width)]) -> Html {
+fn head(logs: &[&LogView], widths: &[(Column, Width)], uncounted: u64) -> Html {
     let index = |&((first, last), width): &(Column, Width)| {
         let text = match last / 100 {
             _ if logs.iter().all(|log| log.last().0 < first) => Html::default(),
+            _ if uncounted > 0 => (last - uncounted).into(),
             _ if first < last && last < 100 => format!("{first}–{last}").into(),
             _ if first < last => format!("…{last}").into(),
             _ if width == Width::Fold => last.into(),

@@ -19,6 +19,7 @@ use crate::actions::{Actions, use_actions, use_engine};
 use crate::model::diagram::{Arrow, Chart, Point, nearest};
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
+use crate::model::requests::{Request, order, requests};
 use crate::model::view_model::Part;
 use crate::words::{self, EngineText, quantity};
 
@@ -27,8 +28,8 @@ use super::size::use_size;
 use super::text::ToHtml as _;
 use super::tile::{color_of, command, ems, halves, pill, short_value, tint};
 
-/// The most requests and replies that get a word.
-const TAGS_MAX: usize = 24;
+/// The most requests that get a bar.
+const REQUESTS_MAX: usize = 12;
 
 #[derive(Properties, Clone, PartialEq)]
 pub(crate) struct Props {
@@ -40,6 +41,8 @@ pub(crate) struct Props {
     is_playing: bool,
     /// Whether a click goes to a message's moment. A story stays at its step.
     can_seek: bool,
+    /// Whether a story's step asks for the order of the requests.
+    is_numbered: bool,
 }
 
 impl Props {
@@ -54,6 +57,9 @@ impl Props {
             now_ns: scene.now_ns,
             is_playing: scene.playback.playing,
             can_seek: page.navigation.layout == Layout::Workbench,
+            is_numbered: page
+                .narration()
+                .is_some_and(|it| it.staging.focus.iter().any(|part| part == "order")),
         })
     }
 
@@ -155,7 +161,7 @@ pub(crate) fn Messages(props: &Props) -> Html {
                     <svg width={chart.width().max(width).to_string()} {height} {onclick} aria-hidden="true">
                         { background(&chart) }
                         { hops(&others, false) }
-                        { tags(&arrows) }
+                        { bars(&arrows, chart.end().1, props.is_numbered) }
                         if now < chart.end().1 {
                             <rect class="later" x={now.to_string()} width={(chart.width() - now).to_string()} height="100%" />
                             <path class="now" d={format!("M{now} 0V{}", chart.height())} />
@@ -289,36 +295,47 @@ fn head(shape: &mut String, from: Point, to: Point) {
     }
 }
 
-/// Writes what a client asked before its request, and what it got after the reply.
-fn tags(arrows: &[Arrow<'_>]) -> Html {
+/// Draws each request as a bar on its client's lane, from its start to its reply, with what was asked and answered.
+fn bars(arrows: &[Arrow<'_>], end: i32, is_numbered: bool) -> Html {
+    let all = requests(arrows);
+    let order = is_numbered.then(|| order(&all)).flatten().unwrap_or_default();
     let mut taken: Vec<(i32, f64, f64)> = Vec::new();
-    let tag = |arrow: &Arrow<'_>| {
-        let (text, (x, y), anchor) = match arrow.hop.tag.as_ref()? {
-            Tag::Request(Label::Put { value, .. }) => {
-                (short_value(value), (arrow.from.0 - 2, arrow.from.1), "end")
-            }
-            Tag::Request(label) => {
-                (halves(label)[0].clone(), (arrow.from.0 - 2, arrow.from.1), "end")
-            }
-            Tag::Reply(Reply::Read(Some(value))) => {
-                (short_value(&value.text), (arrow.to.0 + 3, arrow.to.1), "start")
-            }
-            Tag::Reply(reply) => {
-                (words::reply(reply).to_string(), (arrow.to.0 + 3, arrow.to.1), "start")
-            }
+    let bar = |(place, request): (usize, &Request<'_>)| {
+        let ((left, y), right) =
+            (request.asked.from, request.answered.map_or(end, |(answer, _)| answer.to.0));
+        let text = request_text(request);
+        // A text that would overlap a newer one goes below the lane.
+        let half = ems(&text) * 7.0 + 3.0;
+        let x = f64::from(left.midpoint(right)).min(f64::from(end + 30) - half).max(half);
+        let is_free = |line: &i32| {
+            !taken.iter().any(|(own, from, to)| own == line && x - half < *to && *from < x + half)
         };
-        // Where words would overlap, the newer one stays.
-        let width = ems(&text) * 13.0 + 4.0;
-        let left = f64::from(x) - if anchor == "end" { width } else { 0.0 };
-        if taken.iter().any(|(lane, from, to)| *lane == y && left < *to && *from < left + width) {
-            return None;
+        let line = [y - 9, y + 18].into_iter().find(is_free);
+        taken.extend(line.map(|line| (line, x - half, x + half)));
+        html! {
+            <>
+                <path class={classes!("request", request.answered.is_none().then_some("open"))} d={format!("M{left} {y}H{}", right.max(left + 2))} />
+                if let Some(line) = line { <text class="word" x={format!("{x:.0}")} y={line.to_string()}>{ text }</text> }
+                if let Some(number) = order.iter().position(|own| *own == place) {
+                    <g class="turn" transform={format!("translate({x:.0} {})", y + 8)}><circle r="12" /><text>{ number + 1 }</text></g>
+                }
+            </>
         }
-        taken.push((y, left, left + width));
-        Some(
-            html! { <text class="word" x={x.to_string()} y={(y - 6).to_string()} text-anchor={anchor}>{ text }</text> },
-        )
     };
-    html! { <g>{ for arrows.iter().rev().filter_map(tag).take(TAGS_MAX) }</g> }
+    html! { <g>{ for all.iter().enumerate().rev().take(REQUESTS_MAX).map(bar) }</g> }
+}
+
+fn request_text(Request { label, answered, .. }: &Request<'_>) -> String {
+    let asked = if let Label::Put { value, .. } = label {
+        short_value(value)
+    } else {
+        halves(label)[0].trim().to_owned()
+    };
+    match answered {
+        Some((_, Reply::Read(Some(value)))) => format!("{asked}: {}", short_value(&value.text)),
+        Some((_, reply)) => format!("{asked}: {}", words::reply(reply)),
+        None => asked,
+    }
 }
 
 /// Draws what a card has below its headline: the term, the other fields, and the command or reply.
@@ -328,10 +345,10 @@ pub(crate) fn fields(engine: &EngineText, card: &MessageCard, writes: &[WriteVie
     html! {
         <span class="payload">
             if has_term { <span class={tint(card.term)}>{ engine.term_named(card.term) }</span> }
-            if !card.fields.is_empty() { <span>{ card.fields.html() }</span> }
+            if !card.fields.is_empty() { <span class="fields">{ card.fields.html() }</span> }
             { card.command.as_ref().map(|label| command(label, color_of(label, writes))) }
             if let Some(Tag::Reply(reply)) = &card.hop.tag {
-                if let Reply::Read(Some(value)) = reply { { pill(&value.text, value.color) } } else { <b>{ words::reply(reply).html() }</b> }
+                if let Reply::Read(Some(value)) = reply { { pill(&value.text, value.color) } } else { <b>{ words::reply(reply) }</b> }
             }
         </span>
     }
@@ -357,7 +374,7 @@ fn readout(engine: &EngineText, props: &Props) -> Html {
             <b>{ card.headline.html() }</b>
             { fields(engine, card, &props.writes) }
             if matches!(hop.fate, Fate::LostOnTheWay | Fate::LostAtReceiver) { <span class="broken">{ words::LOST.html() }</span> }
-            <small>{ &card.kind }</small>
+            <small>{ words::name_in_paper(&card.kind).map(|name| name + " · ") }{ &card.kind }</small>
         </>
     }
 }

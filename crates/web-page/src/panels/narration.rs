@@ -1,14 +1,18 @@
 //! A one-line story view for the workbench and embedded frames: the sentence, and *Next* or the question's answers.
+//! A lesson's task takes its place while the user tries it.
 
 use sim_view::NarrationView;
 use yew::prelude::*;
 
-use crate::actions::Actions;
+use crate::actions::{Actions, navigation};
+use crate::model::address::Address;
+use crate::model::page::PageEvent;
+use crate::model::story::Trial;
 use crate::words;
 use web_protocol::Command;
 
-use super::notices::notice;
-use super::text::{around, button, with_code, within};
+use super::notices::{dismiss, notice};
+use super::text::{ToHtml as _, around, button, with_code, within};
 
 /// On the way to a step, the sentence says what to watch.
 pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bool) -> Html {
@@ -47,4 +51,27 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
         buttons.push(button("", words::NEXT, actions.sending(next)));
     }
     notice("story", around("span", "told", said), buttons.into_iter().collect())
+}
+
+/// Draws a lesson's task. Its result stays hidden until the user asks for it.
+pub(super) fn trial(actions: &Actions, Trial { task, sequel }: &Trial) -> Html {
+    let said = html! {
+        <span class="told"><b>{ words::TRY_IT.html() }</b>{ with_code(words::story(&task.task)) }</span>
+    };
+    let next = sequel.clone().map(|sequel| {
+        let word = if matches!(sequel, Address::Story { .. }) {
+            words::NEXT_LESSON
+        } else {
+            words::COURSE
+        };
+        button("", word, actions.clicking(move |actions| navigation::open(actions, sequel.clone())))
+    });
+    let acts = html! {
+        <>
+            <details class="result"><summary>{ words::TRY_RESULT.html() }</summary>{ with_code(words::story(&task.result)) }</details>
+            { next }
+            { dismiss(actions, || PageEvent::Try(None)) }
+        </>
+    };
+    notice("story", said, acts)
 }

@@ -13,7 +13,7 @@ use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 use super::beside;
 use super::cards::invariants::first_violation;
 use super::glyph::Icon;
-use super::narration::narration;
+use super::narration::{narration, trial};
 use super::text::around;
 
 /// Draws the notices, one below the other.
@@ -28,9 +28,8 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
         all.extend(page.opening.as_ref().map(|began| opening(actions, began, layout)));
     }
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
-        all.extend(
-            scene.narration.as_ref().map(|story| narration(actions, story, scene.playback.playing)),
-        );
+        let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
+        all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(told));
         all.extend(beside::note(actions, scene));
         // A frame has no drawers.
         all.extend(page.is_embedded.then(|| first_violation(actions, page, scene)).flatten());
@@ -170,6 +169,6 @@ fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'st
     }
 }
 
-fn dismiss(actions: &Actions, event: fn() -> PageEvent) -> Html {
+pub(super) fn dismiss(actions: &Actions, event: fn() -> PageEvent) -> Html {
     html! { <button class="plain dismiss" aria-label={words::DISMISS.spoken()} title={words::DISMISS.spoken()} onclick={actions.changing(event)}>{ Icon::Close.draw() }</button> }
 }

@@ -99,3 +99,28 @@ pub(crate) fn after_move(moves: usize) -> String {
 pub(crate) fn hint(number: usize, of: usize) -> String {
     said!("Hint {number} of {of}")
 }
+
+pub(crate) const DEAD_END: Text = text!("Dead end.");
+pub(crate) const SESSIONS_NOW: Text = text!("in a challenge" => "Sessions");
+
+pub(crate) fn undo_move(number: usize) -> String {
+    said!("Undo move {number}")
+}
+
+/// Explains a move that the selected server does not have.
+pub(crate) fn only_on(servers: &[sim_view::Node]) -> phrase::Phrase {
+    phrase::say!(
+        "This move is allowed only for {}. Select that server first.",
+        super::list(servers)
+    )
+}
+
+/// Gives the time since the starting position in minutes and seconds.
+pub(crate) fn since_start(elapsed_ns: u64) -> String {
+    let seconds = elapsed_ns / 1_000_000_000;
+    said!("{} since the start", format!("{}:{:02}", seconds / 60, seconds % 60))
+}
+
+pub(crate) fn attempt_not_restored(why: &phrase::Phrase) -> phrase::Phrase {
+    phrase::say!("Your earlier moves cannot be played again: {why}")
+}

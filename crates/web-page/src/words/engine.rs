@@ -159,7 +159,7 @@ pub(crate) static TEXTS: [EngineText; 3] = [
             (Part::Learner, Text::of("OBSERVING")),
         ],
         about: text!(
-            "A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
+            "A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronization, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
         ),
         shapes: &[
             (Part::Leader, Text::of("LEADING")),
@@ -315,7 +315,7 @@ impl EngineText {
         match (node.phase, node.vote) {
             (Some(ZabPhase::Election), Some(vote)) => format!("{last} → {vote}"),
             (Some(ZabPhase::Discovery), _) => said!("discovery"),
-            (Some(ZabPhase::Synchronization), _) => said!("synchronisation"),
+            (Some(ZabPhase::Synchronization), _) => said!("synchronization"),
             _ if self.facts.is_ensemble() => format!("zxid {last}"),
             _ if self.is_raft() => said!("last {last} · commit {commit}"),
             _ => said!("last {last} · applied {commit}"),

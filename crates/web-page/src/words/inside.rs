@@ -198,6 +198,8 @@ pub(crate) fn damage(state: TileState) -> Text {
     if state == TileState::Torn { text!("record" => "torn") } else { text!("record" => "corrupt") }
 }
 
+pub(crate) const SYNC_FAILED: Text = text!("fsync failed");
+
 pub(crate) fn transfer(transfer: Transfer) -> Text {
     match transfer {
         Transfer::Append(_) => text!("arrow" => "append"),
@@ -205,6 +207,7 @@ pub(crate) fn transfer(transfer: Transfer) -> Text {
         Transfer::Apply(_) => text!("arrow" => "apply"),
         Transfer::Commit(_) => text!("arrow" => "batch commit"),
         Transfer::Defragment => text!("arrow" => "defrag"),
+        Transfer::Install => text!("arrow" => "the leader’s database"),
     }
 }
 

@@ -58,14 +58,9 @@ pub(crate) const PARTITION: Text = text!("Network partition");
 pub(crate) const HEAL_PARTITION: Text = text!("Heal partition");
 
 /// Names a side of a partition by its share of the voters, and says whether enough of them are up.
-pub(crate) fn side(voters: usize, all: usize, has_quorum: bool) -> (Text, String, Text) {
-    let name = match (2 * voters).cmp(&all) {
-        std::cmp::Ordering::Less => text!("Minority"),
-        std::cmp::Ordering::Equal => text!("Half"),
-        std::cmp::Ordering::Greater => text!("Majority"),
-    };
+pub(crate) fn side(voters: usize, all: usize, has_quorum: bool) -> (String, Text) {
     let quorum = if has_quorum { text!("has quorum") } else { text!("no quorum") };
-    (name, said!("{voters} of {all}"), quorum)
+    (said!("{voters} of {all}"), quorum)
 }
 
 pub(crate) const PROMPT_HINT: Text = text!("Type a command, or help");

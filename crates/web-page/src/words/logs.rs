@@ -17,7 +17,7 @@ pub(crate) const REJECT: Text = text!("✗ reject");
 pub(crate) const LOGS_LEGEND: [(&str, Text); 3] = [
     ("done", text!("committed")),
     ("unstable", text!("not on disk yet")),
-    ("conflict", text!("not in the leader’s log")),
+    ("conflict", text!("not in the latest leader’s log")),
 ];
 pub(crate) const LOGS_EXPLAINED: [Text; 3] = [
     text!(
@@ -86,14 +86,6 @@ pub(crate) fn election(
 
 pub(crate) fn last_entry(index: u64, term: u64) -> String {
     said!("last entry {index}, term {term}")
-}
-
-pub(crate) fn which_disks(index: u64) -> String {
-    said!("Which disks have entry {index}?")
-}
-
-pub(crate) fn of_term(term: u64) -> String {
-    said!("Entry from term {term}")
 }
 
 /// Names one of two runs.

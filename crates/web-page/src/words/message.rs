@@ -28,6 +28,8 @@ pub(crate) fn party(party: Party) -> String {
     match party {
         Party::Server(node) => node.to_string(),
         Party::Client(Client::Console) => said!("client"),
+        Party::Client(Client::Named(name)) => name.to_string(),
+        Party::Client(Client::Watcher(_)) => said!("watcher"),
         Party::Client(Client::Load(_)) => said!("a client" => "load"),
         Party::Client(Client::External(number)) => super::program(number),
     }
@@ -40,7 +42,7 @@ pub(crate) fn client(view: &ClientView) -> String {
     } else {
         view.client
     };
-    view.name.clone().unwrap_or_else(|| party(Party::Client(client)))
+    party(Party::Client(client))
 }
 
 pub(crate) fn requests(requests: u64) -> String {
@@ -48,15 +50,21 @@ pub(crate) fn requests(requests: u64) -> String {
 }
 
 /// Says what a client knows about its request, unless that is a value.
-pub(crate) fn reply(reply: &Reply) -> Text {
-    match reply {
+pub(crate) fn reply(reply: &Reply) -> String {
+    let word = match reply {
+        Reply::Needs(revision) => return said!("next: rev {revision}"),
+        Reply::CompareFailed => text!("a txn" => "compare failed"),
+        Reply::Canceled => text!("a watch" => "canceled"),
         Reply::Waiting => super::client_outcome(None),
         Reply::Ok | Reply::Read(Some(_)) => super::client_outcome(Some(Outcome::Acknowledged)),
         Reply::Read(None) => NOT_SET,
         Reply::Failed => super::client_outcome(Some(Outcome::Failed)),
         Reply::TimedOut => text!("client" => "timed out"),
         Reply::Lost => super::client_outcome(Some(Outcome::Unknown)),
-    }
+        Reply::Disconnected => text!("client" => "disconnected"),
+        Reply::Dead => text!("client" => "dead"),
+    };
+    word.to_string()
 }
 
 /// Counts a candidate's votes.
@@ -68,6 +76,38 @@ pub(crate) fn tally(tally: &Tally) -> String {
     } else {
         said!("{granted} of {all} votes")
     }
+}
+
+/// Says how long an election timer is, and when it expires.
+pub(crate) fn timer_note(timeout_ns: u64, left_ns: u64) -> [String; 2] {
+    let [timeout, left] = [timeout_ns, left_ns].map(|ns| ns / 1_000_000);
+    [said!("timeout {timeout} ms"), said!("ends in {left} ms")]
+}
+
+/// Says for whom a server has voted in its term.
+pub(crate) fn vote_note(vote: Option<sim_view::Node>, term: u64) -> [String; 2] {
+    [
+        vote.map_or_else(|| said!("has not voted"), |node| said!("voted for {node}")),
+        said!("in term {term}"),
+    ]
+}
+
+/// Takes a zxid apart.
+pub(crate) fn zxid_note(zxid: u64) -> [String; 2] {
+    let (epoch, counter) = (zxid >> 32, zxid & 0xffff_ffff);
+    [format!("{epoch:#x} {counter:08x}"), said!("epoch {epoch}, write {counter}")]
+}
+
+/// Returns the name that the Raft paper has for a type of message.
+pub(crate) fn name_in_paper(kind: &str) -> Option<String> {
+    let request = kind.strip_suffix("Resp");
+    let name = match request.unwrap_or(kind) {
+        "MsgApp" => "AppendEntries",
+        "MsgVote" => "RequestVote",
+        "MsgSnap" => "InstallSnapshot",
+        _ => return None,
+    };
+    Some(if request.is_some() { said!("reply to {name}") } else { name.to_owned() })
 }
 
 /// Names the rafthttp channel that carries a raft message of this type. Other messages have none.

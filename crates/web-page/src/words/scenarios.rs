@@ -39,7 +39,7 @@ pub(crate) const TEXT_AGAIN: Text = text!("Discard changes");
 pub(crate) const SCENARIO_FILE: &str = "scenario.scn";
 
 /// Ends the title of a scenario without its bug.
-pub(crate) const FIXED: &str = ", fixed";
+pub(crate) const FIXED: &str = " (fixed)";
 
 /// Returns a scenario's text without its injected bug.
 pub(crate) fn fixed(scenario: &Scenario) -> String {
@@ -212,7 +212,7 @@ pub(crate) fn story(sentence: &str) -> &str {
 /// Translates the title of a scenario, which may be the one without its bug.
 pub(crate) fn story_title(title: &str) -> String {
     match title.strip_suffix(FIXED).filter(|title| story(title) != *title) {
-        Some(title) => said!("{}, fixed", story(title)),
+        Some(title) => said!("{} (fixed)", story(title)),
         None => story(title).to_owned(),
     }
 }

@@ -39,6 +39,9 @@ pub(crate) fn no_story(name: &str) -> Phrase {
 
 pub(crate) const NEXT: Text = text!("Next");
 pub(crate) const NEXT_STORY: Text = text!("Next story");
+pub(crate) const GO_ON_FIXED: Text = text!("Now without the bug");
+pub(crate) const TRY_IT: Text = text!("Try it yourself");
+pub(crate) const TRY_RESULT: Text = text!("What should happen?");
 pub(crate) const STORY_BACK: Text = text!("in a story" => "Back");
 pub(crate) const STORY_BACK_HELP: Text = text!("previous step of a story");
 pub(crate) const STORY_NEXT_HELP: Text = text!("next step of a story");
@@ -63,11 +66,6 @@ pub(crate) fn judged(is_right: bool, right: &str) -> String {
     } else {
         said!("Not quite. The answer is “{}”.", story(right))
     }
-}
-
-/// Precedes the reason for the user's answer.
-pub(crate) fn verdict_on_answer(is_right: bool) -> Text {
-    if is_right { text!("Correct.") } else { text!("Not quite.") }
 }
 
 fn click_verb(command: &str) -> Text {

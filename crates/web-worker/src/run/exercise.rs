@@ -26,6 +26,10 @@ impl Run {
                 attempt.go_back(*lines);
                 Ok(())
             }
+            ExerciseAct::Replace(lines) => {
+                attempt.go_back(0);
+                lines.iter().try_for_each(|line| attempt.enter(line).map(drop))
+            }
             ExerciseAct::Check => {
                 attempt.check();
                 Ok(())

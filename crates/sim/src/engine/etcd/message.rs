@@ -157,7 +157,9 @@ impl Packet for Message {
             return matches!(self, Message::Dial(_) | Message::Hash(_));
         };
         let is_internal = |entry| wording::content(entry) == Content::Internal;
-        message.msg_type == MessageType::Heartbeat
+        // A heartbeat with a context confirms the leader for a read.
+        matches!(message.msg_type, MessageType::Heartbeat | MessageType::HeartbeatResp)
+            && message.context().is_empty()
             || matches!(message.msg_type, MessageType::App | MessageType::Prop)
                 && message.entries.iter().all(is_internal)
     }

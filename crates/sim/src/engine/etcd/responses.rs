@@ -9,6 +9,9 @@ use crate::view::{self, Label, Value};
 
 /// Returns what the pictures show of a response.
 pub(crate) fn reply(reply: &Reply) -> view::Reply {
+    if matches!(reply, Reply::Txn(txn) if !txn.succeeded) {
+        return view::Reply::CompareFailed;
+    }
     let Reply::Range(range) = reply else { return view::Reply::Ok };
     view::Reply::Read(
         range.kvs.first().map(|pair| Value { text: Label::value(&pair.value), color: None }),

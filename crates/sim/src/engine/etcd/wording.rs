@@ -25,25 +25,36 @@ pub(super) fn message(message: &Message) -> Option<(Phrase, Phrase)> {
 fn raft_message(message: &raft::Message) -> Option<(Phrase, Phrase)> {
     let raft::Message { index, reject, .. } = *message;
     let log_end = || say!("my last entry is {index}, from term {}", message.log_term);
+    let after = || say!("after entry {index} of term {}", message.log_term);
     let headline = match (message.msg_type, &message.entries[..]) {
         (Type::Vote, _) => return Some((say!("Vote for me?"), log_end())),
         (Type::PreVote, _) => return Some((say!("Would you vote for me?"), log_end())),
         (Type::AppResp, _) if reject => {
-            let hint = say!("try entry {} or earlier", message.reject_hint);
+            let hint = say!("my entry {} is from term {}", message.reject_hint, message.log_term);
+            let hint = if message.reject_hint > 0 { hint } else { Phrase::new() };
             return Some((say!("My log does not match at entry {index}."), hint));
         }
         (Type::App, [entry]) if content(entry) == Content::Empty => {
-            return Some((say!("Append entry {}.", entry.index), say!("empty entry")));
+            return Some((say!("Append entry {}.", entry.index), say!("empty, {}", after())));
+        }
+        (Type::App, [entry]) => return Some((say!("Append entry {}.", entry.index), after())),
+        (Type::App, [first, .., last]) => {
+            return Some((say!("Append entries {} to {}.", first.index, last.index), after()));
         }
         (Type::VoteResp, _) if reject => say!("You do not get my vote."),
         (Type::VoteResp, _) => say!("You have my vote."),
         (Type::PreVoteResp, _) if reject => say!("I would not vote for you."),
         (Type::PreVoteResp, _) => say!("I would vote for you."),
-        (Type::Heartbeat, _) => say!("I am the leader."),
+        (Type::Heartbeat, _) if !message.context().is_empty() => say!("Am I still the leader?"),
+        (Type::HeartbeatResp, _) if !message.context().is_empty() => {
+            say!("You are still my leader.")
+        }
+        (Type::Heartbeat, _) if message.commit == 0 => say!("I am the leader."),
+        (Type::Heartbeat, _) => {
+            return Some((say!("I am the leader."), say!("commit up to entry {}", message.commit)));
+        }
         (Type::HeartbeatResp, _) => say!("I am still here."),
         (Type::App, []) => say!("Entry {} is committed.", message.commit),
-        (Type::App, [entry]) => say!("Append entry {}.", entry.index),
-        (Type::App, [first, .., last]) => say!("Append entries {} to {}.", first.index, last.index),
         (Type::AppResp, _) => say!("I have entry {index}."),
         (Type::Prop, _) => say!("Please append this for me."),
         (Type::ReadIndex, _) => say!("What must I apply before I read?"),
@@ -82,6 +93,8 @@ pub(super) fn content_of(entry_type: i32, term: u64, data: &Bytes) -> Content {
         Content::Command(Label::of_key("del", &delete.key))
     } else if request.txn.is_some() {
         Content::Command(Label::Other("txn".to_owned()))
+    } else if request.alarm.is_some() {
+        Content::Command(Label::Other("alarm".to_owned()))
     } else if request.cluster_version_set.is_some() || request.cluster_member_attr_set.is_some() {
         Content::Internal
     } else {

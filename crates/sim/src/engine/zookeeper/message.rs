@@ -119,7 +119,10 @@ impl Packet for Message {
 
     fn is_routine(&self) -> bool {
         match self.packet() {
-            Some(packet) => matches!(packet, QuorumPacket::Ping(_) | QuorumPacket::Commit(_)),
+            Some(packet) => matches!(
+                packet,
+                QuorumPacket::Ping(_) | QuorumPacket::Pong { .. } | QuorumPacket::Commit(_)
+            ),
             None => !matches!(self.segment.body, Body::Notification(_)),
         }
     }

@@ -114,6 +114,8 @@ pub(crate) enum PageEvent {
     Step(u32),
     /// The user clicked another server than the step asks for.
     Missed(Node),
+    /// The user starts or closes a lesson's task.
+    Try(Option<crate::model::story::Trial>),
     /// The next of this many hints was asked for, or the hint is outdated.
     Hint(Option<usize>),
     /// The picture of an exercise was asked for.

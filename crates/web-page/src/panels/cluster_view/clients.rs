@@ -5,7 +5,6 @@ use yew::prelude::*;
 
 use crate::model::sentence::Reference;
 use crate::model::view_model::Part;
-use crate::panels::text::ToHtml as _;
 use crate::panels::tile::{color_of, ems, halves, hue, short_value};
 use crate::words;
 
@@ -39,7 +38,7 @@ pub(super) fn cards(ring: &Ring, annotations: &Annotations, writes: &[WriteView]
         let link = link
             .map(|(from, to)| format!("M{} {}L{} {}", px(from.x), px(from.y), px(to.x), px(to.y)));
         Some(
-            html! { <g key={format!("{:?}", view.client)}><path class="link" d={link} />{ card(view, area, writes) }</g> },
+            html! { <g key={format!("{:?}", view.client)} class={view.is_disconnected.then_some("disconnected")}><path class="link" d={link} />{ card(view, area, writes) }</g> },
         )
     };
     html! { <g>{ for annotations.clients.iter().filter_map(draw) }</g> }
@@ -52,9 +51,14 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
     let (line, reply_y) = if is_tiny { (height, 0.0) } else { (height / 3.0, height / 3.0) };
     let font = (height / 5.0 + 0.5).max(FONT_MIN);
     let class = match view.reply {
-        Reply::Waiting | Reply::Read(_) => "reply",
+        Reply::Waiting | Reply::Read(_) | Reply::Needs(_) | Reply::CompareFailed => "reply",
         Reply::Ok => "reply good",
-        Reply::Failed | Reply::TimedOut | Reply::Lost => "reply bad",
+        Reply::Failed
+        | Reply::TimedOut
+        | Reply::Lost
+        | Reply::Disconnected
+        | Reply::Dead
+        | Reply::Canceled => "reply bad",
     };
     let [left, top] = [-width / 2.0, -height / 2.0].map(px);
     html! {
@@ -74,7 +78,7 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
                 if let Reply::Read(Some(value)) = &view.reply {
                     { pill(&short_value(&value.text), value.color, (0.0, reply_y), FONT_MIN) }
                 } else {
-                    <text y={px(reply_y)}>{ words::reply(&view.reply).html() }</text>
+                    <text y={px(reply_y)}>{ words::reply(&view.reply) }</text>
                 }
             </g>
             <rect class="edge" x={left} y={top} width={px(width)} height={px(height)} rx="8" />

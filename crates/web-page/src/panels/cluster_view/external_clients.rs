@@ -2,7 +2,9 @@
 //!
 //! Each is a tag with its remaining time, a line to its server, and the keys or nodes it owns.
 
-use sim_view::{Client, ExternalClientView, LeaseView, Node, SessionClient, SessionView};
+use sim_view::{
+    Client, ClientName, ExternalClientView, LeaseView, Node, SessionClient, SessionView,
+};
 use yew::prelude::*;
 
 use crate::model::view_model::ViewModel;
@@ -32,15 +34,18 @@ pub(super) fn guests(ring: &Ring, scene: &ViewModel, is_ensemble: bool) -> Html 
         (0..ROWS).map(move |row| ring.guest(row, is_right)).filter(|at| ring.has_room(*at))
     };
     let (mut rows, mut seats, mut drawn) = (column(false), Vec::new(), Vec::new());
-    let cards = &scene.annotations.clients;
     if let Some(sessions) = scene.server.as_ref().and_then(|depth| depth.inside.sessions()) {
-        let console = cards.iter().find(|card| card.client == Client::Console);
-        let shown = console
-            .map(|card| card.name.clone().map_or(SessionClient::Console, SessionClient::Named));
-        for one in sessions.iter().filter(|one| !matches!(one.client, Some(SessionClient::Load(_))))
-        {
+        let is_drawn = |one: &&SessionView| match one.client {
+            Some(SessionClient::Load(_)) => false,
+            // A story has a card for it, or hides it.
+            Some(SessionClient::Console) => {
+                scene.narration.is_none() || ring.card(Client::Console).is_some()
+            }
+            Some(SessionClient::Named(_)) | None => true,
+        };
+        for one in sessions.iter().filter(is_drawn) {
             let mut guest = session(one);
-            if let Some(card) = ring.card(Client::Console).filter(|_| one.client == shown) {
+            if let Some(card) = client(one).and_then(|client| ring.card(client)) {
                 drawn.push(under_card(card, &guest));
             } else if !is_ensemble {
                 drawn.extend(rows.next().map(|at| tag(ring, at, &guest, true)));
@@ -60,6 +65,15 @@ pub(super) fn guests(ring: &Ring, scene: &ViewModel, is_ensemble: bool) -> Html 
         column(true).zip(&scene.clients.leases).map(|(at, one)| tag(ring, at, &lease(one), false)),
     );
     drawn.into_iter().collect()
+}
+
+/// Returns the client whose card would show a session.
+fn client(session: &SessionView) -> Option<Client> {
+    match session.client.as_ref()? {
+        SessionClient::Console => Some(Client::Console),
+        SessionClient::Named(name) => Some(Client::Named(ClientName::new(name))),
+        SessionClient::Load(_) => None,
+    }
 }
 
 /// Adds a session's remaining time and what it owns to its client's card.

@@ -23,6 +23,50 @@ impl Point {
     }
 }
 
+/// A straight line between two points.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Line {
+    pub(super) from: Point,
+    pub(super) to: Point,
+}
+
+impl Line {
+    /// Returns the line with a length added before its start and after its end.
+    pub(super) fn extended(self, before: f64, after: f64) -> Line {
+        let Line { from, to } = self;
+        let length = from.distance(to).max(1e-6);
+        Line { from: from.towards(to, -before / length), to: to.towards(from, -after / length) }
+    }
+
+    /// Returns the line moved to its right.
+    pub(super) fn shifted(self, by: f64) -> Line {
+        let Line { from, to } = self;
+        let share = by / from.distance(to).max(1e-6);
+        let shift = |at: Point| Point {
+            x: at.x + (from.y - to.y) * share,
+            y: at.y + (to.x - from.x) * share,
+        };
+        Line { from: shift(from), to: shift(to) }
+    }
+
+    pub(super) fn distance(self, at: Point) -> f64 {
+        let Line { from, to } = self;
+        let along = (at.x - from.x) * (to.x - from.x) + (at.y - from.y) * (to.y - from.y);
+        at.distance(from.towards(to, (along / from.distance(to).powi(2).max(1e-6)).clamp(0.0, 1.0)))
+    }
+
+    /// Whether two lines cross or touch.
+    pub(super) fn crosses(self, other: Line) -> bool {
+        let parts = |Line { from, to }: Line, ends: Line| {
+            let side =
+                |at: Point| (to.x - from.x) * (at.y - from.y) - (to.y - from.y) * (at.x - from.x);
+            let (one, two) = (side(ends.from), side(ends.to));
+            one.min(two) <= 1e-6 && one.max(two) >= -1e-6
+        };
+        parts(self, other) && parts(other, self)
+    }
+}
+
 /// A width and a height.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Extent {
@@ -61,10 +105,12 @@ impl Area {
         }
     }
 
-    /// Returns the rectangle without a strip at the top and at the bottom.
-    pub(super) fn without(self, top: f64, bottom: f64) -> Area {
+    pub(super) fn diagonals(self) -> [Line; 2] {
         let (Point { x, y }, Extent { width, height }) = (self.corner(), self.extent);
-        Area::between(x, y + top, x + width, y + height - bottom)
+        [(y, y + height), (y + height, y)].map(|(left, right)| Line {
+            from: Point { x, y: left },
+            to: Point { x: x + width, y: right },
+        })
     }
 
     /// Returns the distance from the rectangle to a point outside it.

@@ -1,4 +1,4 @@
-//! Draws the links between servers (thin if connected, crossed out if cut) and an ensemble's votes as arrows.
+//! Draws the links between servers that are connected, and an ensemble's votes as arrows.
 
 use std::rc::Rc;
 
@@ -17,7 +17,7 @@ pub(super) struct Props {
     pub(super) groups: Rc<Vec<Vec<Node>>>,
 }
 
-/// With more servers than this, only cut links are drawn.
+/// With more servers than this, no links are drawn.
 const MESH_MAX: usize = 9;
 
 #[component]
@@ -57,26 +57,13 @@ pub(super) fn votes(ring: &Ring, nodes: &[NodeView]) -> Html {
 
 fn link(props: &Props, one: usize, other: usize) -> Option<Html> {
     let (from, to) = props.ring.lane(one, other)?;
-    let cut = !hear_each_other(&props.groups, Node::at(one), Node::at(other));
-    let few = props.ring.places.len() <= MESH_MAX;
-    // Where the sides of a partition are drawn apart, no line crosses the wall.
-    (if cut { props.ring.zones.is_empty() } else { few }).then(|| html! {
-        <g key={format!("{one}-{other}")}>
-            <line class={classes!("link", cut.then_some("cut"))} x1={px(from.x)} y1={px(from.y)} x2={px(to.x)} y2={px(to.y)} />
-            if cut && few { { cross(from.towards(to, 0.5)) } }
-        </g>
+    let is_drawn = props.ring.places.len() <= MESH_MAX
+        && hear_each_other(&props.groups, Node::at(one), Node::at(other));
+    is_drawn.then(|| html! {
+        <line key={format!("{one}-{other}")} class="link" x1={px(from.x)} y1={px(from.y)} x2={px(to.x)} y2={px(to.y)} />
     })
 }
 
 fn hear_each_other(groups: &[Vec<Node>], one: Node, other: Node) -> bool {
     groups.len() < 2 || groups.iter().any(|group| group.contains(&one) && group.contains(&other))
-}
-
-fn cross(at: Point) -> Html {
-    html! {
-        <g transform={format!("translate({} {})", px(at.x), px(at.y))}>
-            <circle class="cut-mark-back" r="8" />
-            <path class="cut-mark" d="M-4 -4L4 4M4 -4L-4 4" />
-        </g>
-    }
 }

@@ -1,7 +1,8 @@
 //! Draws the selected message: an arrow from sender to receiver, and a card with its words and the actions on it.
+//! While a story stands still, its other messages in flight are arrows too.
 
 use phrase::Text;
-use sim_view::{Endpoint, MessageCard, MessageView, WriteView};
+use sim_view::{Endpoint, Label, MessageCard, MessageView, WriteView};
 use yew::prelude::*;
 
 use crate::actions::Actions;
@@ -10,10 +11,12 @@ use crate::panels::glyph::Icon;
 use crate::panels::messages::{color, fields};
 use crate::panels::source::{DetailLevel, source};
 use crate::panels::text::ToHtml as _;
+use crate::panels::tile::short_value;
 use crate::words::{self, EngineText};
 
 use super::acts::Placed;
-use super::geometry::{Extent, Point, px};
+use super::clients::pill;
+use super::geometry::{Extent, Line, Point, px};
 use super::ring::Ring;
 
 /// Returns the middle of the card, which is larger if it has actions.
@@ -22,29 +25,53 @@ fn place(ring: &Ring, has_actions: bool) -> Point {
     ring.middle(Extent { width, height }).middle
 }
 
+fn path(points: &[Point]) -> String {
+    let corners: Vec<String> =
+        points.iter().map(|at| format!("{} {} ", px(at.x), px(at.y))).collect();
+    format!("M{}", corners.concat())
+}
+
+/// Returns the outline of an arrow that ends just before the end of a line.
+fn arrow_path(line: Line) -> String {
+    let (tip, base) = (line.extended(0.0, -6.0).to, line.extended(0.0, -16.0));
+    path(&[line.from, tip]) + &path(&[base.shifted(5.0).to, tip, base.shifted(-5.0).to])
+}
+
 pub(super) fn arrow(ring: &Ring, card: &MessageCard, has_actions: bool) -> Html {
     let Some((from, to)) = ring.way(card.hop.from, card.hop.to) else { return Html::default() };
-    let length = from.distance(to).max(1.0);
-    let (tip, base) = (to.towards(from, 6.0 / length), to.towards(from, 16.0 / length));
-    let (x, y) = ((tip.y - base.y) * 0.5, (base.x - tip.x) * 0.5);
-    let line = |points: &[Point]| {
-        format!(
-            "M{}",
-            points
-                .iter()
-                .map(|at| format!("{} {} ", px(at.x), px(at.y)))
-                .collect::<Vec<_>>()
-                .concat()
-        )
-    };
-    let head =
-        [Point { x: base.x + x, y: base.y + y }, tip, Point { x: base.x - x, y: base.y - y }];
     html! {
         <g class={classes!("chosen", color(card.hop.class))}>
-            <path class="tie" d={line(&[from.towards(to, 0.5), place(ring, has_actions)])} />
-            <path d={line(&[from, tip]) + &line(&head)} />
+            <path class="tie" d={path(&[from.towards(to, 0.5), place(ring, has_actions)])} />
+            <path d={arrow_path(Line { from, to })} />
         </g>
     }
+}
+
+/// Draws messages as arrows, each with the value that it carries. The selected message has its own arrow.
+pub(super) fn in_flight(
+    ring: &Ring,
+    flights: &[MessageCard],
+    selected: Option<&MessageCard>,
+) -> Html {
+    let ends = |card: &MessageCard| (card.hop.from, card.hop.to);
+    let draw = |card: &MessageCard| {
+        let (from, to) = ring.way(card.hop.from, card.hop.to)?;
+        let is_met =
+            flights.iter().chain(selected).any(|other| ends(other) == (card.hop.to, card.hop.from));
+        let line = Line { from, to }.shifted(if is_met { 10.0 } else { 0.0 });
+        let at = line.from.towards(line.to, 0.72);
+        let value = match &card.command {
+            Some(label @ Label::Put { value, .. }) => {
+                Some(pill(&short_value(value), Some(label.color()), (at.x, at.y), 13.0))
+            }
+            Some(Label::Other(_)) | None => None,
+        };
+        Some(
+            html! { <g key={card.hop.id} class={classes!("in-flight", color(card.hop.class))}><path d={arrow_path(line)} />{ value }</g> },
+        )
+    };
+    let others = flights.iter().filter(|card| selected.map(ends) != Some(ends(card)));
+    html! { <g>{ for others.filter_map(draw) }</g> }
 }
 
 /// Draws the card. A message in flight in the workbench also has its details and actions.
@@ -59,6 +86,7 @@ pub(super) fn card(
     html! {
         <Placed class={classes!("picked", color(card.hop.class))} label={way.clone()} takes_focus={flight.is_some()} at={ring.share(place(ring, flight.is_some()))}>
             <p aria-live="polite"><b>{ card.headline.html() }</b>{ fields(engine, card, writes) }</p>
+            if flight.is_none() { <cite>{ way.clone() }{ words::name_in_paper(&card.kind).map(|name| format!(" · {name}")) }</cite> }
             { flight.map(|flight| details(actions, engine, flight, &way)) }
             <button class="plain close" aria-label={words::PUT_DOWN.spoken()} title={words::PUT_DOWN.spoken()}
                 onclick={actions.dispatching(|_| PageEvent::Pick(None))}>{ Icon::Close.draw() }</button>

@@ -11,13 +11,15 @@ mod message;
 pub(crate) mod motion;
 mod moving;
 mod node;
+mod notes;
+mod partition;
 mod ring;
 mod seats;
 
 use std::rc::Rc;
 
 use ordered::Set;
-use sim_view::{Annotations, MessageCard, MessageView, Node, NodeView, Staging, Tally};
+use sim_view::{Annotations, Client, MessageCard, MessageView, Node, NodeView, Staging, Tally};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -88,13 +90,24 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     let controls = if let Purpose::Work(controls) = purpose { Some(&**controls) } else { None };
     let Annotations { clients, tallies, .. } = &*scene.annotations;
     let has_labels = *purpose == Purpose::Welcome { has_labels: true };
+    let notes = staging.map(|it| notes::of(scene, &it.focus)).unwrap_or_default();
     let wanted = Wanted {
+        notes: notes.iter().map(|(node, _)| *node).collect(),
+        sides: if scene.groups.len() > 1 && has("forecast") {
+            scene.groups.to_vec()
+        } else {
+            Vec::new()
+        },
         has_client_bar: controls.is_some() && !actions.page().is_embedded,
-        clients: clients.iter().map(|one| (one.client, one.node)).collect(),
+        clients: clients
+            .iter()
+            .filter(|one| one.client != Client::Console || has("client"))
+            .map(|one| (one.client, one.node))
+            .collect(),
         // Welcome's labels take the place of the votes.
         tallies: tallies
             .iter()
-            .filter(|_| !has_labels && has("vote"))
+            .filter(|_| !has_labels && has("vote") && notes.is_empty())
             .map(|one| (one.candidate, one.votes.len()))
             .collect(),
     };
@@ -124,10 +137,12 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
     html! {
         <section class="stage" aria-label={(*purpose != Purpose::Picture).then(|| words::STAGE.spoken())}>
             <svg ref={place} {class} onclick={clicking(&actions, purpose)} viewBox={format!("0 0 {} {}", extent.width, extent.height)}>
-                { labels::sides(&ring, scene) }
+                { partition::draw(&ring, scene) }
                 <Links ring={ring.clone()} groups={scene.groups.clone()} />
                 { clients::cards(&ring, &scene.annotations, &scene.writes) }
                 { clients::tallies(&ring, &scene.annotations, part) }
+                { notes::draw(&ring, &notes) }
+                if staging.is_some() { { message::in_flight(&ring, &scene.annotations.flights, card.map(|card| &**card)) } }
                 if let Some(card) = card { { message::arrow(&ring, card, flight.is_some()) } }
                 { links::votes(&ring, &scene.nodes) }
                 { external_clients::guests(&ring, scene, engine.facts.is_ensemble()) }

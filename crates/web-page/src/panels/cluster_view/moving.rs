@@ -179,7 +179,7 @@ impl SvgGroups {
         motion.advance(now_ms);
         let still = self.less_motion.as_ref().is_some_and(MediaQueryList::matches);
         // Before the next tick a timer shows the ticks that have passed.
-        self.draw_timers(cast, if still { 0.0 } else { motion.display_ns() });
+        self.draw_timers(cast, if still && motion.moves() { 0.0 } else { motion.display_ns() });
         self.draw_messages(cast, motion, still);
     }
 
@@ -254,6 +254,7 @@ impl Positions {
         Some(match endpoint {
             Endpoint::Node(node) => Party::Server(node),
             Endpoint::Client(0) => Party::Client(Client::Console),
+            Endpoint::Named(name) => Party::Client(Client::Named(name)),
             Endpoint::Client(load) => Party::Client(Client::Load(load)),
             Endpoint::External(row) => Party::Client(Client::External(
                 self.clients.external.get(usize::try_from(row).ok()?)?.number,

@@ -172,12 +172,9 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
         (true, false) => -radius - 22.0,
         (false, _) => radius + 22.0,
     };
-    let line = if standing.is_removed {
-        words::play::REMOVED.to_string()
-    } else {
-        engine.server_line(standing.part, standing.term)
-    };
+    let line = engine.server_line(standing.part, standing.term);
     let (role, term) = line.split_once(" · ").unwrap_or((&line, ""));
+    let role = if standing.is_removed { words::play::REMOVED.spoken() } else { role };
     // On a phone, the longest role leaves no room for the term, which a pre-vote does not change.
     let is_crowded = standing.part == Part::PreCandidate && props.width < PHONE_WIDTH;
     let term = if props.has_term && !is_crowded { term } else { "" };

@@ -1,14 +1,15 @@
 //! Lays out the servers in the cluster view.
 //!
-//! Servers are placed clockwise from the top, on an ellipse that fills the view. During a partition, each side gets a
-//! zone with its own ellipse or row.
+//! Servers are placed clockwise from the top, on an ellipse that fills the view. A view that is narrow and flat has
+//! them in a row.
 //!
 //! Lengths are CSS pixels, except on very large screens (see `extent.rs`). The font size is fixed, so the disc
 //! size and the amount of text adapt to keep labels from overlapping.
 
 use sim_view::{Client, Node, Party};
 
-use super::geometry::{Area, Extent, Point, around, real};
+use super::geometry::{Area, Extent, Line, Point, around, real};
+use super::partition;
 
 /// How much text is shown for each server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,27 +71,25 @@ pub(crate) struct Ring {
     pub(crate) detail: Detail,
     /// For each server, whether its labels are above its disc.
     pub(super) is_above: Vec<bool>,
-    /// The sides of a partition, in the order of their groups; none without a partition.
-    pub(super) zones: Vec<Area>,
+    /// The lines between the sides of a partition.
+    pub(super) walls: Vec<Line>,
     pub(super) stage: Extent,
     /// The places of the clients' cards.
     pub(super) cards: Vec<(Client, Area)>,
     /// The places of the candidates' votes.
     pub(super) tallies: Vec<(Node, Area)>,
+    /// The places of the notes that a story's step adds to servers.
+    pub(super) notes: Vec<(Node, Area)>,
+    /// The places of the labels of a partition's sides, each with the position of its group.
+    pub(super) sides: Vec<(usize, Area)>,
 }
 
-/// A partition with more sides is drawn as one ring with crosses on its links.
-const ZONES_MAX: usize = 3;
-/// A narrower view stacks its zones vertically and puts the toolbar at the bottom.
+/// A narrower view puts the toolbar at the bottom.
 const NARROW: f64 = 560.0;
 /// A shorter view has no room for the toolbar above the servers.
 const LOW: f64 = 470.0;
 /// Below this height, a narrow view has its servers in a row.
 const FLAT: f64 = 180.0;
-/// From a zone to the wall, and to the edge of the stage.
-const GAP: f64 = 14.0;
-/// The height of a zone's label.
-const ZONE_LABEL: f64 = 30.0;
 const RADIUS_MAX: f64 = 58.0;
 /// The smallest disc that fits a number.
 const RADIUS_MIN: f64 = 10.0;
@@ -115,19 +114,10 @@ impl Ring {
 
     /// Places the servers, preferring more text first and larger discs second.
     pub(crate) fn new(servers: usize, groups: &[Vec<Node>], stage: Extent, style: Style) -> Ring {
-        let zones = zones(groups, stage);
         let margin = if stage.height < LOW { 6.0 } else { 16.0 };
         let whole = Area::between(0.0, margin, stage.width, stage.height - margin);
-        let mut sides: Vec<(Vec<usize>, Area)> = vec![((0..servers).collect(), whole)];
-        if !zones.is_empty() {
-            let side = |(group, zone): (&Vec<Node>, &Area)| {
-                (
-                    group.iter().map(|node| node.index()).collect(),
-                    zone.without(ZONE_LABEL + 17.0 * f64::from(label_lines(*zone) - 1), 0.0),
-                )
-            };
-            sides = groups.iter().zip(&zones).map(side).collect();
-        }
+        let is_row = servers == 1 || stage.height < FLAT && stage.width < NARROW && servers <= 5;
+        let order = partition::order(servers, groups, is_row);
         let ring = |radius, detail| {
             let (places, is_above) = (vec![Point::default(); servers], vec![false; servers]);
             let mut ring = Ring {
@@ -135,14 +125,14 @@ impl Ring {
                 radius,
                 detail,
                 is_above,
-                zones: zones.clone(),
+                walls: Vec::new(),
                 stage,
                 cards: Vec::new(),
                 tallies: Vec::new(),
+                notes: Vec::new(),
+                sides: Vec::new(),
             };
-            let fits = sides
-                .iter()
-                .fold(true, |fits, (servers, area)| ring.arrange(servers, *area) && fits);
+            let fits = ring.arrange(&order, whole, is_row);
             (ring, fits)
         };
         let (share, most) = match (style, servers) {
@@ -159,22 +149,19 @@ impl Ring {
         };
         let mut rings =
             details.iter().copied().flat_map(radii).map(|(radius, detail)| ring(radius, detail));
-        rings
-            .find(|(ring, fits)| *fits && ring.is_clear())
-            .unwrap_or_else(|| ring(RADIUS_MIN, Detail::Name))
-            .0
+        let found = rings.find(|(ring, fits)| *fits && ring.is_clear());
+        let (ring, _) = found.unwrap_or_else(|| ring(RADIUS_MIN, Detail::Name));
+        Ring { walls: partition::walls(&ring, &order, groups, is_row), ..ring }
     }
 
-    /// Places some of the servers in an area; returns whether they have room between them.
-    fn arrange(&mut self, servers: &[usize], area: Area) -> bool {
+    /// Places the servers in an area, in this order; returns whether they have room between them.
+    fn arrange(&mut self, servers: &[usize], area: Area, is_row: bool) -> bool {
         let (Extent { width, height }, count) = (area.extent, servers.len());
         let (words, beside) = (
             self.radius + self.detail.below().max(HALO),
             // Two of four servers are at the edges, where an ensemble's long labels need more room.
             (self.radius + HALO).max(self.label_width() * if count == 4 { 0.7 } else { 0.5 }),
         );
-        let is_flat = !self.zones.is_empty() || self.stage.height < FLAT;
-        let is_row = count == 1 || is_flat && self.stage.width < NARROW && count <= 5;
         // Labels are above the upper servers, where no link crosses them, unless the area is too low for that.
         let has_above = height > 300.0;
         let above = if has_above && !is_row { words } else { self.radius + HALO };
@@ -227,11 +214,9 @@ impl Ring {
     }
 
     pub(super) fn misses_seats(&self, area: Area) -> bool {
-        let mut seats = self
-            .cards
-            .iter()
-            .map(|(_, card)| card)
-            .chain(self.tallies.iter().map(|(_, tally)| tally));
+        let beside = self.tallies.iter().chain(&self.notes).map(|(_, area)| area);
+        let cards = self.cards.iter().map(|(_, card)| card);
+        let mut seats = cards.chain(beside).chain(self.sides.iter().map(|(_, label)| label));
         !seats.any(|seat| seat.overlaps(area))
     }
 
@@ -261,24 +246,16 @@ impl Ring {
         Point { x: at.x / self.stage.width, y: at.y / self.stage.height }
     }
 
-    /// Finds a place on the first wall where a button covers no server.
-    pub(super) fn on_wall(&self) -> Option<Point> {
-        let (from, to) = self.walls().next()?;
-        let mut places = [0.5, 0.3, 0.7, 0.15].into_iter().map(|share| from.towards(to, share));
-        let button = Extent { width: 150.0, height: 30.0 };
-        places.find(|at| self.is_clear_of(Area::new(*at, button))).or(Some(from.towards(to, 0.5)))
+    /// Returns the point in the middle of all servers.
+    pub(super) fn center(&self) -> Point {
+        let add = |sum: Point, place: &Point| Point { x: sum.x + place.x, y: sum.y + place.y };
+        let sum = self.places.iter().fold(Point::default(), add);
+        Point::default().towards(sum, 1.0 / real(self.places.len().max(1)))
     }
 
-    /// The lines between the zones.
-    pub(super) fn walls(&self) -> impl Iterator<Item = (Point, Point)> {
-        self.zones.iter().skip(1).map(|zone| {
-            let (Point { x, y }, Extent { width, height }) = (zone.corner(), self.stage);
-            if width < NARROW {
-                (Point { x: 0.0, y: y - GAP }, Point { x: width, y: y - GAP })
-            } else {
-                (Point { x: x - GAP, y: 0.0 }, Point { x: x - GAP, y: height })
-            }
-        })
+    /// Whether a line of the partition runs between two points.
+    pub(super) fn is_walled_off(&self, from: Point, to: Point) -> bool {
+        self.walls.iter().any(|wall| wall.crosses(Line { from, to }))
     }
 
     /// Returns the place of a client's card.
@@ -289,7 +266,7 @@ impl Ring {
     /// Returns the position of a tag in the column at the left or right edge. Tags that do not fit overlap at the bottom.
     pub(crate) fn guest(&self, row: u32, is_right: bool) -> Point {
         let inset = if self.stage.width < NARROW { 0.0 } else { 16.0 };
-        let y = 16.0 + if self.zones.is_empty() { inset } else { GAP + ZONE_LABEL + 4.0 };
+        let y = 16.0 + inset;
         let x = if is_right { self.stage.width - 38.0 - inset } else { 38.0 + inset };
         Point { x, y: (y + GUEST.height * f64::from(row)).min(self.stage.height) }
     }
@@ -372,48 +349,6 @@ impl Ring {
     }
 }
 
-/// Returns on how many lines a zone has its name, its share of the voters and whether they are a quorum.
-pub(super) fn label_lines(zone: Area) -> u8 {
-    1 + u8::from(zone.extent.width < 250.0) + u8::from(zone.extent.width < 170.0)
-}
-
-/// Returns the area of a zone's label.
-pub(super) fn zone_label(zone: Area) -> Area {
-    let Point { x, y } = zone.corner();
-    Area::between(
-        x,
-        y,
-        x + zone.extent.width.min(250.0),
-        y + 13.0 + 17.0 * f64::from(label_lines(zone)),
-    )
-}
-
-/// Divides the stage among the sides of a partition. A larger side gets more room.
-fn zones(groups: &[Vec<Node>], stage: Extent) -> Vec<Area> {
-    if !(2..=ZONES_MAX).contains(&groups.len()) {
-        return Vec::new();
-    }
-    let is_stacked = stage.width < NARROW;
-    let weight = |group: &Vec<Node>| match (is_stacked, group.len()) {
-        (true, ..=5) => 1.0,
-        (true, _) => 2.0,
-        (false, servers) => 1.0 + real(servers.clamp(1, 5) - 1).sqrt(),
-    };
-    let length = if is_stacked { stage.height } else { stage.width };
-    let (unit, mut end) = (length / groups.iter().map(weight).sum::<f64>(), 0.0);
-    let zone = |group| {
-        let start = end;
-        end += unit * weight(group);
-        if !is_stacked {
-            return Area::between(start + GAP, GAP, end - GAP, stage.height - GAP);
-        }
-        let top = if start > 0.0 { start + GAP } else { 6.0 };
-        let bottom = if end < length - 1.0 { end - GAP } else { end - 4.0 };
-        Area::between(6.0, top, stage.width - 6.0, bottom)
-    };
-    groups.iter().map(zone).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -448,24 +383,6 @@ mod tests {
                     assert!(place.x >= ring.radius && place.x <= stage.width - ring.radius);
                     assert!(place.y >= ring.radius && place.y <= stage.height - ring.radius);
                 }
-            }
-        }
-    }
-
-    #[test]
-    fn each_side_of_a_partition_stays_in_its_zone() {
-        for stage in [DESK, LAPTOP, Extent { height: 440.0, ..PHONE }] {
-            for (servers, apart) in [(2, 1), (3, 1), (5, 1), (5, 2), (9, 4), (25, 1), (25, 12)] {
-                let all: Vec<Node> = (0..servers).map(Node::at).collect();
-                let groups = [all[..apart].to_vec(), all[apart..].to_vec()];
-                let ring = Ring::new(servers, &groups, stage, Style::Plain);
-                assert!(ring.is_clear(), "{apart} of {servers} overlap on {stage:?}");
-                for (group, zone) in groups.iter().zip(&ring.zones) {
-                    assert!(
-                        group.iter().all(|node| zone.distance(ring.places[node.index()]) < 1e-9)
-                    );
-                }
-                assert_eq!((ring.zones.len(), ring.walls().count()), (2, 1));
             }
         }
     }

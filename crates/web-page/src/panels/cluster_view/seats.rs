@@ -1,12 +1,12 @@
-//! Finds places in the cluster picture for the clients' cards, the votes and the selected message's card.
+//! Finds places in the cluster picture for the clients' cards, the votes, the labels and the selected message's card.
 //!
-//! Each takes the best of the positions around its server: the one that covers least, stays in the server's zone, and
+//! Each takes the best of the positions around its server: the one that covers least, stays on the server's side, and
 //! is nearest to the preferred direction. A position always exists, but on a crowded stage it may cover a link.
 
 use sim_view::{Client, Node};
 
-use super::geometry::{Area, Extent, Point, around};
-use super::ring::{Ring, zone_label};
+use super::geometry::{Area, Extent, Point, around, real};
+use super::ring::Ring;
 
 /// The number of directions that are tried around a server.
 const DIRECTIONS: usize = 16;
@@ -21,6 +21,14 @@ pub(super) const TINY_CARD: Extent = Extent { width: 78.0, height: 22.0 };
 pub(super) const VOTE: Extent = Extent { width: 40.0, height: 20.0 };
 /// The room for "1 of 3 pre-votes".
 const TALLY_WIDTH: f64 = 116.0;
+/// The size of a note beside a server.
+const NOTE: Extent = Extent { width: 136.0, height: 38.0 };
+/// The room for "3 of 5 · has quorum".
+const SIDE: Extent = Extent { width: 150.0, height: 20.0 };
+/// The size of the button that heals a partition.
+const HEAL: Extent = Extent { width: 150.0, height: 30.0 };
+/// A partition with more sides has no labels.
+const SIDES_MAX: usize = 3;
 /// With more voters, only the count is drawn.
 pub(super) const VOTERS_MAX: usize = 5;
 
@@ -31,71 +39,104 @@ pub(super) struct Wanted {
     pub(super) clients: Vec<(Client, Option<Node>)>,
     /// The candidates, each with its number of voters.
     pub(super) tallies: Vec<(Node, usize)>,
+    /// The servers that have a note.
+    pub(super) notes: Vec<Node>,
+    /// The sides of a partition that get a label.
+    pub(super) sides: Vec<Vec<Node>>,
     /// Whether the client bar is above the picture. The console's card then hangs from it.
     pub(super) has_client_bar: bool,
 }
 
 impl Ring {
-    /// Places the clients and the votes.
+    /// Places everything that is wanted. What comes first keeps its place when more is added.
     pub(super) fn seat_all(mut self, wanted: &Wanted) -> Ring {
-        let is_small = self.stage.width < 480.0 || self.stage.height < 330.0;
         for &(client, server) in &wanted.clients {
-            let size = if is_small { SMALL_CARD } else { CARD };
-            let corner = Point { x: self.stage.width, y: 0.0 };
-            let hangs = wanted.has_client_bar && client == Client::Console;
-            let hanging =
-                server.filter(|_| hangs).and_then(|server| self.hanging(server.index(), size));
-            let area = hanging.unwrap_or_else(|| match server {
-                Some(server) => {
-                    let beside = |size| {
-                        self.beside(server.index(), size, 22.0, self.outwards(server.index()))
-                    };
-                    let place = self.places.get(server.index()).copied().unwrap_or_default();
-                    let is_near = |area: &Area| area.distance(place) < self.radius + REACH;
-                    let mut areas = [size, SMALL_CARD].into_iter().map(beside);
-                    areas
-                        .find(|area| {
-                            self.is_clear_of(*area) && !self.covers_label(*area) && is_near(area)
-                        })
-                        .unwrap_or_else(|| beside(TINY_CARD))
-                }
-                None => self.best(None, self.grid(size), corner),
-            });
+            let area = self.seat_client(server, wanted.has_client_bar && client == Client::Console);
             self.cards.push((client, area));
         }
+        for &server in &wanted.notes {
+            let area = self.beside(server.index(), NOTE, 12.0, self.aside(server));
+            self.notes.push((server, area));
+        }
+        // A tally or a label that would hide something is left out. The Messages panel has every vote.
         for &(candidate, voters) in &wanted.tallies {
-            let size = match u32::try_from(voters) {
-                Ok(count) if voters <= VOTERS_MAX && !is_small => {
-                    Extent { width: (VOTE.width * f64::from(count)).max(TALLY_WIDTH), height: 38.0 }
-                }
-                _ => Extent { width: TALLY_WIDTH, height: 18.0 },
-            };
-            let place = self.places.get(candidate.index()).copied().unwrap_or_default();
-            let inwards = if place.x > self.stage.width / 2.0 + 1.0 { -1.0 } else { 1.0 };
             let area = self.beside(
                 candidate.index(),
-                size,
+                self.tally_size(voters),
                 12.0,
-                Point { x: place.x + inwards * 400.0, y: place.y + 120.0 },
+                self.aside(candidate),
             );
-            // A tally that would hide a server or a label is left out. The Messages panel has every vote.
-            let hides_moved_label = self.zones.iter().any(|zone| self.label(*zone).overlaps(area));
-            if self.is_clear_of(area) && !self.covers_label(area) && !hides_moved_label {
-                self.tallies.push((candidate, area));
-            }
+            self.tallies.extend(self.is_clear_of(area).then_some((candidate, area)));
+        }
+        for (side, group) in
+            wanted.sides.iter().enumerate().filter(|_| wanted.sides.len() <= SIDES_MAX)
+        {
+            self.sides.extend(self.seat_side(group).map(|area| (side, area)));
         }
         self
     }
 
+    fn is_small(&self) -> bool {
+        self.stage.width < 480.0 || self.stage.height < 330.0
+    }
+
+    fn place(&self, server: usize) -> Point {
+        self.places.get(server).copied().unwrap_or_default()
+    }
+
+    fn seat_client(&self, server: Option<Node>, hangs: bool) -> Area {
+        let size = if self.is_small() { SMALL_CARD } else { CARD };
+        let Some(server) = server.map(Node::index) else {
+            return self.best(None, self.grid(size), Point { x: self.stage.width, y: 0.0 });
+        };
+        let beside = |size| self.beside(server, size, 22.0, self.outwards(server));
+        let fits = |area: &Area| {
+            self.is_clear_of(*area) && area.distance(self.place(server)) < self.radius + REACH
+        };
+        let hanging = self.hanging(server, size).filter(|_| hangs);
+        hanging
+            .or_else(|| [size, SMALL_CARD].into_iter().map(beside).find(fits))
+            .unwrap_or_else(|| beside(TINY_CARD))
+    }
+
+    fn tally_size(&self, voters: usize) -> Extent {
+        if voters <= VOTERS_MAX && !self.is_small() {
+            Extent { width: (VOTE.width * real(voters)).max(TALLY_WIDTH), height: 38.0 }
+        } else {
+            Extent { width: TALLY_WIDTH, height: 18.0 }
+        }
+    }
+
+    /// Finds a free place on one side of a partition, near its servers and away from the others.
+    fn seat_side(&self, group: &[Node]) -> Option<Area> {
+        let places = || group.iter().map(|node| self.place(node.index()));
+        let is_free = |area: &Area| {
+            let is_own = places().any(|place| !self.is_walled_off(place, area.middle));
+            is_own && self.is_clear_of(with_margin(*area)) && !self.covers_wall(*area)
+        };
+        let cost = |area: &Area| {
+            let own = places().map(|place| area.distance(place)).sum::<f64>() / real(group.len());
+            own + if self.covers_link(*area) { 200.0 } else { 0.0 }
+        };
+        self.grid(SIDE).filter(is_free).min_by(|one, other| cost(one).total_cmp(&cost(other)))
+    }
+
+    /// Finds a place on the partition's line for the button that heals it.
+    pub(super) fn on_wall(&self) -> Option<Point> {
+        let center = self.center();
+        let points = self.walls.iter().flat_map(|wall| {
+            let steps =
+                (0..).map(|step| f64::from(step) * 10.0 / wall.from.distance(wall.to).max(1.0));
+            steps.take_while(|share| *share <= 1.0).map(|share| wall.from.towards(wall.to, share))
+        });
+        let inside = points.filter(|at| self.whole().distance(*at) < 1e-6);
+        let areas: Vec<Area> = inside.map(|at| self.whole().clamp(Area::new(at, HEAL))).collect();
+        (!areas.is_empty()).then(|| self.best(None, areas.into_iter(), center).middle)
+    }
+
     /// Returns the place of the selected message's card: the middle, or the free place nearest to it.
     pub(super) fn middle(&self, size: Extent) -> Area {
-        let sum = self
-            .places
-            .iter()
-            .fold(Point::default(), |sum, place| Point { x: sum.x + place.x, y: sum.y + place.y });
-        let middle =
-            Point::default().towards(sum, 1.0 / super::geometry::real(self.places.len().max(1)));
-        self.best(None, self.grid(size).chain([Area::new(middle, size)]), middle)
+        self.best(None, self.grid(size).chain([Area::new(self.center(), size)]), self.center())
     }
 
     /// Returns the place of the label that asks for a click on a server.
@@ -106,22 +147,34 @@ impl Ring {
         self.beside(server.index(), Extent { width: 128.0, height: 30.0 }, 16.0, goal).middle
     }
 
-    /// Returns a point far from a server, on the side away from the other servers.
+    /// Returns a point far from a server, on the side away from the other servers. In the middle, that is the left, and
+    /// the right for a second client.
     fn outwards(&self, server: usize) -> Point {
-        let Point { x, y } = self.places.get(server).copied().unwrap_or_default();
-        let middle = self.zone(server).middle;
-        match x - middle.x {
-            offset if offset.abs() < self.radius => Point { x: x - 400.0, y },
+        let Point { x, y } = self.place(server);
+        let is_taken = self
+            .cards
+            .iter()
+            .any(|(_, card)| card.distance(self.place(server)) < self.radius + REACH);
+        match x - self.stage.width / 2.0 {
+            offset if offset.abs() < self.radius => {
+                Point { x: x + if is_taken { 400.0 } else { -400.0 }, y }
+            }
             offset => Point { x: x + offset.signum() * 200.0, y: y - 300.0 },
         }
     }
 
+    /// Like [`Ring::outwards`], but it leaves the left of a server in the middle to its client.
+    fn aside(&self, server: Node) -> Point {
+        let Point { x, y } = self.place(server.index());
+        let is_in_middle = (x - self.stage.width / 2.0).abs() < self.radius;
+        if is_in_middle { Point { x: x + 400.0, y } } else { self.outwards(server.index()) }
+    }
+
     /// Finds a place at the top edge from which a line reaches the server without crossing another.
     fn hanging(&self, server: usize, size: Extent) -> Option<Area> {
-        let place = *self.places.get(server).filter(|_| self.zones.is_empty())?;
+        let place = *self.places.get(server)?;
         let at = |shift: f64| {
-            self.zone(server)
-                .clamp(Area::new(Point { x: place.x + shift, y: size.height / 2.0 }, size))
+            self.whole().clamp(Area::new(Point { x: place.x + shift, y: size.height / 2.0 }, size))
         };
         let is_crossed = |area: &Area, other: Point| {
             (0..20).any(|step| {
@@ -131,37 +184,39 @@ impl Ring {
         };
         let is_free = |area: &Area| {
             self.is_clear_of(*area)
+                && !self.is_walled_off(area.middle, place)
+                && !self.covers_wall(*area)
                 && self.places.iter().all(|other| *other == place || !is_crossed(area, *other))
         };
         [0.0, 40.0, -40.0, 150.0, -150.0].map(at).into_iter().find(is_free)
     }
 
-    fn zone(&self, server: usize) -> Area {
-        let place = self.places.get(server).copied().unwrap_or_default();
-        let whole = Area::between(0.0, 0.0, self.stage.width, self.stage.height);
-        self.zones.iter().copied().find(|zone| zone.distance(place) < 1.0).unwrap_or(whole)
+    fn whole(&self) -> Area {
+        Area::between(0.0, 0.0, self.stage.width, self.stage.height)
     }
 
     fn beside(&self, server: usize, size: Extent, gap: f64, goal: Point) -> Area {
-        let (place, zone) =
-            (self.places.get(server).copied().unwrap_or_default(), self.zone(server));
+        let place = self.place(server);
         let ring = |gap: f64| {
             let reach = self.radius + gap;
             around(DIRECTIONS, 1.0, 1.0).into_iter().map(move |way| {
                 // Moves the rectangle along the direction until it is clear of the circle's bounding square.
                 let far = ((size.width / 2.0 + reach) / way.x.abs().max(1e-6))
                     .min((size.height / 2.0 + reach) / way.y.abs().max(1e-6));
-                zone.clamp(Area::new(
+                self.whole().clamp(Area::new(
                     Point { x: place.x + way.x * far, y: place.y + way.y * far },
                     size,
                 ))
             })
         };
         let near = self.best(Some(server), ring(gap).chain(ring(gap + 36.0)), goal);
-        if self.is_clear_of(near) {
+        if self.is_clear_of(near)
+            && !self.is_walled_off(place, near.middle)
+            && !self.covers_wall(core(near))
+        {
             return near;
         }
-        self.best(Some(server), self.grid(size).map(|area| zone.clamp(area)).chain([near]), goal)
+        self.best(Some(server), self.grid(size).chain([near]), goal)
     }
 
     /// Returns positions all over the stage.
@@ -186,7 +241,12 @@ impl Ring {
             let covered = [
                 (!self.misses_servers(*area), 10_000.0),
                 (!self.misses_seats(*area), 6_000.0),
-                (self.covers_label(*area), 2_000.0),
+                (
+                    server
+                        .is_some_and(|server| self.is_walled_off(self.place(server), area.middle)),
+                    4_000.0,
+                ),
+                (server.is_some() && self.covers_wall(core(*area)), 300.0),
                 (is_nearer_another, 1_000.0),
                 (!self.misses_seats(with_margin(*area)), 500.0),
                 (server.is_some() && self.covers_link(*area), 200.0),
@@ -200,16 +260,8 @@ impl Ring {
             .map_or(Area::new(goal, CARD), |(_, area)| area)
     }
 
-    /// Returns the place of a zone's label. It moves to the right corner if a card covers the left one.
-    pub(super) fn label(&self, zone: Area) -> Area {
-        let left = zone_label(zone);
-        let right =
-            Area::new(Point { x: 2.0 * zone.middle.x - left.middle.x, ..left.middle }, left.extent);
-        if !self.misses_seats(left) && self.misses_seats(right) { right } else { left }
-    }
-
-    fn covers_label(&self, area: Area) -> bool {
-        self.zones.iter().any(|zone| zone_label(*zone).overlaps(area))
+    fn covers_wall(&self, area: Area) -> bool {
+        area.diagonals().iter().any(|line| self.is_walled_off(line.from, line.to))
     }
 
     /// Returns whether an area covers a line between two of a few servers.
@@ -221,9 +273,16 @@ impl Ring {
             .enumerate()
             .flat_map(|(at, one)| places[..at].iter().map(move |other| (*one, *other)));
         links.any(|(one, other)| {
-            (1..20).any(|step| area.distance(one.towards(other, f64::from(step) / 20.0)) < 4.0)
+            !self.is_walled_off(one, other)
+                && (1..20)
+                    .any(|step| area.distance(one.towards(other, f64::from(step) / 20.0)) < 4.0)
         })
     }
+}
+
+/// A card does not move for a line that only cuts its corner.
+fn core(Area { middle, extent }: Area) -> Area {
+    Area::new(middle, Extent { width: extent.width / 2.0, height: extent.height * 0.8 })
 }
 
 /// Seats that touch would read as one.
@@ -256,9 +315,10 @@ mod tests {
             };
             for server in &all {
                 let wanted = Wanted {
-                    has_client_bar: false,
                     clients: vec![(Client::Console, Some(*server))],
                     tallies: vec![(*server, servers)],
+                    sides: groups.clone(),
+                    ..Wanted::default()
                 };
                 let ring = Ring::new(servers, &groups, stage, Style::Plain).seat_all(&wanted);
                 let (card, what) = (
@@ -266,12 +326,9 @@ mod tests {
                     format!("{server} of {servers}, {apart} apart, on {stage:?}"),
                 );
                 assert!(ring.misses_servers(card), "{what}");
-                assert!(ring.zones.iter().all(|zone| !ring.label(*zone).overlaps(card)), "{what}");
+                assert!(ring.sides.iter().all(|(_, label)| !label.overlaps(card)), "{what}");
                 assert!(card.distance(ring.places[server.index()]) < ring.radius + 110.0, "{what}");
-                assert!(
-                    ring.zone(server.index()).clamp(card).middle.distance(card.middle) < 1e-6,
-                    "{what}"
-                );
+                assert!(!ring.is_walled_off(ring.places[server.index()], card.middle), "{what}");
                 assert!(ring.tallies.iter().all(|(_, tally)| !tally.overlaps(card)), "{what}");
             }
         }

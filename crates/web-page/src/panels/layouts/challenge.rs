@@ -12,6 +12,7 @@ use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::logs::Cluster;
 use crate::panels::notices::notices;
 use crate::panels::sentence::{self, sentence};
+use crate::panels::server::sessions;
 use crate::panels::text::{ToHtml as _, around, button};
 use crate::words;
 
@@ -24,8 +25,6 @@ pub(super) fn challenge(
     let told = |text: &str| sentence(page, scene, words::story(text), false);
     let is_over = attempt.is_solved() || attempt.is_fixed;
     let selected = page.looked_at().map(|view| view.node);
-    let choices =
-        attempt.choices.iter().filter(|(one, _)| one.server.is_none() || one.server == selected);
     html! {
         <>
             { notices(actions, page) }
@@ -37,19 +36,42 @@ pub(super) fn challenge(
             <section class="worlds play" data-arrived={(!scene.playback.playing).to_string()}>
                 <div class="board">
                     <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={selected.filter(|_| !is_over)} purpose={Purpose::Challenge} />
-                    <Dock title={words::story_title(&attempt.title)} server={selected} rule={rule(attempt)} moves={attempt.moves.len()} choices={choices.cloned().collect::<Vec<_>>()}
+                    <Dock title={words::story_title(&attempt.title)} server={selected} rule={rule(attempt)} moves={attempt.moves.len()} choices={choices(attempt, selected)}
                         ending={is_over.then(|| ending(actions, page, attempt))} />
                 </div>
                 <div class="score" tabindex="0" role="region" aria-label={words::GOALS.spoken()}>
                     { goals(attempt, &told) }
+                    { note(actions, page, scene, attempt) }
                     if !scene.logs.is_empty() {
                         <div class="logs"><h3 class="cap">{ words::RAFT_LOGS.html() }</h3>{ Cluster::of(scene).picture(None, None) }</div>
                     }
-                    { note(page, scene, attempt) }
+                    if let Some(view) = &attempt.sessions {
+                        <div class="held">
+                            <h3 class="cap">{ words::SESSIONS_NOW.html() }<span>{ words::since_start(attempt.elapsed_ns) }</span></h3>
+                            { sessions::draw(view, true, None) }
+                        </div>
+                    }
                 </div>
             </section>
         </>
     }
+}
+
+/// Returns the moves of a server and of the whole cluster. A kind of move that only other servers have is disabled.
+fn choices(attempt: &ChallengeView, server: Option<Node>) -> Vec<(MoveView, bool)> {
+    let is_own = |one: &MoveView| one.server.is_none() || one.server == server;
+    let mut shown: Vec<(MoveView, bool)> = Vec::new();
+    for (one, is_possible) in &attempt.choices {
+        let mut offered = attempt.choices.iter().filter(|(other, _)| is_own(other)).chain(&shown);
+        if is_own(one) {
+            shown.push((one.clone(), *is_possible));
+        } else if !offered.any(|(other, _)| other.label == one.label) {
+            let servers = attempt.choices.iter().filter(|(other, _)| other.label == one.label);
+            let servers: Vec<Node> = servers.filter_map(|(other, _)| other.server).collect();
+            shown.push((MoveView { help: words::only_on(&servers), ..one.clone() }, false));
+        }
+    }
+    shown
 }
 
 /// Draws a dot for each move, and empty ones up to the best solution. A click goes back to that point.
@@ -219,14 +241,34 @@ fn goals(attempt: &ChallengeView, told: &dyn Fn(&str) -> Html) -> Html {
     }
 }
 
-/// Draws the hint, or else what the last move did.
-fn note(page: &Page, scene: &ViewModel, attempt: &ChallengeView) -> Html {
+/// Draws the hint, or else what the last move did. In a dead end, it offers to go back to before the move that led there.
+fn note(actions: &Actions, page: &Page, scene: &ViewModel, attempt: &ChallengeView) -> Html {
     let hint = page.story.hint.and_then(|at| Some((at, attempt.hints.get(at)?)));
+    let dead_end = attempt.dead_end.as_ref().filter(|_| !attempt.is_fixed);
     let (class, title, text) = if let Some((at, hint)) = hint {
         ("hint", words::hint(at + 1, attempt.hints.len()), words::story(hint).to_owned())
     } else {
-        let class = if attempt.is_solved() { "won" } else { "" };
+        let class = if attempt.is_solved() {
+            "won"
+        } else if dead_end.is_some() {
+            "lost"
+        } else {
+            ""
+        };
         (class, words::after_move(attempt.moves.len()), attempt.news.spoken())
     };
-    html! { <div class={classes!("news", class)} aria-live="polite"><h3 class="cap">{ title }</h3><p>{ sentence(page, scene, &text, false) }</p></div> }
+    let way_back = dead_end.map(|&(number, ref why)| {
+        let onclick = actions.clicking(move |actions| story::play(actions, number - 1, None, false));
+        html! {
+            <p class="dead-end">
+                <b class="broken">{ words::DEAD_END.html() }</b>{ " " }{ sentence(page, scene, words::story(why), false) }{ " " }
+                <button {onclick}>{ words::undo_move(number) }</button>
+            </p>
+        }
+    });
+    html! {
+        <div class={classes!("news", class)} aria-live="polite">
+            <h3 class="cap">{ title }</h3><p>{ sentence(page, scene, &text, false) }</p>{ way_back }
+        </div>
+    }
 }

@@ -26,7 +26,7 @@ use crate::panels::server::{self, Server, point};
 use crate::panels::source::Upstream;
 use crate::panels::storage::both::Both;
 use crate::panels::storage::{self, Storage};
-use crate::panels::text::{around, slotted, within};
+use crate::panels::text::{around, button, slotted, with_code, within};
 use crate::words::{self, EngineText};
 use web_protocol::{Command, Other};
 
@@ -61,6 +61,7 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
         ..narration.staging.clone()
     };
     let hidden = staging.hide.join(" ");
+    let focus = (is_there && !staging.focus.is_empty()).then(|| staging.focus.join(" "));
     html! {
         <>
             { notices(actions, page) }
@@ -68,11 +69,17 @@ pub(super) fn story(actions: &Actions, page: &Page, motion: &SharedMotion) -> Ht
             { steps(actions, &page.story, narration) }
             <section class="say" id={SENTENCE} tabindex="-1" data-hidden={hidden.clone()}>
                 <div aria-live="polite" onpointerover={|event| sentence::point(&event)}>
-                    { if is_there { step(actions, page, scene, narration) } else { on_the_way(page, scene, narration) } }
+                    if let Some(why) = &narration.unreached {
+                        <h2 class="broken" role="alert">{ with_code(&why.spoken()) }</h2>
+                    } else if is_there {
+                        { step(actions, page, scene, narration) }
+                    } else {
+                        { on_the_way(page, scene, narration) }
+                    }
                 </div>
                 { buttons(actions, page, narration, is_there) }
             </section>
-            <section class="worlds" data-panel={panel.to_owned()} data-hidden={hidden} data-asking={is_asking.to_string()} data-arrived={is_there.to_string()}>
+            <section class="worlds" data-panel={panel.to_owned()} data-hidden={hidden} data-focus={focus} data-asking={is_asking.to_string()} data-arrived={is_there.to_string()}>
                 { two_runs.unwrap_or_else(|| one_run(actions, page, scene, motion, (panel, staging))) }
                 { violation }
             </section>
@@ -169,7 +176,12 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
             narration.answers.iter().enumerate().map(answer).collect()
         }
         None if !sources.is_empty() => vec![html! { <Upstream names={sources.clone()} /> }],
-        None if narration.number == narration.of && !page.is_embedded => offers(actions, &text),
+        None if narration.number == narration.of
+            && !page.is_embedded
+            && narration.task.is_none() =>
+        {
+            offers(actions, &text)
+        }
         None => Vec::new(),
     };
     html! {
@@ -192,8 +204,7 @@ fn judged(page: &Page, scene: &ViewModel, narration: &NarrationView, chosen: usi
     let verdict = match (narration.right, reason) {
         (None, None) => return within("b", "", words::SEE_NEXT),
         (None, Some(_)) => String::new(),
-        (Some(_), Some(_)) => words::verdict_on_answer(is_right).to_string(),
-        (Some(right), None) => {
+        (Some(right), _) => {
             words::judged(is_right, narration.answers.get(right).map_or("", String::as_str))
         }
     };
@@ -225,21 +236,23 @@ fn buttons(actions: &Actions, page: &Page, narration: &NarrationView, is_there: 
         _ if is_there && is_open => ("big", words::SKIP),
         _ if !is_there || narration.number < narration.of => ("big strong", words::NEXT),
         _ if page.is_embedded => ("big strong", words::AGAIN),
+        _ if page.fixed_step().is_some() => ("big strong", words::GO_ON_FIXED),
         (Address::Story { .. }, Address::Course) => ("big strong", words::NEXT_LESSON),
         (Address::Story { .. }, _) => ("big strong", words::NEXT_STORY),
         (Address::Course, _) => ("big strong", words::COURSE),
         _ => ("big strong", words::STORIES),
     };
-    let button =
+    let action =
         |action, class, word| action_button(actions, Possible::on(page), action, class, word);
-    around(
-        "div",
-        "go",
-        vec![
-            button(Action::StoryBack, "big", words::STORY_BACK),
-            button(Action::StoryNext, class, next),
-        ],
-    )
+    html! {
+        <div class="go">
+            { action(Action::StoryBack, "big", words::STORY_BACK) }
+            if is_there && narration.task.is_some() && !page.is_embedded {
+                { button("big try", words::TRY_IT, actions.clicking(go::try_it)) }
+            }
+            { action(Action::StoryNext, class, next) }
+        </div>
+    }
 }
 
 #[derive(Properties, PartialEq)]

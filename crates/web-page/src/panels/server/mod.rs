@@ -9,6 +9,8 @@ mod strip;
 pub(crate) mod wal;
 mod zookeeper;
 
+pub(crate) use zookeeper::sessions;
+
 use std::rc::Rc;
 
 use phrase::Text;

@@ -31,7 +31,7 @@ fn of_transfer(transfer: Transfer) -> Lane {
     match transfer {
         Transfer::Append(_) | Transfer::Fsync(_) => Lane::Log,
         Transfer::Apply(_) => Lane::Across,
-        Transfer::Commit(_) | Transfer::Defragment => Lane::State,
+        Transfer::Commit(_) | Transfer::Defragment | Transfer::Install => Lane::State,
     }
 }
 

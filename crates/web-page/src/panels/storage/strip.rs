@@ -1,6 +1,6 @@
 //! The strip between memory and disk: what is written but not synced, and what a power cut did to it.
 
-use sim_view::{StateView, Tile, Transfer};
+use sim_view::{StateView, StorageChange, Tile, Transfer};
 use yew::prelude::*;
 
 use crate::model::inspected::Panel;
@@ -25,7 +25,11 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
             <div class="pending left">
                 { log::tiles(canvas, Panel::Wal, room, &view.wal.unsynced, &is_appended) }
                 { for fates.map(|tiles| outcome(canvas, room, tiles)) }
-                { arrows::draw(view, Lane::Log) }
+                if canvas.has_changed(StorageChange::SyncFailed) {
+                    <div class="after-cut"><strong>{ words::SYNC_FAILED.html() }</strong></div>
+                } else {
+                    { arrows::draw(view, Lane::Log) }
+                }
             </div>
             <div class="pending right">
                 if let StateView::Revisions(state) = &view.state { { revisions::rows(canvas, state, room, &state.unsynced) } }

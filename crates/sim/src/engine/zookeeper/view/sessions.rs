@@ -9,7 +9,7 @@ use super::ensemble::{id, leader};
 use crate::base::{MILLISECOND_NS, Node};
 use crate::engine::ClusterState;
 use crate::machine::Machine;
-use crate::view::{SessionView, SessionsView};
+use crate::view::{SessionClient, SessionView, SessionsView};
 
 /// The maximum number of sessions shown.
 const SESSIONS_SHOWN: usize = 64;
@@ -90,10 +90,17 @@ fn session(
         Some(peer) => peer.owner(id).and_then(|owner| u32::try_from(owner).ok()).map(Node),
         None => Some(Node(1)),
     };
+    let console_client = || {
+        let own = cluster
+            .sessions
+            .iter()
+            .find_map(|crate::engine::Session::Zookeeper(own)| (own.id == id).then_some(own))?;
+        Some(own.client.clone().map_or(SessionClient::Console, SessionClient::Named))
+    };
     let mut servers = cluster.machines.iter().filter_map(Machine::server);
     SessionView {
         id,
-        client: servers.find_map(|server| server.zookeeper().client_of(id)),
+        client: servers.find_map(|server| server.zookeeper().client_of(id)).or_else(console_client),
         is_connected: at.is_some(),
         server: at.map(|(node, ..)| node).or(last),
         timeout_ms: 0,

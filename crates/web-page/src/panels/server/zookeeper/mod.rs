@@ -2,7 +2,7 @@
 
 mod ensemble;
 mod files;
-mod sessions;
+pub(crate) mod sessions;
 mod snapshots;
 mod transactions;
 mod tree;

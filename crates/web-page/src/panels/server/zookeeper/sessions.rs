@@ -10,7 +10,7 @@ use web_protocol::quantity::span;
 
 /// Draws the sessions. Only a server that tracks their timeouts knows how much time is left. The
 /// owner of the `pointed` node is highlighted.
-pub(super) fn draw(
+pub(crate) fn draw(
     SessionsView { shown, clock, total }: &SessionsView,
     is_ensemble: bool,
     pointed: Option<&str>,
