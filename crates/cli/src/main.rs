@@ -10,6 +10,7 @@ mod bugs;
 mod bump;
 mod commands;
 mod completions;
+mod course;
 mod crash_test;
 mod diff;
 mod do_command;

@@ -7,29 +7,12 @@ use std::process::ExitCode;
 use terminal::exercise::Attempt;
 use terminal::{LINE_BYTES_MAX, Stream};
 
+use crate::course::EXERCISES;
 use crate::failure::Failure;
 use crate::output::{self, Output};
 use crate::run::debrief;
 use crate::scenario_file::read_scenario_or_challenge;
 use crate::source;
-
-/// The exercises of the course.
-macro_rules! exercises {
-    ($($name:literal),*) => {
-        &[$(($name, include_str!(concat!("../../../www/scenarios/exercise/", $name, ".scn")))),*]
-    };
-}
-
-const EXERCISES: &[(&str, &str)] = exercises!(
-    "member-down",
-    "will-not-start",
-    "writes-refused",
-    "slow-writes",
-    "no-leader",
-    "nothing-answers",
-    "missing-keys",
-    "two-answers"
-);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {

@@ -34,6 +34,12 @@ struct GoalRow {
     met_in_move: Option<usize>,
 }
 
+/// Returns the course's challenge or exercise of this name, unless a file has that name.
+pub(super) fn built_in(name: &std::path::Path) -> Option<Scenario> {
+    let text = crate::course::named(name.to_str()?).filter(|_| !name.is_file())?;
+    Some(Scenario::parse(text).expect("the course's scenarios are valid"))
+}
+
 /// Returns the file's challenge with the moves of a student's link, or else with its own moves, or else with its solution.
 pub(super) fn played(file: &Scenario, link: Option<&str>) -> Result<Option<Challenge>, Failure> {
     let refused = |why: &dyn std::fmt::Display| Failure::Usage(format!("--attempt: {why}"));

@@ -31,7 +31,7 @@ const LISTED_MAX: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Scenario file.
+    /// Scenario file, or the name of a challenge or exercise of the course, such as take-the-lead.
     #[arg(value_name = "FILE.scn")]
     file: PathBuf,
     /// For a challenge, judge the moves in this link instead of the file's solution.
@@ -63,11 +63,10 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let long = LongFile::open(&arguments.file)?;
-    let mut scenario = match &long {
-        Some(long) => long.outline.clone(),
-        None => read_scenario_or_challenge(&arguments.file)?,
-    };
+    let built_in = challenge::built_in(&arguments.file);
+    let long = if built_in.is_some() { None } else { LongFile::open(&arguments.file)? };
+    let known = built_in.or_else(|| Some(long.as_ref()?.outline.clone()));
+    let mut scenario = known.map_or_else(|| read_scenario_or_challenge(&arguments.file), Ok)?;
     check_not_input(arguments.trace.as_deref(), &arguments.file)?;
     let played = challenge::played(&scenario, arguments.attempt.as_deref())?;
     if let Some(seed) = arguments.seed {
@@ -97,12 +96,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let mut report = Report::of(&world, &scenario, &transcript, summary, until_ns);
     (report.challenge, report.incidents, report.more_incidents) =
         (verdict, incidents, more_incidents);
+    // A run that was stopped early has not had the time for its steps.
+    report.unreached = arguments.until.is_none().then(|| world.unreached_step()).flatten();
     let mut output = Output::new();
     if arguments.json {
         output.json(&report)?;
     } else {
         output.line(&arguments.file.display().to_string())?;
         let details = report.violations().iter().flat_map(violation::Row::lines);
+        let details = details.chain(
+            report.unreached.iter().map(|step| format!("  ✗ {}", step.say().into_english())),
+        );
         let events = transcript.lines(&scenario, &world, until_ns).into_iter();
         // Breaking an invariant can be the goal of a challenge.
         let lines = report.challenge.as_ref().map(Verdict::lines);

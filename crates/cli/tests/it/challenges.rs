@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use sim::Scenario;
 use sim::link::Link;
 
-use crate::directories::{json, quorarium};
+use crate::directories::{json, quorarium, scratch};
 
 fn scenarios() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/scenarios")
@@ -42,4 +42,38 @@ fn challenge_attempts_are_judged_by_the_teachers_rules() {
     let easy_start = text.replace(" 'crash n1' 'crash n2'", "");
     assert_eq!(judged(&easy_start, "moves 'on n1 put color blue'"), Some(2));
     assert_eq!(run("#s1=nonsense"), Some(2));
+}
+
+#[test]
+fn challenge_of_the_course_is_judged_by_its_name() {
+    let text = fs::read_to_string(scenarios().join("challenge/take-the-lead.scn")).unwrap();
+    for (name, moves, code) in [
+        ("take-the-lead", "'restart n3' 'crash n1' 'campaign n3'", 0),
+        ("challenge/take-the-lead", "'restart n3'", 1),
+        ("timed-out", "'restart n3'", 2),
+        ("take-the-led", "'restart n3'", 2),
+    ] {
+        let scenario = Scenario::parse(&format!("{text}moves {moves}\n")).unwrap();
+        let link = Link::new(scenario, 0, None, String::new()).encode().unwrap();
+        assert_eq!(
+            quorarium(&["run", name, "--attempt", &link]).status.code(),
+            Some(code),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn lesson_with_a_step_that_is_never_reached_fails_and_names_the_line() {
+    let file = scratch("unreached").join("lesson.scn");
+    fs::write(&file, "cluster etcd nodes=3\n1s when leader note a\n2s when down n2 note b\n")
+        .unwrap();
+    let run = |more: &[&str]| quorarium(&[&["run", file.to_str().unwrap()], more].concat());
+    let output = run(&[]);
+    assert_eq!(output.status.code(), Some(1));
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert!(printed.contains("Step 2 is never reached. Line 3 waits for `down n2`"), "{printed}");
+    let report: serde_json::Value = serde_json::from_slice(&run(&["--json"]).stdout).unwrap();
+    assert_eq!(report["unreached"], serde_json::json!({ "step": 2, "line": 3, "when": "down n2" }));
+    assert_eq!(run(&["--until", "1s"]).status.code(), Some(0));
 }

@@ -112,10 +112,10 @@ fn the_released_scenarios_keep_their_fingerprints() {
         assert_eq!(scenarios.len(), count, "{release}");
         for (name, released) in &scenarios {
             let start = name.replace(".scn", " ");
-            // The earlier text of a rewritten story is kept as a test input. A release has one of the two texts.
-            let lines = FINGERPRINTS
-                .lines()
-                .filter(|line| line.trim_start_matches("released/").starts_with(&start));
+            // The earlier texts of a rewritten story are kept as test inputs. A release has one of them.
+            let lines = FINGERPRINTS.lines().filter(|line| {
+                line.trim_start_matches("released/").replacen(".2 ", " ", 1).starts_with(&start)
+            });
             let found: Vec<&str> = lines.filter_map(|line| line.rsplit(' ').next()).collect();
             let corrected = CORRECTED.iter().find(|(one, _)| one == name).map(|(_, now)| *now);
             assert!(
