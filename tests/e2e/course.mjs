@@ -63,7 +63,7 @@ async function firstLesson({ page }) {
   await page.locator(".worlds [data-name~=client][data-lit=held]").waitFor();
   await button(page, "Next").click();
   await button(page, "Nothing").click();
-  await page.locator(".answers", { hasText: /^Not quite\. \w/ }).waitFor();
+  await page.locator(".answers", { hasText: /^Not quite\. The answer is “red”\. A crash/ }).waitFor();
   await page.locator(".way li:last-child button").click();
   await says(page, "one crash stopped");
   await page.getByRole("link", { name: "‹ Course" }).click();
@@ -91,6 +91,45 @@ async function oneChallenge({ page }, context) {
   await says((await Visitor.arrive(context, link)).page, "Solved in 8 moves");
   await open(page, "#course");
   await page.locator(".tasks a:has(.done)", { hasText: "OK means OK" }).waitFor();
+}
+
+async function keptAttempt({ page }) {
+  await challenge(page, "timed-out");
+  await play(page, ["restart n1", "crash n1", "campaign n2"]);
+  await page.reload();
+  await hasMoves(page, 3);
+  await page.getByRole("link", { name: "‹ Course" }).click();
+  await page.locator(".resume").waitFor();
+  await page.goBack();
+  await hasMoves(page, 3);
+  await page.locator(".news.lost", { hasText: "Dead end" }).getByRole("button", { name: "Undo move 3" }).click();
+  await hasMoves(page, 2);
+  same(await page.locator(".dead-end").count(), 0, "dead ends after the undo");
+  await button(page, "Start over").click();
+  await hasMoves(page, 0);
+  await page.reload();
+  await hasMoves(page, 0);
+
+  await open(page, "#exercise/member-down");
+  for (const line of ["export NOTE='a b'", "echo $NOTE"]) {
+    await page.locator("#prompt").fill(line);
+    await page.keyboard.press("Enter");
+  }
+  await page.locator(".way li:nth-child(3) [aria-current]").waitFor();
+  await page.reload();
+  await page.locator(".scrollback pre", { hasText: /^a b\s*$/ }).waitFor();
+}
+
+async function unreachedStep({ page }) {
+  await button(page, "Write a story").click();
+  await until("the template", async () => (await page.locator("textarea").inputValue()).startsWith("# My lesson"));
+  await page.locator("textarea").fill("# Stuck\ncluster etcd nodes=3\n1s when leader look logs n1 note First.\n2s when down n2 note Second.\n");
+  await button(page, "Run").click();
+  await says(page, "First.");
+  await button(page, "Next").click();
+  await page.locator(".say [role=alert]", { hasText: "Step 2 is never reached. Line 4 waits for down n2" }).waitFor();
+  await button(page, "Back").click();
+  await says(page, "First.");
 }
 
 async function everyChallenge({ page }) {
@@ -134,6 +173,14 @@ async function framed({ page }, context) {
   await hasMoves(inside, 0);
   await play(inside, ["restart n3", "crash n1", "campaign n3"]);
   await says(inside, "Solved in 3 moves");
+  await host.setContent(`<body style="margin: 0">${frame.replace(/#[^"]+/, "#challenge/figure-8")}`);
+  await hasMoves(inside, 0);
+  await play(inside, ["crash n2 during replication", "campaign n1"]);
+  const bottom = (await inside.locator(".go").boundingBox()).y;
+  for (const part of [".news", ".logs-table"]) {
+    const { y, height } = await inside.locator(part).boundingBox();
+    check(y >= 0 && y + height <= bottom, `${part} is out of sight`);
+  }
   await host.screenshot({ path: "screenshots/frame-challenge.png" });
 }
 
@@ -198,7 +245,7 @@ async function looks(visitor, screen) {
   };
   await open(page, "#course");
   await look("map", ".resume");
-  await open(page, "#three-servers/9");
+  await open(page, "#three-servers/10");
   await look("lesson", "[data-arrived=true] .target");
   await play(page, (await challenge(page, "ok-means-ok")).slice(0, 2));
   await look("challenge", ".goals .met");
@@ -208,7 +255,9 @@ export const course = [
   { claim: "course: every challenge is solved with clicks", test: (place) => visit(place, everyChallenge, LAPTOP) },
   { claim: "course: the first lesson takes a click and an answer, and its tick survives a reload", journey: true, test: (place) => visit(place, firstLesson, LAPTOP) },
   { claim: "course: a challenge has Undo, hints, a run without the bug, and a link that the CLI judges", test: (place) => visit(place, oneChallenge, LAPTOP) },
-  ...Object.entries({ en: ["sentinel", "tombstone", "keyIndex", "MVCC", "boltdb", "HardState", "raftexample", "FileTxnLog"], "zh-CN": ["哨兵", "墓碑", "sentinel", "MVCC"] }).map(([locale, terms]) => ({
+  { claim: "course: an attempt survives a reload and Back, and a dead end offers Undo", test: (place) => visit(place, keptAttempt, LAPTOP) },
+  { claim: "course: a teacher is told the line of a step that is never reached", test: (place) => at(place, "#stories", unreachedStep) },
+  ...Object.entries({ en: ["sentinel", "tombstone", "keyIndex", "MVCC", "boltdb", "HardState", "raftexample", "FileTxnLog", "AppendEntries", "RequestVote", "nextIndex", "votedFor"], "zh-CN": ["哨兵", "墓碑", "sentinel", "MVCC"] }).map(([locale, terms]) => ({
     claim: `course: the search knows the terms of the source (${locale})`,
     test: (place) => at(place, "#stories/all", (visitor) => search(visitor, terms), { locale }),
   })),

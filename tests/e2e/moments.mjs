@@ -169,10 +169,14 @@ export const moments = [
         await next(page);
         await page.getByRole("button", { name: "Skip" }).click();
         await says(page, "stale read");
+        await page.getByRole("button", { name: "Now without the bug" }).click();
+        await says(page, "whether it still leads");
+        same(new URL(page.url()).hash, "#stale-read-fixed/4", "the step without the bug");
+        await page.locator(".way li:last-child button").click();
         await page.getByRole("button", { name: "Next lesson" }).click();
         await page.getByRole("heading", { name: "Is it linearizable?", level: 1 }).waitFor();
-        await page.evaluate(() => (location.hash = "#torn-snapshot/3"));
-        await page.getByRole("tabpanel", { name: "Recovery" }).waitFor();
+        await page.evaluate(() => (location.hash = "#torn-snapshot/5"));
+        await page.locator(".whole .inside").waitFor();
         await page.locator(".way li:last-child button").click();
         await page.getByRole("button", { name: "Next story" }).click();
         await until("the next story of the library", () => page.url().includes("#failed-fsync"));

@@ -10,6 +10,7 @@ import { Skipped } from "./reference.mjs";
 import { session } from "./session.mjs";
 import { survival } from "./survival.mjs";
 import { course } from "./course.mjs";
+import { tryIt } from "./try-it.mjs";
 import { crashTest } from "./crash-test.mjs";
 import { exercises } from "./exercises.mjs";
 import { damage } from "./damage.mjs";
@@ -47,7 +48,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [firefox, stories, course, exercises, play, crashTest, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [firefox, stories, course, tryIt, exercises, play, crashTest, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

@@ -6,24 +6,23 @@ import { check, moment, same } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
 const VIEWPORT = { width: 1280, height: 720 };
-const ENGLISH = { name: "English", locale: "en", right: "Correct.", no: "Not quite.", wrong: (answer) => `Not quite. The answer is “${answer}”.` };
-const CHINESE = { name: "Chinese", locale: "zh-CN", right: "回答正确。", no: "不太对。", wrong: (answer) => `不对。正确答案是“${answer}”。` };
+const ENGLISH = { name: "English", locale: "en", right: "Correct.", wrong: (answer) => `Not quite. The answer is “${answer}”.` };
+const CHINESE = { name: "Chinese", locale: "zh-CN", right: "回答正确。", wrong: (answer) => `不对。正确答案是“${answer}”。` };
 const TRANSLATION = "# zh-CN: ";
 
 /** Splits a line of a scenario into its words, without their quotes. */
 const wordsOf = (line) => line.match(/(?:'[^']*'|[^\s'])+/g)?.map((word) => word.replaceAll("'", "")) ?? [];
 
 /** Reads a `note` or `ask` line. In its translation the answers follow the question. */
-function stepOf(words, translation, hasReasons) {
+function stepOf(words, translation) {
   const [text, ...rest] = words.slice(words.findIndex((word) => word === "note" || word === "ask") + 1);
   const choices = rest.filter((word) => !word.startsWith("answer="));
   const [sentence, ...answers] = translation?.split(" | ") ?? [text, ...choices];
   return {
     sentence: sentence.replaceAll(words.includes("word") ? /[`*]/g : /`/g, ""),
-    hasReasons,
     answers,
     right: choices.findIndex((choice) => rest.includes(`answer=${choice}`)),
-    pointsAtEntry: / look logs n\d+ \d+ /.test(words.join(" ")),
+    pointsAtEntry: / look logs (n\d+|leader) (\d+|\w+=\w+) /.test(words.join(" ")),
   };
 }
 
@@ -36,7 +35,7 @@ async function written(name, language) {
     const words = line.startsWith("#") ? [] : wordsOf(line);
     const isOfOtherRun = words[1] === "if" && words[2] === (bug ? "fixed" : "broken");
     if (isOfOtherRun || !(words.includes("note") || words.includes("ask"))) return [];
-    return [stepOf(words, language === CHINESE ? lines[at + 1].slice(TRANSLATION.length) : undefined, wordsOf(lines[at + 2] ?? "").slice(1, 4).includes("reason"))];
+    return [stepOf(words, language === CHINESE ? lines[at + 1].slice(TRANSLATION.length) : undefined)];
   });
   const heading = language === CHINESE ? lines.find((line) => line.startsWith(TRANSLATION)).slice(TRANSLATION.length) : lines[0].slice(2);
   return { title: heading.split(" | ")[0], bug, steps };
@@ -75,7 +74,7 @@ function onScreen() {
       .filter((one) => hasText(one) && size(one) < 15.95).map((one) => `${one.textContent} ${size(one)}`))],
     answers: texts(".answers button:not(:has(code))"),
     verdict: texts(".answers b"),
-    forecasts: texts(".forecast, .zone text"),
+    forecasts: texts(".forecast, .stage .side"),
     hasPointed: pointed.length > 0,
     pointedOutOfView: pointed.filter((one) => !one.checkVisibility() || !isWhole(one)).map((one) => one.textContent),
   };
@@ -114,13 +113,13 @@ async function arrived(page, name, step) {
 }
 
 /** Plays a story to its end, and lists what is wrong. Questions get their first answer, which is right for some of them. */
-async function played(visitor, name, language, isLesson) {
+async function played(visitor, name, language) {
   const { page } = visitor;
   const { title, bug, steps } = await written(name, language);
   const faults = [];
   await page.evaluate((hash) => (location.hash = hash), `#${name}/1`);
   await page.locator(".top h1", { hasText: title }).waitFor();
-  for (const [at, { sentence, answers, right, hasReasons, pointsAtEntry }] of steps.entries()) {
+  for (const [at, { sentence, answers, right, pointsAtEntry }] of steps.entries()) {
     if (at > 0) await next(visitor);
     await arrived(page, name, at + 1);
     const always = {
@@ -135,12 +134,13 @@ async function played(visitor, name, language, isLesson) {
       ...(pointsAtEntry && { hasPointed: true }),
       pointedOutOfView: [],
       undrawn: [],
-      ...(isLesson && { tooSmall: [], smallValues: [] }),
+      tooSmall: [],
+      smallValues: [],
     };
     faults.push(...(await differences(page, { ...always, answers, verdict: [], ...(answers.length > 0 && { forecasts: [] }) })));
     if (answers.length === 0) continue;
     await page.locator(".answers button").first().click();
-    const verdict = right === 0 ? language.right : hasReasons ? language.no : language.wrong(answers[right]);
+    const verdict = right === 0 ? language.right : language.wrong(answers[right]);
     faults.push(...(await differences(page, { ...always, answers: [], verdict: [verdict] })));
   }
   return faults;
@@ -155,8 +155,8 @@ async function everyStory(visitor, language, mark) {
   const names = groups.join("").match(/^[\w-]+(?= \d)/gm);
   const faults = [];
   for (const name of names) {
-    faults.push(...(await played(visitor, name, language, mark === "+")));
-    if ((await written(name, language)).bug) faults.push(...(await played(visitor, `${name}-fixed`, language, mark === "+")));
+    faults.push(...(await played(visitor, name, language)));
+    if ((await written(name, language)).bug) faults.push(...(await played(visitor, `${name}-fixed`, language)));
   }
   check(faults.length === 0, faults.join("\n"));
 }
@@ -172,6 +172,6 @@ export const stories = [
   ),
   {
     claim: "in Chinese a story is told by the sentences of its file",
-    test: (place) => inLanguage(place, CHINESE, async (visitor) => same(await played(visitor, "figure-7", CHINESE, true), [], "faults")),
+    test: (place) => inLanguage(place, CHINESE, async (visitor) => same(await played(visitor, "figure-7", CHINESE), [], "faults")),
   },
 ];

@@ -8,6 +8,7 @@ use std::path::Path;
 use sim::scenario::{
     Action, Cue, Expected, Line, Question, Remark, Runs, Statement, is_translation,
 };
+use sim::timeline::Timeline;
 use sim::view::{Condition, HighlightView, Inside, Query, View, Window};
 use sim::viewer::Viewer;
 use sim::{Scenario, World};
@@ -73,10 +74,11 @@ fn remarks(scenario: &Scenario) -> impl Iterator<Item = (&Cue, &Remark)> {
 
 /// Plays a story and returns the steps that it reaches.
 fn play(scenario: &Scenario) -> Vec<Step> {
-    let (mut world, mut viewer) = (World::of_scenario(scenario), Viewer::new());
+    let (mut timeline, mut viewer) = (Timeline::new(World::of_scenario(scenario)), Viewer::new());
     let (mut steps, mut when) = (Vec::new(), &Vec::new());
     for (number, (cue, remark)) in (1..).zip(remarks(scenario)) {
-        while world.is_before_stop(number) && world.step().is_some() {}
+        while timeline.shown().is_before_stop(number) && timeline.step().is_some() {}
+        let world = timeline.shown();
         let Some(at_ns) = world.stop_ns(number).filter(|at_ns| *at_ns <= scenario.ends_ns()) else {
             return steps;
         };
@@ -94,7 +96,7 @@ fn play(scenario: &Scenario) -> Vec<Step> {
             wal: Window::newest(1),
             ..Query::default()
         };
-        let mut view = viewer.view(&world, &query);
+        let mut view = viewer.view(world, &query);
         (view.cluster.now_ns, view.cluster.narration) = (at_ns, narration);
         steps.push(Step { cue: cue.clone(), remark: remark.clone(), view, unmet, awaits_outage });
     }
@@ -226,6 +228,7 @@ fn every_text_fits_its_place_on_the_screen() {
                 Remark::Note(text) => vec![(text, 150)],
                 Remark::Meanwhile(text) => vec![(text, 80)],
                 Remark::Reason(_, text) => vec![(text, 110)],
+                Remark::Try(one) => vec![(&one.task, 150), (&one.result, 200)],
                 Remark::Ask(Question { text, answers, .. }) => {
                     answers.iter().map(|answer| (answer, 30)).chain([(text, 110)]).collect()
                 }

@@ -91,7 +91,7 @@ fn the_session_bar_has_the_time_that_the_sentence_names_and_the_watch_has_fired(
 #[test]
 fn the_election_table_has_the_reason_that_the_sentence_gives() {
     let mut story = Story::new("ensemble-highest-zxid");
-    assert_eq!(story.remarks("Each write gets", SheetKind::LastElection), [Remark::WonById]);
+    assert_eq!(story.remarks("Click n2", SheetKind::LastElection), [Remark::WonById]);
     assert_eq!(story.remarks("n1 leads epoch 2", SheetKind::LastElection), [Remark::WonByZxid]);
 }
 
@@ -99,9 +99,9 @@ fn the_election_table_has_the_reason_that_the_sentence_gives() {
 fn the_worker_is_at_the_server_that_the_sentence_names() {
     let mut story = Story::new("ensemble-session-moves");
     let mut worker = |words| story.at(words).1.sessions.shown.remove(0);
-    let (before, after) = (worker("Opening a session"), worker("now connected to n2"));
+    let (before, after) = (worker("opens a session"), worker("reconnects to n2"));
     assert_eq!((before.server, after.server, after.id), (Some(Node(1)), Some(Node(2)), before.id));
-    assert_eq!(worker("survives the election").ephemerals, ["/worker"]);
+    assert_eq!(worker("still owns").ephemerals, ["/lock"]);
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn the_fuzzy_snapshot_is_being_written_when_the_node_is_created() {
 
 #[test]
 fn a_torn_log_shows_where_it_ends_for_the_server_and_what_follows() {
-    let mut story = Story::new("zookeeper-torn-tail");
+    let mut story = Story::new("released/zookeeper-torn-tail");
     let (wal, inside) = story.at("written but not synced");
     assert_eq!(inside.tree.zxid, 0x32c, "a server responds only to what it has applied");
     assert!(wal.rows.iter().all(|row| row.synced == (row.index <= Some(0x32c))));

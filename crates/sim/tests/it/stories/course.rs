@@ -1,24 +1,42 @@
 //! Tests the rules of the course's lessons, and what their steps ask of the reader.
 
+use sim::Scenario;
 use sim::scenario::{Action, Remark, Statement};
 
-use super::{lessons, play, remarks, stories, versions};
+use super::{Step, lessons, listed, play, remarks, stories, versions};
 
-/// The steps that state a rule, which would be wrong in fewer words.
-const RULES: [(&str, usize); 4] =
-    [("ensemble-highest-zxid", 7), ("figure-7", 9), ("find-the-order", 6), ("split", 6)];
+/// The starts of the sentences that state a rule or a definition, which would be wrong in fewer words.
+const RULES: [&str; 11] = [
+    "No quorum has answered",
+    "So two logs with the same term",
+    "So a follower confirms only",
+    "The paper that introduced Raft",
+    "An entry that reaches a majority",
+    "n2 wins, and entry 9 survives",
+    "Any new majority",
+    "The numbered order",
+    "A *serializable* read",
+    "As in Raft, the winner",
+    "This is a *split vote*",
+];
+
+/// The lessons, and the stories of the library.
+fn shown() -> Vec<(String, Scenario)> {
+    let mut all = listed(&['+', '=']);
+    all.retain(|(_, scenario)| remarks(scenario).count() > 0);
+    all
+}
 
 #[test]
 fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
-    let (lessons, mut wrong) = (lessons(), Vec::new());
-    assert_eq!(lessons.len(), 21);
-    for (name, scenario) in lessons {
-        for (step, number) in
-            versions(scenario).iter().flat_map(|one| play(one).into_iter().zip(1..))
-        {
-            let words_max = if RULES.contains(&(name.as_str(), number)) { 22 } else { 14 };
-            let marks = if step.cue.staging.word.is_some() { 2 } else { 0 };
+    let (shown, mut wrong) = (shown(), Vec::new());
+    assert_eq!(lessons().len(), 25);
+    assert!(shown.len() <= 25 + 15, "the library lists at most 15 stories");
+    for (name, scenario) in shown {
+        for step in versions(scenario).iter().flat_map(play) {
             let text = step.text();
+            let words_max = if RULES.iter().any(|rule| text.starts_with(rule)) { 22 } else { 14 };
+            let marks = if step.cue.staging.word.is_some() { 2 } else { 0 };
             if text.split(' ').count() > words_max || text.matches('*').count() != marks {
                 wrong.push(format!("{name}: {text}"));
             }
@@ -28,9 +46,52 @@ fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
 }
 
 #[test]
+fn lesson_about_storage_ends_with_a_task() {
+    let lessons = lessons();
+    let place = |name: &str| lessons.iter().position(|(own, _)| own == name).expect("it is listed");
+    for (name, scenario) in &lessons[place("a-write")..=place("compaction")] {
+        let last = versions(scenario.clone()).last().map(play).and_then(|mut steps| steps.pop());
+        assert!(last.and_then(|step| step.view.cluster.narration?.task).is_some(), "{name}");
+    }
+}
+
+#[test]
+fn story_with_a_bug_goes_on_without_it_where_the_runs_differ() {
+    let mut count = 0;
+    for (name, scenario) in shown() {
+        let [broken, fixed] = &versions(scenario).iter().map(play).collect::<Vec<_>>()[..] else {
+            continue;
+        };
+        let narration = |step: &Step| step.view.cluster.narration.clone().expect("it is a step");
+        let from = narration(&broken[0]).fixed_from.expect("the runs differ") as usize;
+        let texts = |steps: &[Step]| {
+            steps[1..from - 1].iter().map(|step| step.text().to_owned()).collect::<Vec<_>>()
+        };
+        assert!(from <= fixed.len() && texts(broken) == texts(fixed), "{name}");
+        assert_eq!(narration(&fixed[0]).fixed_from, None, "{name}");
+        count += 1;
+    }
+    assert_eq!(count, 6);
+}
+
+#[test]
+fn story_shows_a_leaders_votes_only_at_the_step_of_its_election() {
+    let (_, scenario) = lessons().into_iter().find(|(name, _)| name == "lost-leader").unwrap();
+    let has_votes = |step: &&Step| {
+        !step.view.annotations.tallies.is_empty() && step.view.cluster.leader.is_some()
+    };
+    let steps = play(&scenario);
+    let texts: Vec<&str> = steps.iter().filter(has_votes).map(Step::text).collect();
+    assert!(
+        matches!(texts[..], [won, once] if won.starts_with("Two votes") && once.contains("once per term")),
+        "{texts:?}"
+    );
+}
+
+#[test]
 fn a_lesson_gives_a_reason_for_every_answer() {
     let mut questions = 0;
-    for (name, scenario) in lessons() {
+    for (name, scenario) in shown() {
         for step in versions(scenario).iter().flat_map(play) {
             let Remark::Ask(question) = &step.remark else { continue };
             let reasons = &step.view.cluster.narration.as_ref().expect("it is a step").reasons;
