@@ -7,7 +7,6 @@ import { visit } from "./session.mjs";
 const button = (page, name) => page.getByRole("button", { name, exact: true }).first();
 const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor({ timeout: 60_000 });
 const select = (page, name) => page.locator(`#server-${name}`).click();
-const stage = (page, name) => page.locator(".play-stages li button", { hasText: name }).click();
 
 async function write(page, value) {
   await page.getByLabel("Value", { exact: true }).fill(value);
@@ -46,16 +45,13 @@ const TASKS = {
     await red.waitFor({ state: "detached" });
   },
   async "why-fsync"(page) {
-    await write(page, "owl");
-    await shows(page, ".play-stages .sentence b", "owl");
-    await button(page, "Test every crash point").click();
     await page.getByRole("checkbox", { name: "fsync those pages" }).first().click();
     await shows(page, ".crash-test[data-done=true] td.failed", "");
   },
-  async "lost-or-kept"(page) {
+  async "lost-or-kept"(page, visitor) {
     await power(page, "n2", "Restart");
     await write(page, "flat");
-    await stage(page, "Synced");
+    await visitor.stage("Synced");
     await button(page, "Crash all servers").click();
     await page.locator(".node:not(.down)").first().waitFor({ state: "detached" });
     same(await page.locator(".logs-row .logged:not(.unstable)", { hasText: "flat" }).count(), 1, "the disks that have the write");
@@ -73,7 +69,7 @@ const TASKS = {
     await shows(page, "#server-n2", "green");
     await page.getByRole("tab", { name: "Storage" }).click();
     // An installed snapshot would have taken the place of this entry.
-    await shows(page, ".inside .logfile .tile", "color=green");
+    await shows(page, ".inside .logfile .tile", "pet=green");
   },
   async compaction(page) {
     const size = async () => parseFloat(await page.locator(".database .gauge > p").textContent());
@@ -88,13 +84,14 @@ const TASKS = {
   },
 };
 
-async function tried({ page }, task) {
+async function tried(visitor, task) {
+  const { page } = visitor;
   await page.locator("[data-arrived=true]").waitFor();
   await page.locator(".way li:last-child button").click();
   await button(page, "Try it yourself").click();
   const notice = page.locator(".notice", { hasText: "Try it yourself" });
   await notice.getByText("What should happen?").click();
-  await task(page);
+  await task(page, visitor);
   await accessible({ page, state: async () => ({ playing: false }) }, "a task");
   await notice.getByRole("button", { name: /^(Next lesson|Course)$/ }).click();
   await notice.waitFor({ state: "detached" });

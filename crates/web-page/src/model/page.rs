@@ -251,7 +251,8 @@ impl Page {
             PageEvent::Drawer(drawer) => self.drawer = drawer,
             PageEvent::Step(step) => self.story.go(step),
             PageEvent::Missed(node) => self.story.missed = Some(node),
-            PageEvent::Try(trial) => self.story.trial = trial,
+            // A lesson's violations have opened a drawer, which the task does not need.
+            PageEvent::Try(trial) => (self.story.trial, self.drawer) = (trial, None),
             PageEvent::ShowCluster => self.story.shows_cluster = true,
             PageEvent::Hint(count) => self.story.show_hint(count),
             PageEvent::Finished(names) => {
