@@ -9,7 +9,7 @@ use crate::output::print_raw;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The link: a full URL, or only the part from `#` on.
+    /// The link: a full URL, or only the part from `#` on. It may be wrapped, escaped or followed by punctuation.
     #[arg(value_name = "LINK")]
     link: String,
 }

@@ -16,6 +16,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use files::checksum::crc32c;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
+use percent_encoding::percent_decode_str;
 use phrase::Say;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -32,6 +33,8 @@ pub const INFLATED_BYTES_MAX: usize = 1 << 20;
 pub const ENGINE: &str = concat!("quorarium/", env!("CARGO_PKG_VERSION"));
 
 const CHECKSUM_BYTES: usize = 4;
+/// How many words after a link are tried as not being part of it.
+const WORDS_AFTER_MAX: usize = 32;
 
 /// The content of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -132,13 +135,16 @@ impl Link {
         Ok(link)
     }
 
-    /// Decodes a link, ignoring any URL before the `#`.
+    /// Returns whether a text is meant as a link, and not as a scenario.
+    pub fn is_meant(text: &str) -> bool {
+        let text = unescaped(text);
+        let first = text.split_whitespace().next().unwrap_or_default();
+        first.contains(PREFIX) || text.trim() == first && first.contains('#')
+    }
+
+    /// Decodes a link as mail and chat programs deliver it: after a URL, escaped, wrapped, or followed by other text.
     pub fn decode(text: &str) -> Result<Link, LinkError> {
-        // Email clients wrap long lines.
-        let text: String = text.split_whitespace().collect();
-        let encoded = payload(&text)?;
-        let bytes = URL_SAFE_NO_PAD.decode(encoded).map_err(|error| not_base64(&error))?;
-        let plain = inflate(&bytes)?;
+        let plain = inflate(&checked(payload(&unescaped(text))?)?)?;
         let (content, rest): (Version1, &[u8]) =
             postcard::take_from_bytes(&plain).map_err(|_| LinkError::Malformed)?;
         if !rest.is_empty() || content.version != 1 {
@@ -149,45 +155,66 @@ impl Link {
     }
 }
 
+/// Undoes percent-encoding, which a link checker may have applied a second time.
+fn unescaped(text: &str) -> String {
+    let once = percent_decode_str(text).decode_utf8_lossy();
+    percent_decode_str(&once).decode_utf8_lossy().into_owned()
+}
+
+/// Returns whether a program may have inserted this character to wrap or quote a long line.
+fn is_wrapping(one: char) -> bool {
+    one.is_whitespace() || matches!(one, '>' | '\u{ad}' | '\u{200b}')
+}
+
+/// Returns what follows the prefix.
 fn payload(text: &str) -> Result<&str, LinkError> {
-    let start = text.find('#').ok_or(LinkError::NotALink)?;
-    let fragment = &text[start + 1..];
-    let (format, payload) = fragment.split_once('=').ok_or(LinkError::NotALink)?;
+    let start = text.find(PREFIX).or_else(|| text.find('#')).ok_or(LinkError::NotALink)?;
+    let (format, payload) = text[start + 1..].split_once('=').ok_or(LinkError::NotALink)?;
+    let format = format.replace(is_wrapping, "");
     let digits = format.strip_prefix('s').ok_or(LinkError::NotALink)?;
     if digits.is_empty() || digits.len() > 6 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(LinkError::NotALink);
     }
     if format != "s1" {
-        return Err(LinkError::UnknownFormat(format.to_owned()));
-    }
-    let bytes = fragment.len() + 1;
-    if bytes > ENCODED_BYTES_MAX {
-        return Err(LinkError::TooLong { bytes });
+        return Err(LinkError::UnknownFormat(format));
     }
     Ok(payload)
 }
 
-/// Reports an invalid character by position. An incomplete last byte means that the link was truncated.
-fn not_base64(error: &base64::DecodeError) -> LinkError {
-    match error {
-        base64::DecodeError::InvalidByte(place, _) => {
-            LinkError::NotBase64 { position: PREFIX.len() + place + 1 }
-        }
-        base64::DecodeError::InvalidLastSymbol { .. }
-        | base64::DecodeError::InvalidLength(_)
-        | base64::DecodeError::InvalidPadding => LinkError::Checksum,
+/// Returns the deflated bytes. The link ends where its checksum matches: at the first character that is not base64url,
+/// or at the end of one of the words before it.
+fn checked(payload: &str) -> Result<Vec<u8>, LinkError> {
+    let is_digit = |one: char| one.is_ascii_alphanumeric() || matches!(one, '-' | '_');
+    let end = payload.find(|one| !is_digit(one) && !is_wrapping(one)).unwrap_or(payload.len());
+    let (wrapped, rest) = payload.split_at(end);
+    let digits = wrapped.replace(is_wrapping, "");
+    let bytes = PREFIX.len() + digits.len();
+    if bytes > ENCODED_BYTES_MAX {
+        return Err(LinkError::TooLong { bytes });
     }
+    let words = wrapped.rsplit(is_wrapping).filter(|word| !word.is_empty()).take(WORDS_AFTER_MAX);
+    let mut end = digits.len();
+    for word in words {
+        // Markdown marks emphasis with underscores.
+        let marks = word.len() - word.trim_end_matches(['_', '-']).len();
+        let deflated = (0..=marks.min(3)).find_map(|cut| without_checksum(&digits[..end - cut]));
+        if let Some(deflated) = deflated {
+            return Ok(deflated);
+        }
+        end -= word.len();
+    }
+    // A link that ends too early is often followed by punctuation too.
+    let goes_on = rest.contains(is_digit);
+    Err(if goes_on { LinkError::NotBase64 { position: bytes + 1 } } else { LinkError::Checksum })
 }
 
-fn inflate(bytes: &[u8]) -> Result<Vec<u8>, LinkError> {
-    let (deflated, checksum) = bytes
-        .len()
-        .checked_sub(CHECKSUM_BYTES)
-        .map(|end| bytes.split_at(end))
-        .ok_or(LinkError::Checksum)?;
-    if crc32c(deflated).to_le_bytes() != checksum {
-        return Err(LinkError::Checksum);
-    }
+fn without_checksum(digits: &str) -> Option<Vec<u8>> {
+    let mut bytes = URL_SAFE_NO_PAD.decode(digits).ok()?;
+    let checksum = bytes.split_off(bytes.len().checked_sub(CHECKSUM_BYTES)?);
+    (crc32c(&bytes).to_le_bytes() == *checksum).then_some(bytes)
+}
+
+fn inflate(deflated: &[u8]) -> Result<Vec<u8>, LinkError> {
     decompress_to_vec_with_limit(deflated, INFLATED_BYTES_MAX).map_err(|error| {
         if error.status == TINFLStatus::HasMoreOutput {
             LinkError::TooLarge

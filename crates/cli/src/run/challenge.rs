@@ -49,7 +49,7 @@ pub(super) fn played(file: &Scenario, link: Option<&str>) -> Result<Option<Chall
         (Some(challenge), _) => Challenge::clone(challenge),
     };
     if let Some(link) = link {
-        let attempt = Link::decode(link.trim()).map_err(|error| refused(&error))?.scenario;
+        let attempt = Link::decode(link).map_err(|error| refused(&error))?.scenario;
         let other =
             "the link is not for this challenge: its cluster, setup, goals or allowed moves differ";
         let is_for_file = is_same(file, &attempt);

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use sim::challenge::Attempt;
+use sim::link::{Link, LinkError};
 use sim::scenario::{Challenge, Scenario, Statement, parse_time};
 use sim::transcript::Transcript;
 use sim::{Action, World, seed_search};
@@ -31,7 +32,7 @@ const LISTED_MAX: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Scenario file, or the name of a challenge or exercise of the course, such as take-the-lead.
+    /// Scenario file, link, or the name of a challenge or exercise of the course, such as take-the-lead.
     #[arg(value_name = "FILE.scn")]
     file: PathBuf,
     /// For a challenge, judge the moves in this link instead of the file's solution.
@@ -63,7 +64,9 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let built_in = challenge::built_in(&arguments.file);
+    let linked = arguments.linked()?;
+    let name = if linked.is_some() { "link".into() } else { arguments.file.display().to_string() };
+    let built_in = linked.or_else(|| challenge::built_in(&arguments.file));
     let long = if built_in.is_some() { None } else { LongFile::open(&arguments.file)? };
     let known = built_in.or_else(|| Some(long.as_ref()?.outline.clone()));
     let mut scenario = known.map_or_else(|| read_scenario_or_challenge(&arguments.file), Ok)?;
@@ -102,7 +105,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     if arguments.json {
         output.json(&report)?;
     } else {
-        output.line(&arguments.file.display().to_string())?;
+        output.line(&name)?;
         let details = report.violations().iter().flat_map(violation::Row::lines);
         let details = details.chain(
             report.unreached.iter().map(|step| format!("  ✗ {}", step.say().into_english())),
@@ -119,6 +122,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 }
 
 impl Arguments {
+    /// Returns the scenario of a link that is given in place of a file.
+    fn linked(&self) -> Result<Option<Scenario>, Failure> {
+        let text = self.file.to_str().filter(|text| Link::is_meant(text) && !self.file.exists());
+        match text.map(Link::decode) {
+            // It is the name of a missing file.
+            None | Some(Err(LinkError::NotALink)) => Ok(None),
+            Some(link) => Ok(Some(link?.scenario)),
+        }
+    }
+
     /// Replaces a challenge with the run of the moves that were played, and judges them.
     fn play(
         &self,

@@ -77,3 +77,15 @@ fn lesson_with_a_step_that_is_never_reached_fails_and_names_the_line() {
     assert_eq!(report["unreached"], serde_json::json!({ "step": 2, "line": 3, "when": "down n2" }));
     assert_eq!(run(&["--until", "1s"]).status.code(), Some(0));
 }
+
+#[test]
+fn link_from_a_chat_is_opened_and_run() {
+    let text = "cluster etcd nodes=1 seed=1\n2s put a b\n3s expect value a b\n4s end\n";
+    let link = Link::new(Scenario::parse(text).unwrap(), 0, None, String::new()).encode().unwrap();
+    let delivered = format!("(https://lab.example/{}).", link.replace('=', "%3D"));
+    let opened = quorarium(&["open", &delivered]);
+    assert!(String::from_utf8_lossy(&opened.stdout).contains("put a b"));
+    assert_eq!(quorarium(&["run", &delivered]).status.code(), Some(0));
+    let cut = quorarium(&["run", &link[..link.len() - 6]]);
+    assert!(String::from_utf8_lossy(&cut.stderr).contains("copy it again"));
+}

@@ -94,6 +94,50 @@ fn what_is_wrong_with_a_link_is_named() {
 }
 
 #[test]
+fn link_opens_as_mail_and_chat_programs_deliver_it() {
+    for seed in 0..40 {
+        let mut shared = link();
+        shared.scenario.cluster.seed = seed;
+        let url = format!("https://lab.example/a%20b/{}", shared.encode().expect("it is small"));
+        let wrapped = |width, with: &str| {
+            let lines = url.as_bytes().chunks(width).map(|line| str::from_utf8(line).unwrap());
+            lines.collect::<Vec<_>>().join(with)
+        };
+        let endings = [
+            ".",
+            ")",
+            ").",
+            "。你看",
+            "%E3%80%82",
+            ",",
+            "!",
+            "'",
+            "\"",
+            "/",
+            "=",
+            "…",
+            "&utm=x",
+            "?a=1",
+        ];
+        let mut forms: Vec<String> = endings.iter().map(|end| format!("{url}{end}")).collect();
+        forms.extend([
+            format!("<{url}>"),
+            format!("_{url}_"),
+            format!("See #3: {url} and tell me why"),
+            url.replace('=', "%3D"),
+            url.replace('=', "%253d").replace('#', "%23"),
+            wrapped(7, "%20"),
+            wrapped(72, "\r\n> "),
+            wrapped(40, "\u{200b}"),
+        ]);
+        for form in forms {
+            assert_eq!(Link::decode(&form).as_ref(), Ok(&shared), "{form}");
+        }
+        assert_eq!(Link::decode(&format!("{}.", &url[..url.len() - 9])), Err(LinkError::Checksum));
+    }
+}
+
+#[test]
 fn a_small_link_cannot_inflate_to_a_large_one() {
     let bomb = link_around(&vec![0; 8 << 20]);
     assert!(bomb.len() < ENCODED_BYTES_MAX);
