@@ -22,7 +22,9 @@ async function follow() {
   const tag = root.lang;
   if (tag === written) return;
   const address = tag === "en" ? "./" : `${tag}.html`;
-  const response = await fetch(address);
+  // Without a network, the title and the address stay as they are.
+  const response = await fetch(address).catch(() => null);
+  if (!response) return;
   const other = new DOMParser().parseFromString(await response.text(), "text/html");
   if (tag !== root.lang || other.documentElement.lang !== tag) return;
   written = tag;
@@ -31,6 +33,7 @@ async function follow() {
     const theirs = other.querySelectorAll(part);
     document.querySelectorAll(part).forEach((ours, at) => ours.replaceWith(theirs[at]));
   }
+  dispatchEvent(new Event("translated"));
 }
 new MutationObserver(follow).observe(root, { attributeFilter: ["lang"] });
 
@@ -40,8 +43,8 @@ if (meta(root.lang)) {
   document.head.append(Object.assign(document.createElement("link"), words));
 }
 
-// Start the worker early, so that it downloads in parallel. The UI later takes it over, with its queued events.
-try {
+// Starts the worker early, so that it downloads in parallel. The UI later takes it over, with its queued events.
+function startWorker() {
   const [worker, early] = [new Worker(meta("worker"), { type: "module" }), []];
   worker.onmessage = worker.onerror = (event) => early.push(event);
   window.takeWorker = () => {
@@ -49,15 +52,18 @@ try {
     queueMicrotask(() => early.forEach((event) => worker.dispatchEvent(event)));
     return worker;
   };
-} catch {
-  // The page tries again, and reports the error.
 }
 
-try {
-  const { default: init } = await import(document.getElementById("engine-js").href);
-  await init({ module_or_path: document.getElementById("engine-wasm").href });
-} catch (error) {
-  const say = document.getElementById("shell-say");
-  if (say) say.textContent = document.getElementById("shell-failed").textContent.replace("ERROR", () => error);
-  throw error;
+async function start() {
+  const [script, wasm] = ["engine-js", "engine-wasm"].map((id) => document.getElementById(id).href);
+  try {
+    startWorker();
+    const { default: init } = await import(script);
+    await init({ module_or_path: wasm });
+  } catch (error) {
+    window.notLoaded(script, wasm);
+    throw error;
+  }
 }
+
+if (!root.dataset.failed) start();

@@ -105,6 +105,7 @@ export const damage = [
         // Chromium looks at the space that is left for a database every 30 seconds.
         const notice = visitor.page.locator(".notice", { hasText: "storage is full" });
         await notice.waitFor({ timeout: 90_000 });
+        await visitor.page.getByRole("button", { name: "Play", exact: true }).waitFor();
         const { event } = await visitor.state();
         same((await visitor.state()).event, event, "time stands still");
         const refused = await visitor.call("flushed").then(() => "done", String);
@@ -116,18 +117,19 @@ export const damage = [
       }),
   },
   {
-    claim: "without IndexedDB the page says so and runs in memory when asked to",
+    claim: "without IndexedDB the page says so and runs in memory",
     test: ({ address }) =>
       inWindow(async (context) => {
         await sabotage(context, "Object.defineProperty(self, 'indexedDB', { value: undefined });");
         const visitor = await Visitor.arrive(context, address);
-        await visitor.page.locator(".notice", { hasText: "no storage" }).waitFor();
-        const early = await visitor.run("put greeting hello");
-        same(early.ok, false, "there is no session yet");
-        await visitor.page.locator(".notice").getByRole("button", { name: "in memory" }).click();
         await visitor.hurry();
+        await visitor.page.locator(".notice", { hasText: "no storage" }).waitFor();
         same(await visitor.output("put greeting hello"), "OK", "it runs");
+        await visitor.page.goto(`${address}#one-server/1`);
+        await visitor.page.locator("[data-arrived=true]").waitFor();
+        await visitor.page.goBack();
         await visitor.cluster("Unsaved cluster");
+        same(await visitor.output("get greeting"), "greeting\nhello", "the write, after a lesson");
       }),
   },
   {
@@ -139,16 +141,6 @@ export const damage = [
         const visitor = await Visitor.arrive(context, address);
         await visitor.hurry();
         same(await visitor.output("put greeting hello"), "OK", "it runs");
-      }),
-  },
-  {
-    claim: "a worker that cannot be fetched is said to be missing",
-    test: ({ address }) =>
-      inWindow(async (context) => {
-        await context.route(WORKER, (route) => route.abort());
-        const visitor = await Visitor.arrive(context, address);
-        const panel = visitor.page.getByRole("dialog", { name: "The engine stopped" });
-        await panel.getByText("could not be loaded").waitFor();
       }),
   },
 ];

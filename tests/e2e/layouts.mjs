@@ -111,6 +111,8 @@ async function addresses(visitor, context, address) {
   await until("the workbench's address", async () => !(await hash(page)).startsWith("#first-light"));
   await page.goBack();
   await shows(page, "gallery");
+  await link(page, "Workbench").click();
+  await page.getByText("My cluster").waitFor();
   await page.close();
   const later = await Visitor.arrive(context, address);
   await later.page.getByText("My cluster").waitFor();

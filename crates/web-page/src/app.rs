@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::actions::files::use_drop;
 use crate::actions::language::{self, Language};
 use crate::actions::reader::importer;
-use crate::actions::{Actions, browser, keyboard, live, navigation, story, time};
+use crate::actions::{Actions, browser, keyboard, live, navigation, presence, site, story, time};
 use crate::bridge::{Bridge, WorkerMessage};
 use crate::model::page::{Page, PageEvent};
 use crate::panels::cluster_view::motion::SharedMotion;
@@ -51,6 +51,8 @@ pub(crate) fn App(props: &Props) -> Html {
     browser::use_draft(page.draft.clone());
     keyboard::use_keyboard(&actions);
     navigation::use_address(&page, &actions);
+    presence::use_presence(&page, &actions);
+    site::use_course_files(&page);
     browser::use_clipboard(&page, &actions);
     time::use_pause_at_violation(&page, &actions);
     story::use_progress(&page, &actions);
@@ -86,6 +88,12 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
             WorkerMessage::Frame(frame) => {
                 motion.hold().observe(&frame.view.cluster, frame.playback, browser::now_ms());
                 heard.dispatch(PageEvent::Frame(frame));
+            }
+            WorkerMessage::NotLoaded => {
+                let heard = heard.clone();
+                wasm_bindgen_futures::spawn_local(async move {
+                    heard.dispatch(PageEvent::WorkerMissing(site::why_no_worker().await));
+                });
             }
         });
         match bridge {

@@ -18,12 +18,22 @@ pub enum Command {
         /// Whether the web app is embedded. If so, storage is neither read nor written.
         is_embedded: bool,
     },
-    /// Opens the first session. A link opens paused and in memory, leaving the stored session untouched. An invalid
-    /// link is rejected, and the stored session opens instead.
-    Hello {
-        /// `location.hash` (`#s1=…`), unless it is empty.
-        link: Option<String>,
+    /// Opens what the address without a fragment shows: the saved cluster, or else Welcome's cluster.
+    Hello,
+    /// Opens Welcome's cluster, in memory.
+    Welcome,
+    /// Opens a link, paused and in memory. If it is invalid, [`Command::Enter`] follows.
+    Visit {
+        /// `location.hash` (`#s1=…`).
+        link: String,
     },
+    /// Gives the workbench a run, unless it has one: the run that was left last, or else the saved cluster. Welcome's
+    /// cluster becomes the saved cluster if there is none yet.
+    Enter,
+    /// Puts the open run aside, and releases its lock. [`Event::Left`](crate::Event::Left) is its last event.
+    Leave,
+    /// Stops or restarts the clock, while nobody looks at the run. Work that a command has asked for goes on.
+    Rest(bool),
     /// Executes a console line: a client command (`put greeting hello`) or a simulator command (`crash n1`). The reply
     /// is [`Answer::Console`](crate::Answer::Console), sent once the cluster responds. Without `drive`, the line counts as typed by the user
     /// and appears in [`Event::Console`](crate::Event::Console) with its response.

@@ -30,6 +30,8 @@ pub enum Event {
     },
     /// A session has opened. Its frames follow.
     Opened(Opening),
+    /// The answer to [`crate::Command::Leave`]. No run is open until the next [`Event::Opened`].
+    Left,
     /// The tab's stored session from now on, for [`crate::Command::Tab`] after a reload.
     Home(u32),
     /// That session's name, which may be empty. Sent after it opens, and when it is renamed.
@@ -108,12 +110,16 @@ pub struct Booted {
 /// How the current session was opened.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Opening {
-    /// A first visit, or after a reset.
+    /// Welcome's cluster, in memory.
+    Welcome,
+    /// A new cluster.
     Fresh,
     /// From IndexedDB: every server boots from its own disk.
     Recovered(Recovery),
-    /// As the user left it to look at another run.
+    /// The user's cluster, as it was left.
     Resumed,
+    /// The run of a link or a scenario, as it was left. No other run has been open since.
+    Continued,
     /// From a link, in memory, paused at the link's point in time.
     Link {
         /// Whether the fingerprint differs from the sender's, which means that another simulator version created the
@@ -135,9 +141,16 @@ pub enum Opening {
         /// The error and its position.
         message: Phrase,
     },
-    /// No session is open because IndexedDB failed to open; [`StorageStatus`] has the reason. The user chooses among
+    /// No session is open because the saved cluster failed to open; [`StorageStatus`] has the reason. The user chooses among
     /// [`crate::Command::ContinueInMemory`], [`crate::Command::TakeOver`] and [`crate::Command::Begin`].
     Waiting,
+}
+
+impl Opening {
+    /// Whether it is about the user's own cluster.
+    pub fn is_own(&self) -> bool {
+        matches!(self, Self::Fresh | Self::Recovered(_) | Self::Resumed | Self::Waiting)
+    }
 }
 
 /// A summary of a stored session at the time it was opened.

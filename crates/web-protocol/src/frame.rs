@@ -23,10 +23,17 @@ pub struct Playback {
     pub behind: bool,
     /// Playing in real time, which is faster than this speed, because only timers are running.
     pub is_skipping: bool,
+    /// Playing, but only heartbeats travel. Frames are then up to [`Playback::IDLE_FRAME_MS`] apart.
+    pub is_idle: bool,
     /// Paused, but seeking to this event.
     pub replaying_to: Option<u64>,
     /// The run's range.
     pub span: Span,
+}
+
+impl Playback {
+    /// The longest real time between two frames of an idle run.
+    pub const IDLE_FRAME_MS: u32 = 450;
 }
 
 /// The range of a run that the user can seek in.

@@ -7,8 +7,10 @@
 //!
 //! The ordering rules are:
 //!
-//! - The UI sends nothing before [`Event::Ready`]. Its first commands are [`Command::Tab`] and [`Command::Hello`].
+//! - The UI sends nothing before [`Event::Ready`]. Its first command is [`Command::Tab`].
 //! - A command with an `id` gets exactly one [`Event::Reply`] with that ID. Replies can arrive in any order.
+//! - Between [`Command::Leave`] and its [`Event::Left`], frames and events describe a run that the user has left, and
+//!   the UI drops them.
 //! - The effect of a command without an `id` appears in the next frame.
 //! - Any write that a reply or frame shows as acknowledged is already in IndexedDB, unless [`StorageStatus`] has
 //!   reported that the session is in memory.
@@ -45,6 +47,3 @@ pub use wire::{pack, unpack};
 
 /// A placeholder that a panel replaces with markup, such as a link.
 pub const SLOT: char = '\u{fffc}';
-
-/// The preset for a first visit.
-pub const FIRST_VISIT: &str = include_str!("../../../www/scenarios/first-visit.scn");

@@ -126,6 +126,10 @@ impl Say for StorageStatus {
 pub enum MemoryReason {
     /// The run comes from a link or a scenario. The stored session is untouched.
     Visiting,
+    /// Welcome shows the run.
+    Welcome,
+    /// The browser offers no IndexedDB.
+    NoStorage,
     /// The user chose this after IndexedDB failed.
     Chosen,
     /// Another tab took the session over.

@@ -78,6 +78,10 @@ impl Database {
         let connection: IdbDatabase = match outcome {
             Ok(result) => result.unchecked_into(),
             Err(StoreError::Aborted { message }) => return Err(StoreError::Missing { message }),
+            // Chromium reports blocked site data like a lost connection.
+            Err(closed @ StoreError::Closed) => {
+                return Err(StoreError::Missing { message: phrase::Say::say(&closed) });
+            }
             Err(other) => return Err(other),
         };
         let let_go = Closure::<dyn FnMut()>::new({

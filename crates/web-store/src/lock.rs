@@ -1,4 +1,4 @@
-//! Limits each session to one writer, with a Web Lock that the worker holds for its lifetime.
+//! Limits each session to one writer, with a Web Lock that the worker holds while the session is open.
 //!
 //! The lock only keeps two tabs from repeatedly displacing each other. Data safety does not depend on it, because each
 //! transaction checks the writer's epoch.

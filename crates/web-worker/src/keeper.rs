@@ -16,6 +16,8 @@ use web_store::{Address, Backlog, Changes, Head, Note, Slice, Source};
 
 /// Real time between slices when no output is waiting.
 const SLICE_EVERY_NS: u64 = 250_000_000;
+/// The same for an idle cluster whose disks are unchanged. Such a slice saves only the clock.
+const IDLE_SLICE_EVERY_NS: u64 = 5_000_000_000;
 /// The simulation stalls if a slice takes longer than this.
 const SLICE_NS_MAX: u64 = 1_500_000_000;
 /// The simulation stalls if more pages than this are pending.
@@ -146,9 +148,11 @@ impl Keeper {
     }
 
     /// Returns the next slice, if one is due.
-    pub fn next_slice(&mut self, run: &mut Run, real_ns: u64) -> Option<Slice> {
+    pub fn next_slice(&mut self, run: &mut Run, real_ns: u64, is_idle: bool) -> Option<Slice> {
+        let is_idle = is_idle && self.backlog.pages_due() == 0;
+        let every_ns = if is_idle { IDLE_SLICE_EVERY_NS } else { SLICE_EVERY_NS };
         let news = run.world().operations().acknowledged != self.acknowledged_begun;
-        let is_time = real_ns.saturating_sub(self.begun_at_ns) >= SLICE_EVERY_NS || self.is_first;
+        let is_time = real_ns.saturating_sub(self.begun_at_ns) >= every_ns || self.is_first;
         let wanted = news || self.is_waited_for() || (is_time && self.backlog.is_due());
         if !wanted || !self.backlog.has_room() {
             return None;

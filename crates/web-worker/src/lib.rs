@@ -6,12 +6,14 @@
 //! | [`run`] | playback of a world |
 //! | [`journal`] | the console transcript |
 //! | [`keeper`] | writes to the store and withholds output until it is durable |
+//! | [`cadence`] | how often a session takes turns and sends frames |
 //! | [`session`] | a run and its storage |
 //! | [`revive`] | rebuilds a world from a stored session |
 //! | [`welcome`] | preset clusters for new sessions |
 //! | [`search`] | finds when a failure became inevitable, and shrinks the scenario |
 //! | `shell` | timers, messages, lock and database (browser only) |
 
+pub mod cadence;
 pub mod journal;
 pub mod keeper;
 mod live;

@@ -3,6 +3,7 @@
 //! Its inputs are commands, turns of real time and slice results. Its outputs are events, frames and slices to write.
 //! It does not use the browser, so native tests can run whole sessions.
 
+use super::cadence::Cadence;
 use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
 use sim::timeline::Wanted;
@@ -17,8 +18,6 @@ use web_store::{Note, Slice, StoreError};
 
 /// Real time between storage status updates in normal operation.
 const STATUS_EVERY_NS: u64 = 1_000_000_000;
-/// Real time between frames during playback. The UI interpolates between them.
-const PICTURE_EVERY_NS: u64 = 30_000_000;
 /// Real time between timeline updates.
 const TIMELINE_EVERY_NS: u64 = 200_000_000;
 /// Number of retries for a slice that the browser aborts.
@@ -63,7 +62,9 @@ pub struct Session {
     lines_kept: u64,
     timeline_at_ns: u64,
     is_stale: bool,
-    shown_at_ns: u64,
+    /// Whether the clock stands still, because nobody looks.
+    is_resting: bool,
+    cadence: Cadence,
     outputs: Vec<Output>,
 }
 
@@ -91,7 +92,8 @@ impl Session {
             said_at_ns: 0,
             said_stalled: false,
             is_stale: true,
-            shown_at_ns: 0,
+            is_resting: false,
+            cadence: Cadence::default(),
             outputs: Vec::new(),
         }
     }
@@ -122,9 +124,19 @@ impl Session {
             Persistence::Store(keeper) => keeper.is_behind(),
             Persistence::Memory(_) | Persistence::Halted(..) => false,
         };
-        let moves = self.run.is_moving() || self.run.is_recalling();
+        let moves = self.is_moving() || self.run.is_recalling();
         let is_told = !self.run.has_timeline_news();
         behind || self.is_stale || !is_told || (moves && !self.is_halted())
+    }
+
+    /// Returns the milliseconds from the start of one turn to the start of the next.
+    pub fn turn_ms(&self) -> u32 {
+        self.cadence.turn_ms(&self.run, self.real_ns)
+    }
+
+    /// Returns whether a turn would change the run.
+    fn is_moving(&self) -> bool {
+        if self.is_resting { self.run.has_work() } else { self.run.is_moving() }
     }
 
     /// Returns whether everything is stored, so that the session can be closed.
@@ -180,6 +192,7 @@ impl Session {
     /// Handles a command for this session. Returns the command if it concerns another session.
     pub fn command(&mut self, command: Command) -> Option<Command> {
         self.is_stale = true;
+        self.cadence.commanded(self.real_ns);
         if command.moves_run() {
             self.run.leave_crash_test();
         }
@@ -212,6 +225,7 @@ impl Session {
             Command::Undo => self.run.undo(),
             Command::AutoSpeed => self.run.choose_auto(),
             Command::Pause => self.run.pause(),
+            Command::Rest(is_resting) => self.is_resting = is_resting,
             Command::Step { id, count } => self.run.step(id, count),
             Command::Seek { id, event } => self.run.travel(Some(id), event),
             Command::SeekTime { at_ns } => {
@@ -259,7 +273,11 @@ impl Session {
             }
             Command::Keep { id } if !self.is_in_memory() => self.reply((id, Ok(Answer::Done))),
             Command::ContinueInMemory => self.go_on_in_memory(MemoryReason::Chosen),
-            other @ (Command::Hello { .. }
+            other @ (Command::Hello
+            | Command::Welcome
+            | Command::Visit { .. }
+            | Command::Enter
+            | Command::Leave
             | Command::Tab { .. }
             | Command::Load { .. }
             | Command::Reset { .. }
@@ -442,10 +460,11 @@ impl Session {
 
     /// Runs one turn at real time `real_ns`, until `out_of_time`.
     pub fn turn(&mut self, real_ns: u64, out_of_time: &mut dyn FnMut() -> bool) {
-        let elapsed_ns = if self.real_ns == 0 { 0 } else { real_ns.saturating_sub(self.real_ns) };
+        let is_still = self.real_ns == 0 || self.is_resting && !self.run.has_work();
+        let elapsed_ns = if is_still { 0 } else { real_ns.saturating_sub(self.real_ns) };
         self.real_ns = real_ns;
         if !self.is_waiting() {
-            self.is_stale |= self.run.is_moving();
+            self.is_stale |= self.is_moving();
             let replies = self.run.turn(elapsed_ns, out_of_time);
             self.answer(replies);
         }
@@ -486,7 +505,8 @@ impl Session {
             self.attempt += 1;
         }
         keeper.observe(self.run.world_mut());
-        if let Some(slice) = keeper.next_slice(&mut self.run, self.real_ns) {
+        let is_idle = !self.is_resting && self.cadence.is_idle(&self.run, self.real_ns);
+        if let Some(slice) = keeper.next_slice(&mut self.run, self.real_ns, is_idle) {
             self.outputs.push(Output::Write { slice, attempt: self.attempt });
         }
     }
@@ -498,12 +518,12 @@ impl Session {
                 keeper.may_show(self.run.shown())
             }
         };
-        let is_soon = self.real_ns.saturating_sub(self.shown_at_ns) < PICTURE_EVERY_NS;
-        if self.is_stale && may_show && !(is_soon && self.run.is_moving()) {
+        let is_due = !self.is_moving() || self.cadence.is_frame_due(&self.run, self.real_ns);
+        if self.is_stale && may_show && is_due {
             let frame = self.run.frame(self.is_waiting());
             self.outputs.push(Output::Show(frame));
             self.is_stale = false;
-            self.shown_at_ns = self.real_ns;
+            self.cadence.shown(&self.run, self.real_ns);
         }
     }
 
@@ -519,7 +539,12 @@ impl Session {
 
     /// Returns whether the session is only in memory.
     pub fn is_in_memory(&self) -> bool {
-        matches!(self.keeping, Persistence::Memory(_))
+        self.memory_reason().is_some()
+    }
+
+    /// Returns why the session is only in memory.
+    pub fn memory_reason(&self) -> Option<MemoryReason> {
+        if let Persistence::Memory(why) = self.keeping { Some(why) } else { None }
     }
 
     /// Starts persisting an in-memory session.

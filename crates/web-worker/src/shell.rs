@@ -1,8 +1,10 @@
 //! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
-//! A tab has one stored session open at a time; `stored` manages the others. While a session is opening or closing,
+//! A tab has at most one session open. `opening` opens sessions, `home` keeps the user's own while the user is
+//! elsewhere, and `stored` manages the list. While a session is opening or closing,
 //! commands are queued in order. [`Session`] makes all decisions, and this module only performs its outputs.
 
+mod home;
 mod opening;
 mod stored;
 
@@ -17,6 +19,7 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
+use super::cadence::TURN_MS;
 use super::session::{Output, Session};
 use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, RequestId, Selection};
 use web_protocol::{pack, unpack};
@@ -24,10 +27,8 @@ use web_store::database::Database;
 use web_store::lock::{Ask, Lock};
 use web_store::{Slice, StoreError};
 
-/// Time from the start of one turn to the start of the next, milliseconds. A longer turn is followed by the next at once.
-const TURN_MS: i32 = 12;
-/// The time budget of a turn, in milliseconds.
-const PATIENCE_MS: f64 = 20.0;
+/// The time budget of a turn, in milliseconds. A browser waits at least 4 ms between two turns.
+const PATIENCE_MS: f64 = 40.0;
 /// Milliseconds between updates of the link that is reported on a panic.
 const LIFELINE_EVERY_MS: f64 = 1_000.0;
 
@@ -71,12 +72,13 @@ struct Shell {
     scope: DedicatedWorkerGlobalScope,
     session: RefCell<Option<Session>>,
     store: RefCell<Option<Store>>,
-    parked: RefCell<Option<opening::Parked>>,
+    parking: RefCell<home::Parking>,
     commands: RefCell<VecDeque<Command>>,
     selection: RefCell<Selection>,
     /// The stored session that this tab returns to, once known.
     home: Cell<Option<u32>>,
     is_embedded: Cell<bool>,
+    is_resting: Cell<bool>,
     is_changing: Cell<bool>,
     is_timed: Cell<bool>,
     renew_at_ms: Cell<f64>,
@@ -90,11 +92,12 @@ impl Shell {
             scope,
             session: RefCell::default(),
             store: RefCell::default(),
-            parked: RefCell::default(),
+            parking: RefCell::default(),
             commands: RefCell::default(),
             selection: RefCell::default(),
             home: Cell::new(None),
             is_embedded: Cell::new(false),
+            is_resting: Cell::new(false),
             is_changing: Cell::new(false),
             is_timed: Cell::new(false),
             renew_at_ms: Cell::new(0.0),
@@ -151,6 +154,9 @@ impl Shell {
         if let Command::Select(selection) = &command {
             self.selection.borrow_mut().clone_from(selection);
         }
+        if let Command::Rest(is_resting) = command {
+            self.is_resting.set(is_resting);
+        }
         if let Command::Tab { session, is_embedded } = command {
             self.home.set(session);
             return self.is_embedded.set(is_embedded);
@@ -174,7 +180,11 @@ impl Shell {
     #[expect(clippy::wildcard_enum_match_arm, reason = "all others are about a session")]
     async fn change(self: &Rc<Self>, command: Command) {
         let (id, opening): (_, CommandFuture<'_>) = match command {
-            Command::Hello { link } => (None, Box::pin(self.hello(link))),
+            Command::Hello => (None, Box::pin(self.hello())),
+            Command::Welcome => (None, Box::pin(self.welcome())),
+            Command::Visit { link } => (None, Box::pin(self.visit_or_enter(link))),
+            Command::Enter => (None, Box::pin(self.enter())),
+            Command::Leave => (None, Box::pin(self.leave())),
             Command::Load { id, text } => (Some(id), Box::pin(self.load(text))),
             Command::Reset { id } => (Some(id), Box::pin(self.begin(None, true))),
             Command::Begin { id, cluster } => (Some(id), Box::pin(self.begin(cluster, false))),
@@ -200,7 +210,7 @@ impl Shell {
     /// Handles a command that needs a session while none is open.
     fn without_session(self: &Rc<Self>, command: &Command) {
         match command {
-            Command::ContinueInMemory => self.welcome_in_memory(MemoryReason::Chosen),
+            Command::ContinueInMemory => self.begin_in_memory(MemoryReason::Chosen),
             Command::Console { id, .. }
             | Command::Perform { id, .. }
             | Command::Step { id, .. }
@@ -228,7 +238,12 @@ impl Shell {
                 self.reply(*id, Err(Refusal::NotPossible { message }));
             }
             Command::Tab { .. }
-            | Command::Hello { .. }
+            | Command::Hello
+            | Command::Welcome
+            | Command::Visit { .. }
+            | Command::Enter
+            | Command::Leave
+            | Command::Rest(_)
             | Command::Load { .. }
             | Command::Reset { .. }
             | Command::Begin { .. }
@@ -275,7 +290,8 @@ impl Shell {
             self.turn();
         }
         let took_ms = nanoseconds(self.now_ms() - began_ms) / 1_000_000;
-        self.set_timer(TURN_MS.saturating_sub(i32::try_from(took_ms).unwrap_or(i32::MAX)));
+        let turn_ms = self.session.borrow().as_ref().map_or(TURN_MS, Session::turn_ms);
+        self.set_timer(turn_ms.saturating_sub(u32::try_from(took_ms).unwrap_or(u32::MAX)));
     }
 
     fn turn(self: &Rc<Self>) {
@@ -307,7 +323,7 @@ impl Shell {
         self.scope.performance().map_or(0.0, |performance| performance.now())
     }
 
-    fn set_timer(&self, delay_ms: i32) {
+    fn set_timer(&self, delay_ms: u32) {
         let is_busy = self.session.borrow().as_ref().is_some_and(Session::is_busy);
         if !is_busy || self.is_timed.replace(true) {
             return;
@@ -315,7 +331,7 @@ impl Shell {
         if let Some(tick) = self.tick.borrow().as_ref() {
             let set = self.scope.set_timeout_with_callback_and_timeout_and_arguments_0(
                 tick.as_ref().unchecked_ref(),
-                delay_ms.max(0),
+                delay_ms.cast_signed(),
             );
             set.expect("a worker has timers");
         }
@@ -389,10 +405,13 @@ fn nanoseconds(milliseconds: f64) -> u64 {
     (milliseconds * 1e6) as u64
 }
 
-async fn pause(milliseconds: i32) {
+async fn pause(milliseconds: u32) {
     let promise = Promise::new(&mut |resolve, _| {
         let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
-        let _ = scope.set_timeout_with_callback_and_timeout_and_arguments_0(&resolve, milliseconds);
+        let _ = scope.set_timeout_with_callback_and_timeout_and_arguments_0(
+            &resolve,
+            milliseconds.cast_signed(),
+        );
     });
     // This promise never rejects.
     let _ = JsFuture::from(promise).await;

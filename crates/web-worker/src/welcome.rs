@@ -1,6 +1,7 @@
 //! The preset scenarios for new sessions, by name.
 
-use web_protocol::FIRST_VISIT;
+/// The cluster of Welcome, and the default for a new cluster.
+pub const FIRST_VISIT: &str = include_str!("../../../www/scenarios/first-visit.scn");
 
 /// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
 /// `commitLogCount` is scaled down, so that a follower that misses 100 writes needs a snapshot. The superuser, whose

@@ -65,8 +65,9 @@ pub(super) fn in_document(page: &str) -> impl Iterator<Item = &str> {
         if METAS.iter().any(|name| line.contains(name)) {
             return line.split_once("content=\"")?.1.split('"').next();
         }
-        let (before, _) =
-            ["</title>", "</h1>", "</p>"].iter().find_map(|end| line.split_once(end))?;
+        let (before, _) = ["</title>", "</h1>", "</p>", "</button>"]
+            .iter()
+            .find_map(|end| line.split_once(end))?;
         before.rsplit('>').next()
     })
 }

@@ -79,6 +79,11 @@ impl World {
         self.is_calm() && !self.clients.all_pending().any(travels)
     }
 
+    /// Whether the cluster works, and has nothing to do but heartbeats.
+    pub fn is_idle(&self) -> bool {
+        self.clients.workloads().next().is_none() && self.is_quiet() && !self.waits_for_timer()
+    }
+
     /// Whether a user is waiting for a timer: nothing but routine messages travels, and either no leader has a quorum
     /// or a console request is overdue.
     pub fn waits_for_timer(&self) -> bool {

@@ -3,7 +3,6 @@
 //! The tab's storage has the lines of each attempt under its address. They are played again when that address opens.
 
 use sim_view::ChallengeView;
-use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::model::address::Address;
@@ -31,9 +30,7 @@ fn address(page: &Page) -> Option<String> {
     let address = match &page.navigation.origin {
         Origin::Story(name) if page.listed().is_some() => Address::story(name),
         Origin::Link => Some(browser::address()).filter(|it| matches!(it, Address::Link(_)))?,
-        Origin::Story(_) | Origin::File | Origin::User | Origin::FirstVisit | Origin::Demo => {
-            return None;
-        }
+        Origin::Story(_) | Origin::File | Origin::User => return None,
     };
     (page.navigation.layout == Layout::Story).then(|| address.to_string())
 }
@@ -67,7 +64,7 @@ fn restore(actions: &Actions, lines: &[String], is_exercise: bool) {
             Command::Moves { id, lines: lines.to_vec(), is_fixed: false, is_animated: false }
         }
     });
-    spawn_local(async move {
+    actions.clone().spawn(async move {
         if let Err(refusal) = reply.await {
             actions.dispatch(PageEvent::Refused(words::attempt_not_restored(&refusal.say())));
         }

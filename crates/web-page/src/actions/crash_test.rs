@@ -2,7 +2,6 @@
 
 use phrase::Say as _;
 use sim_view::CrashOptions;
-use wasm_bindgen_futures::spawn_local;
 use web_protocol::{Answer, Command, CrashTestAct, Refusal};
 
 use super::{Actions, browser};
@@ -31,7 +30,7 @@ pub(crate) fn open_in_story(actions: &Actions) {
 /// Plays the selected cell's run. The browser's Back button returns to the grid.
 pub(crate) fn watch(actions: &Actions) {
     let actions = actions.clone();
-    spawn_local(async move {
+    actions.clone().spawn(async move {
         if let Err(refusal) = open_recovery(&actions).await {
             actions.dispatch(PageEvent::Refused(refusal.say()));
         }

@@ -13,7 +13,7 @@ use crate::model::page::PageEvent;
 use crate::words;
 use web_protocol::{Answer, Command, Refusal};
 
-use super::{Actions, browser};
+use super::{Actions, browser, navigation};
 
 /// The polling interval.
 const EVERY: Duration = Duration::from_millis(80);
@@ -24,8 +24,8 @@ pub(crate) fn start(actions: &Actions) {
         return;
     }
     let actions = actions.clone();
-    spawn_local(async move {
-        actions.dispatch(PageEvent::Scripted);
+    actions.clone().spawn(async move {
+        navigation::scripted(&actions);
         if let Err(why) = follow(&actions).await {
             actions.send(Command::Unfollow);
             actions.dispatch(PageEvent::OpeningRead);

@@ -13,6 +13,7 @@ pub(crate) mod keyboard;
 pub(crate) mod language;
 pub(crate) mod live;
 pub(crate) mod navigation;
+pub(crate) mod presence;
 pub(crate) mod reader;
 pub(crate) mod scenarios;
 pub(crate) mod searcher;
@@ -129,6 +130,21 @@ impl Actions {
         Callback::from(move |event| page.dispatch(change(event)))
     }
 
+    /// Leaves the open run. The event says for what.
+    pub(crate) fn leave(&self, event: PageEvent) {
+        if let Some(worker) = &self.worker {
+            worker.leave();
+        }
+        self.dispatch(event);
+    }
+
+    /// Runs a task until the user leaves the open run.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + 'static) {
+        if let Some(worker) = &self.worker {
+            worker.spawn(Box::pin(task));
+        }
+    }
+
     /// Sends a command to the worker.
     pub(crate) fn send(&self, command: Command) {
         if let Some(worker) = &self.worker {
@@ -183,7 +199,7 @@ impl Actions {
 
     /// Sends a request, and shows a notice if the worker rejects it.
     pub(crate) fn try_to(&self, command: impl FnOnce(RequestId) -> Command) {
-        wasm_bindgen_futures::spawn_local(said(self.clone(), self.request(command)));
+        self.spawn(said(self.clone(), self.request(command)));
     }
 
     /// Sends a request and waits for the reply.
@@ -240,7 +256,7 @@ impl Actions {
     /// Opens a server's current disk in the Directory layout, optionally at a database page.
     pub(crate) fn open_disk(&self, node: Node, page: Option<u64>) {
         let actions = self.clone();
-        wasm_bindgen_futures::spawn_local(async move {
+        self.spawn(async move {
             let files = match actions.request(|id| Command::Disk { id, node }).await {
                 Ok(Answer::Disk(files)) => files,
                 Ok(_) => return,

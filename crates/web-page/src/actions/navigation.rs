@@ -1,10 +1,11 @@
 //! Keeps the URL and the layout in sync. Opening an address loads its run and layout; changing the layout updates the
 //! URL.
+//!
+//! Going to another place leaves the open run first. That ends the tasks and downloads of the previous place.
 
 use gloo::events::EventListener;
 use phrase::{Phrase, Say as _};
 use wasm_bindgen::JsCast as _;
-use wasm_bindgen_futures::spawn_local;
 use web_sys::HashChangeEvent;
 use yew::prelude::*;
 
@@ -12,27 +13,19 @@ use crate::model::address::{Address, Place};
 use crate::model::directory::{Look, ReadingEvent};
 use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
-use crate::model::scenarios::{DRAFT, named};
+use crate::model::scenarios::{DRAFT, Scenario, named};
 use crate::words;
-use web_protocol::Command;
-use web_protocol::FIRST_VISIT;
+use web_protocol::{Command, Opening};
 
 use super::{Actions, browser, live, scenarios, site, story};
 
-/// Returns the first command for the worker. Welcome, a story and a file open a run in memory, and leave saved
-/// clusters closed.
+/// Returns the first command for the worker. [`open`] handles the other addresses.
 pub(crate) fn hello(address: &Address, is_embedded: bool) -> Option<Command> {
-    match address {
-        Address::Link(link) => Some(Command::Hello { link: Some(link.clone()) }),
-        Address::Story { .. } | Address::File => None,
-        Address::Welcome if !is_embedded => None,
-        Address::Bare
-        | Address::Welcome
-        | Address::Workbench
-        | Address::Course
-        | Address::Gallery { .. }
-        | Address::Directory(_)
-        | Address::Sample(..) => Some(Command::Hello { link: None }),
+    match (address, is_embedded) {
+        (Address::Link(link), _) => Some(Command::Visit { link: link.clone() }),
+        (Address::Bare, false) => Some(Command::Hello),
+        (Address::Welcome, false) => Some(Command::Welcome),
+        _ => None,
     }
 }
 
@@ -42,9 +35,12 @@ pub(crate) fn use_address(page: &Page, actions: &Actions) {
     // The first render does not know its address yet.
     let (actions, was_loading) = (actions.clone(), use_mut_ref(|| None));
     use_effect_with((), move |()| {
-        // `hello` has opened the others.
+        // `hello` has opened the others, and the workbench asks for its run.
         let first = browser::address();
-        if !matches!(first, Address::Bare | Address::Workbench | Address::Link(_)) {
+        if !matches!(
+            first,
+            Address::Bare | Address::Welcome | Address::Workbench | Address::Link(_)
+        ) {
             open(&actions, first);
         }
         let listener = EventListener::new(&browser::window(), "hashchange", move |event| {
@@ -98,13 +94,16 @@ pub(crate) fn open(actions: &Actions, address: Address) {
         Address::Gallery { shows_all } => open_list(actions, Layout::Gallery { shows_all }),
         Address::Story { name, step } => open_story(actions, name, step),
         Address::Directory(Some(tab)) if open.is_some() => show_tab(actions, tab),
-        Address::Directory(_) => actions.reader().dispatch(ReadingEvent::Choose),
+        Address::Directory(_) => actions.reader().choose(),
         Address::Sample(folder, tab) if open.is_some_and(|it| it.description.name == folder) => {
             show_tab(actions, tab);
         }
         Address::Sample(folder, tab) => site::open_sample(actions, folder, tab),
         Address::File => open_file(actions),
-        Address::Link(text) => drop(actions.ask(|id| Command::Load { id, text })),
+        Address::Link(link) => {
+            actions.leave(PageEvent::Loading(Origin::Link, 0));
+            actions.send(Command::Visit { link });
+        }
     }
 }
 
@@ -123,73 +122,70 @@ pub(super) fn show_tab(actions: &Actions, Place { tab, object }: Place) {
     }
 }
 
-/// Shows the open run in the workbench.
+/// Shows the open run in the workbench, or else the user's cluster.
 pub(crate) fn open_workbench(actions: &Actions) {
     let page = actions.page();
+    if page.navigation.is_loading {
+        return return_to_workbench(actions);
+    }
     if page.navigation.layout == Layout::Story {
         story::settle(actions);
     }
     actions.dispatch(PageEvent::Go(Layout::Workbench));
+    actions.send(Command::Enter);
 }
 
-/// Shows the user's cluster in the workbench. The run of a story, of Welcome or of a crash test is closed.
+/// Shows the user's cluster in the workbench. The run of a story or of a crash test is closed.
 fn return_to_workbench(actions: &Actions) {
     let navigation = actions.page().navigation.clone();
-    open_workbench(actions);
-    if matches!(navigation.origin, Origin::Demo | Origin::Story(_)) || navigation.is_recovery() {
+    let is_story = matches!(navigation.origin, Origin::Story(_));
+    if is_story || navigation.is_loading || navigation.is_recovery() {
+        actions.leave(PageEvent::Left(Layout::Workbench));
         actions.ask(|id| Command::Return { id });
+    } else {
+        open_workbench(actions);
     }
 }
 
-/// Notes that a script has called the page's API.
+/// Notes that a script has called the page's API. Where no run is open, it gets the saved cluster.
 pub(crate) fn scripted(actions: &Actions) {
-    if !actions.page().navigation.is_scripted || actions.page().navigation.layout == Layout::Welcome
-    {
+    let page = actions.page();
+    let layout = page.navigation.layout;
+    if !page.navigation.is_scripted || layout == Layout::Welcome {
         actions.dispatch(PageEvent::Scripted);
+    }
+    let is_opening = layout == Layout::Story || page.navigation.origin == Origin::File;
+    let has_none = page.scene.is_none() && page.opening != Some(Opening::Waiting);
+    if layout == Layout::Welcome || has_none && !is_opening {
+        actions.send(Command::Enter);
     }
 }
 
 fn open_welcome(actions: &Actions) {
-    if matches!(actions.page().navigation.origin, Origin::FirstVisit | Origin::Demo) {
-        return actions.dispatch(PageEvent::Go(Layout::Welcome));
+    if actions.page().navigation.layout != Layout::Welcome {
+        actions.leave(PageEvent::Left(Layout::Welcome));
+        actions.send(Command::Welcome);
     }
-    actions.dispatch(PageEvent::Loading(Origin::Demo, 0));
-    let actions = actions.clone();
-    spawn_local(async move {
-        match load(&actions, &Origin::Demo, FIRST_VISIT.to_owned()).await {
-            Ok(true) => actions.send(Command::Play { speed: None }),
-            Ok(false) => {}
-            Err(why) => actions.dispatch(PageEvent::Refused(why)),
-        }
-        actions.dispatch(PageEvent::Loaded(Origin::Demo));
-    });
 }
 
 fn open_file(actions: &Actions) {
-    actions.dispatch(PageEvent::Loading(Origin::File, 0));
-    let actions = actions.clone();
-    spawn_local(async move {
-        let loaded = match live::post("file", "", words::NO_FILE).await {
-            Ok(text) => load(&actions, &Origin::File, text).await,
-            Err(why) => Err(why),
-        };
-        if let Err(why) = loaded {
-            actions.dispatch(PageEvent::Go(Layout::Workbench));
-            actions.dispatch(PageEvent::Refused(why));
-            if actions.page().scene.is_none() {
-                actions.ask(|id| Command::Return { id });
-            }
+    actions.leave(PageEvent::Loading(Origin::File, 0));
+    let opener = actions.clone();
+    actions.spawn(async move {
+        let loaded = async { load(&opener, live::post("file", "", words::NO_FILE).await?).await };
+        if let Err(why) = loaded.await {
+            opener.dispatch(PageEvent::Go(Layout::Workbench));
+            opener.dispatch(PageEvent::Refused(why));
         }
-        actions.dispatch(PageEvent::Loaded(Origin::File));
     });
 }
 
 fn open_list(actions: &Actions, layout: Layout) {
-    actions.dispatch(PageEvent::Go(layout));
-    let actions = actions.clone();
-    spawn_local(async move {
-        if let Err(why) = scenarios::all(&actions).await {
-            actions.dispatch(PageEvent::Refused(why));
+    actions.leave(PageEvent::Left(layout));
+    let opener = actions.clone();
+    actions.spawn(async move {
+        if let Err(why) = scenarios::all(&opener).await {
+            opener.dispatch(PageEvent::Missing(why));
         }
     });
 }
@@ -213,17 +209,29 @@ pub(crate) fn start_story(
     text: Option<String>,
     step: Option<u32>,
 ) {
-    let origin = Origin::Story(name.clone());
-    actions.dispatch(PageEvent::Loading(origin.clone(), step.unwrap_or(1).max(1)));
-    let actions = actions.clone();
-    spawn_local(async move {
-        if let Err(why) = load_story(&actions, &name, text, step).await {
+    actions.leave(PageEvent::Loading(Origin::Story(name.clone()), step.unwrap_or(1).max(1)));
+    let opener = actions.clone();
+    actions.spawn(async move {
+        let found = match text {
+            Some(text) => Ok((text, true)),
+            None => match scenarios::all(&opener).await {
+                Ok(all) => story_text(&all, &name),
+                Err(why) => return opener.dispatch(PageEvent::Missing(why)),
+            },
+        };
+        if let Err(why) = async { load_story(&opener, &name, found?, step).await }.await {
             redirect(&name, &Address::Gallery { shows_all: true });
-            open_list(&actions, Layout::Gallery { shows_all: true });
-            actions.dispatch(PageEvent::Refused(why));
+            open_list(&opener, Layout::Gallery { shows_all: true });
+            opener.dispatch(PageEvent::Refused(why));
         }
-        actions.dispatch(PageEvent::Loaded(origin));
     });
+}
+
+/// Returns the text of a story of the site, and whether it has steps.
+fn story_text(all: &[Scenario], name: &str) -> Result<(String, bool), Phrase> {
+    let (scenario, is_fixed) = named(all, name).ok_or_else(|| words::no_story(name))?;
+    let text = if is_fixed { words::fixed(scenario) } else { scenario.text.clone() };
+    Ok((text, scenario.minutes > 0))
 }
 
 /// Replaces a story's entry in the history. On a slow machine, loading can end before [`use_address`] has noticed it.
@@ -236,22 +244,10 @@ fn redirect(story: &str, address: &Address) {
 async fn load_story(
     actions: &Actions,
     name: &str,
-    text: Option<String>,
+    (text, has_steps): (String, bool),
     step: Option<u32>,
 ) -> Result<(), Phrase> {
-    let (text, has_steps) = if let Some(text) = text {
-        (text, true)
-    } else {
-        let all = scenarios::all(actions).await?;
-        let (scenario, is_fixed) = named(&all, name).ok_or_else(|| words::no_story(name))?;
-        (
-            if is_fixed { words::fixed(scenario) } else { scenario.text.clone() },
-            scenario.minutes > 0,
-        )
-    };
-    if !load(actions, &Origin::Story(name.to_owned()), text).await? {
-        return Ok(());
-    }
+    load(actions, text).await?;
     if has_steps {
         let is_animated = step.is_none() && !browser::prefers_stillness();
         actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated });
@@ -263,10 +259,8 @@ async fn load_story(
     Ok(())
 }
 
-/// Opens a run, and returns whether the user still wants it. The Back button may be faster than the worker.
-async fn load(actions: &Actions, origin: &Origin, text: String) -> Result<bool, Phrase> {
-    if actions.page().awaits(origin) {
-        actions.request(|id| Command::Load { id, text }).await.map_err(|refusal| refusal.say())?;
-    }
-    Ok(actions.page().awaits(origin))
+async fn load(actions: &Actions, text: String) -> Result<(), Phrase> {
+    actions.request(|id| Command::Load { id, text }).await.map_err(|refusal| refusal.say())?;
+    actions.dispatch(PageEvent::Loaded);
+    Ok(())
 }

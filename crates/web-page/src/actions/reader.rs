@@ -17,7 +17,7 @@ use web_sys::{ErrorEvent, File, MessageEvent, Worker};
 use yew::UseReducerDispatcher;
 
 use crate::actions::api::{Imported, content};
-use crate::bridge::{self, Bridge};
+use crate::bridge::{self, Bridge, Scope};
 use crate::model::directory::{Look, ROWS, ReadingEvent};
 use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
@@ -63,6 +63,8 @@ struct Inner {
     /// The simulated server whose disk those files are.
     server: Cell<Option<Node>>,
     session: RefCell<Option<Session>>,
+    /// The task that is getting the files to open.
+    opening: Scope,
 }
 
 struct Session {
@@ -96,8 +98,8 @@ impl Drop for Session {
 
 impl Reader {
     pub(crate) fn new(page: UseReducerDispatcher<Page>, worker: Option<Bridge>) -> Reader {
-        let (files, folder, server, session) = Default::default();
-        Reader { inner: Rc::new(Inner { page, worker, files, folder, server, session }) }
+        let (files, folder, server, session, opening) = Default::default();
+        Reader { inner: Rc::new(Inner { page, worker, files, folder, server, session, opening }) }
     }
 
     /// Opens files, replacing the open directory. Returns the inspection report or an error.
@@ -106,8 +108,21 @@ impl Reader {
         name: String,
         files: Vec<PathAndFile>,
     ) -> Result<JsValue, Phrase> {
+        self.inner.opening.end();
         self.hold(name, files);
         self.open_below("").await
+    }
+
+    /// Runs a task that opens files, until the user closes the layout or chooses other files.
+    pub(super) fn open_with(&self, task: impl Future<Output = ()> + 'static) {
+        self.inner.opening.end();
+        self.inner.opening.spawn(Box::pin(task));
+    }
+
+    /// Shows the screen that opens a directory.
+    pub(super) fn choose(&self) {
+        self.inner.opening.end();
+        self.dispatch(ReadingEvent::Choose);
     }
 
     /// Stores the files from which the next directory will be opened.
@@ -173,7 +188,7 @@ impl Reader {
     /// Opens the user's selection: a data directory, a scenario or a saved session.
     pub(crate) fn open_and_forget(&self, name: String, files: Vec<PathAndFile>) {
         let reader = self.clone();
-        spawn_local(async move {
+        self.open_with(async move {
             if let [(path, file)] = &files[..] {
                 if path.to_ascii_lowercase().ends_with(".scn") {
                     return reader.inner.load_scenario(&name, file).await;
@@ -250,6 +265,7 @@ impl Reader {
 
     /// Terminates the reader, which frees its memory.
     pub(crate) fn close(&self) {
+        self.inner.opening.end();
         self.inner.session.take();
         self.inner.dispatch(ReadingEvent::Close);
     }
@@ -369,10 +385,10 @@ impl Inner {
     /// Passes the session file built by the reader to the simulation worker.
     fn boot(self: &Rc<Self>, session: Bootable) {
         let inner = Rc::clone(self);
+        let Some(worker) = self.worker.clone() else { return self.dispatch(ReadingEvent::Close) };
         // Defer, because the reader owns the running closure.
-        spawn_local(async move {
+        worker.clone().spawn(Box::pin(async move {
             let command = inner.session.take().and_then(|it| it.first_command.clone());
-            let Some(worker) = &inner.worker else { return inner.dispatch(ReadingEvent::Close) };
             let Bootable { file, said } = session;
             // Without a majority, a read would only time out.
             let (command, boots) = (command.filter(|_| !said.is_short), Some(said));
@@ -385,14 +401,14 @@ impl Inner {
                 return inner.page.dispatch(PageEvent::Refused(why.say()));
             }
             if let Some(line) = command {
-                step_to_leader(worker).await;
+                step_to_leader(&worker).await;
                 inner.page.dispatch(PageEvent::Asked(line.clone()));
                 inner.page.dispatch(PageEvent::Drawer(Some(Drawer::Console)));
                 worker.ask(|id| Command::Console { id, at: None, line, drive: false });
             }
             // At the default speed, the first election would take many seconds.
             worker.send(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
-        });
+        }));
     }
 
     /// Passes the files copied by the reader to the simulation worker.

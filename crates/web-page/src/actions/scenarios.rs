@@ -16,7 +16,8 @@ use super::{Actions, site};
 
 /// Loads all scenarios.
 pub(crate) async fn load() -> Result<Vec<Scenario>, Phrase> {
-    Ok(parse(&String::from_utf8_lossy(&site::load("scenarios").await?)))
+    let all = parse(&String::from_utf8_lossy(&site::load("scenarios").await?));
+    if all.is_empty() { Err(words::FILE_GONE.into()) } else { Ok(all) }
 }
 
 /// Returns all scenarios, and loads them if the page does not have them yet.
@@ -50,7 +51,7 @@ pub(crate) fn run(actions: &Actions, text: String) {
 /// Runs the open run again from its beginning, without its injected bugs.
 pub(crate) fn run_without_bugs(actions: &Actions) {
     let actions = actions.clone();
-    spawn_local(async move {
+    actions.clone().spawn(async move {
         match actions.request(|id| Command::Text { id }).await {
             Ok(Answer::Text(text)) => run(&actions, words::fixed(&Scenario::of("", "", &text))),
             Ok(_) => {}

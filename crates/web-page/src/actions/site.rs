@@ -1,39 +1,80 @@
-//! Loads site files on demand, so that a first visit does not download them.
+//! Downloads the site's files that the first picture does not need.
+//!
+//! The files of the course are fetched soon after startup and kept, so that the course works without a network, and
+//! after the site has been updated.
 
-use js_sys::Uint8Array;
+use std::cell::RefCell;
+
+use js_sys::{Promise, Uint8Array};
+use ordered::Map;
 use phrase::Phrase;
 use wasm_bindgen::{JsCast, JsValue};
-use wasm_bindgen_futures::{JsFuture, spawn_local};
+use wasm_bindgen_futures::{JsFuture, future_to_promise, spawn_local};
 use web_sys::Response;
+use yew::prelude::*;
 
 use crate::model::address::Place;
 use crate::model::directory::ReadingEvent;
-use crate::model::page::PageEvent;
+use crate::model::page::{Page, PageEvent, Worker};
 use crate::model::sources::{self, Source};
 use crate::words;
 use web_protocol::reader::SAMPLES;
 
 use super::{Actions, browser};
 
-/// Fetches a file whose URL is given in the document.
+/// The files that the course needs.
+const COURSE: [&str; 2] = ["scenarios", "sources"];
+/// The error of a download if the site does not have the file.
+const GONE: &str = "gone";
+
+thread_local! {
+    /// The downloads that are running or have succeeded.
+    static DOWNLOADS: RefCell<Map<String, Promise>> = RefCell::default();
+}
+
+/// Returns a file whose URL is given in the document.
 pub(super) async fn load(name: &str) -> Result<Vec<u8>, Phrase> {
-    let loaded = async {
-        let response: Response = JsFuture::from(browser::fetch(name)?).await?.dyn_into()?;
-        if !response.ok() {
-            return Err(JsValue::from(format!("HTTP {}", response.status())));
-        }
-        JsFuture::from(response.array_buffer()?).await
-    };
-    let why = |error: JsValue| String::from(error.unchecked_into::<js_sys::Object>().to_string());
-    let bytes = loaded.await.map_err(|error| words::not_loaded(name, &why(error)))?;
+    let download = DOWNLOADS.with_borrow(|all| all.get(name).cloned());
+    let download = download.unwrap_or_else(|| future_to_promise(fetch(name.to_owned())));
+    DOWNLOADS.with_borrow_mut(|all| all.insert(name.to_owned(), download.clone()));
+    let bytes = JsFuture::from(download).await.map_err(|error| {
+        DOWNLOADS.with_borrow_mut(|all| all.remove(name));
+        Phrase::from(if error == GONE { words::FILE_GONE } else { words::DOWNLOAD_FAILED })
+    })?;
     Ok(Uint8Array::new(&bytes).to_vec())
+}
+
+async fn fetch(name: String) -> Result<JsValue, JsValue> {
+    let response: Response = JsFuture::from(browser::fetch(&name)?).await?.dyn_into()?;
+    // Some hosts answer with the home page in place of a missing file.
+    let is_page = response.headers().get("content-type")?.is_some_and(|it| it.contains("html"));
+    match response.status() {
+        200 if !is_page => JsFuture::from(response.array_buffer()?).await,
+        200 | 404 | 410 => Err(GONE.into()),
+        status => Err(status.into()),
+    }
+}
+
+/// Says why the worker has not started. Its error does not tell, so its script is requested again.
+pub(crate) async fn why_no_worker() -> Phrase {
+    load("worker").await.err().unwrap_or_else(|| words::DOWNLOAD_FAILED.into())
+}
+
+/// Fetches the files of the course once the worker has been downloaded.
+#[hook]
+pub(crate) fn use_course_files(page: &Page) {
+    use_effect_with(page.worker == Worker::Running && !page.is_embedded, |is_due| {
+        for name in COURSE.into_iter().filter(|_| *is_due) {
+            // A layout that needs the file tries again, and reports the error.
+            spawn_local(async move { drop(load(name).await) });
+        }
+    });
 }
 
 /// Loads the table of upstream functions.
 pub(crate) async fn sources() -> Result<Vec<Source>, Phrase> {
     let file = load("sources").await?;
-    sources::parse(&String::from_utf8_lossy(&file))
-        .map_err(|line| words::not_loaded("sources", line))
+    sources::parse(&String::from_utf8_lossy(&file)).map_err(|_| words::damaged_file("sources"))
 }
 
 /// Shows the upstream source links.
@@ -51,7 +92,7 @@ pub(super) fn show_sources(actions: &Actions) {
 pub(crate) fn open_sample(actions: &Actions, folder: String, place: Place) {
     let (actions, reader) = (actions.clone(), actions.reader().clone());
     reader.dispatch(ReadingEvent::Opening(folder.clone()));
-    spawn_local(async move {
+    actions.reader().clone().open_with(async move {
         let name = "samples";
         let file = load(name).await.and_then(|bytes| {
             browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}").into())

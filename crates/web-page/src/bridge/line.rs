@@ -34,6 +34,14 @@ impl Line {
         }
     }
 
+    pub(super) fn is_open(&self) -> bool {
+        self.listens.get()
+    }
+
+    pub(super) fn terminate(&self) {
+        self.program.terminate();
+    }
+
     /// Marks the worker as ready and sends the queued commands.
     pub(super) fn open(&self) {
         self.listens.set(true);

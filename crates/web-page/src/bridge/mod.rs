@@ -6,9 +6,12 @@
 //!
 //! Each frame is a complete view, so only the newest frame is decoded and delivered at each animation frame. Order is
 //! preserved: a message sent after a frame is delivered after that frame.
+//!
+//! After [`Bridge::leave`], nothing that belongs to the previous run reaches the handler, and its tasks end.
 
 mod line;
 mod program;
+mod scope;
 mod tab;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -23,6 +26,7 @@ use line::Line;
 use ordered::Map;
 use phrase::{Phrase, say};
 pub(crate) use program::{Program, WorkerEvent};
+pub(crate) use scope::Scope;
 use sim_view::View;
 use wasm_bindgen::prelude::*;
 use web_protocol::{pack, unpack};
@@ -59,6 +63,8 @@ pub(crate) enum WorkerMessage {
     Event(Event),
     /// A view of the world.
     Frame(Box<Frame<View>>),
+    /// The worker failed before it was ready.
+    NotLoaded,
 }
 
 /// A pending reply. Boxing avoids generating code for each future type.
@@ -80,6 +86,9 @@ struct Inner {
     handler: Box<dyn Fn(WorkerMessage)>,
     line: OnceCell<Line>,
     stopped: Cell<bool>,
+    /// How many [`Command::Leave`] have no answer yet.
+    leaving: Cell<u32>,
+    tasks: Scope,
     next_id: Cell<RequestId>,
     replies: RefCell<Map<RequestId, oneshot::Sender<Result<Answer, Refusal>>>>,
     newest: RefCell<Newest>,
@@ -97,7 +106,7 @@ struct Newest {
 const SIMULATOR: &str = "worker";
 
 impl Bridge {
-    /// Spawns the worker. Without a [`Command::Hello`], it has no session until a command opens one.
+    /// Spawns the worker. Without `hello`, it has no session until a command opens one.
     pub(crate) fn start(
         hello: Option<Command>,
         is_embedded: bool,
@@ -107,6 +116,8 @@ impl Bridge {
             handler: Box::new(handler),
             line: OnceCell::new(),
             stopped: Cell::new(false),
+            leaving: Cell::new(0),
+            tasks: Scope::default(),
             next_id: Cell::new(1),
             replies: RefCell::default(),
             newest: RefCell::default(),
@@ -115,6 +126,29 @@ impl Bridge {
         let line = inner.connect(std::iter::once(tab).chain(hello).collect())?;
         inner.line.get_or_init(|| line);
         Ok(Self { inner })
+    }
+
+    /// Leaves the open run, or the run that is being opened.
+    pub(crate) fn leave(&self) {
+        let inner = &self.inner;
+        inner.tasks.end();
+        inner.newest.borrow_mut().picture = None;
+        inner.leaving.set(inner.leaving.get() + 1);
+        inner.send(Command::Leave);
+    }
+
+    /// Runs a task until the user leaves the run, or the worker stops.
+    pub(crate) fn spawn(&self, task: Pin<Box<dyn Future<Output = ()>>>) {
+        if !self.inner.stopped.get() {
+            self.inner.tasks.spawn(task);
+        }
+    }
+
+    /// Terminates the worker, which releases its lock at once.
+    pub(crate) fn terminate(&self) {
+        if let Some(line) = self.inner.line.get() {
+            line.terminate();
+        }
     }
 
     /// Sends a command that has no reply.
@@ -170,15 +204,21 @@ impl Inner {
             WorkerEvent::Message(event) => inner.hear(&event),
             WorkerEvent::Error(event) => {
                 event.prevent_default();
-                if !inner.stopped.get() {
-                    inner.stop(Event::Panicked { message: why(&event), link: None });
+                if inner.stopped.get() {
+                    return;
                 }
+                inner.stop(if inner.line.get().is_some_and(Line::is_open) {
+                    WorkerMessage::Event(Event::Panicked { message: why(&event), link: None })
+                } else {
+                    WorkerMessage::NotLoaded
+                });
             }
         })
     }
 
     fn hear(self: &Rc<Self>, event: &MessageEvent) {
         match event.data().dyn_into::<ArrayBuffer>() {
+            Ok(_) if self.leaving.get() > 0 => {}
             Ok(picture) => self.keep(picture),
             Err(data) => {
                 self.show();
@@ -196,22 +236,26 @@ impl Inner {
                 if let Some(line) = self.line.get() {
                     line.open();
                 }
-                self.tell(event);
+                (self.handler)(WorkerMessage::Event(event));
             }
+            Event::Left => self.leaving.set(self.leaving.get() - 1),
+            Event::Named(_) => (self.handler)(WorkerMessage::Event(event)),
             Event::Reply { id, result } => self.reply(id, result),
             Event::Home(session) => tab::remember(session),
-            Event::Panicked { .. } => self.stop(event),
+            Event::Panicked { .. } => self.stop(WorkerMessage::Event(event)),
             Event::Engine { .. }
             | Event::Opened(_)
-            | Event::Named(_)
             | Event::Timeline { .. }
             | Event::Console(_)
             | Event::Storage(_) => self.tell(event),
         }
     }
 
+    /// Delivers an event of a run, unless the user has left it.
     fn tell(&self, event: Event) {
-        (self.handler)(WorkerMessage::Event(event));
+        if self.leaving.get() == 0 {
+            (self.handler)(WorkerMessage::Event(event));
+        }
     }
 
     fn reply(&self, id: RequestId, result: Result<Answer, Refusal>) {
@@ -223,10 +267,11 @@ impl Inner {
     }
 
     /// Abandons all pending requests.
-    fn stop(&self, event: Event) {
+    fn stop(&self, why: WorkerMessage) {
         self.stopped.set(true);
+        self.tasks.end();
         self.replies.take();
-        self.tell(event);
+        (self.handler)(why);
     }
 
     /// Holds a frame until the next repaint, replacing any undelivered frame.

@@ -29,6 +29,10 @@ impl Drop for Program {
 }
 
 impl Program {
+    pub(super) fn terminate(&self) {
+        self.worker.terminate();
+    }
+
     /// Starts the worker. `part` selects its role if the script has several.
     pub(crate) fn start(
         program: &str,

@@ -73,7 +73,7 @@ pub(crate) enum Address {
 impl Address {
     /// Reads `location.hash`.
     pub(crate) fn parse(hash: &str) -> Address {
-        let path = hash.trim_start_matches('#').trim_end_matches('/');
+        let path = &*as_written(hash.trim_start_matches('#'));
         let is_name = |name: &str| {
             name.len() <= 64
                 && name.bytes().all(|one| matches!(one, b'a'..=b'z' | b'0'..=b'9' | b'-'))
@@ -125,6 +125,19 @@ impl Address {
             _ => self != next,
         }
     }
+}
+
+/// Undoes what mail and chat programs do to an address: escapes, spaces, capitals and the punctuation after it. An
+/// object's key can contain any of these, so it stays as it is.
+fn as_written(path: &str) -> String {
+    if path.contains("/objects/") {
+        return path.trim_end_matches('/').to_owned();
+    }
+    let path = percent_decode_str(path).decode_utf8_lossy().to_ascii_lowercase();
+    let path: String = path.split_whitespace().collect();
+    // Chinese text follows its punctuation without a space.
+    let path = path.split(['。', '，', '）', '？', '?', '&']).next().unwrap_or_default();
+    path.trim_end_matches(|one: char| !one.is_alphanumeric() && one != '=').to_owned()
 }
 
 impl fmt::Display for Address {
@@ -187,6 +200,23 @@ mod tests {
         }
         for hash in ["#s1=", "#s2=abc", "#<b>", "#a/b/c", "#sample/../x"] {
             assert_eq!(Address::parse(hash), Address::Link(hash.into()));
+        }
+    }
+
+    #[test]
+    fn address_opens_as_mail_and_chat_programs_deliver_it() {
+        for hash in
+            ["#course", "#figure-8", "#figure-8/3", "#challenge/take-the-lead", "#sample/x/keys"]
+        {
+            let endings = [".", ",", ")", ").", "/", "%E3%80%82", "。你看", "%20", "_", "?utm=x"];
+            let changed =
+                [hash.to_uppercase(), hash.replace('/', "%2F"), hash.replace('e', "e%20")];
+            for form in endings.iter().map(|end| format!("{hash}{end}")).chain(changed) {
+                assert_eq!(Address::parse(&form).to_string(), hash, "{form}");
+            }
+        }
+        for hash in ["#s1%3DAb", "#s1=Ab.", "#sample/x/objects/registry/A.b."] {
+            assert_eq!(Address::parse(hash).to_string(), hash);
         }
     }
 

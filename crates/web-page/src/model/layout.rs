@@ -62,10 +62,6 @@ pub(crate) enum Origin {
     Link,
     /// The scenario file that `quorarium lab` serves.
     File,
-    /// Welcome runs the user's first saved cluster.
-    FirstVisit,
-    /// Welcome runs a cluster in memory.
-    Demo,
     /// A story of the gallery, by its name in the address.
     Story(String),
 }
@@ -91,10 +87,8 @@ pub(crate) struct Navigation {
     pub(crate) verdict: Phrase,
     /// The story's crash test that the user has left for that recovery. It opens again on the way back.
     pub(crate) left_test: Option<Rc<CrashTestView>>,
-    /// Whether the worker is still opening the run of `origin`. Until then, frames are of the previous run.
+    /// Whether the worker is still opening the story or the file of `origin`.
     pub(crate) is_loading: bool,
-    /// How many runs are being opened, including those that the user has left since.
-    pub(super) loads: u32,
     /// Whether a script drives the page. Then the page neither writes nor pauses automatically.
     pub(crate) is_scripted: bool,
     /// Whether the run gets the story layout if it turns out to have narration.
@@ -137,6 +131,7 @@ impl Page {
             (&Layout::Gallery { shows_all }, _) => Address::Gallery { shows_all },
             (Layout::Course, _) => Address::Course,
             (_, Origin::Link) => return None,
+            (Layout::Workbench, _) if self.has_refused_link() => return None,
             (_, Origin::File) => Address::File,
             (Layout::Story, Origin::Story(name)) => Address::Story {
                 name: name.clone(),
@@ -167,55 +162,62 @@ impl Page {
         navigation.bare.get_or_insert(Layout::Workbench);
     }
 
+    /// Forgets the open run, and shows a layout without one.
+    pub(super) fn leave(&mut self, layout: Layout) {
+        self.note_own_screen();
+        (self.scene, self.storage, self.opening, self.refusal) = (None, None, None, None);
+        self.missing = None;
+        self.go(layout);
+    }
+
     /// Shows the layout of a run that the worker is asked to open.
     pub(super) fn load(&mut self, origin: Origin, step: u32) {
-        self.note_own_screen();
-        self.go(match origin {
-            Origin::Demo => Layout::Welcome,
-            Origin::Story(_) => Layout::Story,
-            Origin::User | Origin::Link | Origin::File | Origin::FirstVisit => Layout::Workbench,
-        });
+        let is_story = matches!(origin, Origin::Story(_));
+        self.leave(if is_story { Layout::Story } else { Layout::Workbench });
         self.navigation.may_be_story = origin == Origin::File;
-        (self.navigation.origin, self.navigation.is_loading) = (origin, true);
-        self.navigation.loads += 1;
-        self.refusal = None;
+        self.navigation.is_loading = origin != Origin::Link;
+        self.navigation.origin = origin;
         self.story = Story { step, ..Story::default() };
     }
 
-    /// Remembers the view of the saved cluster before another run opens.
+    /// Remembers the view of the user's cluster before another run opens.
     pub(super) fn note_own_screen(&mut self) {
-        if !self.in_memory() && !self.navigation.is_loading {
+        if self.scene.is_some() && self.navigation.layout == Layout::Workbench && !self.visiting() {
             self.navigation.own_screen = self.screen();
         }
     }
 
-    /// Ends what [`Page::load`] began, whether or not the run has opened.
-    pub(super) fn loaded(&mut self, origin: &Origin) {
-        self.navigation.is_loading &= !self.awaits(origin);
-        self.navigation.loads = self.navigation.loads.saturating_sub(1);
+    /// Returns whether the workbench is on the screen without a run, and no address is opening one.
+    pub(crate) fn lacks_run(&self) -> bool {
+        let Navigation { layout, origin, bare, .. } = &self.navigation;
+        (*layout, origin) == (Layout::Workbench, &Origin::User)
+            && bare.is_some()
+            && self.scene.is_none()
+            && !self.reading.covers()
     }
 
-    /// Returns whether the user is still waiting for a run to open.
-    pub(crate) fn awaits(&self, origin: &Origin) -> bool {
-        self.navigation.is_loading && self.navigation.origin == *origin
+    /// Returns whether the worker may hold the lock of a saved cluster.
+    pub(crate) fn may_hold_lock(&self) -> bool {
+        !self.in_memory() && (self.storage.is_some() || self.navigation.layout == Layout::Workbench)
+    }
+
+    /// The address keeps a refused link as long as its notice is shown.
+    pub(super) fn has_refused_link(&self) -> bool {
+        matches!(self.opening, Some(Opening::LinkRefused { .. }))
     }
 
     /// Chooses the layout for a run that was opened.
     pub(super) fn navigate_to(&mut self, opening: &Opening) {
         let navigation = &mut self.navigation;
-        if navigation.is_loading || navigation.loads > 0 && matches!(opening, Opening::Scenario) {
+        if navigation.is_loading {
             return self.inspected.show(self.engine.inside[0]);
         }
         self.story = Story::default();
-        let is_own = matches!(
-            opening,
-            Opening::Fresh | Opening::Recovered(_) | Opening::Resumed | Opening::Waiting
-        );
         (navigation.layout, navigation.origin) = match (opening, navigation.layout) {
-            (_, list) if is_own && list.is_list() => (list, Origin::User),
-            (Opening::Fresh, _) if navigation.bare.is_none() => {
-                (Layout::Welcome, Origin::FirstVisit)
-            }
+            // A script has asked for the cluster.
+            (_, list) if opening.is_own() && list.is_list() => (list, Origin::User),
+            (Opening::Welcome, layout) if navigation.bare.is_some() => (layout, Origin::User),
+            (Opening::Welcome, _) => (Layout::Welcome, Origin::User),
             (Opening::Link { .. }, _) => (Layout::Workbench, Origin::Link),
             _ => (Layout::Workbench, Origin::User),
         };

@@ -46,7 +46,7 @@ fn link(screen: &str) -> Opening {
 #[test]
 fn the_file_of_lab_keeps_its_address_until_another_run_opens() {
     let loading = visit("#file").after(PageEvent::Loading(Origin::File, 0));
-    let file = opened(loading, Opening::Scenario).after(PageEvent::Loaded(Origin::File));
+    let file = opened(loading, Opening::Scenario).after(PageEvent::Loaded);
     assert_eq!(place(&file), (Layout::Workbench, Some("#file".into())));
     let story = at_step(file.clone(), 0);
     assert_eq!(place(&story), (Layout::Story, Some("#file".into())));
@@ -58,14 +58,14 @@ fn the_file_of_lab_keeps_its_address_until_another_run_opens() {
 
 #[test]
 fn only_a_first_visit_without_an_address_or_a_script_opens_welcome() {
-    let first = opened(visit(""), Opening::Fresh);
+    let first = opened(visit(""), Opening::Welcome);
     assert_eq!(place(&first), (Layout::Welcome, Some(String::new())));
     let left = first.clone().after(PageEvent::Go(Layout::Workbench));
     assert_eq!(place(&left), (Layout::Workbench, Some("#workbench".into())));
     for page in [
         opened(visit(""), Opening::Recovered(Recovery::default())),
         opened(visit("#workbench"), Opening::Fresh),
-        opened(visit("").after(PageEvent::Scripted), Opening::Fresh),
+        opened(visit("").after(PageEvent::Scripted), Opening::Welcome),
         first.after(PageEvent::Scripted),
         opened(left, Opening::Fresh),
     ] {
@@ -76,8 +76,8 @@ fn only_a_first_visit_without_an_address_or_a_script_opens_welcome() {
 #[test]
 fn the_address_of_a_story_keeps_its_step_until_the_run_is_there() {
     let origin = Origin::Story("split".into());
-    let page = visit("#split/3").after(PageEvent::Loading(origin.clone(), 3));
-    let page = opened(at_step(page, 1), Opening::Scenario).after(PageEvent::Loaded(origin));
+    let page = visit("#split/3").after(PageEvent::Loading(origin, 3));
+    let page = opened(page, Opening::Scenario).after(PageEvent::Loaded);
     let page = at_step(page, 0);
     assert_eq!(
         (place(&page), page.story.has_arrived()),
@@ -94,14 +94,40 @@ fn the_address_of_a_story_keeps_its_step_until_the_run_is_there() {
 }
 
 #[test]
-fn a_story_that_opens_after_the_user_has_left_does_not_change_the_layout() {
-    let (origin, gallery) = (Origin::Story("split".into()), Layout::Gallery { shows_all: false });
-    let page = visit("#split").after(PageEvent::Loading(origin.clone(), 1));
-    let page = opened(page.after(PageEvent::Go(gallery)), Opening::Scenario);
-    assert!(!page.awaits(&origin));
-    let page = at_step(page.after(PageEvent::Loaded(origin)), 0);
-    assert_eq!(page.navigation.layout, gallery);
-    assert_eq!(opened(page, Opening::Scenario).navigation.layout, Layout::Workbench);
+fn story_that_is_loading_shows_nothing_of_the_previous_run() {
+    let finished = at_step(visit("#split"), 4);
+    let page = finished.after(PageEvent::Loading(Origin::Story("next".into()), 4));
+    let page = opened(page, Opening::Scenario).after(PageEvent::Loaded);
+    assert!(page.scene.is_none() && page.narration().is_none());
+}
+
+#[test]
+fn workbench_alone_asks_for_the_saved_cluster() {
+    for hash in [
+        "",
+        "#welcome",
+        "#course",
+        "#stories",
+        "#split",
+        "#directory",
+        "#sample/x",
+        "#file",
+        "#s1=x",
+    ] {
+        assert!(!visit(hash).lacks_run(), "{hash}");
+    }
+    assert!(visit("#workbench").lacks_run());
+    assert!(visit("#course").after(PageEvent::Go(Layout::Workbench)).lacks_run());
+}
+
+#[test]
+fn link_that_is_refused_stays_in_the_address_with_its_notice() {
+    let refused = opened(visit("#s1=x"), Opening::LinkRefused { message: "why".into() });
+    for next in [Opening::Fresh, Opening::Resumed, Opening::Continued, Opening::Waiting] {
+        let page = opened(refused.clone(), next);
+        assert_eq!(place(&page), (Layout::Workbench, None));
+        assert_eq!(place(&page.after(PageEvent::OpeningRead)).1, Some(String::new()));
+    }
 }
 
 #[test]

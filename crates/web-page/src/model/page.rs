@@ -42,6 +42,8 @@ pub(crate) enum Worker {
     /// The worker has not sent a message yet.
     Starting,
     Running,
+    /// The worker could not be downloaded, for this reason.
+    Missing(Phrase),
     /// The worker panicked and will not recover.
     Stopped {
         /// The panic message.
@@ -73,6 +75,8 @@ pub(crate) struct Page {
     pub(crate) opening: Option<Opening>,
     /// Why the last action was rejected. Cleared when the user dismisses the notice.
     pub(crate) refusal: Option<Phrase>,
+    /// Why a file that the layout needs could not be downloaded.
+    pub(super) missing: Option<Phrase>,
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
     /// The server to select when the saved cluster has opened.
@@ -136,6 +140,7 @@ impl Default for Page {
             entry: None,
             opening: None,
             refusal: None,
+            missing: None,
             selected: None,
             selected_before_reload: None,
             marked: Set::new(),
@@ -174,14 +179,27 @@ impl Page {
         draft: Option<Rc<str>>,
     ) -> Page {
         // The workbench's prompt must not appear first, or it could take what the user pastes for an exercise.
-        let is_story = matches!(address, Address::Story { .. });
+        let (layout, origin) = match (address, is_embedded) {
+            (Address::Story { .. }, _) => (Layout::Story, Origin::User),
+            (Address::Welcome, false) => (Layout::Welcome, Origin::User),
+            (Address::Course, false) => (Layout::Course, Origin::User),
+            (&Address::Gallery { shows_all }, false) => {
+                (Layout::Gallery { shows_all }, Origin::User)
+            }
+            (Address::Link(_), _) => (Layout::Workbench, Origin::Link),
+            (Address::File, _) => (Layout::Workbench, Origin::File),
+            _ => (Layout::Workbench, Origin::User),
+        };
+        let is_directory = matches!(address, Address::Directory(_) | Address::Sample(..));
+        let reading =
+            if is_directory && !is_embedded { Reading::Choosing } else { Reading::Closed };
         let navigation = Navigation {
-            layout: if is_story { Layout::Story } else { Layout::Workbench },
+            layout,
+            origin,
             bare: (*address != Address::Bare || is_embedded).then_some(Layout::Workbench),
-            origin: if matches!(address, Address::Link(_)) { Origin::Link } else { Origin::User },
             ..Navigation::default()
         };
-        Page { navigation, is_embedded, draft, theme, ..Page::default() }
+        Page { navigation, reading: Rc::new(reading), is_embedded, draft, theme, ..Page::default() }
     }
 
     /// Returns the page after an event.
@@ -191,6 +209,8 @@ impl Page {
             PageEvent::Worker(event) => self.hear(event),
             PageEvent::Frame(picture) => self.drawn(*picture),
             PageEvent::Failed(message) => self.worker = Worker::Stopped { message, link: None },
+            PageEvent::WorkerMissing(why) => self.worker = Worker::Missing(why),
+            PageEvent::Missing(why) => self.missing = Some(why),
             PageEvent::Select(node) => self.select(node),
             PageEvent::Pick(message) => self.picked = message,
             PageEvent::Mark(node) => toggle(&mut self.marked, node),
@@ -245,7 +265,8 @@ impl Page {
             PageEvent::RefusalRead => self.refusal = None,
             PageEvent::Go(layout) => self.go(layout),
             PageEvent::Loading(origin, step) => self.load(origin, step),
-            PageEvent::Loaded(origin) => self.loaded(&origin),
+            PageEvent::Left(layout) => self.leave(layout),
+            PageEvent::Loaded => self.navigation.is_loading = false,
             PageEvent::Watching => self.watch_recovery(),
             PageEvent::Scripted => self.scripted(),
             PageEvent::Drawer(drawer) => self.drawer = drawer,
@@ -305,6 +326,11 @@ impl Page {
     pub(crate) fn mark_before(&self) -> Option<u64> {
         let event = self.scene.as_ref()?.event;
         self.timeline.mark_before(event).map(|mark| mark.event)
+    }
+
+    /// Returns why the layout cannot be shown.
+    pub(crate) fn why_missing(&self) -> Option<&Phrase> {
+        if let Worker::Missing(why) = &self.worker { Some(why) } else { self.missing.as_ref() }
     }
 
     /// Returns whether a dialog lies over the screen.

@@ -79,7 +79,9 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
         Opening::Recovered(_) | Opening::File(_) | Opening::Link { differs: true, .. } => {
             "undecided"
         }
-        Opening::Fresh
+        Opening::Welcome
+        | Opening::Fresh
+        | Opening::Continued
         | Opening::Resumed
         | Opening::Link { .. }
         | Opening::Scenario
@@ -124,10 +126,9 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
         StorageStatus::HeldByOtherTab => html! {
             <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::TAKE_OVER, true, |actions| actions.send(Command::TakeOver)) }</>
         },
-        StorageStatus::Missing { .. } => in_memory(words::NEW_IN_MEMORY),
-        StorageStatus::Full { .. } | StorageStatus::Failing { .. } => {
-            in_memory(words::CONTINUE_IN_MEMORY)
-        }
+        StorageStatus::Missing { .. }
+        | StorageStatus::Full { .. }
+        | StorageStatus::Failing { .. } => in_memory(words::CONTINUE_IN_MEMORY),
         StorageStatus::Damaged { .. } => html! {
             <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::START_FRESH, false, |actions| actions.try_to(|id| Command::Begin { id, cluster: None })) }</>
         },
@@ -137,6 +138,9 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
         StorageStatus::Newer { .. } => html! {
             <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::RELOAD, true, |_| browser::reload()) }</>
         },
+        StorageStatus::InMemory { why: MemoryReason::NoStorage } => {
+            act(actions, words::SAVE, false, Actions::save)
+        }
         StorageStatus::InMemory { .. } => {
             act(actions, words::TAKE_BACK, false, |actions| actions.send(Command::TakeOver))
         }

@@ -88,7 +88,7 @@ fn opens(actions: &Actions, search: &RunSearch) -> Html {
     let open = actions.clicking(move |actions| {
         let (actions, search) = (actions.clone(), search.clone());
         let text = search.found.scenario.clone().unwrap_or_default();
-        wasm_bindgen_futures::spawn_local(async move {
+        actions.clone().spawn(async move {
             if let Err(refusal) = actions.request(|id| Command::Load { id, text }).await {
                 return actions.dispatch(PageEvent::Refused(refusal.say()));
             }

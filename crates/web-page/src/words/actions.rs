@@ -37,10 +37,12 @@ pub(crate) fn damaged_file(file: &str) -> Phrase {
     say!("The file {file} is damaged.")
 }
 
-/// The error for a site file that failed to load.
-pub(crate) fn not_loaded(file: &str, why: &str) -> Phrase {
-    say!("The file {file} could not be loaded: {why}")
-}
+/// index.html has the same two sentences.
+pub(crate) const DOWNLOAD_FAILED: Text =
+    text!("A part of this page could not be downloaded. Check your connection, and reload.");
+pub(crate) const FILE_GONE: Text = text!(
+    "A part of this page is gone, probably because the site was updated. Reload to get the new version."
+);
 
 pub(crate) const PLAY_HELP: Text = text!("play or pause");
 pub(crate) const STEP_HELP: Text = text!("step one event back or forward");

@@ -45,10 +45,12 @@ pub(crate) fn storage(status: &StorageStatus) -> (String, String, &'static str) 
 
 fn memory(why: MemoryReason) -> Text {
     match why {
-        MemoryReason::Visiting => {
+        MemoryReason::Visiting | MemoryReason::Welcome => {
             text!("This run is in memory only. Your saved clusters are not changed.")
         }
-        MemoryReason::Chosen => text!("This cluster is in memory only and ends with this tab."),
+        MemoryReason::Chosen | MemoryReason::NoStorage => {
+            text!("This cluster is in memory only and ends with this tab.")
+        }
         MemoryReason::TakenOver => {
             text!("Another tab took over the cluster. This tab continues in memory.")
         }
@@ -67,10 +69,10 @@ pub(crate) fn storage_notice(status: &StorageStatus) -> Option<Text> {
         StorageStatus::Full { .. } => Some(text!(
             "This browser's storage is full; time is paused. Free some space and press Play, or continue in memory."
         )),
-        StorageStatus::Missing { .. } => Some(text!(
-            "This browser offers no storage here (a private window, perhaps). The cluster can run in memory; closing the tab ends it."
+        StorageStatus::InMemory { why: MemoryReason::NoStorage } => Some(text!(
+            "This browser offers no storage here. The cluster runs in memory, and a reload ends it."
         )),
-        StorageStatus::Failing { .. } => Some(text!(
+        StorageStatus::Missing { .. } | StorageStatus::Failing { .. } => Some(text!(
             "Saving failed, and time is paused. Press Play to try again, or continue in memory."
         )),
         StorageStatus::Damaged { .. } => {
@@ -104,7 +106,12 @@ pub(crate) const KEEP: Text = text!("Save it again");
 /// Returns the notice about how the session opened, if one is needed.
 pub(crate) fn opening(opening: &Opening) -> Option<String> {
     match opening {
-        Opening::Fresh | Opening::Resumed | Opening::Scenario | Opening::Waiting => None,
+        Opening::Welcome
+        | Opening::Fresh
+        | Opening::Continued
+        | Opening::Resumed
+        | Opening::Scenario
+        | Opening::Waiting => None,
         Opening::Recovered(recovery) | Opening::File(recovery) => Some(recovered(recovery)),
         Opening::Directories(booted) => Some(booted.said.to_string()),
         Opening::Link { differs: false, .. } => Some(said!("This is a shared run.")),

@@ -118,6 +118,7 @@ impl Run {
             stalled,
             behind,
             is_skipping,
+            is_idle: self.is_idle(),
             replaying_to,
             span,
         }

@@ -19,10 +19,27 @@ const QUIET_PACE: u32 = 10;
 impl Run {
     /// Whether a turn would do anything.
     pub fn is_moving(&self) -> bool {
-        !matches!(self.mode, Mode::Paused)
+        self.mode.is_playing() || self.has_work()
+    }
+
+    /// Whether a turn would do anything, even if no time has passed.
+    pub fn has_work(&self) -> bool {
+        matches!(self.mode, Mode::Seeking(_))
             || self.is_driven()
             || self.is_beside_behind()
             || self.is_crash_testing()
+    }
+
+    /// Whether the run plays at an ordinary speed, and nothing happens but heartbeats. A user who slows it down watches
+    /// closely.
+    pub fn is_idle(&self) -> bool {
+        let Speed { num, den } = self.playhead.speed();
+        let is_plain = self.pace().is_none() && self.live.is_none() && self.beside.is_none();
+        self.mode.is_playing()
+            && (u64::from(num)..=10 * u64::from(num)).contains(&den.into())
+            && is_plain
+            && !self.has_work()
+            && self.shown().is_idle()
     }
 
     fn is_beside_behind(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Opens and closes sessions: the first visit, stored sessions, links, scenarios and new clusters.
+//! Opens and closes sessions: stored sessions, links, scenarios and new clusters.
 
 use std::rc::Rc;
 
@@ -7,13 +7,13 @@ use sim::link::{Link, LinkError};
 use sim::scenario::Scenario;
 use sim::world::World;
 
+use super::home::stamp;
 use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
 use crate::keeper::Keeper;
 use crate::revive::{Revived, revive};
 use crate::run::{MOMENT_MAX, Run, programs, syntax, usages};
 use crate::session::Session;
-use crate::welcome::welcome;
-use web_protocol::FIRST_VISIT;
+use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
     Answer, Booted, Caption, Command, Event, MemoryReason, Opening, Refusal, StorageStatus,
 };
@@ -23,7 +23,7 @@ use web_store::{Backlog, Records, StoreError, Stored, Writer, file, registry, se
 
 /// After a reload, the previous page holds its lock briefly, so retry.
 const LOCK_TRIES: u32 = 20;
-const LOCK_EVERY_MS: i32 = 75;
+const LOCK_EVERY_MS: u32 = 75;
 
 /// A stored session that is ready to open.
 struct LoadedSession {
@@ -32,53 +32,26 @@ struct LoadedSession {
     opening: Opening,
 }
 
-/// A stored session that was closed to show another run. It can go on as it was, unless its store has changed since.
-pub(super) struct Parked {
-    number: u32,
-    /// The store's writer record and checkpoint at that time.
-    stamp: Stamp,
-    session: Session,
-    was_playing: bool,
-}
-
-type Stamp = (Option<Vec<u8>>, Vec<(u32, Vec<u8>)>);
-
-fn stamp(records: &Records) -> Stamp {
-    (records.writer.clone(), records.checkpoint.clone())
-}
-
 impl Shell {
-    pub(super) async fn hello(self: &Rc<Self>, link: Option<String>) -> Result<Answer, Refusal> {
-        if let Some(link) = link.filter(|link| link.len() > 1) {
-            match open_link(&link) {
-                Ok((run, link)) => {
-                    self.visit(run, &link).await;
-                    return Ok(Answer::Done);
-                }
-                Err(error) => {
-                    let message = error.say();
-                    self.say(&Event::Opened(Opening::LinkRefused { message }));
-                }
+    pub(super) async fn visit_or_enter(self: &Rc<Self>, link: String) -> Result<Answer, Refusal> {
+        match open_link(&link) {
+            Ok((run, link)) => self.visit(run, &link).await,
+            Err(error) => {
+                self.say(&Event::Opened(Opening::LinkRefused { message: error.say() }));
+                return self.enter().await;
             }
         }
-        if self.is_embedded.get() {
-            self.welcome_in_memory(MemoryReason::Visiting);
-            return Ok(Answer::Done);
-        }
-        self.come_home(Ask::IfAvailable).await
+        Ok(Answer::Done)
     }
 
     /// Opens the default cluster in memory.
-    pub(super) fn welcome_in_memory(self: &Rc<Self>, why: MemoryReason) {
-        let run = Run::new(world_of(FIRST_VISIT), true);
-        self.stage(Session::in_memory(run, why), Opening::Fresh);
+    pub(super) fn begin_in_memory(self: &Rc<Self>, why: MemoryReason) {
+        let opening = if why == MemoryReason::Welcome { Opening::Welcome } else { Opening::Fresh };
+        self.stage(Session::in_memory(Run::new(world_of(FIRST_VISIT), true), why), opening);
     }
 
     pub(super) async fn load(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
-        // Email clients wrap long links.
-        let first = text.split_whitespace().next().unwrap_or_default();
-        let is_link = first.contains("#s1=") || text.trim() == first && first.contains('#');
-        if is_link {
+        if Link::is_meant(&text) {
             let (run, link) =
                 open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.park().await;
@@ -115,7 +88,7 @@ impl Shell {
         boots: Option<Booted>,
     ) -> Result<Answer, Refusal> {
         let mut revived = read_file(&file).map_err(|message| Refusal::NotPossible { message })?;
-        self.close().await;
+        self.park().await;
         if let Some(booted) = boots {
             let run = &mut revived.run;
             run.pause();
@@ -179,7 +152,8 @@ impl Shell {
         let leaves = |command: &Command| {
             matches!(
                 command,
-                Command::Load { .. }
+                Command::Leave
+                    | Command::Load { .. }
                     | Command::OpenFile { .. }
                     | Command::Rehearse { .. }
                     | Command::Return { .. }
@@ -195,19 +169,18 @@ impl Shell {
         self.session.borrow().as_ref().is_some_and(|session| session.run().is_travelling())
     }
 
-    /// Closes the current session and opens the tab's stored session.
-    pub(super) async fn come_home(self: &Rc<Self>, ask: Ask) -> Result<Answer, Refusal> {
-        self.close().await;
+    /// Opens the tab's stored session. Without storage, a cluster starts in memory.
+    pub(super) async fn open_home(self: &Rc<Self>, ask: Ask) {
         let number = self.find_home().await;
         match self.stored_session(number, ask).await {
-            Ok(found) => self.enter(found),
+            Ok(found) => self.open_stored(found),
+            Err(StorageStatus::Missing { .. }) => self.begin_in_memory(MemoryReason::NoStorage),
             // No session is open until the user decides how to continue.
             Err(status) => {
                 self.say(&Event::Storage(status));
                 self.say(&Event::Opened(Opening::Waiting));
             }
         }
-        Ok(Answer::Done)
     }
 
     /// Finds the stored session that this tab last had open, or else the most recently used session.
@@ -235,7 +208,7 @@ impl Shell {
         if self.number() != Some(number) {
             let found = self.stored_session(number, ask).await?;
             self.close().await;
-            self.enter(found);
+            self.open_stored(found);
         }
         Ok(Answer::Done)
     }
@@ -245,11 +218,11 @@ impl Shell {
         number: u32,
         ask: Ask,
     ) -> Result<LoadedSession, StorageStatus> {
+        self.parking.borrow_mut().release(number);
         let (database, lock) = self.open_database(number, ask).await?;
-        let parked = self.parked.take().filter(|parked| parked.number == number);
-        let is_parked = |records: &Records| {
-            parked.as_ref().is_some_and(|parked| parked.stamp == stamp(records))
-        };
+        let parked = self.parking.borrow_mut().take_stored(number);
+        let is_parked =
+            |records: &Records| parked.as_ref().is_some_and(|(_, left)| *left == stamp(records));
         let open = |records: &Records| Ok((is_parked(records), stored(records)?));
         let (writer, (is_parked, revived)) = match database.claim(open).await {
             // There is no space to record the new writer. The session opens, and its next slice reports the error.
@@ -261,10 +234,7 @@ impl Shell {
             claimed => claimed?,
         };
         let (session, opening) = match (parked.filter(|_| is_parked), revived) {
-            (Some(Parked { mut session, was_playing, .. }), _) => {
-                session.resume(was_playing);
-                (session, Opening::Resumed)
-            }
+            (Some((parked, _)), _) => (parked.resume(), Opening::Resumed),
             (None, None) => (fresh_session(FIRST_VISIT), Opening::Fresh),
             (None, Some(revived)) => {
                 let session = Session::kept(revived.run, revived.keeper);
@@ -276,13 +246,14 @@ impl Shell {
     }
 
     /// Makes a stored session the current session.
-    fn enter(self: &Rc<Self>, LoadedSession { store, session, opening }: LoadedSession) {
+    fn open_stored(self: &Rc<Self>, LoadedSession { store, session, opening }: LoadedSession) {
         self.settle(store);
         self.stage(session, opening);
     }
 
     /// Attaches this store to the current session.
-    fn settle(&self, store: Store) {
+    pub(super) fn settle(&self, store: Store) {
+        self.parking.borrow_mut().forget_unsaved();
         self.home.set(Some(store.number));
         self.say(&Event::Home(store.number));
         *self.store.borrow_mut() = Some(store);
@@ -290,14 +261,16 @@ impl Shell {
 
     /// Stores the current run as a new session. A deleted session reuses its number if that is still free.
     pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, Refusal> {
-        let deleted = StorageStatus::InMemory { why: MemoryReason::Deleted };
-        let was_deleted = self.session.borrow().as_ref().is_some_and(|it| it.status() == deleted);
+        let why = self.memory_reason();
+        let was_deleted = why == Some(MemoryReason::Deleted);
         let place = self.home.get().filter(|_| was_deleted);
         let store = self.new_store(place).await?;
         let mut title = String::new();
         if let Some(session) = self.session.borrow_mut().as_mut() {
             let world = session.run().world();
-            title = world.recorded().heading.first().cloned().unwrap_or_default();
+            if !matches!(why, Some(MemoryReason::Welcome | MemoryReason::NoStorage)) {
+                title = world.recorded().heading.first().cloned().unwrap_or_default();
+            }
             let keeper = Keeper::anew(0, world);
             session.keep_from_now_on(keeper);
         }
@@ -329,7 +302,7 @@ impl Shell {
             Ok(store) => (Some(store), fresh_session(welcome)),
             Err(StorageStatus::Missing { .. }) => {
                 let run = Run::new(world_of(welcome), true);
-                (None, Session::in_memory(run, MemoryReason::Chosen))
+                (None, Session::in_memory(run, MemoryReason::NoStorage))
             }
             Err(status) => {
                 if place.is_some() {
@@ -425,33 +398,8 @@ impl Shell {
         self.discard();
     }
 
-    /// Closes the session, and keeps it in memory if it is stored. Other tabs may open it meanwhile.
-    async fn park(self: &Rc<Self>) {
-        let was_playing = self
-            .session
-            .borrow()
-            .as_ref()
-            .is_some_and(|session| session.run().playback(false).playing);
-        self.come_to_rest().await;
-        self.flush_words();
-        let (session, store) = (self.session.take(), self.store.take());
-        let Some((session, store)) = session.filter(Session::is_stored).zip(store) else { return };
-        // A store that cannot be read now is read again on return, which reports the error.
-        let Ok(records) = store.database.read().await else { return };
-        // Another tab may have taken over during the read. The stamp would then describe its writes.
-        let writer = records.writer.as_deref().and_then(|record| Writer::decode(record).ok());
-        if writer.is_some_and(|writer| writer.epoch == store.epoch) {
-            self.parked.replace(Some(Parked {
-                number: store.number,
-                stamp: stamp(&records),
-                session,
-                was_playing,
-            }));
-        }
-    }
-
     /// Pauses the session and stores all its changes.
-    async fn come_to_rest(self: &Rc<Self>) {
+    pub(super) async fn come_to_rest(self: &Rc<Self>) {
         if let Some(session) = self.session.borrow_mut().as_mut() {
             session.run_mut().pause();
             session.leave();
@@ -478,7 +426,9 @@ impl Shell {
         self.staged(opening);
     }
 
-    fn put(&self, session: Session) {
+    fn put(&self, mut session: Session) {
+        self.parking.borrow_mut().forget_visited();
+        session.command(Command::Rest(self.is_resting.get()));
         let engine = session.run().engine();
         let version = session.run().world().spec().engine.version();
         let name = engine.name.to_owned();

@@ -13,6 +13,40 @@ fn a_paused_session_comes_to_rest() {
 }
 
 #[test]
+fn rest_stops_the_clock_after_saving_and_a_command_still_gets_its_answer() {
+    let mut tab = Tab::fresh(SCENARIO);
+    tab.play(200);
+    tab.command(Command::Rest(true));
+    tab.play(30);
+    let event = tab.session.run().world().event();
+    assert!(!tab.session.is_busy(), "no turn is needed");
+    assert_eq!(tab.shelf.read().head.event, event);
+    assert_eq!(tab.output("put greeting hello"), "OK");
+    let event = tab.session.run().world().event();
+    tab.command(Command::Rest(false));
+    tab.play(30);
+    assert!(tab.session.run().world().event() > event, "it plays again");
+}
+
+#[test]
+fn idle_cluster_saves_its_clock_rarely_and_a_write_at_once() {
+    let mut tab = Tab::fresh(SCENARIO);
+    let slices = |tab: &Tab| {
+        let StorageStatus::Persistent { slices, .. } = tab.session.status() else { panic!() };
+        slices
+    };
+    tab.play(250);
+    let before = slices(&tab);
+    // Twelve seconds.
+    tab.play(1_000);
+    assert_eq!(slices(&tab) - before, 2);
+    assert_eq!(tab.output("put greeting hello"), "OK");
+    let mut tab = Tab::reopened(tab.shelf);
+    tab.play(120);
+    assert_eq!(tab.output("get greeting"), "greeting\nhello");
+}
+
+#[test]
 fn a_paused_world_runs_as_far_as_an_answer_needs() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);

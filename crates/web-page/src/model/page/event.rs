@@ -28,6 +28,10 @@ pub(crate) enum PageEvent {
     Frame(Box<ViewFrame>),
     /// The worker failed to start, for this reason.
     Failed(String),
+    /// The worker could not be downloaded, for this reason.
+    WorkerMissing(Phrase),
+    /// A file that the layout needs could not be downloaded, for this reason.
+    Missing(Phrase),
     /// A server was chosen.
     Select(Node),
     /// A server was marked or unmarked for the next partition.
@@ -100,10 +104,12 @@ pub(crate) enum PageEvent {
     RefusalRead,
     /// Another layout shows the open run.
     Go(Layout),
-    /// The worker is asked to open the run of Welcome, the file of `lab`, or a story at a step.
+    /// The user has left the open run for this layout.
+    Left(Layout),
+    /// The user has left the open run for a link, the file of `lab`, or a story at a step.
     Loading(Origin, u32),
-    /// That run has opened, or will not.
-    Loaded(Origin),
+    /// That file or story has opened.
+    Loaded,
     /// The worker is asked to open a recovery from the crash test.
     Watching,
     /// A script has called the page's API.

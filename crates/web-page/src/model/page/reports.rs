@@ -3,13 +3,13 @@
 use std::rc::Rc;
 
 use sim_view::{Picture, Tone};
-use web_protocol::{Answer, Event, Opening, Refusal, RequestId, Usage};
+use web_protocol::{Answer, Event, Opening, Refusal, RequestId, StorageStatus, Usage};
 
 use super::{Page, Worker};
 use crate::model::card::{Card, Share, SharedRun};
 use crate::model::engine::Engine;
 use crate::model::inspected::Inspected;
-use crate::model::layout::Drawer;
+use crate::model::layout::{Drawer, Origin};
 use crate::model::timeline::Timeline;
 use crate::model::view_model::{ViewFrame, ViewModel};
 
@@ -34,8 +34,22 @@ impl Page {
             Event::Panicked { message, link } => {
                 self.worker = Worker::Stopped { message: message.to_string(), link }
             }
-            // The bridge handles this event.
-            Event::Home(_) => {}
+            // The bridge handles these events.
+            Event::Home(_) | Event::Left => {}
+        }
+        self.show_halt();
+    }
+
+    /// A store that fails stops the clock, and *Play* tries again. The worker may withhold its frames until then.
+    fn show_halt(&mut self) {
+        if let Some(
+            StorageStatus::Full { .. }
+            | StorageStatus::Failing { .. }
+            | StorageStatus::Missing { .. },
+        ) = self.storage
+            && let Some(scene) = &mut self.scene
+        {
+            scene.playback.playing = false;
         }
     }
 
@@ -50,7 +64,13 @@ impl Page {
 
     /// Resets the selections after another run has opened.
     fn opened(&mut self, opening: Opening) {
-        if !matches!(opening, Opening::LinkRefused { .. }) {
+        if opening == Opening::Continued {
+            // Its selections are still there.
+            return;
+        }
+        if matches!(opening, Opening::LinkRefused { .. }) {
+            self.navigation.origin = Origin::User;
+        } else {
             self.marked.clear();
             (self.selected, self.picked) = (None, None);
             self.inspected = Inspected::new(self.inspected.tab);
@@ -67,9 +87,7 @@ impl Page {
             self.scene = None;
         }
         // When a link is rejected, another session opens instead. Keep the notice about the link.
-        let refused = matches!(self.opening, Some(Opening::LinkRefused { .. }));
-        if !refused || !matches!(opening, Opening::Fresh | Opening::Recovered(_) | Opening::Resumed)
-        {
+        if !self.has_refused_link() || !opening.is_own() {
             self.opening = Some(opening);
         }
     }
@@ -103,6 +121,7 @@ impl Page {
             self.drawer = Some(Drawer::Invariants);
         }
         self.scene = Some(scene);
+        self.show_halt();
     }
 
     /// Selects the server that a new stage is about. While an action plays on one server, the user may look at another.

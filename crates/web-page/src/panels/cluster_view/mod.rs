@@ -148,7 +148,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
                 { external_clients::guests(&ring, scene, engine.facts.is_ensemble()) }
                 if let Some((node, _)) = click { { acts::target(&ring, *node) } }
                 if has_labels { { labels::callouts(&ring, &scene.nodes) } }
-                <Moving ring={ring.clone()} clients={scene.clients.clone()} motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()} tick_ns={scene.tick_ns}>
+                <Moving ring={ring.clone()} clients={scene.clients.clone()} motion={props.motion.clone().unwrap_or_else(|| (*still).clone())} nodes={scene.nodes.clone()} tick_ns={scene.tick_ns} idle_pause_ms={props.purpose.idle_pause_ms()} frame={(scene.event, scene.now_ns, scene.playback)}>
                     <Servers ring={ring.clone()} {detail} has_terms={has("term") && !(is_cramped && engine.facts.is_ensemble())} nodes={scene.nodes.clone()} annotations={scene.annotations.clone()} selected={*selected} marked={controls.map(|controls| controls.marked.clone()).unwrap_or_default()} />
                 </Moving>
             </svg>
@@ -156,6 +156,13 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
             if let Some((node, command)) = click { { acts::tip(&actions, &ring, *node, command) } }
             if let Some(card) = card { { message::card(&actions, engine, &ring, (card, flight), &scene.writes) } }
         </section>
+    }
+}
+
+impl Purpose {
+    /// Welcome is about its heartbeats. The workbench stays open for hours, and each repaint costs battery.
+    fn idle_pause_ms(&self) -> u32 {
+        if matches!(self, Purpose::Welcome { .. }) { 30 } else { 80 }
     }
 }
 

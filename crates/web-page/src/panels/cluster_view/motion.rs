@@ -15,7 +15,9 @@ use web_protocol::Playback;
 /// How far the display lags behind the newest frame, in real time.
 const LAG_MS: f64 = 60.0;
 /// If the display is off by more than this real time, it jumps instead of catching up gradually.
-const JUMP_MS: f64 = 400.0;
+const JUMP_MS: f64 = 500.0;
+/// Without a frame for this real time, a run that seems to play has stopped.
+const SILENCE_MS: f64 = 1_000.0;
 /// The fraction of the remaining gap that each repaint closes.
 const PULL: f64 = 0.12;
 /// Maximum number of messages drawn. More would be unreadable.
@@ -104,6 +106,15 @@ impl MessageStyle {
     }
 }
 
+/// When the picture needs another repaint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Repaint {
+    AtOnce,
+    /// Only heartbeats move, so a lower frame rate will do.
+    Soon,
+    Never,
+}
+
 /// The display time and the messages in flight at that time.
 #[derive(Debug, Default)]
 pub(crate) struct Motion {
@@ -113,6 +124,8 @@ pub(crate) struct Motion {
     drawn_ms: f64,
     /// Virtual nanoseconds per real millisecond, or 0 while paused.
     rate: f64,
+    /// Whether frames are rare. The display then runs ahead of the newest.
+    is_idle: bool,
     flights: Vec<Flight>,
 }
 
@@ -125,7 +138,7 @@ impl Motion {
         }
         let before_ns = std::mem::replace(&mut self.newest_ns, cluster.now_ns);
         self.received_ms = now_ms;
-        self.rate = rate(playback);
+        (self.rate, self.is_idle) = (rate(playback), playback.is_idle);
         // After a jump forward, do not show the messages lost in between.
         let since_ns = before_ns.max(cluster.now_ns.saturating_sub(SEEN_NS));
         for loss in cluster.losses.iter().filter(|loss| loss.at_ns > since_ns) {
@@ -141,9 +154,10 @@ impl Motion {
     pub(crate) fn advance(&mut self, now_ms: f64) {
         let passed_ms = (now_ms - self.drawn_ms).clamp(0.0, JUMP_MS);
         self.drawn_ms = now_ms;
-        let newest = nanoseconds(self.newest_ns);
-        let since_ms = (now_ms - self.received_ms).clamp(0.0, LAG_MS);
-        let wanted = (newest + (since_ms - LAG_MS) * self.rate).min(newest);
+        let ahead_ms = if self.is_idle { Playback::IDLE_FRAME_MS.into() } else { 0.0 };
+        let since_ms = (now_ms - self.received_ms).clamp(0.0, LAG_MS + ahead_ms);
+        let newest = nanoseconds(self.newest_ns) + ahead_ms * self.rate;
+        let wanted = nanoseconds(self.newest_ns) + (since_ms - LAG_MS) * self.rate;
         let expected = self.display_ns + passed_ms * self.rate;
         let away = wanted - expected;
         let pulled = if away.abs() > JUMP_MS * self.rate { wanted } else { expected + away * PULL };
@@ -160,9 +174,22 @@ impl Motion {
         self.display_ns
     }
 
-    /// Returns whether the next repaint would change anything.
-    pub(crate) fn moves(&self) -> bool {
-        self.rate > 0.0 || self.display_ns < nanoseconds(self.newest_ns)
+    /// Returns whether the clock runs.
+    pub(crate) fn is_playing(&self) -> bool {
+        self.rate > 0.0
+    }
+
+    /// Returns when to repaint next, unless a frame arrives earlier.
+    pub(crate) fn next_repaint(&self) -> Repaint {
+        if !self.is_playing() || self.drawn_ms - self.received_ms > SILENCE_MS {
+            Repaint::Never
+        } else if !self.is_idle {
+            Repaint::AtOnce
+        } else if self.flights.is_empty() {
+            Repaint::Never
+        } else {
+            Repaint::Soon
+        }
     }
 
     /// Returns the messages sent by the display time, each with its progress from 0 to 1.

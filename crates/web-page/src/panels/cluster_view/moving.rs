@@ -1,31 +1,29 @@
-//! Animates messages and timers at 60 frames per second, bypassing the virtual DOM.
+//! Animates messages and timers at up to 60 frames per second, bypassing the virtual DOM.
 //!
 //! The component renders two empty groups once. Each repaint reuses the previous elements, moves them through their
-//! transform objects, and sets an attribute only if it has changed.
+//! transform objects, and sets an attribute only if it has changed. While nothing moves, there are no repaints.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use gloo::render::{AnimationFrame, request_animation_frame};
+use gloo::timers::callback::Timeout;
 use ordered::Map;
-
 use sim_view::{Client, ClientsView, Endpoint, NodeView, Party};
 use wasm_bindgen::JsCast;
-use wasm_bindgen::closure::Closure;
-use web_sys::{
-    Document, Element, MediaQueryList, SvgGraphicsElement, SvgTransform, SvgsvgElement, Window,
-};
+use web_sys::{Document, Element, MediaQueryList, SvgGraphicsElement, SvgTransform, SvgsvgElement};
 use yew::prelude::*;
 
-use crate::actions::Actions;
 use crate::actions::language::use_language;
+use crate::actions::{Actions, browser};
 use crate::model::page::PageEvent;
 use crate::model::view_model::Part;
 use crate::panels::glyph::message_path;
-use web_protocol::Command;
+use web_protocol::{Command, Playback};
 
 use super::geometry::{Extent, Point};
-use super::motion::{MessageStyle, Motion, SharedMotion, run_out};
-use super::ring::{Ring, Style};
+use super::motion::{MessageStyle, Motion, Repaint, SharedMotion, run_out};
+use super::ring::Ring;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -34,6 +32,10 @@ pub(super) struct Props {
     pub(super) motion: SharedMotion,
     pub(super) nodes: Rc<Vec<NodeView>>,
     pub(super) tick_ns: u64,
+    /// The pause between two repaints of an idle cluster, in milliseconds.
+    pub(super) idle_pause_ms: u32,
+    /// The frame's event, time and playback. A change of them starts the repaints.
+    pub(super) frame: (u64, u64, Playback),
     /// The servers. Messages pass below their labels, and timers are drawn over their discs.
     pub(super) children: Html,
 }
@@ -42,20 +44,22 @@ pub(super) struct Props {
 pub(super) fn Moving(props: &Props) -> Html {
     use_language();
     let (timers, messages) = (use_node_ref(), use_node_ref());
-    let cast = use_mut_ref(Positions::default);
-    {
-        let mut cast = cast.borrow_mut();
-        cast.ring = Rc::clone(&props.ring);
-        cast.clients = Rc::clone(&props.clients);
-        cast.nodes = Rc::clone(&props.nodes);
-        cast.tick_ns = props.tick_ns;
-        cast.changed = true;
-    }
-    let motion = props.motion.clone();
-    let groups = (timers.clone(), messages.clone());
-    use_effect_with((), move |()| {
-        let running = Running::start(&groups.0, &groups.1, cast, motion);
-        move || drop(running)
+    let painter = use_mut_ref(|| None::<Rc<Painter>>);
+    let cast = Positions {
+        ring: Rc::clone(&props.ring),
+        clients: Rc::clone(&props.clients),
+        nodes: Rc::clone(&props.nodes),
+        tick_ns: props.tick_ns,
+    };
+    let (motion, groups) = (props.motion.clone(), (timers.clone(), messages.clone()));
+    let idle_pause_ms = props.idle_pause_ms;
+    use_effect(move || {
+        let mut painter = painter.borrow_mut();
+        *painter =
+            painter.take().or_else(|| Painter::new(&groups.0, &groups.1, motion, idle_pause_ms));
+        if let Some(painter) = &*painter {
+            painter.show(cast);
+        }
     });
     html! {
         <>
@@ -72,58 +76,52 @@ struct Positions {
     clients: Rc<ClientsView>,
     nodes: Rc<Vec<NodeView>>,
     tick_ns: u64,
-    changed: bool,
-}
-
-impl Default for Positions {
-    fn default() -> Self {
-        let ring = Rc::new(Ring::new(0, &[], Extent::default(), Style::Plain));
-        Positions { ring, clients: Rc::default(), nodes: Rc::default(), tick_ns: 0, changed: true }
-    }
 }
 
 /// The drawing loop; ends when dropped.
-struct Running {
-    window: Window,
-    frame: Rc<RefCell<Option<i32>>>,
-    _callback: Callbacks,
+struct Painter {
+    groups: RefCell<SvgGroups>,
+    motion: SharedMotion,
+    idle_pause_ms: u32,
+    cast: RefCell<Option<Positions>>,
+    frame: RefCell<Option<AnimationFrame>>,
+    pause: RefCell<Option<Timeout>>,
 }
 
-type Callbacks = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        if let Some(frame) = self.frame.borrow_mut().take() {
-            // Cancelling cannot fail for a handle from this window.
-            let _ = self.window.cancel_animation_frame(frame);
-        }
-    }
-}
-
-impl Running {
-    fn start(
+impl Painter {
+    fn new(
         timers: &NodeRef,
         messages: &NodeRef,
-        cast: Rc<RefCell<Positions>>,
         motion: SharedMotion,
-    ) -> Option<Running> {
-        let window = web_sys::window()?;
-        let mut easel = SvgGroups::new(timers.cast()?, messages.cast()?)?;
-        let frame = Rc::new(RefCell::new(None));
-        let callback: Callbacks = Rc::default();
-        let (again, next, view) = (Rc::clone(&callback), Rc::clone(&frame), window.clone());
-        *callback.borrow_mut() = Some(Closure::new(move |now_ms| {
-            easel.draw(&mut cast.borrow_mut(), &mut motion.hold(), now_ms);
-            *next.borrow_mut() = request(&view, &again);
-        }));
-        *frame.borrow_mut() = request(&window, &callback);
-        Some(Running { window, frame, _callback: callback })
+        idle_pause_ms: u32,
+    ) -> Option<Rc<Painter>> {
+        let groups = RefCell::new(SvgGroups::new(timers.cast()?, messages.cast()?)?);
+        let (cast, frame, pause) = Default::default();
+        Some(Rc::new(Painter { groups, motion, idle_pause_ms, cast, frame, pause }))
     }
-}
 
-fn request(window: &Window, callback: &Callbacks) -> Option<i32> {
-    let callback = callback.borrow();
-    window.request_animation_frame(callback.as_ref()?.as_ref().unchecked_ref()).ok()
+    /// Draws right after a render, so that the browser paints both at once.
+    fn show(self: &Rc<Self>, cast: Positions) {
+        self.cast.replace(Some(cast));
+        if self.frame.borrow().is_none() {
+            self.paint();
+        }
+    }
+
+    fn paint(self: &Rc<Self>) {
+        let mut motion = self.motion.hold();
+        if let Some(cast) = &*self.cast.borrow() {
+            self.groups.borrow_mut().draw(cast, &mut motion, browser::now_ms());
+        }
+        let (painter, next) = (Rc::downgrade(self), motion.next_repaint());
+        let again = move || painter.upgrade().iter().for_each(Painter::paint);
+        let (frame, pause) = match next {
+            Repaint::AtOnce => (Some(request_animation_frame(move |_| again())), None),
+            Repaint::Soon => (None, Some(Timeout::new(self.idle_pause_ms, again))),
+            Repaint::Never => (None, None),
+        };
+        (*self.frame.borrow_mut(), *self.pause.borrow_mut()) = (frame, pause);
+    }
 }
 
 /// The two groups and the elements in them.
@@ -170,16 +168,14 @@ impl SvgGroups {
         })
     }
 
-    fn draw(&mut self, cast: &mut Positions, motion: &mut Motion, now_ms: f64) {
-        if !motion.moves() && !cast.changed {
-            motion.advance(now_ms);
-            return;
-        }
-        cast.changed = false;
+    fn draw(&mut self, cast: &Positions, motion: &mut Motion, now_ms: f64) {
         motion.advance(now_ms);
         let still = self.less_motion.as_ref().is_some_and(MediaQueryList::matches);
         // Before the next tick a timer shows the ticks that have passed.
-        self.draw_timers(cast, if still && motion.moves() { 0.0 } else { motion.display_ns() });
+        self.draw_timers(
+            cast,
+            if still && motion.is_playing() { 0.0 } else { motion.display_ns() },
+        );
         self.draw_messages(cast, motion, still);
     }
 

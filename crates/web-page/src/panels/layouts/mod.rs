@@ -8,19 +8,23 @@ mod story;
 mod welcome;
 mod workbench;
 
+use phrase::Phrase;
 use yew::prelude::*;
 
-use crate::actions::Actions;
+use crate::actions::{Actions, browser};
 use crate::model::layout::Layout;
 use crate::model::page::{Page, Worker};
 use crate::words;
 
 use super::cluster_view::motion::SharedMotion;
-use super::text::within;
+use super::text::{ToHtml as _, within};
 use super::topbar::{self, TopBar};
 
 /// Draws the page's layout, and returns its name in the style sheets.
 pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'static str, Html) {
+    if let Some(why) = page.why_missing().filter(|_| !page.reading.covers()) {
+        return ("missing", missing(page, why));
+    }
     if page.is_embedded && page.navigation.layout != Layout::Story {
         return (
             "embedded",
@@ -66,6 +70,19 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
     let has_test = page.scene.as_ref().is_some_and(|scene| scene.crash_test.is_some());
     let class = classes!(has_test.then_some("testing"));
     (name, html! { <>{ top }<main key={name} {class} data-task={task}>{ inside }</main></> })
+}
+
+/// Takes the place of a layout whose files could not be downloaded.
+fn missing(page: &Page, why: &Phrase) -> Html {
+    html! {
+        <>
+            if !page.is_embedded { <TopBar key="top" ..topbar::Props::of(page) /> }
+            <main key="missing">
+                <p role="alert">{ why.html() }</p>
+                <button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button>
+            </main>
+        </>
+    }
 }
 
 /// Takes the place of the cluster view until there is a frame. A notice says why none will come.

@@ -28,7 +28,7 @@ use web_protocol::Command;
 const WRITE_AFTER_MS: u32 = 1_200;
 
 pub(super) fn welcome(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    let scene = page.scene.as_ref().filter(|_| !page.navigation.is_loading);
+    let scene = page.scene.as_ref();
     let heading = around(
         "header",
         "",

@@ -148,7 +148,7 @@ fn run(
 ) {
     let Some(area) = place.cast::<HtmlTextAreaElement>() else { return };
     let (actions, refusal, text) = (actions.clone(), refusal.clone(), area.value());
-    wasm_bindgen_futures::spawn_local(async move {
+    actions.clone().spawn(async move {
         let (loaded, before) = (text.clone(), caret::before(&area));
         match actions.request(|id| Command::Load { id, text: loaded }).await {
             Ok(_) => {

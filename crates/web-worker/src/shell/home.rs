@@ -1,0 +1,151 @@
+//! Keeps the user's cluster while the user is elsewhere, and brings it back.
+//!
+//! Only the workbench opens a saved cluster. Leaving it parks the session and releases its lock, so that another tab can
+//! open it. A parked session goes on as it was, unless its store has changed since.
+
+use std::rc::Rc;
+
+use super::{Shell, Store};
+use crate::session::Session;
+use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, StorageStatus};
+use web_store::lock::Ask;
+use web_store::{Records, Writer, registry};
+
+/// The sessions that the user has left.
+#[derive(Default)]
+pub(super) struct Parking {
+    /// A saved cluster, with its number and the state of its store at that time.
+    stored: Option<(u32, Parked, Stamp)>,
+    /// The user's cluster, if only this tab has all of it. A store that has stopped working stays locked.
+    unsaved: Option<(Parked, Option<Store>)>,
+    /// The run of a link or a scenario, until another run opens.
+    visited: Option<Parked>,
+}
+
+pub(super) struct Parked {
+    session: Session,
+    was_playing: bool,
+}
+
+/// A store's writer record and checkpoint.
+pub(super) type Stamp = (Option<Vec<u8>>, Vec<(u32, Vec<u8>)>);
+
+pub(super) fn stamp(records: &Records) -> Stamp {
+    (records.writer.clone(), records.checkpoint.clone())
+}
+
+impl Parked {
+    pub(super) fn resume(mut self) -> Session {
+        self.session.resume(self.was_playing);
+        self.session
+    }
+}
+
+impl Parking {
+    pub(super) fn take_stored(&mut self, number: u32) -> Option<(Parked, Stamp)> {
+        let (_, parked, stamp) = self.stored.take_if(|(own, ..)| *own == number)?;
+        Some((parked, stamp))
+    }
+
+    /// Releases the lock of a saved cluster that the user wants as it is stored.
+    pub(super) fn release(&mut self, number: u32) {
+        self.unsaved.take_if(|(_, store)| store.as_ref().is_some_and(|it| it.number == number));
+    }
+
+    pub(super) fn forget_unsaved(&mut self) {
+        self.unsaved = None;
+    }
+
+    pub(super) fn forget_visited(&mut self) {
+        self.visited = None;
+    }
+}
+
+impl Shell {
+    pub(super) async fn hello(self: &Rc<Self>) -> Result<Answer, Refusal> {
+        if self.has_cluster().await { self.enter().await } else { self.welcome().await }
+    }
+
+    pub(super) async fn welcome(self: &Rc<Self>) -> Result<Answer, Refusal> {
+        self.park().await;
+        self.begin_in_memory(MemoryReason::Welcome);
+        Ok(Answer::Done)
+    }
+
+    pub(super) async fn leave(self: &Rc<Self>) -> Result<Answer, Refusal> {
+        self.park().await;
+        self.say(&Event::Left);
+        Ok(Answer::Done)
+    }
+
+    pub(super) async fn enter(self: &Rc<Self>) -> Result<Answer, Refusal> {
+        let is_welcome = self.memory_reason() == Some(MemoryReason::Welcome);
+        if self.session.borrow().is_some() && !is_welcome {
+            return Ok(Answer::Done);
+        }
+        let visited = self.parking.borrow_mut().visited.take();
+        if let Some(visited) = visited {
+            self.stage(visited.resume(), Opening::Continued);
+        } else if self.is_embedded.get() {
+            self.begin_in_memory(MemoryReason::Visiting);
+        } else if !is_welcome || self.has_cluster().await || self.keep().await.is_err() {
+            // Opening the store reports why Welcome's cluster could not be saved.
+            return self.come_home(Ask::IfAvailable).await;
+        }
+        Ok(Answer::Done)
+    }
+
+    /// Closes the current session and opens the user's cluster.
+    pub(super) async fn come_home(self: &Rc<Self>, ask: Ask) -> Result<Answer, Refusal> {
+        self.close().await;
+        let unsaved = self.parking.borrow_mut().unsaved.take().filter(|_| ask != Ask::Steal);
+        if let Some((parked, store)) = unsaved {
+            self.store.replace(store);
+            self.stage(parked.resume(), Opening::Resumed);
+        } else {
+            self.open_home(ask).await;
+        }
+        Ok(Answer::Done)
+    }
+
+    async fn has_cluster(&self) -> bool {
+        let has_unsaved = self.parking.borrow().unsaved.is_some();
+        has_unsaved
+            || match registry::list().await.map_err(StorageStatus::from) {
+                Ok(list) => !list.is_empty(),
+                Err(status) => !matches!(status, StorageStatus::Missing { .. }),
+            }
+    }
+
+    pub(super) fn memory_reason(&self) -> Option<MemoryReason> {
+        self.session.borrow().as_ref()?.memory_reason()
+    }
+
+    /// Closes the session, and keeps it in memory.
+    pub(super) async fn park(self: &Rc<Self>) {
+        let was_playing =
+            self.session.borrow().as_ref().is_some_and(|it| it.run().playback(false).playing);
+        self.come_to_rest().await;
+        self.flush_words();
+        let (Some(session), store) = (self.session.take(), self.store.take()) else { return };
+        let (why, is_stored) = (session.memory_reason(), session.is_stored());
+        let parked = Parked { session, was_playing };
+        match (why, store) {
+            (Some(MemoryReason::Welcome), _) => {}
+            (Some(MemoryReason::Visiting), _) => self.parking.borrow_mut().visited = Some(parked),
+            (None, Some(store)) if is_stored => {
+                let stamp = own_stamp(&store).await;
+                self.parking.borrow_mut().stored = stamp.map(|it| (store.number, parked, it));
+            }
+            (_, store) => self.parking.borrow_mut().unsaved = Some((parked, store)),
+        }
+    }
+}
+
+/// Returns the stamp of a store, unless another tab has taken it over. A store that cannot be read now is read again on
+/// return, which reports the error.
+async fn own_stamp(store: &Store) -> Option<Stamp> {
+    let records = store.database.read().await.ok()?;
+    let writer = Writer::decode(records.writer.as_deref()?).ok()?;
+    (writer.epoch == store.epoch).then(|| stamp(&records))
+}
