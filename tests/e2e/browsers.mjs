@@ -1,188 +1,225 @@
-// Repeats the main user journeys in Firefox, which has its own storage, locks, workers and back/forward cache. Uses
-// Puppeteer, because Playwright needs a patched Firefox.
+// Repeats the main user journeys in Firefox and WebKit, which have their own layout, storage, locks, workers and
+// back/forward cache. The user only clicks and types. With SCREENSHOTS=DIR, each layout's picture is saved there.
 
-import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import puppeteer from "puppeteer-core";
-import { SCREEN, Visitor, check, same, until } from "./harness.mjs";
+import { firefox } from "./firefox.mjs";
+import { SCREEN, check, moment, same, serve, until } from "./harness.mjs";
 import { needs } from "./reference.mjs";
+import { webkit } from "./webkit.mjs";
 
-const FIREFOX = process.env.FIREFOX ?? "/usr/bin/firefox-esr";
 const ARCHIVE = fileURLToPath(new URL("./fixtures/n1.tar.gz", import.meta.url));
 
-/** A Firefox user who interacts through the UI. */
-class Guest extends Visitor {
-  /** Waits for the page's API, also while another page is still leaving. */
-  ready() {
-    const hasApi = () => this.page.evaluate(() => "quorarium" in window).catch(() => false);
-    return until("the page's API", hasApi);
+/** Keeps the page's errors through reloads. WebDriver has no event for them. */
+function noteErrors() {
+  const note = (what) => (localStorage.errors = `${localStorage.errors ?? ""}${what}\n`);
+  addEventListener("error", ({ message }) => message.startsWith("ResizeObserver") || note(message));
+  addEventListener("unhandledrejection", ({ reason }) => note(reason));
+  console.error = note;
+}
+
+/** Returns the middle of the first visible element with a text. Runs in the page. */
+function middleOf(selector, text, scrolls) {
+  const found = [...document.querySelectorAll(selector)].find((one) => one.textContent.includes(text) && one.getClientRects().length > 0);
+  if (scrolls) found?.scrollIntoView({ block: "nearest" });
+  const box = found?.getBoundingClientRect();
+  return box ? [Math.round(box.x + box.width / 2), Math.round(box.y + box.height / 2)] : null;
+}
+
+/** A user with one tab. */
+class Guest {
+  constructor(tab) {
+    this.tab = tab;
   }
 
-  async drawer(name) {
-    const button = this.page.locator(`[data-drawer=${name}]`);
-    if ((await button.map((found) => found.getAttribute("aria-expanded")).wait()) === "false") await button.click();
-    await this.page.locator(`[data-drawer=${name}][aria-expanded=true]`).wait();
+  /** Waits for an element, also while another page is still leaving. */
+  sees(selector, text = "", scrolls = false) {
+    return until(`${selector} with "${text}"`, () => this.tab.evaluate(middleOf, selector, text, scrolls).catch(() => null));
+  }
+
+  async click(text, selector = "button:enabled, a") {
+    const place = await until(`${selector} with "${text}" to stand still`, async () => {
+      const before = await this.sees(selector, text, true);
+      await moment(400);
+      return `${await this.sees(selector, text, true)}` === `${before}` && before;
+    });
+    await this.tab.clickAt(...place);
   }
 
   /** Types a line into the console and returns its output. */
   async type(line) {
-    await this.drawer("console");
-    const before = await this.page.$$eval(".exchange", (all) => all.length);
-    await this.page.type("#prompt", `${line}\n`);
-    return until(`an answer to ${line}`, () =>
-      this.page.$$eval(".exchange", (all, at) => all[at]?.querySelector(".said")?.innerText, before),
-    );
+    await this.sees(".node.leader");
+    if (await this.tab.evaluate(middleOf, "[data-drawer=console][aria-expanded=false]", "")) await this.click("", "[data-drawer=console]");
+    await this.sees(".transcript");
+    const before = await this.tab.evaluate(() => document.querySelectorAll(".exchange").length);
+    await this.tab.type("#prompt", `${line}\n`);
+    const said = (at) => document.querySelectorAll(".exchange")[at]?.querySelector(".said")?.innerText;
+    return until(`an answer to ${line}`, () => this.tab.evaluate(said, before));
   }
 
-  click(button) {
-    return this.page.locator(`button::-p-text(${button})`).click();
+  async open(hash) {
+    await this.tab.evaluate((hash) => (location.hash = hash), hash);
   }
 
-  notice(words) {
-    return this.page.locator(`.notice ::-p-text(${words})`).wait();
+  async writes() {
+    await this.open("#workbench");
+    await this.sees(".play-cluster");
+    same(await this.type("put greeting hello"), "OK", "a put typed into the console");
   }
 
-  /** Goes to another page and comes back; gives whether the browser had kept this one. */
+  async reads(when) {
+    same(await this.type("get greeting"), "greeting\nhello", `what was written, ${when}`);
+  }
+
+  /** Goes to another page and comes back with the Back button. */
   async wander(elsewhere) {
-    await this.page.evaluate(() => (window.isKept = true));
-    await this.page.goto(elsewhere);
-    // Puppeteer's `goBack` waits for a load, and a page that was kept is not loaded.
-    await this.page.evaluate(() => history.back());
-    await this.ready();
-    return this.page.evaluate(() => "isKept" in window);
+    await this.tab.goto(elsewhere);
+    await this.tab.evaluate(() => history.back());
   }
 }
 
-let browser;
+const LAYOUTS = [
+  ["welcome", ".lab .node.leader"],
+  ["course", ".chapter"],
+  ["stories", ".tale"],
+  ["figure-8/7", "[data-arrived=true]"],
+  ["power-cut/3", "[data-arrived=true]"],
+  ["challenge/take-the-lead", "[data-task=challenge] .node"],
+  ["exercise/member-down", "[data-task=exercise] #prompt"],
+  ["workbench", ".play-cluster .node.leader"],
+  ["sample/etcd-flipped", ".reading [role=tab]"],
+];
 
-/** Tries claims with `work`, all in one browser and one after the other: Firefox draws only the tab in
- * front. */
-export async function inFirefox(claims, work) {
-  if (claims.length === 0) return;
-  // Each case then reports that it is skipped.
-  if (!existsSync(FIREFOX)) return work(claims);
-  // When run as root, Firefox needs a home directory owned by root, which a container may not have.
-  const home = await mkdtemp(join(tmpdir(), "quorarium-firefox-"));
-  const env = { ...process.env, HOME: home };
-  browser = puppeteer.launch({
-    browser: "firefox",
-    executablePath: FIREFOX,
-    env,
-    defaultViewport: SCREEN.viewport,
-  });
-  try {
-    await work(claims);
-  } finally {
-    await browser.then((browser) => browser.close(), () => {});
-    await rm(home, { recursive: true, force: true, maxRetries: 5 });
-  }
+const JOURNEYS = {
+  async "every layout fits a wide and a narrow window"(guest, { name }) {
+    for (const size of [SCREEN.viewport, { width: 450, height: 860 }]) {
+      await guest.tab.resize(size);
+      for (const [hash, selector] of LAYOUTS) {
+        await guest.open(`#${hash}`);
+        // The previous layout may have such an element too, and a panel comes one frame after the cluster.
+        await moment(300);
+        await guest.sees(selector);
+        await moment(700);
+        const widths = () => [...document.querySelectorAll("html, main")].map((one) => one.scrollWidth - innerWidth);
+        check((await guest.tab.evaluate(widths)).every((more) => more <= 0), `#${hash} scrolls sideways at ${size.width} pixels`);
+        const { SCREENSHOTS } = process.env;
+        if (SCREENSHOTS) await writeFile(join(SCREENSHOTS, `${name}-${size.width}-${hash.replace("/", "-")}.png`), await guest.tab.screenshot());
+      }
+    }
+  },
+  async "a value outlives the leader that took it, and a reload"(guest) {
+    await guest.writes();
+    await guest.type("crash leader");
+    await guest.sees(".node.down");
+    await guest.reads("after the crash");
+    await guest.tab.reload();
+    await guest.sees(".notice", "No acknowledged write is lost");
+    await guest.reads("after the reload");
+  },
+  async "a solved challenge gets its tick, and the next one does not"(guest) {
+    await guest.open("#challenge/take-the-lead");
+    await guest.sees('[data-move="crash n1"]:enabled');
+    for (const [before, move] of ["restart n3", "crash n1", "campaign n3"].entries()) {
+      await guest.click("", `#server-${move.slice(-2)}`);
+      await guest.click("", `[data-move="${move}"]:enabled`);
+      await guest.sees(`main:has([data-arrived=true]) .way li:nth-child(${before + 2}) [aria-current]`);
+    }
+    await guest.click("Next");
+    await until("another address", () => guest.tab.evaluate(() => !location.hash.includes("take-the-lead")));
+    await guest.sees("main .node");
+    same(await guest.tab.evaluate(() => localStorage.getItem("quorarium-finished")), "challenge/take-the-lead", "the ticks");
+  },
+  async "a shared link opens in another tab, which can be left and returned to"(guest, { arrive, address }) {
+    await guest.writes();
+    await guest.click("Share");
+    const other = await arrive(`${await until("the link", () => guest.tab.evaluate(() => document.querySelector(".link-box input")?.value))}).`);
+    await other.sees(".notice", "shared run");
+    await other.wander(`${address}nothing`);
+    await other.click("Play");
+    await other.reads("in the shared run");
+  },
+  async "an archive opens from its file, and has a verdict"(guest) {
+    await guest.click("Open a data directory");
+    await guest.sees("label.choice");
+    await guest.tab.upload("label.choice input", ARCHIVE);
+    await guest.sees(".reading h1", "No damage was found");
+    await guest.sees(".reading h1", "etcd starts");
+  },
+  async "the Kubernetes sample shows its objects, and two of its revisions are compared"(guest) {
+    await guest.open("#sample/kubernetes-snapshot");
+    await guest.click("", ".treemap button");
+    await guest.sees(".object h2", "shelf-01");
+    await guest.click("Compare", "[role=tab]");
+    await guest.click("Compare two revisions");
+    await guest.sees(".pickers [type=text]");
+    await guest.tab.evaluate(() => (document.querySelector(".pickers [type=text]").value = ""));
+    await guest.tab.type(".pickers [type=text]", "199\n");
+    await guest.sees(".reading h1", "Since revision 199");
+  },
+  async "a second tab says that the cluster is open in another, and can take it over"(guest, { arrive, address }) {
+    await guest.writes();
+    const second = await arrive(address);
+    await second.sees(".notice", "open in another tab");
+    await second.click("Take over");
+    await second.reads("in the second tab");
+    await guest.tab.front();
+    await guest.sees(".notice", "took over this cluster");
+  },
+  async "the cluster opens again after another page, by Back and by its address"(guest, { address }) {
+    await guest.writes();
+    await guest.wander(`${address}nothing`);
+    await guest.sees(".notice", "No acknowledged write is lost");
+    await guest.reads("after Back");
+    await guest.tab.goto(`${address}nothing`);
+    await guest.tab.goto(address);
+    await guest.sees(".notice", "No acknowledged write is lost");
+    await guest.reads("at its address");
+  },
+};
+
+/** The browser that is running, once a case has asked for it. */
+let running;
+
+async function start(kind) {
+  // When run as root, a browser needs a home directory owned by root, which a container may not have.
+  const home = await mkdtemp(join(tmpdir(), "quorarium-browser-"));
+  const browser = await kind.start({ ...process.env, HOME: home });
+  return { ...browser, close: () => Promise.resolve(browser.close()).then(() => rm(home, { recursive: true, force: true, maxRetries: 9 })) };
 }
 
-/** Runs a test with a guest and a way to open more tabs, whose storage ends with it. */
-async function visit({ address }, test) {
-  needs(browser, "Firefox");
-  const context = await (await browser).createBrowserContext();
+/** Runs a journey on a server of its own, and so with storage of its own. */
+async function visit(kind, directory, journey) {
+  needs(kind.isInstalled, kind.name);
+  const browser = await (running ??= start(kind));
+  const server = await serve(directory, (file, body) => (/theme-.*\.js$/.test(file) ? `${body};(${noteErrors})();` : body));
   const guests = [];
   const arrive = async (address) => {
-    guests.push(await Guest.arrive(context, address));
+    guests.push(new Guest(await browser.open()));
+    await guests.at(-1).tab.goto(address);
+    await guests.at(-1).sees("[data-layout]");
     return guests.at(-1);
   };
   try {
-    const first = await arrive(address);
-    await first.hurry();
-    same(await first.type("put greeting hello"), "OK", "a put typed into the console");
-    await test(first, arrive);
-    same(guests.flatMap(({ noise }) => noise), [], "errors in the browser's console");
+    const guest = await arrive(server.address);
+    await guest.sees("[data-layout=welcome] .node");
+    await journey(guest, { arrive, address: server.address, name: kind.name });
+    same(await guest.tab.evaluate(() => localStorage.errors ?? ""), "", "errors in the browser's console");
   } finally {
-    await context.close();
+    for (const { tab } of guests) await tab.close();
+    server.close();
   }
 }
 
-const isThere = async (guest, when) =>
-  same(await guest.type("get greeting"), "greeting\nhello", `what was written, ${when}`);
+export const browsers = [firefox, webkit].flatMap((kind) =>
+  Object.entries(JOURNEYS).map(([claim, journey]) => ({ kind, claim: `${kind.name}: ${claim}`, test: ({ directory }) => visit(kind, directory, journey) })));
 
-export const firefox = [
-  {
-    claim: "Firefox: a value outlives the leader that took it, and a reload",
-    test: (place) =>
-      visit(place, async (guest) => {
-        const old = await guest.leader();
-        await guest.type("crash leader");
-        await until("another leader", async () => ![old, null].includes((await guest.state()).leader));
-        await isThere(guest, "after the crash");
-        await guest.reload();
-        await guest.notice("No acknowledged write is lost");
-        await isThere(guest, "after the reload");
-      }),
-  },
-  {
-    claim: "Firefox: a shared link opens in another tab, which can be left and returned to",
-    test: (place) =>
-      visit(place, async (guest, arrive) => {
-        await guest.click("Share");
-        const link = await guest.page.locator(".link-box input").map((box) => box.value).wait();
-        const other = await arrive(link);
-        await other.notice("shared run");
-        await other.click("Play");
-        await isThere(other, "in the shared run");
-        // A browser that is busy loads the page again, as it may.
-        await until("a page that the browser keeps", () => other.wander(`${place.address}nothing`));
-        await isThere(other, "in the page that was kept");
-      }),
-  },
-  {
-    claim: "Firefox: an archive opens from its file, and has a verdict",
-    test: (place) =>
-      visit(place, async (guest) => {
-        const { page } = guest;
-        await guest.click("Open a data directory");
-        const file = page.waitForFileChooser();
-        await page.locator("label.choice").click();
-        await (await file).accept([ARCHIVE]);
-        await page.locator(".reading h1::-p-text(No damage was found)").wait();
-        const verdict = await page.locator(".reading h1").map((found) => found.innerText).wait();
-        check(verdict.includes("etcd starts"), `the verdict: ${verdict}`);
-      }),
-  },
-  {
-    claim: "Firefox: the Kubernetes sample shows its objects, and two of its revisions are compared",
-    test: (place) =>
-      visit(place, async (guest) => {
-        const { page } = guest;
-        await page.evaluate(() => (location.hash = "#sample/kubernetes-snapshot"));
-        await page.locator(".treemap button").click();
-        await page.locator(".object h2 ::-p-text(shelf-01)").wait();
-        await page.locator("[role=tab]::-p-text(Compare)").click();
-        await guest.click("Compare two revisions");
-        await page.locator(".pickers [type=text]").click();
-        await page.keyboard.type("99\n");
-        await page.locator(".reading h1::-p-text(Since revision 199)").wait();
-      }),
-  },
-  {
-    claim: "Firefox: a second tab says that the session is open in another, and can take it over",
-    test: (place) =>
-      visit(place, async (guest, arrive) => {
-        const second = await arrive(place.address);
-        await second.notice("open in another tab");
-        await isThere(guest, "in the first tab");
-        await second.click("Take over");
-        await guest.notice("took over this cluster");
-        await second.hurry();
-        await isThere(second, "in the second tab");
-      }),
-  },
-  {
-    claim: "Firefox: a session goes on when its visitor comes back from another page",
-    test: (place) =>
-      visit(place, async (guest) => {
-        await guest.wander(`${place.address}nothing`);
-        await guest.notice("No acknowledged write is lost");
-        await guest.hurry();
-        await isThere(guest, "after the way back");
-      }),
-  },
-];
+/** Tries cases with `work`, one after the other, because these browsers draw only the tab in front. */
+export async function inOtherBrowsers(cases, work) {
+  for (const kind of [firefox, webkit]) {
+    await work(cases.filter((one) => one.kind === kind));
+    await running?.then((browser) => browser.close(), () => {});
+    running = undefined;
+  }
+}

@@ -34,15 +34,15 @@ const TYPES = {
 
 export const contentType = (file) => TYPES[extname(file)] ?? "application/octet-stream";
 
-/** Serves a directory on loopback; gives its address. */
-export async function serve(directory) {
+/** Serves a directory on loopback; gives its address. `change` may replace the content of a file. */
+export async function serve(directory, change = (_, body) => body) {
   const server = createServer(async (request, response) => {
     const path = normalize(decodeURIComponent(new URL(request.url, "http://localhost").pathname));
     try {
       const file = join(directory, path === "/" ? "index.html" : path);
       const body = await readFile(file);
       response.writeHead(200, { "content-type": contentType(file) });
-      response.end(body);
+      response.end(change(file, body));
     } catch {
       response.writeHead(404, { "content-type": "text/plain" }).end("There is nothing here.");
     }

@@ -37,7 +37,9 @@ import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
 import { workbench } from "./workbench.mjs";
 import { zookeeper } from "./zookeeper.mjs";
-import { firefox, inFirefox } from "./firefox.mjs";
+import { arrival } from "./arrival.mjs";
+import { browsers, inOtherBrowsers } from "./browsers.mjs";
+import { randomUsers } from "./random-user.mjs";
 
 const JOBS = Number(process.env.JOBS ?? 3);
 const isLong = process.argv.includes("--long");
@@ -48,7 +50,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [firefox, stories, course, tryIt, exercises, play, crashTest, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [browsers, stories, randomUsers, arrival, course, tryIt, exercises, play, crashTest, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);
@@ -85,8 +87,8 @@ async function work(cases) {
   for (let next = cases.shift(); next; next = cases.shift()) await attempt(next);
 }
 
-const together = chosen.filter((one) => !one.alone && !firefox.includes(one));
-const first = inFirefox(firefox.filter(isWanted), work).then(() => work(together));
+const together = chosen.filter((one) => !one.alone && !browsers.includes(one));
+const first = inOtherBrowsers(browsers.filter(isWanted), work).then(() => work(together));
 await Promise.all([first, ...Array.from({ length: JOBS - 1 }, () => work(together))]);
 // Cases that depend on timing have the machine to themselves.
 await work(chosen.filter(({ alone }) => alone));

@@ -146,7 +146,7 @@ impl Plan {
             (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
             (Part::Page, is_long) => {
                 let browsers: &[Tool] =
-                    if is_long { &[Tool::Firefox, Tool::ChineseFont] } else { &[] };
+                    if is_long { &[Tool::Firefox, Tool::WebKit, Tool::ChineseFont] } else { &[] };
                 let driver = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
                 [&driver[..], self.build().tools(), browsers].concat()
             }
@@ -196,6 +196,7 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     node.args(["tests/e2e/run.mjs", SITE_UNDER_TEST]).args(plan.is_long.then_some("--long"));
     node.args(&plan.words).env("CHROMIUM", Browser::installed()?.program);
     node.envs(tools::firefox().map(|firefox| ("FIREFOX", firefox)));
+    node.envs(tools::webkit_driver().map(|driver| ("WEBKIT_DRIVER", driver)));
     report.step("browser tests", &mut node)?;
     Ok(())
 }
@@ -307,7 +308,17 @@ mod tests {
     fn the_short_tier_installs_no_tool_of_the_long_tier() {
         use Tool::{ChineseFont, Etcd, Firefox, Kazoo, Kubernetes, NewerEtcd, WasmOpt, ZooKeeper};
         let [short, long] = [false, true].map(tools_of_tier);
-        for tool in [Etcd, NewerEtcd, ZooKeeper, Kazoo, Kubernetes, Firefox, ChineseFont, WasmOpt] {
+        for tool in [
+            Etcd,
+            NewerEtcd,
+            ZooKeeper,
+            Kazoo,
+            Kubernetes,
+            Firefox,
+            Tool::WebKit,
+            ChineseFont,
+            WasmOpt,
+        ] {
             assert!(!short.contains(&tool) && long.contains(&tool), "{tool:?}");
         }
         assert_eq!(plan(&["native"]).unwrap().tools(), []);

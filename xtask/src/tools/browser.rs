@@ -59,6 +59,11 @@ pub(crate) fn firefox() -> Option<PathBuf> {
     named_by("FIREFOX").or_else(|| ["firefox-esr", "firefox"].into_iter().find_map(on_path))
 }
 
+/// Returns `WEBKIT_DRIVER` if it is set, and otherwise searches PATH. The driver is useless without `xvfb-run`.
+pub(crate) fn webkit_driver() -> Option<PathBuf> {
+    on_path("xvfb-run").and(named_by("WEBKIT_DRIVER").or_else(|| on_path("WebKitWebDriver")))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

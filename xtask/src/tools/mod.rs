@@ -13,7 +13,7 @@ use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-pub(crate) use browser::{Browser, firefox};
+pub(crate) use browser::{Browser, firefox, webkit_driver};
 
 use crate::{Failure, process};
 
@@ -40,6 +40,8 @@ const ZOOKEEPER: &str = "/usr/share/java/zookeeper.jar";
 const KAZOO: &str = "/usr/lib/python3/dist-packages/kazoo";
 /// The Debian packages for Patroni, its etcd client and Postgres.
 const PATRONI: &[&str] = &["patroni", "python3-etcd", "postgresql"];
+/// The Debian packages for the driver of Safari's engine, and for the display that it needs.
+const WEBKIT: &[&str] = &["webkit2gtk-driver", "xvfb", "xauth", "dbus-x11"];
 const PIFPAF: &str = "pifpaf==3.4.0";
 /// Must match .github/workflows/release.yml.
 const MATURIN: &str = "maturin==1.17.1";
@@ -59,6 +61,7 @@ pub(crate) enum Tool {
     NpmPackages,
     Chromium,
     Firefox,
+    WebKit,
     ChineseFont,
     Etcd,
     NewerEtcd,
@@ -133,6 +136,7 @@ impl Tool {
             Tool::NpmPackages => "npm packages for the browser tests".to_owned(),
             Tool::Chromium => "Chromium with its driver".to_owned(),
             Tool::Firefox => "Firefox".to_owned(),
+            Tool::WebKit => "WebKit with its driver".to_owned(),
             Tool::ChineseFont => "a Chinese font".to_owned(),
             Tool::Etcd => "etcd and etcdctl".to_owned(),
             Tool::NewerEtcd => "etcd 3.5".to_owned(),
@@ -163,6 +167,7 @@ impl Tool {
             Tool::Node
             | Tool::Chromium
             | Tool::Firefox
+            | Tool::WebKit
             | Tool::ChineseFont
             | Tool::Etcd
             | Tool::EtcdSource
@@ -207,6 +212,7 @@ impl Tool {
             Tool::Chromium => Browser::find().is_some(),
             // Without apt these tools are optional, and the tests that need them are skipped.
             Tool::Firefox => on_path("apt-get").is_none() || firefox().is_some(),
+            Tool::WebKit => on_path("apt-get").is_none() || webkit_driver().is_some(),
             Tool::ChineseFont => {
                 on_path("apt-get").is_none()
                     || process::output_of("fc-list", &[":lang=zh-cn"])
@@ -264,6 +270,7 @@ impl Tool {
             }
             Tool::Chromium => install_packages(&["chromium", "chromium-driver"]),
             Tool::Firefox => install_packages(&["firefox-esr"]),
+            Tool::WebKit => install_packages(WEBKIT),
             Tool::ChineseFont => install_packages(&["fonts-noto-cjk", "fontconfig"]),
             Tool::Etcd => install_packages(&["etcd-server", "etcd-client"]),
             Tool::NewerEtcd => etcd::install(),
@@ -357,6 +364,9 @@ impl Tool {
             Tool::Chromium if on_path("apt-get").is_none() => browser::BY_HAND.to_owned(),
             Tool::Chromium => {
                 "sudo apt-get update && sudo apt-get install -y chromium chromium-driver".to_owned()
+            }
+            Tool::WebKit => {
+                format!("sudo apt-get update && sudo apt-get install -y {}", WEBKIT.join(" "))
             }
             Tool::Firefox => {
                 "sudo apt-get update && sudo apt-get install -y firefox-esr".to_owned()
