@@ -112,7 +112,8 @@ async function addresses(visitor, context, address) {
   await page.goBack();
   await shows(page, "gallery");
   await link(page, "Workbench").click();
-  await page.getByText("My cluster").waitFor();
+  await visitor.choose("cluster", "Back to my cluster");
+  await visitor.cluster("My cluster");
   await page.close();
   const later = await Visitor.arrive(context, address);
   await later.page.getByText("My cluster").waitFor();

@@ -65,7 +65,7 @@ function act(page, dice, address) {
 
 /** Fails unless the page comes to show content. */
 async function settles(page) {
-  const hasContent = () => document.querySelector("[data-layout] :is(.node, .chapter, .tale, #prompt, .way, .inside, .logs), .reading h1, .choice") && !document.querySelector("main .stage > .empty");
+  const hasContent = () => document.querySelector("[data-layout] :is(.node, .chapter, .tale, a.row, #prompt, .way, .inside, .logs), .reading h1, .choice") && !document.querySelector("main .stage > .empty");
   await until("a page with content", () => page.evaluate(`Boolean((${hasContent})())`).catch(() => false));
   same(await page.locator(".veil [role=alert]", { hasText: "bug" }).count(), 0, "stopped engines");
 }
@@ -77,7 +77,8 @@ async function goHome(visitor) {
     await page.evaluate((hash) => (location.hash = hash), hash);
     await page.locator(hash === "#workbench" ? "[data-layout=workbench] [data-state=saved]" : "[data-arrived=true]").waitFor({ state: "attached" });
   }
-  await visitor.choose("speed", "×1");
+  await page.locator("[popovertarget=speed-menu]").click();
+  await page.locator("#speed-menu").getByText("×1", { exact: true }).click();
   await visitor.type("restart all");
   await page.locator(".node.leader").waitFor();
 }

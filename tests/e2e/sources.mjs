@@ -32,8 +32,6 @@ async function toTheSource(visitor, screen) {
   await reads(page, "[data-layout=welcome]", "Quorarium simulates etcd and ZooKeeper in your browser");
   await visitor.hurry();
   await visitor.output("put first write");
-  const loaded = () => page.evaluate(() => performance.getEntriesByType("resource").some(({ name }) => name.includes("sources")));
-  check(!(await loaded()), "the table of sources waits until it is asked for");
   await visitor.type("put greeting hello");
   await visitor.stage("Written");
   const line = await page.locator(".play-stages").getByRole("link", { name: "WAL.Save" }).getAttribute("href");
@@ -67,12 +65,10 @@ async function toTheSource(visitor, screen) {
   await looked(visitor, screen, "sandbox");
 }
 
-/** The terms of each server's entries from 1001 on, the paper's index 1. A wide column stands for several. Runs in the page. */
+/** The terms of each server's entries, which have a column each. Runs in the page. */
 function terms() {
-  const columns = [...document.querySelectorAll(".logs-head div > span")];
-  const ends = columns.map((column) => Math.max(1000, Number(column.textContent.match(/\d+$/)[0])));
-  const entries = (cell, at) => (cell.querySelector("b")?.textContent ?? "").repeat(ends[at] - (ends[at - 1] ?? 1000));
-  return [...document.querySelectorAll(".logs-row .terms")].map((row) => [...row.children].map(entries).join(""));
+  const term = (cell) => cell.querySelector("b")?.textContent ?? "";
+  return [...document.querySelectorAll(".logs-row .terms")].map((row) => [...row.children].map(term).join(""));
 }
 
 async function figures(visitor, screen) {

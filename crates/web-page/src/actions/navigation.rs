@@ -51,7 +51,10 @@ pub(crate) fn use_address(page: &Page, actions: &Actions) {
         move || drop(listener)
     });
     use_effect_with((page.address(), page.navigation.is_loading), move |(wanted, is_loading)| {
-        if let Some(was_loading) = was_loading.replace(Some(*is_loading)) {
+        // A story that fails to load keeps its address as it was.
+        let waits =
+            *is_loading && wanted.as_ref().is_some_and(|it| !browser::address().is_left_for(it));
+        if let Some(was_loading) = was_loading.replace(Some(*is_loading)).filter(|_| !waits) {
             write(wanted.as_ref(), was_loading);
         }
     });
