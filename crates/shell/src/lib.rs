@@ -2,23 +2,27 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `parse`, `syntax` | text → commands |
-//! | `expand`, `arithmetic` | words → arguments |
+//! | `script`, `parse`, `syntax` | text → command lines → commands |
+//! | `expand`, `braces`, `glob`, `arithmetic` | words → arguments |
 //! | `run` | lists, pipes, loops and redirections |
 //! | `tools` | `cat`, `grep` and the other programs that only handle text |
 //!
 //! The syntax is a subset of bash: quotes, comments, continued lines, variables, `$(…)`, `$((…))`, `|`, `;`, `&&`, `||`, `&`,
-//! redirections and `for`. Other syntax is an error, and nothing of such a line runs. A pipeline runs one command after
+//! redirections, here-documents, braces, `~`, file name patterns and `for`. Other syntax is an error, and nothing of such a
+//! line runs. A missing program or option stops its line. Both [end a script](Ending). A pipeline runs one command after
 //! the other, and only a program that the system keeps running can be in the background.
 //!
 //! Every line is bounded: see [`LINE_BYTES_MAX`], [`NESTING_MAX`], [`COMMANDS_MAX`] and [`TEXT_BYTES_MAX`].
 
 mod arithmetic;
+mod braces;
 mod expand;
+mod glob;
 mod options;
 mod output;
 mod parse;
 mod run;
+mod script;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -27,8 +31,8 @@ mod tools;
 use ordered::Map;
 
 pub use self::options::Options;
-pub use self::output::{Output, Sink, Stream};
-pub use self::parse::lines;
+pub use self::output::{Ending, Output, Sink, Stream};
+pub use self::script::{lines, normalized, split_line, without_prompt};
 
 /// The maximum size of a command line.
 pub const LINE_BYTES_MAX: usize = 64 << 10;
@@ -46,6 +50,9 @@ pub trait System {
 
     /// Reads a text file. An error is a reason such as `No such file or directory`.
     fn read(&mut self, path: &str) -> Result<String, String>;
+
+    /// Returns the sorted names in a directory, or `None` if it is none. The empty path is the working directory.
+    fn names(&self, folder: &str) -> Option<Vec<String>>;
 
     /// Replaces a text file, or appends to it.
     fn write(&mut self, path: &str, text: &str, appends: bool) -> Result<(), String>;
@@ -77,6 +84,10 @@ pub struct Shell {
     status: u8,
     /// `$!`
     last_process: Option<u32>,
+    /// The state of `$RANDOM`.
+    random: u32,
+    /// The letters of `set`, with `p` for `-o pipefail`.
+    options: String,
 }
 
 impl Shell {
@@ -94,7 +105,7 @@ impl Shell {
     pub fn run(&mut self, line: &str, system: &mut dyn System) -> Output {
         let output = match parse::parse(line) {
             Ok(list) => run::run(self, &list, system),
-            Err(message) => Output::failed(2, &message),
+            Err(error) => Output::refused(2, &error.message()),
         };
         self.status = output.status;
         output
@@ -103,7 +114,7 @@ impl Shell {
 
 /// Returns the names of the shell's own commands.
 pub fn commands() -> impl Iterator<Item = &'static str> {
-    tools::TOOLS.iter().map(|(name, ..)| *name).chain(["export", "unset"])
+    tools::TOOLS.iter().map(|(name, ..)| *name).chain(["exit", "export", "set", "unset"])
 }
 
 /// Returns the message for a program or a piece of syntax that the shell lacks.

@@ -33,6 +33,17 @@ pub struct Output {
     pub process: Option<u32>,
     /// Whether the program runs until it is stopped. The rest of its line is dropped, as it would be by Ctrl-C.
     pub is_blocked: bool,
+    /// Why nothing after it may run, in its line and in its script.
+    pub ending: Option<Ending>,
+}
+
+/// Why a script ends early.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// It is invalid, or needs something that this shell lacks. What follows may depend on it.
+    Refused,
+    /// `exit`, or a failure after `set -e`.
+    Exit,
 }
 
 impl Output {
@@ -48,6 +59,19 @@ impl Output {
         let mut output = Output::default();
         output.fail(status, line);
         output
+    }
+
+    /// Creates the result of a program that is not available, or lacks an option.
+    pub fn refused(status: u8, line: &str) -> Output {
+        let mut output = Output::default();
+        output.refuse(status, line);
+        output
+    }
+
+    /// Fails with a line, and ends the script.
+    pub fn refuse(&mut self, status: u8, line: &str) {
+        self.fail(status, line);
+        self.ending = Some(Ending::Refused);
     }
 
     /// Adds text.

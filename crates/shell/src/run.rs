@@ -2,13 +2,18 @@
 
 use crate::syntax::{Body, Command, List, Part, Pipeline, Redirection, Word, is_name};
 use crate::{
-    COMMANDS_MAX, Call, Output, Shell, Sink, Stream, System, TEXT_BYTES_MAX, tools, unavailable,
+    COMMANDS_MAX, Call, Ending, Output, Shell, Sink, Stream, System, TEXT_BYTES_MAX, tools,
+    unavailable,
 };
 
 /// Why a line ends early.
 pub(crate) enum Stop {
     /// A program runs until it is stopped.
     Blocked,
+    /// A program or an option is not available. Its message has been printed.
+    Refused,
+    /// `exit`, or a failure after `set -e`.
+    Exit,
     /// The line exceeds a limit, or has an expression that cannot be evaluated.
     Limit(String),
 }
@@ -24,7 +29,7 @@ pub(crate) type Ran<T = ()> = Result<T, Stop>;
 /// The state of one line.
 pub(crate) struct Runner<'a> {
     pub(crate) shell: &'a mut Shell,
-    system: &'a mut dyn System,
+    pub(crate) system: &'a mut dyn System,
     output: Output,
     printed_bytes: usize,
     /// The text in each open pipe.
@@ -52,16 +57,29 @@ pub(crate) fn run(shell: &mut Shell, list: &List, system: &mut dyn System) -> Ou
         Ok(()) => {}
         // The status after the Ctrl-C that will end it.
         Err(Stop::Blocked) => (output.is_blocked, output.status) = (true, 130),
-        Err(Stop::Limit(why)) => output.fail(1, &format!("stopped: {why}")),
+        Err(Stop::Refused) => output.ending = Some(Ending::Refused),
+        Err(Stop::Exit) => output.ending = Some(Ending::Exit),
+        Err(Stop::Limit(why)) => output.refuse(1, &format!("stopped: {why}")),
     }
     output
 }
 
 impl Runner<'_> {
     fn list(&mut self, list: &List, input: &str) -> Ran {
-        for pipeline in list {
+        for (at, pipeline) in list.iter().enumerate() {
             if pipeline.needs_success.is_none_or(|success| success == (self.shell.status == 0)) {
                 self.pipeline(pipeline, input)?;
+                // As in bash, `set -e` ignores a condition, and does not hold in a substitution.
+                let is_condition =
+                    list.get(at + 1).is_some_and(|next| next.needs_success.is_some());
+                let is_simple = matches!(
+                    pipeline.commands[..],
+                    [.., Command { body: Body::Simple { .. }, .. }]
+                );
+                let exits = self.shell.options.contains('e') && self.pipes.is_empty();
+                if exits && is_simple && !is_condition && self.shell.status != 0 {
+                    return Err(Stop::Exit);
+                }
             }
         }
         Ok(())
@@ -69,12 +87,20 @@ impl Runner<'_> {
 
     fn pipeline(&mut self, pipeline: &Pipeline, input: &str) -> Ran {
         let Some((last, earlier)) = pipeline.commands.split_last() else { return Ok(()) };
-        let mut piped = None;
+        let (mut piped, mut failure) = (None, None);
         for command in earlier {
             let input = piped.as_deref().unwrap_or(input);
-            piped = Some(self.capture(&mut |runner| runner.command(command, input, false))?);
+            piped =
+                Some(self.capture(&mut |runner| {
+                    runner.command(command, input, pipeline.is_background)
+                })?);
+            failure = Some(self.shell.status).filter(|status| *status != 0).or(failure);
         }
-        self.command(last, piped.as_deref().unwrap_or(input), pipeline.is_background)
+        self.command(last, piped.as_deref().unwrap_or(input), pipeline.is_background)?;
+        if self.shell.status == 0 && self.shell.options.contains('p') {
+            self.shell.status = failure.unwrap_or(0);
+        }
+        Ok(())
     }
 
     pub(crate) fn substitute(&mut self, list: &List) -> Ran<String> {
@@ -89,7 +115,7 @@ impl Runner<'_> {
         let ended = run(self);
         (self.sinks[0], self.shell.variables) = (outer, variables);
         let text = self.pipes.pop().unwrap_or_default();
-        ended.map(|()| text)
+        if matches!(ended, Err(Stop::Exit)) { Ok(text) } else { ended.map(|()| text) }
     }
 
     fn count(&mut self) -> Ran {
@@ -127,6 +153,10 @@ impl Runner<'_> {
             let (path, opened) = match redirection {
                 Redirection::Join { stream, other } => {
                     self.sinks[*stream] = self.sinks[*other].clone();
+                    continue;
+                }
+                Redirection::Here(text) => {
+                    input = Some(self.text(text)?);
                     continue;
                 }
                 Redirection::Input(path) => {
@@ -223,14 +253,40 @@ impl Runner<'_> {
     fn call(&mut self, call: &Call<'_>) -> Ran<Output> {
         Ok(match call.name {
             "export" => self.export(call)?,
+            "set" => self.set(call.arguments),
+            "exit" => {
+                let given = call.arguments.first().map(|text| text.parse().unwrap_or(2));
+                self.shell.status = given.unwrap_or(self.shell.status);
+                return Err(Stop::Exit);
+            }
             "unset" => {
                 self.shell.variables.retain(|name, _| !call.arguments.contains(name));
                 Output::default()
             }
             name => tools::run(call, self.system)
                 .or_else(|| self.system.run(call))
-                .unwrap_or_else(|| Output::failed(127, &unavailable(name))),
+                .unwrap_or_else(|| Output::refused(127, &unavailable(name))),
         })
+    }
+
+    /// Handles `set -e`, `-u` and `-o pipefail`, and their forms with `+`.
+    fn set(&mut self, arguments: &[String]) -> Output {
+        let written = arguments.join(" ");
+        let short = written.replace("o pipefail", "p");
+        let is_known = |word: &str| {
+            word.strip_prefix(['-', '+'])
+                .is_some_and(|rest| rest.chars().all(|one| "eup".contains(one)))
+        };
+        if !short.split(' ').all(is_known) {
+            return Output::refused(2, &unavailable(format!("set {written}").trim_end()));
+        }
+        for (sign, letters) in short.split(' ').map(|word| word.split_at(1)) {
+            self.shell.options.retain(|letter| !letters.contains(letter));
+            self.shell
+                .options
+                .extend("eup".chars().filter(|one| sign == "-" && letters.contains(*one)));
+        }
+        Output::default()
     }
 
     fn export(&mut self, call: &Call<'_>) -> Ran<Output> {
@@ -258,6 +314,11 @@ impl Runner<'_> {
     fn finish(&mut self, output: &Output) -> Ran {
         self.shell.status = output.status;
         self.shell.last_process = output.process.or(self.shell.last_process);
+        if output.ending.is_some() {
+            // The reason must be seen, even after `2>/dev/null`.
+            self.output.append(output);
+            return Err(Stop::Refused);
+        }
         for (stream, text) in &output.chunks {
             match self.sinks[usize::from(*stream == Stream::Error)].clone() {
                 Sink::Nowhere => {}

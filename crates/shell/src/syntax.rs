@@ -28,6 +28,8 @@ pub(crate) enum Body {
 pub(crate) enum Redirection {
     /// `< FILE`
     Input(Word),
+    /// `<<END` or `<<< TEXT`
+    Here(Word),
     /// `> FILE` or `>> FILE`, for the standard output (0) or the standard error (1).
     Output { stream: usize, path: Word, appends: bool },
     /// `2>&1` or `>&2`: the stream goes where the other one does.
@@ -36,12 +38,23 @@ pub(crate) enum Redirection {
 
 pub(crate) type Word = Vec<Part>;
 
+/// The characters of brace expansion, `~` and file name patterns.
+pub(crate) const SIGNS: &str = "{,}~*?[]";
+
 /// A piece of a word. Only the result of an unquoted expansion is split at spaces.
 #[derive(Debug)]
 pub(crate) enum Part {
     Text(String),
-    Variable { name: String, is_quoted: bool },
-    Substitution { list: List, is_quoted: bool },
+    /// One of [`SIGNS`] outside quotes.
+    Sign(char),
+    Variable {
+        name: String,
+        is_quoted: bool,
+    },
+    Substitution {
+        list: List,
+        is_quoted: bool,
+    },
     Arithmetic(Word),
 }
 

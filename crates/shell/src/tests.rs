@@ -23,6 +23,10 @@ impl System for Files {
         self.0.get(path).cloned().ok_or_else(|| "No such file or directory".to_owned())
     }
 
+    fn names(&self, folder: &str) -> Option<Vec<String>> {
+        ["", "./"].contains(&folder).then(|| self.0.keys().cloned().collect())
+    }
+
     fn write(&mut self, path: &str, text: &str, appends: bool) -> Result<(), String> {
         let file = self.0.get_or_default(path.to_owned());
         file.truncate(if appends { file.len() } else { 0 });
@@ -102,6 +106,33 @@ const AS_IN_BASH: &[(&str, &str)] = &[
         "echo a > f; echo b > g; grep . f g; grep -h . f g; tail f g",
         "f:a\ng:b\na\nb\n==> f <==\na\n\n==> g <==\nb\n",
     ),
+    (
+        r"A=x; echo k{1..3} {a,b{c,d},}$A {08..11..2} {c..a} {-1..1} {1..3,5} {a} {1..x} '{a,b}' \{a,b} {a,b",
+        "k1 k2 k3 ax bcx bdx x 08 10 c b a -1 0 1 1..3 5 {a} {1..x} {a,b} {a,b} {a,b\n",
+    ),
+    (
+        "for i in {1..2}{a,b}; do echo -n $i; done; A={1,2}; echo $A {{a,b}}",
+        "1a1b2a2b{1,2} {a} {b}\n",
+    ),
+    (
+        "HOME=/h; A=~/a; export B=~; echo ~ ~/b $A $B a~ '~' ~nobody-here",
+        "/h /h/b /h/a /h a~ ~ ~nobody-here\n",
+    ),
+    (
+        "echo > p1; echo > p2; echo > .p; A='p*'; echo p* p? ./*1 p[!1] p[1-2] $A \"$A\" 'p*' p\\* q* p[ p*/ .p*",
+        "p1 p2 p1 p2 ./p1 p2 p1 p2 p1 p2 p* p* p* q* p[ p*/ .p\n",
+    ),
+    (
+        "A=1; cat <<EOF | tr 1 2\n\"$A\" \\$A $(echo b)\n\n EOF\nEOF\necho c",
+        "\"2\" $A b\n\n EOF\nc\n",
+    ),
+    ("cat <<'A'; cat <<-B\n$x \\\nA\n\ty\n\tB\ncat <<< \"a  b\"", "$x \\\ny\na  b\n"),
+    ("echo $(cat <<A\nb\nA\n) $(echo c; exit 3; echo d) $((RANDOM / 32768))", "b c 0\n"),
+    (
+        "set -e; false || echo a; false && echo b; echo $(false; echo c); set +e; false; echo d",
+        "a\nc\nd\n",
+    ),
+    ("false | true; echo $?; set -uo pipefail; false | true; echo $?; exit 0; echo no", "0\n1\n"),
 ];
 
 #[test]
@@ -154,16 +185,33 @@ fn a_blocked_program_ends_its_line() {
 fn absent_syntax_is_named_and_nothing_runs() {
     for (line, name) in [
         ("echo a; while true; do echo; done", "while"),
-        ("echo a; rm -r *.etcd", "*.etcd"),
+        ("echo a; if false; then\necho b\nelse echo c\nfi", "if"),
+        ("echo a; case a in\na) echo b;;\nesac", "case"),
+        ("echo a; { echo b; }", "{"),
+        ("echo a; (echo b)", "( )"),
+        ("echo a; A=(1 2)", "( )"),
+        ("echo a; ! true", "!"),
+        ("echo a; [[ a ]]", "[["),
+        ("echo a; function f {\necho b\n}", "function"),
+        ("echo a; for ((i=0; i<2; i++)); do echo; done", "for (( ))"),
+        ("echo a $$", "$$"),
+        ("echo a \"$@\"", "$@"),
+        ("echo a $1", "$1"),
+        ("echo a $'b'", "$'"),
+        ("echo a 3>f", "3>"),
+        ("echo \"$(echo a | awk 1 2>/dev/null)\"; echo b", "awk"),
+        ("echo $(seq 3 | sort -n)", "sort -n"),
+        ("set -x; echo a", "set -x"),
         ("echo a; big() { echo; }", "( )"),
         ("echo a; cat <(echo)", "<("),
-        ("echo a; cat <<EOF", "<<"),
         ("echo a ${A:-b}", "${A:-b}"),
         ("sudo systemctl stop etcd", "sudo"),
         ("tail -f log", "tail -f"),
         ("grep --color a", "grep --color"),
     ] {
         assert_eq!(run(line).chunks, [(Stream::Error, unavailable(name) + "\n")], "{line}");
+        assert_eq!(run(line).ending, Some(Ending::Refused), "{line}");
+        assert_eq!(lines(&format!("{line}\nnext")), [line, "next"]);
     }
 }
 
@@ -180,6 +228,10 @@ fn limits_stop_a_line() {
         ("A=x; for i in $(seq 40); do A=$A$A; done", "would have more than"),
         ("echo x > f; for i in $(seq 40); do cat f f >> f; done", "the input has more than"),
         ("cat /dev/zero; cat /dev/zero", "the output would have"),
+        ("echo {1..9999999999}", "too many words"),
+        (&format!("echo {}", "{a,b}".repeat(99)), "too many words"),
+        (&"if ".repeat(5_000), "not available"),
+        ("set -u; echo $NONE", "unbound variable"),
         ("echo $((1 / 0))", "only whole numbers"),
         ("echo $((1 << 2))", "only whole numbers"),
         ("echo $(seq 60000)", "more than 10000 arguments"),
@@ -199,8 +251,25 @@ fn pasted_text_is_split_into_commands() {
     let pasted = "\u{feff}$ etcdctl\u{a0}get \\\r\n  --prefix a\r\n\r\n  $ for i in 1\rdo echo\ndone\n# note\necho 'a";
     let expected =
         ["etcdctl get \\\n  --prefix a", "for i in 1\ndo echo\ndone", "# note", "echo 'a"];
-    assert_eq!(lines(pasted), (expected.map(str::to_owned).into(), true));
-    assert!(!lines("echo a;;").1);
+    assert_eq!(lines(pasted), expected);
+    assert_eq!(lines("cat <<A\n\n$ b\nA\necho a;; b\nc"), ["cat <<A\n\n$ b\nA", "echo a;; b", "c"]);
+    for open in ["echo \\\n", "cat <<A\nb\n", "if false; then\nrm a\n", "a &&\n", "f() {\n", "\n"] {
+        assert_eq!(split_line(open), None, "{open}");
+    }
+}
+
+#[test]
+fn script_ends_at_exit_and_at_a_failure_after_set() {
+    for (line, status) in
+        [("exit 3; echo a", 3), ("set -e; for i in 1; do warn 2>f; done; echo a", 3)]
+    {
+        let output = run(line);
+        assert_eq!(
+            (output.chunks, output.status, output.ending),
+            (Vec::new(), status, Some(Ending::Exit))
+        );
+    }
+    assert_eq!(run("warn").ending, None);
 }
 
 proptest! {
@@ -208,9 +277,11 @@ proptest! {
     fn any_line_ends_without_a_panic(words in prop::collection::vec(prop::sample::select(vec![
         "echo", "cat", "grep", "cut", "tail", "head", "-n", "-c", "-é", "1", "é", "f", " ", " ", " ", "\n", ";", "&", "|", "&&", "'", "\"",
         "\\", "$", "$(", ")", "`", "${", "}", "A=", "$A", ">", "<", "2>&1", "#", "[", "for A in ", "; do ", "; done", "export",
+        "<<", "{", ",", "..", "*", "]", "~", "if ", "fi", "case ", "(", "set -",
     ]), 0..24)) {
         let output = run(&words.concat());
         prop_assert!(output.status <= 127);
+        prop_assert!(lines(&words.concat()).len() <= words.len());
     }
 }
 
@@ -223,7 +294,7 @@ fn damaged_lines_never_panic() {
                 ["", "é", "$((", "\"", "\\", "`"].map(|other| format!("{before}{other}{after}"))
             {
                 let output = run(&damaged);
-                assert!(!output.is_blocked && !crate::lines(&damaged).0.is_empty(), "{damaged}");
+                assert!(!output.is_blocked && !crate::lines(&damaged).is_empty(), "{damaged}");
             }
             run(before);
         }

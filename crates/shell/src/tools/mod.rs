@@ -18,7 +18,7 @@ type Run = fn(&mut Tool<'_>) -> Result<Output, String>;
 pub(crate) const TOOLS: &[(&str, &str, Run)] = &[
     ("cat", "", |tool| Ok(Output::of(&tool.text()?))),
     ("cut", "d:f:", cut),
-    ("echo", "", echo),
+    ("echo", "", |tool| Ok(echo(tool))),
     ("egrep", grep::OPTIONS, grep::grep),
     ("false", "", |_| Ok(Output { status: 1, ..Output::default() })),
     ("grep", grep::OPTIONS, grep::grep),
@@ -27,7 +27,7 @@ pub(crate) const TOOLS: &[(&str, &str, Run)] = &[
     ("sort", "ru", sort),
     ("tail", "#n:", tail),
     ("tee", "a", tee),
-    ("tr", "d", translate),
+    ("tr", "d", |tool| Ok(translate(tool))),
     ("true", "", |_| Ok(Output::default())),
     ("wc", "lc", count),
 ];
@@ -41,10 +41,11 @@ pub(crate) fn run(call: &Call<'_>, system: &mut dyn System) -> Option<Output> {
     } else {
         Options::parse(name, call.arguments, known)
     };
-    let output = options.and_then(|options| {
-        run(&mut Tool { options, call, system }).map_err(|why| format!("{name}: {why}"))
-    });
-    Some(output.unwrap_or_else(|message| Output::failed(status, &message)))
+    Some(match options {
+        Ok(options) => run(&mut Tool { options, call, system })
+            .unwrap_or_else(|why| Output::failed(status, &format!("{name}: {why}"))),
+        Err(message) => Output::refused(status, &message),
+    })
 }
 
 /// Reads a file or one of the two devices.
@@ -57,6 +58,11 @@ pub(crate) fn read(system: &mut dyn System, path: &str) -> Result<String, String
 }
 
 impl Tool<'_> {
+    /// Refuses a use of the tool that only the real one has.
+    fn lacks(&self, why: &str) -> Output {
+        Output::refused(1, &format!("{}: {why}", self.call.name))
+    }
+
     /// Returns the name and the text of each of these files, or the standard input if there are none.
     fn inputs(&mut self, paths: &[String]) -> Result<Vec<(String, String)>, String> {
         if paths.is_empty() {
@@ -96,11 +102,11 @@ fn printed<'a>(lines: impl Iterator<Item = &'a str>) -> Output {
     Output::of(&lines.flat_map(|line| [line, "\n"]).collect::<String>())
 }
 
-fn echo(tool: &mut Tool<'_>) -> Result<Output, String> {
+fn echo(tool: &Tool<'_>) -> Output {
     match tool.call.arguments {
-        [option, words @ ..] if option == "-n" => Ok(Output::of(&words.join(" "))),
-        [option, ..] if option == "-e" => Err(unavailable(option)),
-        words => Ok(Output::of(&(words.join(" ") + "\n"))),
+        [option, words @ ..] if option == "-n" => Output::of(&words.join(" ")),
+        [option, ..] if option == "-e" => tool.lacks(&unavailable(option)),
+        words => Output::of(&(words.join(" ") + "\n")),
     }
 }
 
@@ -196,7 +202,7 @@ fn tee(tool: &mut Tool<'_>) -> Result<Output, String> {
 }
 
 /// Replaces one character, or deletes some.
-fn translate(tool: &mut Tool<'_>) -> Result<Output, String> {
+fn translate(tool: &Tool<'_>) -> Output {
     let unescaped =
         |text: &String| text.replace("\\0", "\0").replace("\\n", "\n").replace("\\t", "\t");
     let sets: Vec<Vec<char>> =
@@ -206,15 +212,12 @@ fn translate(tool: &mut Tool<'_>) -> Result<Output, String> {
         ([set], true)
             if set.len() == 1 || set.len() < 16 && !set.contains(&'-') && !set.contains(&'[') =>
         {
-            Ok(Output::of(&input.replace(&set[..], "")))
+            Output::of(&input.replace(&set[..], ""))
         }
         ([from, to], false) if from.len() == 1 && to.len() == 1 => {
-            Ok(Output::of(&input.replace(from[0], &to[0].to_string())))
+            Output::of(&input.replace(from[0], &to[0].to_string()))
         }
-        _ => {
-            Err("only `tr A B` and `tr -d CHARACTERS` are available here, without ranges"
-                .to_owned())
-        }
+        _ => tool.lacks("only `tr A B` and `tr -d CHARACTERS` are available here, without ranges"),
     }
 }
 
@@ -223,7 +226,7 @@ fn count(tool: &mut Tool<'_>) -> Result<Output, String> {
     let count = match (tool.options.has('l'), tool.options.has('c'), tool.options.operands.len()) {
         (true, false, 0 | 1) => text.matches('\n').count(),
         (false, true, 0 | 1) => text.len(),
-        _ => return Err("only `wc -l` and `wc -c` are available here, for one file".to_owned()),
+        _ => return Ok(tool.lacks("only `wc -l` and `wc -c` are available here, for one file")),
     };
     let name = tool.options.operands.first().map(|path| format!(" {path}")).unwrap_or_default();
     Ok(Output::of(&format!("{count}{name}\n")))
