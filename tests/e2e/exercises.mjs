@@ -117,7 +117,20 @@ async function looks({ page }, screen) {
   await look("debrief", ".blame");
 }
 
+async function pastedScript({ page }) {
+  await page.locator(".node.leader").waitFor();
+  const script = ["etcdctl put a 1", "etcdctl txn <<EOF", 'value("a") = "1"', "", "put a yes", "", "put a no", "", "EOF", "if false; then", "etcdctl del a", "fi", "del a"];
+  await paste(page, script.join("\n"));
+  await page.getByRole("alert").getByText("Its last command did not run").waitFor();
+  await page.locator(".transcript .said", { hasText: "SUCCESS" }).waitFor();
+  await enter(page, "etcdctl put b 2");
+  await page.locator(".play-stages .sentence", { hasText: "b=2" }).waitFor();
+  await enter(page, "etcdctl get a");
+  await page.locator(".transcript .said", { hasText: /^a\s+yes$/ }).waitFor();
+}
+
 export const exercises = [
+  { claim: "exercises: the workbench runs a paste as a script, and etcdctl has stages", test: (place) => at(place, "#workbench", pastedScript) },
   { claim: "exercises: each solution can be pasted, passes, and leads to the next", test: (place) => at(place, "#exercise/member-down", everyExercise) },
   { claim: "exercises: a wrong repair has a debrief, a way back, and a link that the CLI judges", journey: true, test: (place) => at(place, "#exercise/nothing-answers", wrongRepair) },
   { claim: "exercises: the terminal has completion, continued lines, Ctrl-C and history", test: (place) => at(place, "#terminal", typing) },

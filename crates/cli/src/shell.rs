@@ -1,12 +1,15 @@
 //! `quorarium shell [PATH]`: runs the lines of standard input in the terminal of a simulated etcd cluster.
 
-use std::io::{self, BufRead, IsTerminal, Read, Write};
+mod input;
+
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use terminal::exercise::Attempt;
-use terminal::{LINE_BYTES_MAX, Stream};
+use terminal::{Ending, Stream};
 
+use self::input::Input;
 use crate::course::EXERCISES;
 use crate::failure::Failure;
 use crate::output::{self, Output};
@@ -34,11 +37,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
             output::log(line);
         }
     }
-    let mut status = 0;
-    while let Some(line) = read_command(is_interactive)?.filter(|line| line != "exit") {
+    let (mut input, mut status) = (Input::new(is_interactive)?, 0);
+    while let Some(line) = input.next_line()? {
         let result = attempt.enter(&line).map_err(|why| Failure::Usage(why.into_english()))?;
         print(&result)?;
         status = result.status;
+        match result.ending {
+            Some(Ending::Refused) if is_interactive => input.discard(),
+            Some(Ending::Refused | Ending::Exit) => break,
+            None => {}
+        }
     }
     if view.goals.is_empty() {
         return Ok(ExitCode::from(u8::from(status != 0)));
@@ -76,31 +84,6 @@ fn open(arguments: &Arguments) -> Result<Attempt, Failure> {
     };
     let name = || arguments.path.clone().unwrap_or_default().display().to_string();
     opened.map_err(|why| Failure::state(name(), &why))
-}
-
-/// Reads one command line, which may continue over several lines. Returns `None` at the end of the input.
-fn read_command(is_interactive: bool) -> Result<Option<String>, Failure> {
-    let failed = |error| Failure::Read { path: "standard input".into(), error };
-    let mut text = String::new();
-    loop {
-        if is_interactive {
-            // A failure to show the prompt does not affect the result.
-            let _ = write!(io::stderr(), "{} ", if text.is_empty() { '$' } else { '>' });
-        }
-        let has_ended = io::stdin()
-            .lock()
-            .take(LINE_BYTES_MAX as u64 + 2)
-            .read_line(&mut text)
-            .map_err(failed)?
-            == 0;
-        let (mut lines, is_open) = terminal::lines(&text);
-        if has_ended || text.len() > LINE_BYTES_MAX + 1 || !is_open && !lines.is_empty() {
-            return Ok(lines.pop());
-        }
-        if lines.is_empty() {
-            text.clear();
-        }
-    }
 }
 
 fn print(result: &terminal::Output) -> Result<(), Failure> {

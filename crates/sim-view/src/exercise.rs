@@ -25,6 +25,8 @@ pub struct ExerciseView {
     pub entries: Vec<TerminalEntry>,
     /// Whether the last line is waiting for Ctrl-C.
     pub is_blocked: bool,
+    /// The time that passes after each line.
+    pub pause_ns: u64,
     /// The variables and files that Tab completes.
     pub names: Vec<String>,
     /// The result of the check, until the next line.

@@ -25,7 +25,7 @@ impl Host<'_> {
         }
     }
 
-    fn is_directory(&self, path: &str) -> bool {
+    pub(crate) fn is_directory(&self, path: &str) -> bool {
         self.info(path) == Some(FileInfo::Directory)
     }
 
@@ -39,7 +39,7 @@ impl Host<'_> {
         paths
     }
 
-    fn names(&self, folder: &str) -> Vec<String> {
+    pub(crate) fn names_in(&self, folder: &str) -> Vec<String> {
         let root = absolute(folder);
         let inside =
             self.walk(folder).into_iter().filter(|path| *path != root && parent(path) == root);
@@ -52,10 +52,10 @@ fn name(path: &str) -> &str {
 }
 
 /// Parses the options of a program that needs this many operands.
-fn options(call: &Call<'_>, known: &str, operands: usize) -> Result<Options, String> {
-    let options = Options::parse(call.name, call.arguments, known)?;
+fn options(call: &Call<'_>, known: &str, operands: usize) -> Result<Options, Failure> {
+    let options = Options::parse(call.name, call.arguments, known).map_err(Failure::Lacks)?;
     if options.operands.len() < operands {
-        Err(format!("{}: missing operand", call.name))
+        Err(format!("{}: missing operand", call.name).into())
     } else {
         Ok(options)
     }
@@ -91,7 +91,7 @@ pub(crate) fn list(
                 output.line(&format!("{path}:"));
             }
             let entries: Vec<String> = host
-                .names(path)
+                .names_in(path)
                 .iter()
                 .map(|name| entry(&format!("{path}/{name}"), name))
                 .collect();
@@ -114,7 +114,9 @@ pub(crate) fn find(
         [root] => (root, None),
         [root, "-type", kind @ ("f" | "d")] => (root, Some(kind == "d")),
         _ => {
-            return Err("find: only `find [PATH] [-type f|d]` is available here".to_owned().into());
+            return Err(Failure::Lacks(
+                "find: only `find [PATH] [-type f|d]` is available here".to_owned(),
+            ));
         }
     };
     host.info(root).ok_or_else(|| format!("find: '{root}': {MISSING}"))?;

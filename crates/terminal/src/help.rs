@@ -12,21 +12,30 @@ Clients    etcdctl, etcdutl    both have --help
            curl n2:2379/health, /metrics, /livez, /readyz, /version
 Files      ls, find, cp -a, mv, rm -r, mkdir
 Text       cat, head, tail, grep, egrep, cut, sort, tr, wc, tee, echo, seq
-Time       sleep SECONDS, time COMMAND, timeout SECONDS etcdctl watch KEY
+Time       date, sleep SECONDS, time COMMAND, timeout SECONDS etcdctl watch KEY
 Variables  $N1, $N2, …         each server's usual flags
            $P1, $P2, …         the process IDs that the servers had at first
            $ALL, $CLUSTER      the values for --endpoints and --initial-cluster
 Syntax     quotes, #, \\, A=b, export, $A, $(…), $((…)), |, ;, &&, ||, >, 2>&1, &, $!, $?
-           for A in …; do …; done
+           <<EOF, {a,b}, {1..3}, *, ~, set -e, exit, for A in …; do …; done
 
 The hosts are n1, n2 and so on, or 127.46.0.1, 127.46.0.2 and so on. localhost is n1.
 As in real etcd, a --listen-… URL needs the address, not the name.
-There are no globs, functions, other loops, editors, jq, ssh, sudo or systemctl.
+There are no conditions, functions, other loops, editors, jq, ssh, sudo or systemctl.
 ";
 
-#[expect(clippy::unnecessary_wraps, reason = "it is a row of the table of programs")]
-pub(crate) fn help(_: &mut Host<'_>, _: &Call<'_>, output: &mut Output) -> Result<(), Failure> {
-    *output = Output::of(HELP);
+pub(crate) fn help(
+    host: &mut Host<'_>,
+    call: &Call<'_>,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    match call.arguments {
+        [name, ..] if ["etcdctl", "etcdutl"].contains(&name.as_str()) => {
+            let arguments = [&call.arguments[1..], &["--help".to_owned()]].concat();
+            return ctl::run(host, &Call { name, arguments: &arguments, ..*call }, output);
+        }
+        _ => *output = Output::of(HELP),
+    }
     Ok(())
 }
 

@@ -8,7 +8,7 @@ use sim::scenario::{HostAction, SECOND_NS, parse_command};
 use sim::world::Delivery;
 use sim::{Action, Performed, World};
 
-use crate::{Driver, Session, ctl, curl, files, help, processes, server};
+use crate::{Driver, Session, ctl, curl, date, files, help, processes, server};
 
 /// The most simulated time that one line takes.
 const LINE_NS_MAX: u64 = 600 * SECOND_NS;
@@ -22,6 +22,7 @@ pub(crate) type Program = fn(&mut Host<'_>, &Call<'_>, &mut Output) -> Result<()
 pub(crate) const PROGRAMS: &[(&str, Program)] = &[
     ("cp", files::copy),
     ("curl", curl::curl),
+    ("date", date::date),
     ("etcd", server::etcd),
     ("etcdctl", ctl::run),
     ("etcdutl", ctl::run),
@@ -44,6 +45,8 @@ pub(crate) const PROGRAMS: &[(&str, Program)] = &[
 pub(crate) enum Failure {
     /// It prints this line, and exits with this status.
     Exit(u8, String),
+    /// The real program could do this. It prints this line, and its script ends.
+    Lacks(String),
     /// It would run until Ctrl-C.
     Blocked,
 }
@@ -86,7 +89,9 @@ impl<'a> Host<'a> {
     }
 
     pub(crate) fn is_out_of_time(&self) -> bool {
-        self.now_ns() >= self.limit.0 || self.world().event() >= self.limit.1
+        self.now_ns() >= self.limit.0
+            || self.world().event() >= self.limit.1
+            || self.driver.is_stopped()
     }
 
     /// Whether a scenario can have an action. Text with a control character or a very long path cannot be in one.
@@ -118,8 +123,12 @@ impl<'a> Host<'a> {
         let world = self.driver.world();
         for delivery in world.deliveries() {
             match delivery {
-                Delivery::Answer(ended) => self.answers.push(Arc::clone(ended)),
-                Delivery::Watch(..) | Delivery::StreamEnd(..) => self.session.deliver(delivery),
+                Delivery::Answer(ended) if delivery.client() == ctl::TIMED_CLIENT => {
+                    self.answers.push(Arc::clone(ended));
+                }
+                Delivery::Answer(_) | Delivery::Watch(..) | Delivery::StreamEnd(..) => {
+                    self.session.deliver(delivery, world.now_ns());
+                }
                 Delivery::Lost(..) => {}
             }
         }
@@ -134,7 +143,7 @@ impl<'a> Host<'a> {
                 break;
             }
             self.step();
-            self.connect_watches();
+            self.advance_jobs();
         }
         is_done(self)
     }
@@ -154,6 +163,7 @@ impl System for Host<'_> {
         match program(self, &Call { name, ..*call }, &mut output) {
             Ok(()) => {}
             Err(Failure::Exit(status, line)) => output.fail(status, &line),
+            Err(Failure::Lacks(line)) => output.refuse(1, &line),
             Err(Failure::Blocked) => output.is_blocked = true,
         }
         if self.is_out_of_time() {
@@ -162,7 +172,7 @@ impl System for Host<'_> {
             );
             output.is_blocked = true;
         }
-        if call.is_background && output.process.is_none() {
+        if call.is_background && output.process.is_none() && output.ending.is_none() {
             output.process =
                 Some(self.session.processes.add_ended(std::mem::take(&mut output.status)));
         }
@@ -171,6 +181,11 @@ impl System for Host<'_> {
 
     fn read(&mut self, path: &str) -> Result<String, String> {
         self.session.texts.read(self.driver.world(), path)
+    }
+
+    fn names(&self, folder: &str) -> Option<Vec<String>> {
+        let folder = if folder.is_empty() { "." } else { folder };
+        self.is_directory(folder).then(|| self.names_in(folder))
     }
 
     fn write(&mut self, path: &str, text: &str, appends: bool) -> Result<(), String> {

@@ -6,6 +6,7 @@
 //! | `server` | `etcd` |
 //! | `curl` | `curl` |
 //! | `processes` | `ps`, `kill`, `wait`, `sleep`, `timeout` |
+//! | `date` | `date` |
 //! | `files` | `ls`, `find`, `cp`, `mv`, `rm`, `mkdir` |
 //! | [`exercise`] | an outage, the lines typed to repair it, and the verdict |
 //!
@@ -14,17 +15,21 @@
 
 mod ctl;
 mod curl;
+mod date;
 pub mod exercise;
 mod files;
 mod help;
 mod host;
 mod processes;
+mod request;
 mod server;
 mod texts;
 
 use phrase::{Phrase, text};
 use shell::Shell;
-pub use shell::{LINE_BYTES_MAX, Output, Stream, lines};
+pub use shell::{
+    Ending, LINE_BYTES_MAX, Output, Stream, lines, normalized, split_line, without_prompt,
+};
 use sim::{Action, Node, Performed, World};
 
 pub use self::help::{is_program, words};
@@ -45,6 +50,10 @@ pub trait Driver {
     fn step(&mut self);
     /// Advances the clock to a time before the next event.
     fn wait_until(&mut self, now_ns: u64);
+    /// Whether the line should end now.
+    fn is_stopped(&self) -> bool {
+        false
+    }
 }
 
 impl Driver for World {
@@ -77,11 +86,17 @@ pub struct Terminal {
 struct Session {
     texts: Texts,
     processes: Processes,
+    /// The processes that were started with `--force-new-cluster`.
+    forced: Vec<u32>,
     /// What jobs have printed, and notices about jobs, since the last line.
     news: Output,
     /// Whether the shell reports the start and the end of jobs.
     is_interactive: bool,
     is_blocked: bool,
+    /// Whether the world goes on without the terminal between lines. See [`Terminal::in_workbench`].
+    is_in_workbench: bool,
+    /// A request that the line finds already sent, with its server. See [`Terminal::resume`].
+    sent: Option<(Node, Performed)>,
 }
 
 impl Terminal {
@@ -93,23 +108,34 @@ impl Terminal {
         let mut terminal = Terminal::default();
         terminal.session.is_interactive = is_interactive;
         terminal.session.notice_servers(world);
+        terminal.name_servers(world);
         let founders = || (1..=world.spec().founders()).map(Node);
-        for node in (1..=world.spec().nodes).map(Node) {
-            terminal.shell.set(&format!("N{}", node.0), &server::usual_flags(node));
-        }
         for node in founders() {
             terminal.shell.set(&format!("P{}", node.0), &processes::first_id(node).to_string());
         }
         let list =
             |item: &dyn Fn(Node) -> String| founders().map(item).collect::<Vec<_>>().join(",");
+        for (name, value) in [("HOME", sim::host::HOME), ("PWD", sim::host::HOME), ("USER", "root")]
+        {
+            terminal.shell.set(name, value);
+        }
         terminal.shell.set("CLUSTER", &list(&|node| format!("{node}=http://{node}:2380")));
         terminal.shell.set("ALL", &list(&|node| format!("{node}:2379")));
+        Ok(terminal)
+    }
+
+    /// Opens a terminal for a world that also runs between lines. Programs start at once, and the console's client takes
+    /// over a watch or a keep-alive in the foreground.
+    pub fn in_workbench(world: &World) -> Result<Terminal, Phrase> {
+        let mut terminal = Terminal::new(world, true)?;
+        terminal.session.is_in_workbench = true;
         Ok(terminal)
     }
 
     /// Runs a command line. A program that is still [blocked](Terminal::is_blocked) is interrupted first.
     pub fn run(&mut self, driver: &mut dyn Driver, line: &str) -> Output {
         let before = self.interrupt(driver);
+        self.name_servers(driver.world());
         let mut host = Host::new(&mut self.session, driver);
         let own = self.shell.run(line, &mut host);
         let mut output = Output { chunks: before.chunks, ..own.clone() };
@@ -117,6 +143,16 @@ impl Terminal {
         output.append(&std::mem::take(&mut self.session.news));
         self.session.is_blocked = output.is_blocked;
         output
+    }
+
+    /// Defines `$N1` and so on. The workbench can add machines at any time.
+    fn name_servers(&mut self, world: &World) {
+        for node in (1..=world.spec().nodes).map(Node) {
+            let name = format!("N{}", node.0);
+            if self.shell.variables().all(|known| known != name) {
+                self.shell.set(&name, &server::usual_flags(node));
+            }
+        }
     }
 
     /// Lets time pass at the prompt, and returns what jobs have printed.
@@ -137,13 +173,14 @@ impl Terminal {
         if !std::mem::take(&mut self.session.is_blocked) {
             return Output::default();
         }
-        Host::new(&mut self.session, driver).end_watches(false);
+        Host::new(&mut self.session, driver).end_jobs(false);
         Output::of("^C\n")
     }
 
-    /// Ends all watches, for a caller that advances the world without the terminal. Returns whether there were any.
-    pub fn end_watches(&mut self, driver: &mut dyn Driver) -> bool {
-        Host::new(&mut self.session, driver).end_watches(true)
+    /// Ends all clients that keep running, for a caller that advances the world without the terminal. Returns whether there were any.
+    pub fn end_jobs(&mut self, driver: &mut dyn Driver) -> bool {
+        self.session.is_blocked = false;
+        Host::new(&mut self.session, driver).end_jobs(true)
     }
 
     /// Returns the words that Tab completes besides commands and options: variables and files.

@@ -10,7 +10,7 @@ use sim::scenario::{MILLISECOND_NS, SECOND_NS, Target};
 use sim::{Action, Fault, Node, World};
 
 use crate::Session;
-use crate::ctl::Watch;
+use crate::ctl::Job;
 use crate::host::{Failure, Host};
 use crate::server::usual_flags;
 
@@ -38,7 +38,7 @@ pub(crate) struct Process {
 pub(crate) enum State {
     /// The process of this start of a machine.
     Server(Node, u32),
-    Watch(Box<Watch>),
+    Client(Box<Job>),
     Ended(u8),
 }
 
@@ -52,7 +52,7 @@ impl Process {
     fn status(&self, world: &World) -> Option<u8> {
         match self.state {
             State::Ended(status) => Some(status),
-            State::Watch(_) => None,
+            State::Client(_) => None,
             State::Server(node, boot) => {
                 match (world.machine(node).boots() == boot, world.machine(node).power()) {
                     (true, Power::On(_)) => None,
@@ -116,6 +116,18 @@ impl Session {
         }
         self.processes.last_id =
             self.processes.last_id.max(first_id(Node(world.spec().founders())));
+    }
+
+    /// Returns a server that still runs with `--force-new-cluster`.
+    pub(crate) fn forced_server(&self, world: &World) -> Option<Node> {
+        let running = self
+            .forced
+            .iter()
+            .filter_map(|id| self.processes.table.get(id))
+            .filter(|one| one.status(world).is_none());
+        running
+            .into_iter()
+            .find_map(|one| if let State::Server(node, _) = one.state { Some(node) } else { None })
     }
 
     /// Adds a process that a command has started. One in the background is a job.
@@ -186,7 +198,7 @@ impl Host<'_> {
                 Err("only a server can be paused here".to_owned())
             }
             (Some(_), _) => {
-                self.end_watch(id, if signal == Signal::Kill { 137 } else { 143 });
+                self.end_job(id, if signal == Signal::Kill { 137 } else { 143 });
                 Ok(())
             }
         }
@@ -211,7 +223,7 @@ pub(crate) fn list(
         argument.trim_start_matches('-').chars().all(|letter| "Aaefuwx".contains(letter))
     };
     if let Some(argument) = call.arguments.iter().find(|argument| !lists_all(argument)) {
-        return Err(unavailable(&format!("ps {argument}")).into());
+        return Err(Failure::Lacks(unavailable(&format!("ps {argument}"))));
     }
     output.line("PID CMD");
     for (id, process) in
@@ -238,7 +250,7 @@ pub(crate) fn kill(
         "9" | "KILL" => Signal::Kill,
         "19" | "STOP" => Signal::Pause,
         "18" | "CONT" => Signal::Resume,
-        _ => return Err(unavailable(&format!("kill -{name}")).into()),
+        _ => return Err(Failure::Lacks(unavailable(&format!("kill -{name}")))),
     };
     if ids.is_empty() {
         return Err(Failure::Exit(2, "kill: usage: kill [-9] PID…".to_owned()));
@@ -303,18 +315,25 @@ pub(crate) fn timeout(
     let (name, arguments) =
         call.arguments[1..].split_first().ok_or_else(|| "timeout: missing operand".to_owned())?;
     if !name.ends_with("etcdctl")
-        || !arguments.iter().any(|word| word == "watch")
+        || !arguments
+            .iter()
+            .any(|word| ["watch", "keep-alive", "lock", "elect"].contains(&word.as_str()))
         || call.is_background
     {
-        return Err("timeout: only for `etcdctl watch` in the foreground here; other commands have --command-timeout".to_owned().into());
+        return Err(Failure::Lacks(
+            "timeout: only for an etcdctl that keeps running in the foreground here; other commands have --command-timeout".to_owned(),
+        ));
     }
+    // The program must stay in the terminal, which ends it.
+    let is_in_workbench = std::mem::take(&mut host.session.is_in_workbench);
     *output = host
         .run(&Call { name, arguments, ..*call })
-        .unwrap_or_else(|| Output::failed(127, &unavailable(name)));
+        .unwrap_or_else(|| Output::refused(127, &unavailable(name)));
+    host.session.is_in_workbench = is_in_workbench;
     if std::mem::take(&mut output.is_blocked) {
         output.status =
-            host.follow_watch(until_ns.saturating_sub(host.now_ns()), output).unwrap_or(124);
-        host.end_watches(false);
+            host.follow_job(until_ns.saturating_sub(host.now_ns()), output).unwrap_or(124);
+        host.end_jobs(false);
     }
     Ok(())
 }
@@ -333,7 +352,7 @@ pub(crate) fn time(
     let start_ns = host.now_ns();
     *output = host
         .run(&Call { name, arguments, ..*call })
-        .unwrap_or_else(|| Output::failed(127, &unavailable(&format!("time {name}"))));
+        .unwrap_or_else(|| Output::refused(127, &unavailable(&format!("time {name}"))));
     let ms = (host.now_ns() - start_ns) / 1_000_000;
     output.warn(&format!("\nreal\t{}m{}.{:03}s", ms / 60_000, ms / 1_000 % 60, ms % 1_000));
     Ok(())

@@ -74,7 +74,9 @@ pub(crate) fn etcd(
     host.act(HostAction::Start(node, simulated))?;
     host.pass(MILLISECOND_NS);
     let state = State::Server(node, host.world().machine(node).boots());
-    output.process = Some(host.session.start(call, state, true));
+    let id = host.session.start(call, state, true);
+    host.session.forced.extend(flags.is_true("force-new-cluster").then_some(id));
+    output.process = Some(id);
     host.pass(100 * MILLISECOND_NS);
     Ok(())
 }
@@ -170,7 +172,7 @@ fn simulated(host: &mut Host<'_>, flags: &Flags) -> Result<ServerFlags, Failure>
         .collect();
     for (name, is_harmless) in unsimulated(flags) {
         if !is_harmless {
-            return Err(format!("etcd: --{name} is not simulated").into());
+            return Err(Failure::Lacks(format!("etcd: --{name} is not simulated")));
         }
         host.session.news.warn(&format!("etcd: --{name} has no effect here"));
         arguments.retain(|argument| !argument.starts_with(&format!("--{name}=")));

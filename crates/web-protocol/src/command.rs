@@ -48,6 +48,16 @@ pub enum Command {
         /// the user plays or steps.
         drive: bool,
     },
+    /// Executes several console lines as a script: each waits for the one before it, and a line that cannot be understood
+    /// ends the script. The reply is [`Answer::Pasted`](crate::Answer::Pasted).
+    Paste {
+        /// Identifies the reply.
+        id: RequestId,
+        /// As for [`Command::Console`].
+        at: Option<Node>,
+        /// The text, as it was pasted.
+        text: String,
+    },
     /// Executes a command for a button. The reply is sent as soon as the action is recorded.
     Perform {
         /// Identifies the reply.
@@ -343,6 +353,7 @@ impl Command {
         matches!(
             self,
             Command::Console { .. }
+                | Command::Paste { .. }
                 | Command::Perform { .. }
                 | Command::Task(_)
                 | Command::GoToStage(_)
@@ -368,7 +379,8 @@ impl Command {
 /// A change to the attempt at an exercise.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExerciseAct {
-    /// Runs the command lines in a text, or handles Ctrl-C for `^C`.
+    /// Runs the command lines in a text, or handles Ctrl-C for `^C`. The reply is
+    /// [`Answer::Pasted`](crate::Answer::Pasted).
     Enter(String),
     /// Keeps only this many lines.
     GoBack(usize),

@@ -15,6 +15,8 @@ pub enum Answer {
     Done,
     /// The response to a console line.
     Console(ConsoleAnswer),
+    /// The command lines of a paste that have run, and how many after them have not.
+    Pasted(Vec<String>, usize),
     /// `#s1=…`
     Link(String),
     /// The number of actions received from the followed cluster, and the commands to send to it.

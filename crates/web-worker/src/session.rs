@@ -6,6 +6,7 @@
 use super::cadence::Cadence;
 use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
+use sim::Node;
 use sim::timeline::Wanted;
 
 use super::journal::OWN_LINES;
@@ -200,6 +201,7 @@ impl Session {
             Command::Console { id, at, line, drive } => {
                 self.console(ConsoleLine { id, at, line, at_ns: 0, answer: None }, drive);
             }
+            Command::Paste { id, at, text } => self.paste(id, at, &text),
             Command::Follow { id, piece, begins } => self.follow(id, &piece, begins),
             Command::Unfollow => self.unfollow(),
             Command::Forwarded(id, answer) => self.answer(vec![(id, forwarded(answer))]),
@@ -266,11 +268,7 @@ impl Session {
                 self.reply((id, Ok(fingerprint)));
             }
             Command::Flushed { id } => self.flush(id),
-            Command::Save { id } => {
-                let file = keeper::pack(&mut self.run).map(Answer::File);
-                let file = file.map_err(|why| Refusal::NotPossible { message: why.say() });
-                self.reply((id, file));
-            }
+            Command::Save { id } => self.reply_with(id, save),
             Command::Keep { id } if !self.is_in_memory() => self.reply((id, Ok(Answer::Done))),
             Command::ContinueInMemory => self.go_on_in_memory(MemoryReason::Chosen),
             other @ (Command::Hello
@@ -306,12 +304,46 @@ impl Session {
         self.reply((id, result));
     }
 
-    fn console(&mut self, typed: ConsoleLine, drive: bool) {
+    /// Returns whether a script may go on after the line.
+    fn console(&mut self, typed: ConsoleLine, drive: bool) -> bool {
+        let earlier = self.run.await_shell_before(&typed.line);
+        self.answer(earlier);
         let (reply, at_ns) = self.act(|run| run.console(typed.id, typed.at, &typed.line, drive));
         if !drive {
             self.run.journal.typed(self.run.branch(), ConsoleLine { at_ns, ..typed });
         }
+        let is_understood = reply.as_ref().is_none_or(|(_, result)| result.is_ok());
         self.answer(reply.into_iter().collect());
+        is_understood
+    }
+
+    /// The last line plays like a typed line. The others run to their responses at once.
+    fn paste(&mut self, id: RequestId, at: Option<Node>, text: &str) {
+        let mut lines = match self.run.pasted_lines(text) {
+            Ok(lines) => lines,
+            Err(refusal) => return self.reply((id, Err(refusal))),
+        };
+        let mut count = 0;
+        for line in &lines {
+            let typed = ConsoleLine {
+                id: self.run.next_own_id(false),
+                at,
+                line: line.clone(),
+                at_ns: 0,
+                answer: None,
+            };
+            count += 1;
+            if !self.console(typed, false) || count == lines.len() {
+                break;
+            }
+            let replies = self.run.await_answers();
+            self.answer(replies);
+            if self.run.has_script_ended() {
+                break;
+            }
+        }
+        let skipped = lines.split_off(count).len();
+        self.answer(vec![(id, Ok(Answer::Pasted(lines, skipped)))]);
     }
 
     fn find(&mut self, id: RequestId, text: &str) {
@@ -617,6 +649,10 @@ impl Session {
         self.is_stale = true;
         self.tell_status();
     }
+}
+
+fn save(run: &mut Run) -> Result<Answer, Refusal> {
+    keeper::pack(run).map(Answer::File).map_err(|why| Refusal::NotPossible { message: why.say() })
 }
 
 /// Converts a live cluster's response into a console response.

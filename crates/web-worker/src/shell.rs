@@ -212,6 +212,7 @@ impl Shell {
         match command {
             Command::ContinueInMemory => self.begin_in_memory(MemoryReason::Chosen),
             Command::Console { id, .. }
+            | Command::Paste { id, .. }
             | Command::Perform { id, .. }
             | Command::Step { id, .. }
             | Command::Seek { id, .. }

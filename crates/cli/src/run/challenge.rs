@@ -55,7 +55,10 @@ pub(super) fn played(file: &Scenario, link: Option<&str>) -> Result<Option<Chall
         let is_for_file = is_same(file, &attempt);
         let Challenge { moves, shell, .. } =
             *attempt.challenge.filter(|_| is_for_file).ok_or_else(|| refused(&other))?;
-        (played.moves, played.shell) = (moves, shell);
+        played.moves = moves;
+        if let Some((own, linked)) = played.shell.as_mut().zip(shell) {
+            own.typed = linked.typed;
+        }
         return Ok(Some(played));
     }
     if played.moves.is_empty() {

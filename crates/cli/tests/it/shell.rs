@@ -44,6 +44,13 @@ fn shell_runs_a_script_as_people_save_it() {
         (Some(1), "ssh: not available here; try help\n".to_owned())
     );
     assert_eq!(shell(&[], b"exit\necho no\n"), (Some(0), String::new()));
+    assert_eq!(shell(&[], b"echo a\recho b\r"), (Some(0), "a\nb\n".to_owned()));
+    for script in ["if false; then\necho no\nfi", "set -e\nfalse", "exit 1", "echo $(awk 1)"] {
+        let (status, text) = shell(&[], format!("{script}\necho no\n").as_bytes());
+        assert!(status == Some(1) && !text.contains("no\n"), "{script}: {text}");
+    }
+    let long = format!("echo '{}' | wc -l", "a\n".repeat(30_000));
+    assert_eq!(shell(&[], long.as_bytes()), (Some(0), "30001\n".to_owned()));
     for input in [&vec![b'x'; 1 << 20][..], b"echo \xff\n", b"echo \x1b[2J\n"] {
         assert_eq!(shell(&[], input).0, Some(2));
     }

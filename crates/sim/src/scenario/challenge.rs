@@ -29,8 +29,18 @@ use super::{Action, ClientAction, Condition, Context, Target};
 use crate::base::Node;
 use crate::view::MOVES_MAX;
 
-const KEYWORDS: [&str; 9] =
-    ["setup", "play", "goal", "dead-end", "allow", "hint", "solution", "debrief", "moves"];
+const KEYWORDS: [&str; 10] = [
+    "setup",
+    "play",
+    "pause-after-line",
+    "goal",
+    "dead-end",
+    "allow",
+    "hint",
+    "solution",
+    "debrief",
+    "moves",
+];
 /// The most servers. The picture has room for their labels, and each link needs a rule that stops vote requests.
 const SERVERS_MAX: u32 = 7;
 /// The most goals, hints and allowed commands.
@@ -77,6 +87,9 @@ pub struct ShellLines {
     pub solution: Vec<String>,
     /// The player's attempt.
     pub typed: Vec<String>,
+    /// The time that passes after each line, if not the usual.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pause_ns: Option<u64>,
 }
 
 /// Something that the player must bring about.
@@ -255,11 +268,24 @@ fn add(
 ) -> Result<(), Problem> {
     let column = words.column();
     match keyword {
-        "solution" | "moves" if let Some(ShellLines { solution, typed }) = &mut challenge.shell => {
+        "solution" | "moves"
+            if let Some(ShellLines { solution, typed, .. }) = &mut challenge.shell =>
+        {
             let lines = if keyword == "moves" { typed } else { solution };
             while let Some(word) = words.take() {
                 push(lines, word.text.replace(LINE_BREAK, "\n"), SHELL_LINES_MAX, word.column)?;
             }
+        }
+        "pause-after-line" => {
+            let lines = challenge.shell.as_mut();
+            let lines = lines
+                .ok_or_else(|| Problem::new(column, text!("only an exercise has a pause"), ""))?;
+            let word = words.expect(text!("expected" => "a time of at most a minute"))?;
+            let time_ns = Some(word.time()?).filter(|time_ns| *time_ns <= 60 * super::SECOND_NS);
+            let too_long = || {
+                word.problem(text!("too long:"), text!("expected" => "a time of at most a minute"))
+            };
+            lines.pause_ns = Some(time_ns.ok_or_else(too_long)?);
         }
         "setup" => {
             while let Some(word) = words.take() {
@@ -331,6 +357,9 @@ impl fmt::Display for Challenge {
         write_list(f, "setup", &self.setup)?;
         let kind = if self.shell.is_some() { "shell" } else { "turns" };
         writeln!(f, "play {kind} {}", quoted(&self.position))?;
+        if let Some(pause_ns) = self.shell.as_ref().and_then(|lines| lines.pause_ns) {
+            writeln!(f, "pause-after-line {}", super::print_time(pause_ns))?;
+        }
         for (keyword, list) in [("goal", &self.goals), ("dead-end", &self.dead_ends)] {
             for Goal { text, when } in list {
                 let when: Vec<String> = when.iter().map(ToString::to_string).collect();

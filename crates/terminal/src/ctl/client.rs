@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use etcd::membership::Member;
+use etcd::mvcc::{KeyRange, RangeOptions};
+use etcd::proto::mvccpb::KeyValue;
 use etcd::request::{Call, Code, Reply, RequestError, StatusReply};
 use etcd::server::{Phase, View};
 use sim::engine::etcd::{
@@ -15,7 +17,7 @@ use sim::{Action, CommandState, Node, Performed, World};
 use crate::host::Host;
 
 /// The client number of requests with their own timeout.
-const TIMED_CLIENT: u32 = 1;
+pub(crate) const TIMED_CLIENT: u32 = 1;
 
 /// An address that a user gave.
 #[derive(Clone, Debug)]
@@ -64,6 +66,12 @@ pub(super) fn serving(world: &World, endpoints: &[Endpoint]) -> Option<(usize, N
     let is_learner =
         |(_, node): &(usize, Node)| world.status(*node).is_some_and(|status| status.is_learner);
     endpoints.iter().enumerate().filter_map(serves).min_by_key(is_learner)
+}
+
+/// Returns a server's keys in a range, without a request.
+pub(crate) fn keys_of(world: &World, node: Node, range: &KeyRange) -> Option<Vec<KeyValue>> {
+    let store = view_of(world, node).filter(|view| view.phase() == Phase::Serving)?.store()?;
+    Some(store.range(range, RangeOptions::default()).ok()?.kvs.into_iter().collect())
 }
 
 pub(crate) fn view_of(world: &World, node: Node) -> Option<View<'_>> {
@@ -258,6 +266,12 @@ impl<'a, 'h> Client<'a, 'h> {
                 at_ns: now_ns,
             }))
         };
+        let place_of = |node: Node| group.iter().position(|endpoint| endpoint.node == Some(node));
+        if let Some((node, sent)) = self.host.session.sent
+            && let Some(place) = place_of(node)
+        {
+            (*progress, self.host.session.sent) = (Progress::Sent(place, sent), None);
+        }
         let late = RequestError::DeadlineExceeded.to_string();
         match *progress {
             Progress::Done(_) => {}

@@ -1,11 +1,15 @@
 //! The `lease` commands.
 
 use etcd::request::{Reply, RequestError};
-use shell::Stream;
+use shell::{Output, Stream};
+use sim::engine::AnswerBody;
 use sim::engine::etcd::{Command, LeaseCommand};
+use sim::scenario::SECOND_NS;
 
 use super::format::{Format, Object, array};
-use super::{Ran, Run, bad_arguments, error, not_simulated};
+use super::job::{self, Work};
+use super::lock::Claim;
+use super::{Ran, Run, bad_arguments, error};
 
 /// Parses a lease ID.
 pub(super) fn id(text: &str) -> Ran<i64> {
@@ -42,10 +46,55 @@ pub(super) fn time_to_live(run: &mut Run<'_, '_>) -> Ran {
 
 pub(super) fn keep_alive(run: &mut Run<'_, '_>) -> Ran {
     let [text] = run.operands("lease keep-alive command needs lease ID as argument")?;
-    if !run.arguments.is_set("once") {
-        return Err(not_simulated("`lease keep-alive` without --once"));
+    let (id, once) = (id(&text)?, run.arguments.is_set("once"));
+    if once || job::is_for_console(run) {
+        return ask(run, LeaseCommand::KeepAlive { id, once }, &[], "{}");
     }
-    ask(run, LeaseCommand::KeepAlive { id: id(&text)?, once: true }, &[], "{}")
+    job::check(run)?;
+    job::start(run, Work::Lease(Renewal::of(id, None)))
+}
+
+/// A client that renews a lease after each third of its TTL.
+#[derive(Clone, Debug)]
+pub(super) struct Renewal {
+    id: i64,
+    due_ns: u64,
+    /// The lock that the lease holds. Such a client does not print its renewals.
+    pub(super) claim: Option<Claim>,
+}
+
+impl Renewal {
+    pub(super) fn of(id: i64, claim: Option<Claim>) -> Renewal {
+        Renewal { id, due_ns: 0, claim }
+    }
+
+    /// Returns the next request, if it is due. Without a response, it is repeated.
+    pub(super) fn request(&mut self, now_ns: u64) -> Option<Command> {
+        (self.due_ns <= now_ns).then(|| {
+            self.due_ns = now_ns + SECOND_NS / 2;
+            Command::Lease(LeaseCommand::KeepAlive { id: self.id, once: true })
+        })
+    }
+
+    /// Handles a response, and returns the exit status if the lease is gone.
+    pub(super) fn receive(
+        &mut self,
+        answer: &AnswerBody,
+        now_ns: u64,
+        output: &mut Output,
+    ) -> Option<u8> {
+        let AnswerBody::Etcd(Reply::LeaseKeepAlive(reply)) = answer else { return None };
+        self.due_ns = now_ns.saturating_add(reply.ttl.unsigned_abs().saturating_mul(SECOND_NS) / 3);
+        match (&self.claim, reply.ttl) {
+            (None, 0) => output.line(&format!("lease {:016x} expired or revoked.", self.id)),
+            (None, ttl) => {
+                output.line(&format!("lease {:016x} keepalived with TTL({ttl})", self.id));
+            }
+            (Some(claim), 0) => output.fail(1, claim.expired),
+            (Some(_), _) => {}
+        }
+        (reply.ttl == 0).then_some(output.status)
+    }
 }
 
 pub(super) fn list(run: &mut Run<'_, '_>) -> Ran {

@@ -7,11 +7,14 @@ mod arguments;
 mod client;
 mod endpoint;
 mod format;
+mod job;
 mod kv;
 mod lease;
+mod lock;
 mod member;
 mod snapshot;
 mod table;
+mod txn;
 mod usage;
 mod watch;
 
@@ -20,10 +23,10 @@ use std::cell::Cell;
 use shell::{Call, Output};
 
 use self::arguments::Arguments;
-pub(crate) use self::client::{Client, Endpoint, Reach, status_of, view_of};
+pub(crate) use self::client::{Client, Endpoint, Reach, TIMED_CLIENT, keys_of, status_of, view_of};
 use self::format::Format;
+pub(crate) use self::job::Job;
 pub(crate) use self::usage::words;
-pub(crate) use self::watch::Watch;
 use crate::host::{Failure, Host};
 
 /// The time that a program takes to start.
@@ -51,7 +54,7 @@ fn bad_arguments(message: &str) -> Failure {
 }
 
 fn not_simulated(what: &str) -> Failure {
-    error(1, &format!("{what} is not simulated"))
+    Failure::Lacks(format!("Error: {what} is not simulated"))
 }
 
 pub(crate) fn run(host: &mut Host<'_>, call: &Call<'_>, output: &mut Output) -> Ran {
@@ -65,7 +68,9 @@ pub(crate) fn run(host: &mut Host<'_>, call: &Call<'_>, output: &mut Output) -> 
             host.session.news.warn(&format!("{}: --{name} has no effect here", call.name));
         }
     }
-    host.pass(STARTUP_NS);
+    if !host.session.is_in_workbench {
+        host.pass(STARTUP_NS);
+    }
     let mut run = Run { host, call, arguments, output, lacks_table: Cell::new(false) };
     (command.run)(&mut run)?;
     if run.lacks_table.get() {

@@ -2,7 +2,7 @@
 
 use etcd::flags::table::Type;
 
-use super::{Ran, Run, endpoint, kv, lease, member, snapshot, watch};
+use super::{Ran, Run, endpoint, kv, lease, lock, member, snapshot, txn, watch};
 
 /// A command that the terminal has.
 pub(super) struct Command {
@@ -100,6 +100,13 @@ pub(super) const ETCDCTL: Program = Program {
             kv::delete,
         ),
         command(
+            "elect",
+            "<election-name> <proposal>",
+            "Campaigns in an election, and leads until Ctrl-C",
+            "!listen/l:b",
+            lock::elect,
+        ),
+        command(
             "endpoint hashkv",
             "",
             "Prints a hash of each endpoint's history",
@@ -131,7 +138,7 @@ pub(super) const ETCDCTL: Program = Program {
         command(
             "lease keep-alive",
             "<leaseID>",
-            "Renews a lease; here only with --once",
+            "Renews a lease until Ctrl-C",
             "once:b",
             lease::keep_alive,
         ),
@@ -149,6 +156,13 @@ pub(super) const ETCDCTL: Program = Program {
             "Prints a lease's remaining time",
             "keys:b",
             lease::time_to_live,
+        ),
+        command(
+            "lock",
+            "<lockname>",
+            "Waits for a lock, and holds it until Ctrl-C",
+            "ttl:n=10",
+            lock::lock,
         ),
         command(
             "member add",
@@ -196,6 +210,13 @@ pub(super) const ETCDCTL: Program = Program {
             snapshot::save,
         ),
         STATUS,
+        command(
+            "txn",
+            "",
+            "Runs the transaction in a pipe or a here-document",
+            "interactive/i:b",
+            txn::txn,
+        ),
         VERSION,
         command(
             "watch",
@@ -205,7 +226,7 @@ pub(super) const ETCDCTL: Program = Program {
             watch::watch,
         ),
     ],
-    absent: "auth check completion downgrade elect lock make-mirror role txn user",
+    absent: "auth check completion downgrade make-mirror role user",
 };
 
 pub(super) fn program(name: &str) -> &'static Program {

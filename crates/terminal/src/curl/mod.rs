@@ -29,13 +29,13 @@ pub(crate) fn curl(
     call: &Call<'_>,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let options = options(call, output).map_err(|line| Failure::Exit(2, line))?;
+    let options = options(call, output).map_err(Failure::Lacks)?;
     let [url] = &options.operands[..] else {
         return Err(Failure::Exit(2, "curl: expected one URL".to_owned()));
     };
     let format = options.value('w').unwrap_or_default().replace("\\n", "\n");
     if format.replace("%{http_code}", "").contains("%{") {
-        return Err(Failure::Exit(2, "curl: -w has only %{http_code} here".to_owned()));
+        return Err(Failure::Lacks("curl: -w has only %{http_code} here".to_owned()));
     }
     let patience_ns = options.value('m').map(|text| interval("curl", Some(text))).transpose()?;
     let (code, failure) = match fetch(host, url, patience_ns)? {
@@ -84,7 +84,9 @@ fn fetch(
 ) -> Result<Result<Response, (u8, String)>, Failure> {
     let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
     let (address, target) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-    let endpoint = Endpoint::of(host.world(), address);
+    // The peer port has only `/version` among these paths.
+    let as_client = address.strip_suffix(":2380").map(|name| format!("{name}:2379"));
+    let endpoint = Endpoint::of(host.world(), as_client.as_deref().unwrap_or(address));
     // A server that is not ready accepts the connection, and responds only when it is.
     host.pass_until(patience_ns.unwrap_or(10 * SECOND_NS), &|host| {
         endpoint.reach(host.world()) != Reach::Silent
@@ -113,13 +115,16 @@ fn fetch(
     let version = crate::server::version(host.world()).to_string();
     let minor = version.rsplit_once('.').map_or("", |(minor, _)| minor);
     let response = match path {
+        _ if as_client.is_some() && path != "/version" => {
+            return Err(Failure::Lacks(format!("curl: {path} on the peer port is not simulated")));
+        }
         "/health" => Some(health::summary(host, node, query)),
         "/version" => {
             Some((200, format!(r#"{{"etcdserver":"{version}","etcdcluster":"{minor}.0"}}"#)))
         }
         "/metrics" => Some((200, metrics::metrics(host.world(), node))),
         _ if ["/v3", "/debug", "/config"].iter().any(|start| path.starts_with(start)) => {
-            return Err(format!("curl: {path} is not simulated").into());
+            return Err(Failure::Lacks(format!("curl: {path} is not simulated")));
         }
         _ => health::probe(host, node, path, query),
     };

@@ -1,8 +1,9 @@
 //! Plays an exercise: a scenario with `play shell`, whose timed lines set up an outage.
 //!
-//! Ten seconds pass after each command line, and no time passes otherwise. An attempt is therefore a function of its
+//! A pause follows each command line, and no time passes otherwise. An attempt is therefore a function of its
 //! lines, and going back is an attempt with fewer lines. A repair is judged by its outcome, never by its commands.
 
+mod changes;
 mod rehearsal;
 mod verdict;
 
@@ -14,12 +15,15 @@ use sim::{Node, Scenario, World};
 
 use crate::{Output, Stream, Terminal};
 
-/// The time that passes after each line.
+/// The time that passes after each line, unless the scenario names another.
 const PAUSE_NS: u64 = 10 * SECOND_NS;
 /// The most events in the setup, and in a whole attempt.
 const EVENTS_MAX: u64 = 3_000_000;
 /// The most output that an entry keeps.
 const OUTPUT_BYTES_MAX: usize = 32 << 10;
+
+/// The running servers at each revision that the setup wrote.
+type Writers = Map<i64, Vec<Node>>;
 
 /// An exercise, and the state after each of its lines.
 #[derive(Clone)]
@@ -27,8 +31,9 @@ pub struct Attempt {
     scenario: Scenario,
     /// The first state is the one after the setup.
     states: Vec<State>,
-    /// The running servers at each revision that the setup wrote.
-    writers: Map<i64, Vec<Node>>,
+    writers: Writers,
+    /// The keys after the setup's last write.
+    keys: changes::Keys,
     verdict: Option<Verdict>,
 }
 
@@ -51,20 +56,29 @@ impl Attempt {
         let lines = scenario.challenge.as_ref().and_then(|challenge| challenge.shell.as_ref());
         let lines =
             lines.ok_or(text!("the scenario is not an exercise: it has no `play shell` line"))?;
-        let (world, writers) = set_up(scenario)?;
+        let (world, writers, keys) = set_up(scenario)?;
         let first = State {
             terminal: Terminal::new(&world, true)?,
             world,
             entry: TerminalEntry::default(),
         };
-        let mut attempt =
-            Attempt { scenario: scenario.clone(), states: vec![first], writers, verdict: None };
+        let mut attempt = Attempt {
+            scenario: scenario.clone(),
+            states: vec![first],
+            writers,
+            keys,
+            verdict: None,
+        };
         lines.typed.iter().try_for_each(|line| attempt.enter(line).map(drop))?;
         Ok(attempt)
     }
 
     fn challenge(&self) -> &Challenge {
         self.scenario.challenge.as_deref().expect("`new` has checked that")
+    }
+
+    fn pause_ns(&self) -> u64 {
+        self.challenge().shell.as_ref().and_then(|lines| lines.pause_ns).unwrap_or(PAUSE_NS)
     }
 
     fn state(&self) -> &State {
@@ -103,7 +117,7 @@ impl Attempt {
             terminal.run(&mut world, line)
         };
         if line != INTERRUPT {
-            output.append(&terminal.idle(&mut world, PAUSE_NS));
+            output.append(&terminal.idle(&mut world, self.pause_ns()));
         }
         let entry =
             TerminalEntry { line: line.to_owned(), label: label(line), output: shortened(&output) };
@@ -112,10 +126,29 @@ impl Attempt {
         Ok(output)
     }
 
+    /// Runs command lines until one of them ends the script. Returns how many have run.
+    pub fn enter_all(&mut self, lines: &[String]) -> Result<usize, Phrase> {
+        for (before, line) in lines.iter().enumerate() {
+            if self.enter(line)?.ending.is_some() {
+                return Ok(before + 1);
+            }
+        }
+        Ok(lines.len())
+    }
+
     /// Keeps only this many lines.
     pub fn go_back(&mut self, lines: usize) {
         self.states.truncate(lines.saturating_add(1));
         self.verdict = None;
+    }
+
+    /// Returns the attempt with the lines of the exercise's solution, if it has one.
+    fn solved(&self) -> Option<Attempt> {
+        let solution = &self.challenge().shell.as_ref()?.solution;
+        let mut solved = self.clone();
+        solved.go_back(0);
+        solution.iter().try_for_each(|line| solved.enter(line).map(drop)).ok()?;
+        (!solution.is_empty()).then_some(solved)
     }
 
     /// Judges the repair. The attempt itself stays as it is.
@@ -149,6 +182,7 @@ impl Attempt {
             solution: challenge.shell.iter().flat_map(|lines| lines.solution.clone()).collect(),
             entries: self.states[1..].iter().map(|state| state.entry.clone()).collect(),
             is_blocked: self.is_blocked(),
+            pause_ns: self.pause_ns(),
             names: self.state().terminal.names(self.world()),
             verdict: self.verdict.clone(),
         }
@@ -165,14 +199,15 @@ impl Attempt {
     }
 }
 
-/// Runs the timed lines, and notes which servers were running at each revision.
-fn set_up(scenario: &Scenario) -> Result<(World, Map<i64, Vec<Node>>), Phrase> {
+/// Runs the timed lines, and notes which servers were running at each revision, and the keys after the last write.
+fn set_up(scenario: &Scenario) -> Result<(World, Writers, changes::Keys), Phrase> {
     let mut timed = Scenario { challenge: None, ..scenario.clone() };
     timed.lines.retain(|line| matches!(line.statement, Statement::At(..)));
     let (mut world, mut writers, until_ns) =
         (World::of_scenario(&timed), Map::new(), scenario.ends_ns());
     world.keep_logs();
     world.forget_trace();
+    let mut written = world.clone();
     while world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns) {
         let acknowledged = world.operations().acknowledged;
         if world.step() > Some(EVENTS_MAX) {
@@ -183,10 +218,11 @@ fn set_up(scenario: &Scenario) -> Result<(World, Map<i64, Vec<Node>>), Phrase> {
         if world.operations().acknowledged > acknowledged {
             let revision = world.up().filter_map(|node| world.stored_revision(node)).max();
             writers.get_or_insert_with(revision.unwrap_or(0), || world.up().collect());
+            written = world.clone();
         }
     }
     world.wait_until(until_ns);
-    Ok((world, writers))
+    Ok((world, writers, changes::served(&written).unwrap_or_default()))
 }
 
 /// Returns the words that tell a command from its neighbors, such as `member add` or `rm -r`.
@@ -212,10 +248,21 @@ fn label(line: &str) -> String {
     label.chars().take(16).collect()
 }
 
+/// etcd's tools log their progress to the standard error.
+fn is_progress(line: &str) -> bool {
+    line.contains("\tinfo\t") || line.starts_with(r#"{"level":"info""#)
+}
+
 fn shortened(output: &Output) -> Vec<(bool, String)> {
-    let (mut kept, mut left) = (Vec::new(), OUTPUT_BYTES_MAX);
+    let (mut kept, mut left) = (Vec::<(bool, String)>::new(), OUTPUT_BYTES_MAX);
     for (stream, text) in &output.chunks {
-        kept.push((*stream == Stream::Error, text[..text.floor_char_boundary(left)].to_owned()));
+        for line in text[..text.floor_char_boundary(left)].split_inclusive('\n') {
+            let is_error = *stream == Stream::Error && !is_progress(line);
+            match kept.last_mut() {
+                Some((was_error, before)) if *was_error == is_error => before.push_str(line),
+                _ => kept.push((is_error, line.to_owned())),
+            }
+        }
         let Some(rest) = left.checked_sub(text.len()) else {
             kept.push((true, format!("\n(only the first {OUTPUT_BYTES_MAX} bytes are shown; use grep, head or tail)\n")));
             break;

@@ -3,10 +3,13 @@
 use phrase::{Phrase, say};
 use sim::check::{Fork, LostWrite};
 use sim::engine::etcd::{Command, Put};
-use sim::scenario::{ClientAction, Condition, Expected, Goal, SECOND_NS, Target};
+use sim::scenario::{
+    ClientAction, Condition, Expected, Goal, HostAction, SECOND_NS, Statement, Target,
+};
 use sim::view::exercise::Verdict;
 use sim::{Action, Node, World};
 
+use super::changes::Changes;
 use super::{Attempt, EVENTS_MAX, State};
 
 /// The seconds of client traffic before the goals are judged.
@@ -25,9 +28,17 @@ pub(super) fn judge(attempt: &Attempt) -> Verdict {
     let is_about_loss =
         |goal: &Goal| goal.when.iter().any(|one| matches!(one.what, Expected::LostWrites(_)));
     let goals = &attempt.challenge().goals;
+    let lost = lost_of_setup(attempt, &quiet);
+    let changes = Changes::find(attempt, &quiet, &lost).filter(|_| goals.iter().any(is_about_loss));
     let misses: Vec<Option<Phrase>> = goals
         .iter()
-        .map(|goal| miss(goal, if is_about_loss(goal) { &quiet } else { &busy }))
+        .map(|goal| {
+            if is_about_loss(goal) {
+                miss(goal, &quiet, &lost).or_else(|| changes.as_ref().map(Changes::sentence))
+            } else {
+                miss(goal, &busy, &lost)
+            }
+        })
         .collect();
     let fails = |about_loss| {
         goals
@@ -35,11 +46,11 @@ pub(super) fn judge(attempt: &Attempt) -> Verdict {
             .zip(&misses)
             .any(|(goal, miss)| miss.is_some() && is_about_loss(goal) == about_loss)
     };
-    let lost = quiet.lost_writes();
-    let (is_harmed, is_healthy) = (fails(true) && !lost.is_empty(), !fails(false));
+    let (is_harmed, is_healthy) =
+        (lost.len() as u64 > allowed_loss(attempt).unwrap_or(u64::MAX), !fails(false));
     let is_passed = is_healthy && !fails(true);
     let row = |write: &LostWrite| (write.command.clone(), write.revision, holders(attempt, write));
-    Verdict {
+    let mut verdict = Verdict {
         headline: headline(is_passed, is_harmed.then_some(lost.len()), is_healthy),
         consequence: match lost.len() {
             1.. if is_harmed => consequence(attempt, &quiet, &lost),
@@ -51,7 +62,47 @@ pub(super) fn judge(attempt: &Attempt) -> Verdict {
         blames: if is_harmed { blames(attempt, &lost) } else { Vec::new() },
         advice: (is_passed || is_harmed).then(|| attempt.challenge().debrief.clone()),
         misses,
+    };
+    if let Some(changes) = changes.filter(|_| !is_harmed) {
+        verdict.headline = say!("Keys of the application are deleted or changed.");
+        verdict.blames.extend(changes.blame(attempt));
+        verdict.advice = Some(attempt.challenge().debrief.clone());
+    } else if let Some(node) =
+        attempt.state().terminal.session.forced_server(&quiet).filter(|_| is_passed)
+    {
+        verdict.headline = say!("Repaired, but {node} still runs with --force-new-cluster.");
+        verdict.consequence = say!(
+            "Restart it without that flag. Another start with it would remove the other members."
+        );
     }
+    verdict
+}
+
+/// Returns the lost writes of the application. The player's own writes are no loss.
+fn lost_of_setup(attempt: &Attempt, world: &World) -> Vec<LostWrite> {
+    let (start, lost) = (&attempt.states[0].world, world.lost_writes());
+    let (were_stored, were_lost) = (start.has_copies(&lost), start.lost_writes());
+    let is_of_setup = |write: &LostWrite| {
+        were_lost.iter().any(|one| (&one.command, one.revision) == (&write.command, write.revision))
+    };
+    lost.into_iter()
+        .zip(were_stored)
+        .filter(|(write, was_stored)| *was_stored || is_of_setup(write))
+        .map(|(write, _)| write)
+        .collect()
+}
+
+fn allowed_loss(attempt: &Attempt) -> Option<u64> {
+    let mut conditions = attempt.challenge().goals.iter().flat_map(|goal| &goal.when);
+    conditions
+        .find_map(|one| if let Expected::LostWrites(most) = one.what { Some(most) } else { None })
+}
+
+/// Whether a server runs beside the others, in a cluster of its own.
+fn is_apart(world: &World, node: Node) -> bool {
+    let cluster = |node| crate::ctl::status_of(world, node).header.cluster_id;
+    world.up().count() > 1
+        && world.up().all(|other| other == node || cluster(other) != cluster(node))
 }
 
 fn largest_write(attempt: &Attempt) -> usize {
@@ -84,9 +135,17 @@ fn after_a_minute(world: &World, traffic: Option<usize>) -> World {
 }
 
 /// Says why a goal is not met.
-fn miss(goal: &Goal, world: &World) -> Option<Phrase> {
+fn miss(goal: &Goal, world: &World, lost: &[LostWrite]) -> Option<Phrase> {
     goal.when.iter().find_map(|Condition { what, is_true }| {
         match (world.find(what), is_true, what) {
+            (_, true, Expected::LostWrites(most)) => match lost.len() {
+                count if count as u64 <= *most => None,
+                1 => Some(say!("an acknowledged write is lost")),
+                count => Some(say!("{count} acknowledged writes are lost")),
+            },
+            (Ok(()), true, Expected::Up(node)) if is_apart(world, *node) => {
+                Some(say!("{node} is running, but is not a member of this cluster"))
+            }
             (Err(why), true, Expected::Value { key, .. }) => {
                 Some(say!("a key" => "`{key}`: {why}"))
             }
@@ -113,11 +172,7 @@ fn headline(is_passed: bool, lost: Option<usize>, is_healthy: bool) -> Phrase {
 }
 
 fn consequence(attempt: &Attempt, world: &World, lost: &[LostWrite]) -> Phrase {
-    let allowed =
-        attempt.challenge().goals.iter().flat_map(|goal| &goal.when).find_map(|one| {
-            if let Expected::LostWrites(most) = one.what { Some(most) } else { None }
-        });
-    let text = match allowed {
+    let text = match allowed_loss(attempt) {
         Some(0) | None => say!("None had to be lost."),
         Some(most) => say!("At most {most} had to be lost."),
     };
@@ -142,18 +197,10 @@ fn consequence(attempt: &Attempt, world: &World, lost: &[LostWrite]) -> Phrase {
     text
 }
 
-/// Says which servers stored a write of the setup, or which line made a later write.
+/// Says which servers stored a write.
 fn holders(attempt: &Attempt, write: &LostWrite) -> Phrase {
     let start = &attempt.states[0].world;
-    let Some(running) = attempt
-        .writers
-        .get(&write.revision)
-        .filter(|_| start.has_copies(std::slice::from_ref(write))[0])
-    else {
-        let has_it = |state: &State| state.world.has_copies(std::slice::from_ref(write))[0];
-        let line = attempt.states.iter().position(has_it).filter(|line| *line > 0);
-        return line.map_or_else(Phrase::new, |line| say!("written by your command {line}"));
-    };
+    let Some(running) = attempt.writers.get(&write.revision) else { return Phrase::new() };
     let stopped: Vec<Node> =
         (1..=start.spec().founders()).map(Node).filter(|node| !running.contains(node)).collect();
     let names = |nodes: &[Node]| match nodes {
@@ -176,12 +223,12 @@ fn blames(attempt: &Attempt, lost: &[LostWrite]) -> Vec<(usize, Phrase)> {
         let [State { world: before, .. }, State { world: after, .. }] = pair else { continue };
         let is_of_line =
             |fork: &&Fork| before.now_ns() < fork.at_ns && fork.at_ns <= after.now_ns();
-        blames.extend(
-            lost.iter()
-                .filter_map(|write| write.fork.as_ref())
-                .find(is_of_line)
-                .map(|fork| (index, forked(fork, before))),
-        );
+        if let Some(fork) = lost.iter().filter_map(|write| write.fork.as_ref()).find(is_of_line) {
+            blames.push((
+                restoring_line(attempt, index, fork).unwrap_or(index),
+                forked(fork, before),
+            ));
+        }
         let has = after.has_copies(lost);
         match had.iter().zip(&has).filter(|(had, has)| **had && !**has).count() {
             0 => {}
@@ -208,7 +255,23 @@ fn blames(attempt: &Attempt, lost: &[LostWrite]) -> Vec<(usize, Phrase)> {
             line.map(|index| (index, say!("After this, no running server had the lost writes."))),
         );
     }
+    ordered::sort_by_key(&mut blames, |(line, _)| *line);
     blames
+}
+
+/// Returns the first line that restored a snapshot since the server had stopped. The start only revealed its effect.
+fn restoring_line(attempt: &Attempt, start: usize, fork: &Fork) -> Option<usize> {
+    let worlds: Vec<&World> = attempt.states.iter().map(|state| &state.world).collect();
+    let stopped =
+        worlds[..=start].iter().rposition(|world| world.is_running(fork.node)).unwrap_or(0);
+    let restores = |line: &usize| {
+        let new =
+            worlds[line + 1].recorded_lines().iter().skip(worlds[*line].recorded_lines().len());
+        new.into_iter().any(|one| {
+            matches!(one.statement, Statement::At(_, Action::Host(HostAction::Restore(..))))
+        })
+    };
+    (stopped..=start).find(restores).filter(|_| !fork.is_forced)
 }
 
 fn forked(Fork { node, cause, is_forced, revision, .. }: &Fork, before: &World) -> Phrase {

@@ -156,11 +156,6 @@ fn exercises_explain_the_classic_wrong_move() {
             "etcdctl defrag --cluster / etcdctl alarm disarm",
             "database space exceeded",
         ),
-        (
-            "writes-refused",
-            "etcdctl del '' --prefix / etcdctl compact $(etcdctl get a -w fields | grep Revision | cut -d' ' -f3) / etcdctl defrag --cluster / etcdctl alarm disarm",
-            "the key `big` is gone",
-        ),
         ("slow-writes", "lead n2 / lead n1", "a write to n2 takes more than 100ms"),
         (
             "no-leader",
@@ -246,17 +241,92 @@ fn debrief_names_the_lost_writes_and_the_lines_that_lost_them() {
 
 #[test]
 fn debrief_explains_losses_that_began_in_the_setup() {
-    let stray = verdict(
-        "two-answers",
-        &format!("etcdctl --endpoints=n3:2379 put a b / {}", solution("two-answers").join(" / ")),
-    );
-    assert_eq!(stray.lost[0].2.to_string(), "written by your command 1");
-    assert_eq!(stray.blames.iter().map(|(line, _)| *line).collect::<Vec<_>>(), [1]);
     let spread = "etcdctl --endpoints=n3:2379 snapshot save snapshot.db / kill $P1 $P2 $P3; cp -a n1.etcd n1.copy \
         / restore n1 --initial-cluster n1=http://n1:2380 / etcd $N1";
     assert_eq!(
         verdict("two-answers", spread).blames.iter().map(|(line, _)| *line).collect::<Vec<_>>(),
         [1]
+    );
+}
+
+#[test]
+fn debrief_blames_the_restore_of_a_wrong_file_and_not_the_start() {
+    let old = "etcdctl snapshot save snapshot.db / kill $P1 $P2 $P3 / restore n1 --initial-cluster n1=http://n1:2380 / ls / etcd $N1";
+    let text = "cluster etcd nodes=3 seed=1 version=3.5.30\n3s on n1 snapshot save old.db\n4s put a 1\n9s end\nplay shell 'x'\ngoal 'y' lost-writes 0";
+    let wrong: Vec<String> = lines(old)
+        .iter()
+        .map(|line| line.replace("restore snapshot.db", "restore old.db"))
+        .collect();
+    let blames = attempt(&Scenario::parse(text).unwrap(), &wrong).check().blames.clone();
+    assert_eq!(blames.iter().map(|(line, _)| *line).collect::<Vec<_>>(), [2]);
+}
+
+/// Returns the verdict on a solution with another line before its line `at`.
+fn verdict_with(name: &str, at: usize, line: &str) -> Verdict {
+    let mut lines = solution(name);
+    lines.insert(at, line.to_owned());
+    attempt(&exercise(name), &lines).check().clone()
+}
+
+#[test]
+fn verdict_ignores_harmless_commands_anywhere_in_a_solution() {
+    let harmless = "etcdctl --endpoints=$ALL put own 1; etcdctl --endpoints=n3:2379 put own 2; etcdctl del none; ls *.log";
+    for name in NAMES {
+        let places = (0..=solution(name).len()).step_by(reference::by_tier(99, 1));
+        for at in places {
+            assert_eq!(misses(&verdict_with(name, at, harmless)), "", "{name}, before line {at}");
+        }
+    }
+}
+
+#[test]
+fn verdict_names_the_keys_that_a_command_has_destroyed() {
+    let harmful = ["del '' --prefix", "del k2", "put k2 other"];
+    for (name, command) in NAMES
+        .into_iter()
+        .flat_map(|name| harmful.map(|one| (name, one)))
+        .step_by(reference::by_tier(7, 1))
+    {
+        let at = solution(name).len();
+        let verdict =
+            verdict_with(name, at, &format!("sleep 10; etcdctl --endpoints=$ALL {command}"));
+        assert!(
+            !verdict.is_passed() && misses(&verdict).contains("`k"),
+            "{name}, {command}: {}",
+            misses(&verdict)
+        );
+    }
+    let verdict = verdict_with("member-down", 1, "etcdctl del '' --prefix");
+    assert_eq!(misses(&verdict), "your commands deleted or changed `k1`, `k2`, `k3`");
+    assert_eq!(verdict.blames[0].0, 1);
+    let emptied = "etcdctl del '' --prefix / etcdctl compact $(etcdctl get a -w fields | grep Revision | cut -d' ' -f3) \
+        / etcdctl defrag --cluster / etcdctl alarm disarm";
+    assert!(misses(&self::verdict("writes-refused", emptied)).contains("the key `big` is gone"));
+}
+
+#[test]
+fn verdict_names_a_forced_server_and_a_server_apart() {
+    let mut lines = solution("no-leader");
+    lines.remove(2);
+    let forced = attempt(&exercise("no-leader"), &lines).check().clone();
+    assert_eq!(
+        forced.headline.to_string(),
+        "Repaired, but n1 still runs with --force-new-cluster."
+    );
+    let apart = verdict("member-down", "etcd $N4");
+    assert_eq!(
+        apart.misses[4].as_ref().unwrap().to_string(),
+        "n4 is running, but is not a member of this cluster"
+    );
+}
+
+#[test]
+fn terminal_without_goals_lets_no_lease_expire_between_lines() {
+    let lines = ["L=$(etcdctl lease grant 5 | cut -d' ' -f2)", "etcdctl put a 1 --lease $L"]
+        .map(str::to_owned);
+    assert_eq!(
+        attempt(&exercise("terminal"), &lines).view().entries[1].output,
+        [(false, "OK\n".to_owned())]
     );
 }
 

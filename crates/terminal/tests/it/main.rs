@@ -5,3 +5,4 @@ mod programs;
 mod real;
 mod session;
 mod transcripts;
+mod tutorials;

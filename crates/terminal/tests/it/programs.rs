@@ -11,7 +11,7 @@ use crate::session::Session;
 fn options_are_never_ignored_silently() {
     let mut session = Session::healthy();
     for (line, error) in [
-        ("etcdctl txn", "Error: `etcdctl txn` is not simulated"),
+        ("etcdctl auth enable", "Error: `etcdctl auth` is not simulated"),
         ("etcdctl downgrade enable 3.4", "Error: `etcdctl downgrade` is not simulated"),
         ("etcdctl --user=root:x get a", "Error: --user is not simulated"),
         (
@@ -127,7 +127,7 @@ fn text_files_and_data_directories_share_one_tree() {
     let mut session = Session::healthy();
     session.ok("mkdir -p a/b; echo x > a/b/note; etcdctl snapshot save a/s.db; cp -r a c; cp n1.log c; mv c/b a/b/; rm a/s.db");
     assert_eq!(
-        session.ok("find a c -type f 2>/dev/null || find . -type f | grep -v '^./n'"),
+        session.ok("find . -type f | grep -v '^./n'"),
         "./a/b/b/note\n./a/b/note\n./c/n1.log\n./c/s.db\n"
     );
     for (line, error) in [

@@ -168,7 +168,16 @@ const COMMANDS: &str = "version | utl version | foo | get | get --bogus | get -x
     | utl snapshot restore s.db | utl snapshot restore no --data-dir a | utl snapshot restore n1.etcd/member/snap/db --data-dir b
     | utl snapshot restore n1.etcd/member/snap/db --data-dir c --skip-hash-check | utl snapshot restore s.db --data-dir d --name x
     | utl snapshot restore s.db --data-dir e --name x --initial-cluster x=http://n2:2380 | utl snapshot restore s.db --data-dir f --mark-compacted
+    | lease keep-alive 1 | lock | elect | elect a | txn x | txn <<<'x' | txn <<<'mod(\"t\") = \"0\"\n\nput t 1\nget t\n\ndel t\n'
+    | txn -i <<<'value(\"t\") != \"1\"\n\n\nget none\ndel t\nput u \"v w\"\n' | get u | txn <<<'\n\n' | txn <<<'\nfoo a\n\n'
     | snapshot restore s.db | snapshot restore s.db | utl defrag | utl defrag --data-dir default.etcd";
+
+/// Each line starts with `etcdctl`, so that it is compared. The keys of locks contain lease IDs, which differ.
+const LASTING: [&str; 3] = [
+    "etcdctl lock m >l1 & A=$!; sleep 1; etcdctl lock m >l2 & sleep 1; wc -l l1; wc -l l2; kill $A; sleep 1; cut -d/ -f1 l2; kill $!",
+    "etcdctl elect e p >l3 & sleep 1; cut -d/ -f1 l3; kill $!; sleep 1; etcdctl get e/ --prefix",
+    "etcdctl lease keep-alive $(etcdctl lease grant 60 | cut -d' ' -f2) >l4 & sleep 1; kill $!; cat l4",
+];
 
 #[test]
 #[ignore = "needs etcd 3.5"]
@@ -186,6 +195,7 @@ fn real_etcdctl_has_the_same_output_errors_and_exit_codes() {
         .lines()
         .map(|line| line.trim().to_owned())
         .chain(COMMANDS.split(" | ").map(line))
+        .chain(LASTING.map(str::to_owned))
         .collect();
     let found = differences(&lines);
     assert!(found.is_empty(), "{}", found.join("\n"));

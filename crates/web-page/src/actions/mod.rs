@@ -283,6 +283,29 @@ impl Actions {
         self.clicking(move |actions| actions.send(command.clone()))
     }
 
+    /// Runs a pasted script, and adds its lines to the prompt's history.
+    pub(crate) fn paste(&self, command: impl FnOnce(RequestId) -> Command) {
+        browser::ask_to_keep();
+        let (actions, reply) = (self.clone(), self.request(command));
+        self.spawn(async move {
+            match reply.await {
+                Ok(Answer::Pasted(lines, skipped)) => {
+                    // The prompt holds one line.
+                    let short = lines
+                        .iter()
+                        .map(|line| line.replace("\\\n", ""))
+                        .filter(|line| !line.contains('\n'));
+                    short.for_each(|line| actions.dispatch(PageEvent::Remember(line)));
+                    if skipped > 0 {
+                        actions.dispatch(PageEvent::Refused(words::paste_stopped(skipped)));
+                    }
+                }
+                Ok(_) => {}
+                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
+            }
+        });
+    }
+
     /// Executes a command typed at the console prompt.
     pub(crate) fn console(&self, at: Option<Node>, line: &str) {
         let typed = line.to_owned();

@@ -99,14 +99,6 @@ impl Transcript {
     }
 }
 
-/// Splits pasted text into commands. Joins continued lines, and drops blank lines, comments and trailing spaces.
-pub(crate) fn lines(text: &str) -> Vec<String> {
-    let joined = text.replace("\r\n", "\n").replace("\\\n", "");
-    let lines =
-        joined.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    lines.map(str::to_owned).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -144,10 +136,5 @@ mod tests {
         console.older();
         assert_eq!(console.draft, "put a 1");
         assert!(console.knows(8) && !console.knows(9), "the lines are those of the run alone");
-    }
-
-    #[test]
-    fn a_paste_is_its_lines() {
-        assert_eq!(lines("put a 1\n\n# two\r\n  get a  \n"), ["put a 1", "get a"]);
     }
 }

@@ -231,6 +231,7 @@ impl Page {
             PageEvent::Type(draft) => self.console_mut().type_in(draft),
             PageEvent::Prompt(at) => self.console_mut().at = at,
             PageEvent::Asked(line) => self.asked(&line),
+            PageEvent::Remember(line) => self.remember(&line),
             PageEvent::Older => self.console_mut().older(),
             PageEvent::Newer => self.console_mut().newer(),
             PageEvent::Open(card) => self.card = Some(card),
@@ -441,6 +442,12 @@ impl Page {
     fn asked(&mut self, line: &str) {
         self.acted();
         self.console_mut().asked(line);
+    }
+
+    fn remember(&mut self, line: &str) {
+        let draft = self.console.draft.clone();
+        self.asked(line);
+        self.console_mut().type_in(draft);
     }
 
     fn console_mut(&mut self) -> &mut Transcript {

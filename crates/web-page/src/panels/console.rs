@@ -14,8 +14,8 @@ use crate::actions::browser::PROMPT;
 use crate::actions::language::use_language;
 use crate::actions::{Actions, story, use_actions, use_engine};
 use crate::model::completion;
-use crate::model::console::{Exchange, Transcript, lines};
-use crate::model::layout::Layout;
+use crate::model::console::{Exchange, Transcript};
+use crate::model::layout::{Drawer, Layout};
 use crate::model::page::PageEvent;
 use crate::words;
 use web_protocol::quantity::count;
@@ -259,21 +259,26 @@ fn dispatch(actions: &Actions, event: PageEvent) -> bool {
 }
 
 fn run(actions: &Actions, at: Option<Node>, text: &str) -> bool {
-    let lines = lines(text);
-    let Some(first) = lines.first() else {
+    let mut commands =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let Some(first) = commands.next() else {
         return dispatch(actions, PageEvent::Type(String::new()));
     };
-    if is_in_terminal(actions) {
-        story::practice(actions, ExerciseAct::Enter(text.to_owned()));
-        return lines.into_iter().all(|line| dispatch(actions, PageEvent::Asked(line)));
-    }
-    if first.split_whitespace().next() == Some("cluster") {
-        let text = text.to_owned();
+    let is_one_line = !text.trim().contains(['\n', '\r']);
+    let (asked, text) = (PageEvent::Asked(first.to_owned()), text.to_owned());
+    if is_in_terminal(actions) && is_one_line {
+        story::practice(actions, ExerciseAct::Enter(text));
+        actions.dispatch(asked);
+    } else if is_in_terminal(actions) {
+        actions.paste(|id| Command::Exercise { id, act: ExerciseAct::Enter(text) });
+    } else if first.split_whitespace().next() == Some("cluster") {
         actions.ask(|id| Command::Load { id, text });
-        return dispatch(actions, PageEvent::Asked(first.clone()));
-    }
-    for line in lines {
-        actions.console(at, &line);
+        actions.dispatch(asked);
+    } else if is_one_line {
+        actions.console(at, first);
+    } else {
+        actions.dispatch(PageEvent::Drawer(Some(Drawer::Console)));
+        actions.paste(|id| Command::Paste { id, at, text });
     }
     true
 }
@@ -287,11 +292,14 @@ fn pasted(actions: &Actions, at: Option<Node>) -> Callback<Event> {
             .and_then(web_sys::ClipboardEvent::clipboard_data);
         let text = clipboard.and_then(|data| data.get_data("text/plain").ok()).unwrap_or_default();
         let field: HtmlInputElement = event.target_unchecked_into();
-        match &lines(&text)[..] {
-            [line] if text.trim().contains('\n') => fill(&actions, &field, field.value() + line),
-            [] | [_] => return,
-            _ => run(&actions, at, &text),
-        };
+        let joined = text.trim().replace("\\\r\n", "").replace("\\\n", "");
+        if joined.contains(['\n', '\r']) {
+            run(&actions, at, &text);
+        } else if joined != text.trim() {
+            fill(&actions, &field, field.value() + &joined);
+        } else {
+            return;
+        }
         event.prevent_default();
     })
 }

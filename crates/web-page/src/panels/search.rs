@@ -5,7 +5,6 @@ use sim_view::search::{Failure, steepest};
 use yew::prelude::*;
 
 use crate::actions::{Actions, navigation, searcher};
-use crate::model::console::lines;
 use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
@@ -80,6 +79,11 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
         (Question::Fewest, None, _) => (words::no_cause(name, &[]), html! {}),
     };
     notice("plain", &said, html! { <>{ way }{ end(words::DISMISS, None) }</> })
+}
+
+/// Returns the lines of a scenario without its comments.
+fn lines(text: &str) -> Vec<&str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).collect()
 }
 
 /// Draws the button that opens the reproduction at its violation. The steps stay listed.

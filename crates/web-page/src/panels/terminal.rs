@@ -50,7 +50,7 @@ pub(crate) fn Terminal(Props { attempt, transcript, programs, version }: &Props)
     html! {
         <div class="terminal">
             <div class="scrollback" ref={screen} onclick={|_| browser::focus_unless_selecting(PROMPT)}>
-                { within("pre", "", words::banner(version.as_deref().unwrap_or_default())) }
+                { within("pre", "", words::banner(version.as_deref().unwrap_or_default(), attempt.pause_ns)) }
                 <div role="log" aria-label={words::TERMINAL.spoken()}>{ for attempt.entries.iter().enumerate().map(entry) }</div>
                 <Prompt transcript={transcript.clone()} verbs={Rc::new(completion::with_names(programs))} keys={Rc::new(attempt.names.clone())} />
             </div>
@@ -67,14 +67,17 @@ pub(crate) fn Terminal(Props { attempt, transcript, programs, version }: &Props)
 
 fn entry((at, entry): (usize, &TerminalEntry)) -> Html {
     let piece = |(is_error, text): &(bool, String)| {
-        within("span", if *is_error { "broken" } else { "" }, text)
+        let class = match (is_error, text.contains('┌')) {
+            (true, _) => "broken",
+            (false, true) => "table",
+            (false, false) => "",
+        };
+        within("span", class, text)
     };
-    let is_table = entry.output.iter().any(|(_, text)| text.contains('┌'))
-        && entry.output.iter().all(|(is_error, _)| !is_error);
     html! {
         <>
             if entry.line != INTERRUPT { <pre class="typed" data-number={(at + 1).to_string()}>{ "$ " }{ &entry.line }</pre> }
-            <pre class={is_table.then_some("table")}>{ for entry.output.iter().map(piece) }</pre>
+            <pre>{ for entry.output.iter().map(piece) }</pre>
         </>
     }
 }

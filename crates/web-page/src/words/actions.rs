@@ -37,6 +37,14 @@ pub(crate) fn damaged_file(file: &str) -> Phrase {
     say!("The file {file} is damaged.")
 }
 
+/// Says that a pasted script has ended early.
+pub(crate) fn paste_stopped(skipped: usize) -> Phrase {
+    match skipped {
+        1 => say!("The paste stopped early. Its last command did not run."),
+        _ => say!("The paste stopped early. Its last {skipped} commands did not run."),
+    }
+}
+
 /// index.html has the same two sentences.
 pub(crate) const DOWNLOAD_FAILED: Text =
     text!("A part of this page could not be downloaded. Check your connection, and reload.");

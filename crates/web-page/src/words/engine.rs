@@ -336,9 +336,10 @@ fn named<T: PartialEq>(names: &[(T, Text)], wanted: &T) -> Option<Text> {
 }
 
 /// The first lines of the terminal.
-pub(crate) fn banner(version: &str) -> String {
+pub(crate) fn banner(version: &str, pause_ns: u64) -> String {
+    let pause = web_protocol::quantity::span(pause_ns);
     said!(
-        "All servers run on this host (etcd {version}). Ten seconds pass after each command.\n\n\
+        "All servers run on this host (etcd {version}). The clock advances by {pause} after each command.\n\n\
          Start a server    etcd $N2 [more flags]\n\
          Stop a server     ps, then kill PID\n\
          Its data and log  n2.etcd, n2.log\n\

@@ -42,3 +42,5 @@ pub(crate) fn lost_revision(revision: i64) -> String {
 pub(crate) const REHEARSE: Text = text!("Rehearse a restore");
 pub(crate) const REHEARSE_TEXT: Text =
     text!("You can try the commands on a copy of these files, in a simulated cluster.");
+
+pub(crate) const NOT_MET: Text = text!("First goal that is not met");

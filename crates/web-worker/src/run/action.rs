@@ -179,6 +179,12 @@ impl Run {
         }
     }
 
+    /// Returns the ID for a console line that has no request of its own.
+    pub fn next_own_id(&mut self, is_continued: bool) -> RequestId {
+        self.actions.own_lines += 1;
+        (if is_continued { CONTINUED_LINES } else { OWN_LINES }).start + self.actions.own_lines
+    }
+
     /// Adds a line to the console, and returns its ID.
     fn note_own_line(
         &mut self,
@@ -186,9 +192,7 @@ impl Run {
         is_continued: bool,
         answer: Option<console::Answer>,
     ) -> RequestId {
-        self.actions.own_lines += 1;
-        let ids = if is_continued { CONTINUED_LINES } else { OWN_LINES };
-        let (id, at_ns) = (ids.start + self.actions.own_lines, self.world().now_ns() + 1);
+        let (id, at_ns) = (self.next_own_id(is_continued), self.world().now_ns() + 1);
         let line =
             ConsoleLine { id, at: None, line: line.to_owned(), at_ns, answer: answer.map(printed) };
         self.journal.typed(self.branch(), line);

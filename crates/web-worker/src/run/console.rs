@@ -1,14 +1,20 @@
 //! Executes console lines and actions at the displayed time. A client command waits for its response.
 
-use phrase::{Say as _, Text};
+use phrase::{Say as _, Text, say};
+use sim::Action;
 use sim::console::{self, Entered};
 use sim::engine::Engine;
-use sim::scenario::{Group, Node, find_verb, read_command, verbs};
+use sim::scenario::{Group, Node, SECOND_NS, find_verb, read_command, verbs};
 use sim::world::{Performed, World};
 
-use super::prompt::{command_in, is_for_shell, with_etcdctl, without_prompt};
+use super::prompt::{command_in, is_for_shell, lines, with_etcdctl, with_zkcli_quoting};
 use super::{Reply, Run};
 use web_protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
+
+/// The most command lines in a paste. The console keeps no more.
+const PASTED_LINES_MAX: usize = 400;
+/// The longest that a pasted line waits for its response. A client gives up earlier.
+const WAIT_NS_MAX: u64 = 60 * SECOND_NS;
 
 /// A console line that is waiting for its response.
 #[derive(Debug, Clone, Copy)]
@@ -27,13 +33,16 @@ impl Run {
         line: &str,
         drive: bool,
     ) -> Option<Reply> {
+        self.workbench.has_ended = false;
         let prefixed = with_etcdctl(self.world().spec(), line);
         let line = prefixed.as_deref().unwrap_or(line);
         if self.live.is_none() && is_for_shell(self.world().spec(), line) {
-            self.actions.forget_last();
-            return Some((id, self.shell(without_prompt(line))));
+            return self.shell(id, terminal::without_prompt(line), drive);
         }
-        let line = addressed(self.engine(), at, command_in(line).to_owned());
+        let line = command_in(line);
+        // A script of the API has the scenario language, with its quoting.
+        let typed = with_zkcli_quoting(self.engine(), line).filter(|_| !drive);
+        let line = addressed(self.engine(), at, typed.unwrap_or_else(|| line.to_owned()));
         if self.forwards(id, &line) {
             return None;
         }
@@ -56,6 +65,46 @@ impl Run {
                 None
             }
         }
+    }
+
+    /// Splits a pasted text into command lines.
+    pub fn pasted_lines(&self, text: &str) -> Result<Vec<String>, Refusal> {
+        let lines = lines(self.world().spec(), text, PASTED_LINES_MAX + 1);
+        if lines.len() > PASTED_LINES_MAX {
+            let message =
+                say!("a paste may have at most {PASTED_LINES_MAX} commands; none has run");
+            return Err(Refusal::NotPossible { message });
+        }
+        Ok(lines)
+    }
+
+    /// Runs the world until every console line has its response. A live cluster keeps its own time.
+    pub fn await_answers(&mut self) -> Vec<Reply> {
+        let (mut replies, until_ns) = (Vec::new(), self.clock_ns() + WAIT_NS_MAX);
+        let is_due =
+            |run: &Run| run.shown().next_event_ns().is_some_and(|next_ns| next_ns <= until_ns);
+        while self.live.is_none()
+            && !self.asks.is_empty()
+            && is_due(self)
+            && self.step_world().is_some()
+        {
+            self.collect(&mut replies);
+        }
+        self.playhead.move_to(self.clock_ns());
+        self.skip_passed_stages();
+        replies
+    }
+
+    /// Sends a client's request, whose response answers a console line.
+    pub(super) fn send(&mut self, id: RequestId, request: Action, drive: bool) -> Performed {
+        let line = request.to_string();
+        let performed = self.act(|world| world.perform(request));
+        if !drive {
+            self.preview(&line);
+        }
+        self.carry_out(performed);
+        self.asks.push(Ask { id, performed, drive });
+        performed
     }
 
     /// Records an action.
@@ -121,7 +170,10 @@ impl Run {
         let asks = std::mem::take(&mut self.asks);
         for ask in asks {
             match self.answer(&ask) {
-                Some(answer) => replies.push((ask.id, Ok(said(answer)))),
+                Some(answer) => replies.push((
+                    ask.id,
+                    Ok(Answer::Console(self.with_shell_output(ask.id, printed(answer)))),
+                )),
                 None => self.asks.push(ask),
             }
         }
@@ -129,6 +181,7 @@ impl Run {
 
     /// Fails the pending console lines, because their world is being closed.
     pub fn abandon(&mut self, why: Text) -> Vec<Reply> {
+        self.workbench.waiting = None;
         let gone = || Refusal::NotPossible { message: why.say() };
         let ids = self.asks.drain(..).map(|ask| ask.id).chain(self.mode.end_seek());
         ids.map(|id| (id, Err(gone()))).collect()

@@ -20,23 +20,30 @@ impl Run {
             *self.exercise.take().ok_or_else(|| refused(text!("no exercise is open").into()))?;
         let done = match act {
             ExerciseAct::Enter(text) => {
-                terminal::lines(text).0.iter().try_for_each(|line| attempt.enter(line).map(drop))
+                let mut lines = terminal::lines(text);
+                attempt.enter_all(&lines).map(|count| {
+                    let skipped = lines.split_off(count).len();
+                    Answer::Pasted(lines, skipped)
+                })
             }
             ExerciseAct::GoBack(lines) => {
                 attempt.go_back(*lines);
-                Ok(())
+                Ok(Answer::Done)
             }
             ExerciseAct::Replace(lines) => {
                 attempt.go_back(0);
-                lines.iter().try_for_each(|line| attempt.enter(line).map(drop))
+                lines
+                    .iter()
+                    .try_for_each(|line| attempt.enter(line).map(drop))
+                    .map(|()| Answer::Done)
             }
             ExerciseAct::Check => {
                 attempt.check();
-                Ok(())
+                Ok(Answer::Done)
             }
         };
         *self = Run { query: self.query, frames: self.frames, ..Run::of_exercise(attempt) };
-        done.map(|()| Answer::Done).map_err(refused)
+        done.map_err(refused)
     }
 
     /// Returns the exercise, unless the workbench or a script has acted in its run.

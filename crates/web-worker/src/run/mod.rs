@@ -103,8 +103,7 @@ pub struct Run {
     game: Option<Box<Game>>,
     /// Set if the run is an attempt at an exercise.
     exercise: Option<Box<terminal::exercise::Attempt>>,
-    /// The terminal of the workbench, and the branch in which it was last used.
-    terminal: Option<(u32, Box<terminal::Terminal>)>,
+    workbench: shell::Workbench,
     /// Set if the console shows the commands of the run's scenario.
     script: Option<Script>,
     /// The time of that scenario's `end` line, or 0.
@@ -139,7 +138,7 @@ impl Run {
             animation: None,
             game: None,
             exercise: None,
-            terminal: None,
+            workbench: shell::Workbench::default(),
             script: None,
             end_ns: 0,
             asks: Vec::new(),

@@ -1,30 +1,66 @@
-//! Decides whether a line at the prompt is a command of the console or a line for the shell.
+//! Decides by its first word whether a line at the prompt is a scenario command or a line for the shell.
 //!
-//! A line that the console understands stays with the console, also after `etcdctl`, so that its request can be watched
-//! in slow motion.
+//! A line that starts with `etcdctl` always belongs to the shell. Only a run without one, such as the mirror of a live
+//! cluster, drops the program's name and reads the rest as a scenario command.
 
-use sim::scenario::{ClusterSpec, find_verb, read_command};
+use sim::engine::Engine;
+use sim::scenario::{ClusterSpec, Group, find_verb, read_command};
+use terminal::without_prompt;
 
 /// The commands whose output in the console is not that of etcdctl.
 const REPORTS: [&str; 2] = ["member list", "endpoint "];
 /// The client programs whose name may precede a command.
-const PROGRAMS: [&str; 4] = ["etcdctl", "zkCli.sh", "zkcli", "./zkCli.sh"];
+const PROGRAMS: [&str; 3] = ["etcdctl", "zkCli.sh", "zkcli"];
+/// The words and signs that start a construct of bash.
+const SYNTAX: [&str; 13] = [
+    "for", "if", "while", "until", "case", "select", "function", "{", "[", "[[", "!", "then", "do",
+];
 
-/// Extracts the command from a shell line: `$ etcdctl put a b` yields `put a b`.
-pub(super) fn command_in(line: &str) -> &str {
-    let mut rest = line.trim_start_matches(['$', ' ']);
-    rest = rest.strip_prefix("ETCDCTL_API=3").unwrap_or(rest).trim_start();
-    let next = |text: &str| text.find(char::is_whitespace).unwrap_or(text.len());
-    if !PROGRAMS.contains(&&rest[..next(rest)]) {
-        return line;
-    }
-    rest = rest[next(rest)..].trim_start();
-    if rest.is_empty() { "help" } else { rest }
+fn first_word(text: &str) -> (&str, &str) {
+    let (word, rest) = text.split_at(text.find(char::is_whitespace).unwrap_or(text.len()));
+    (word, rest.trim_start())
 }
 
-/// Removes the `$ ` that comes along from a web page.
-pub(super) fn without_prompt(line: &str) -> &str {
-    line.trim_start().strip_prefix("$ ").unwrap_or(line).trim_start()
+fn program(word: &str) -> &str {
+    word.rsplit('/').next().unwrap_or_default()
+}
+
+/// Extracts the command from a client's command line: `$ bin/zkCli.sh -server host:2181 ls /` yields `ls /`.
+pub(super) fn command_in(line: &str) -> &str {
+    let line = line.trim_start().strip_prefix("$ ").unwrap_or(line);
+    let (name, rest) =
+        first_word(line.trim_start().trim_start_matches("ETCDCTL_API=3").trim_start());
+    if !PROGRAMS.contains(&program(name)) {
+        return line;
+    }
+    match first_word(rest) {
+        ("-server", after) => Some(first_word(after).1),
+        _ => Some(rest),
+    }
+    .filter(|command| !command.is_empty())
+    .unwrap_or("help")
+}
+
+/// Rewrites a ZooKeeper client command in the scenario language. zkCli knows no escapes, and a quote counts only around
+/// a whole word.
+pub(super) fn with_zkcli_quoting(engine: &'static Engine, line: &str) -> Option<String> {
+    find_verb(engine, first_word(line.trim_start()).0)
+        .filter(|verb| !engine.has_host && verb.group == Group::Client)?;
+    let (mut words, mut rest) = (Vec::new(), line.trim());
+    while let Some(first) = rest.chars().next() {
+        let word;
+        (word, rest) =
+            if "'\"".contains(first) { rest[1..].split_once(first)? } else { first_word(rest) };
+        rest = rest.trim_start();
+        let is_plain = !word.is_empty()
+            && !word.contains(|one: char| one.is_whitespace() || "'\"\\".contains(one));
+        words.push(if is_plain {
+            word.to_owned()
+        } else {
+            format!("'{}'", word.replace('\'', r"'\''"))
+        });
+    }
+    Some(words.join(" "))
 }
 
 /// Returns the shell line for a report with options that only etcdctl has, such as `member list -w table`.
@@ -36,24 +72,49 @@ pub(super) fn with_etcdctl(spec: &ClusterSpec, line: &str) -> Option<String> {
 
 /// Whether the terminal runs the line.
 pub(super) fn is_for_shell(spec: &ClusterSpec, line: &str) -> bool {
-    let (engine, command) = (spec.engine.engine(), command_in(line));
-    let mut words =
-        without_prompt(line).split([' ', '\t', ';', '|', '&', '>']).filter(|word| !word.is_empty());
+    let engine = spec.engine.engine();
+    let mut words = without_prompt(line)
+        .split([' ', '\t', '\n', ';', '|', '&', '>'])
+        .filter(|word| !word.is_empty());
     let (first, second) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
-    if !engine.has_host || first == "help" {
+    if !engine.has_host {
         return false;
     }
-    if command != line {
-        let has_syntax = command.contains(['$', '|', ';', '>', '&', '`']);
-        let is_known = command == "help" || read_command(command, spec.context()).is_ok();
-        return has_syntax || !is_known || REPORTS.iter().any(|report| command.starts_with(report));
+    if first == "help" {
+        return find_verb(engine, second).is_none() && terminal::is_program(second);
     }
+    // `kill n1` and `kill 101`
     if find_verb(engine, first).is_some() {
         return terminal::is_program(first)
             && second.starts_with(|first: char| first.is_ascii_digit() || "$-".contains(first));
     }
-    let name = first.rsplit('/').next().unwrap_or_default();
-    first == "for" || first.contains('=') && !first.starts_with('-') || terminal::is_program(name)
+    let is_syntax = SYNTAX.contains(&first)
+        || first.contains('(')
+        || first.contains('=') && !first.starts_with('-');
+    is_syntax || terminal::is_program(program(first))
+}
+
+/// Splits a pasted text into at most this many command lines, without the comments. The shell says where its own
+/// commands end.
+pub(super) fn lines(spec: &ClusterSpec, text: &str, most: usize) -> Vec<String> {
+    let text = terminal::normalized(text);
+    let (mut lines, mut rest) = (Vec::new(), without_prompt(&text));
+    while !rest.is_empty() && lines.len() < most {
+        let line;
+        if is_for_shell(spec, rest) {
+            (line, rest) = terminal::split_line(rest).unwrap_or((rest, ""));
+            lines.push(line.to_owned());
+        } else {
+            let mut ends = rest.match_indices('\n').map(|(at, _)| at);
+            (line, rest) =
+                rest.split_at(ends.find(|at| !rest[..*at].ends_with('\\')).unwrap_or(rest.len()));
+            lines.extend(
+                (!line.starts_with('#')).then(|| line.replace("\\\n", "").trim_end().to_owned()),
+            );
+        }
+        rest = without_prompt(rest);
+    }
+    lines
 }
 
 #[cfg(test)]
@@ -63,10 +124,9 @@ mod tests {
     #[test]
     fn prompt_keeps_the_lines_of_the_console_and_gives_the_others_to_the_shell() {
         let spec = ClusterSpec::default();
-        let console = "put a b / etcdctl put a b / $ etcdctl watch a / etcdctl member remove n3 / etcdctl member add n3 / kill n9 / help \
-            / member list / etcdctl / crahs n1 / --endpoints=n2 get a";
-        let shell = "etcdctl member list / etcdctl --endpoints=n2:2379 get a / etcdctl get a | tail -1 / kill $P1 / kill -9 1 / $ ps / ls;ps \
-            / A=1 / ./bin/etcdutl version / for n in 1; do ls; done / etcdctl member add n4 --peer-urls=http://n4:2380";
+        let console = "put a b / $ watch a / member remove n3 / kill n9 / help / help put / member list / crahs n1 / --endpoints=n2 get a";
+        let shell = "etcdctl / etcdctl put a b / $ etcdctl watch a / etcdctl member remove n3 / kill $P1 / kill -9 1 / $ ps / ls;ps \
+            / A=1 / ./bin/etcdutl version / for n in 1; do ls; done / if false; then / f() { / help etcdctl";
         for (lines, expected) in [(console, false), (shell, true)] {
             lines
                 .split(" / ")
@@ -91,6 +151,8 @@ mod tests {
             ("$ ETCDCTL_API=3 etcdctl get a --prefix", "get a --prefix"),
             ("etcdctl --endpoints n2:2379 get a", "--endpoints n2:2379 get a"),
             ("zkCli.sh ls /", "ls /"),
+            ("$ bin/zkCli.sh -server 127.0.0.1:2181 ls /", "ls /"),
+            ("$ bin/zkCli.sh -server 127.0.0.1:2181", "help"),
             ("etcdctl", "help"),
             ("put etcdctl 1", "put etcdctl 1"),
             ("  put a 'b  c'", "  put a 'b  c'"),

@@ -1,31 +1,105 @@
-//! Runs the workbench's shell lines in a [`Terminal`]. A line runs to its end at once, so virtual time jumps.
+//! Runs the workbench's shell lines in a [`Terminal`].
+//!
+//! A line with one request sends it like any console line, so it has stages, and gets its output when the request has
+//! ended. Any other line runs to its end at once, so virtual time jumps.
 
 use phrase::{Phrase, say};
 use sim::engine::Engine;
-use sim::{Action, Performed, World};
-use terminal::{Driver, Stream, Terminal};
-use web_protocol::{Answer, ConsoleAnswer, Refusal, Usage};
+use sim::{Action, CommandState, Node, Performed, World};
+use terminal::{Driver, Output, Stream, Terminal};
+use web_protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
 
-use super::Run;
+use super::prompt::is_for_shell;
+use super::{Reply, Run};
+
+/// The workbench's terminal between two lines.
+#[derive(Default)]
+pub(super) struct Workbench {
+    /// The terminal, and the branch in which it was last used.
+    terminal: Option<(u32, Terminal)>,
+    pub(super) waiting: Option<Waiting>,
+    /// Whether the last line has ended its script.
+    pub(super) has_ended: bool,
+}
+
+/// A line whose request is on its way.
+pub(super) struct Waiting {
+    id: RequestId,
+    line: String,
+    sent: (Node, Performed),
+    terminal: Terminal,
+}
 
 impl Run {
-    /// Runs a command line at the displayed time.
-    pub(super) fn shell(&mut self, line: &str) -> Result<Answer, Refusal> {
+    /// Starts a command line at the displayed time. Returns its reply, unless that waits for a request.
+    pub(super) fn shell(&mut self, id: RequestId, line: &str, drive: bool) -> Option<Reply> {
+        self.actions.forget_last();
         // The jobs and text files of a terminal belong to the moment at which it was last used.
-        let kept = self
-            .terminal
-            .take()
-            .filter(|(branch, _)| *branch == self.branch() && !self.timeline.is_earlier());
-        let opened =
-            kept.map_or_else(|| Terminal::new(self.shown(), true), |(_, terminal)| Ok(*terminal));
-        let mut terminal = opened.map_err(|message| Refusal::NotPossible { message })?;
+        let kept = self.workbench.terminal.take();
+        let kept =
+            kept.filter(|(branch, _)| *branch == self.branch() && !self.timeline.is_earlier());
+        let mut terminal =
+            match kept.map_or_else(|| Terminal::in_workbench(self.shown()), |(_, it)| Ok(it)) {
+                Ok(terminal) => terminal,
+                Err(message) => return Some((id, Err(Refusal::NotPossible { message }))),
+            };
         self.act(|_| {});
-        let mut output = terminal.run(self, line);
-        if terminal.end_watches(self) {
-            output.warn(say!("The watch has ended. To keep one open, type `watch KEY`.").as_ref());
+        if let Some((node, request)) = terminal.request_of(self.shown(), line) {
+            let sent = (node, self.send(id, request, drive));
+            self.workbench.waiting = Some(Waiting { id, line: line.to_owned(), sent, terminal });
+            return None;
         }
-        self.playhead.move_to(self.shown().now_ns());
-        self.terminal = Some((self.branch(), Box::new(terminal)));
+        let output = terminal.run(self, line);
+        Some((id, Ok(Answer::Console(self.end_line(terminal, output)))))
+    }
+
+    /// As in a real shell, a shell line waits for the one before it. A fault does not.
+    pub fn await_shell_before(&mut self, line: &str) -> Vec<Reply> {
+        let is_waiting = self.workbench.waiting.is_some() && !self.timeline.is_earlier();
+        if is_waiting && is_for_shell(self.world().spec(), line) {
+            self.await_answers()
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Returns whether the last line was refused or has exited, so that nothing after it may run.
+    pub fn has_script_ended(&self) -> bool {
+        self.workbench.has_ended
+    }
+
+    /// Replaces the console's response to a request by the output of the shell line that has sent it.
+    pub(super) fn with_shell_output(
+        &mut self,
+        id: RequestId,
+        answer: ConsoleAnswer,
+    ) -> ConsoleAnswer {
+        let Some(Waiting { line, sent, mut terminal, .. }) =
+            self.workbench.waiting.take_if(|it| it.id == id)
+        else {
+            return answer;
+        };
+        // The request belongs to another branch.
+        if !matches!(self.shown().command_state(sent.1), CommandState::Ended(_)) {
+            return answer;
+        }
+        let output = terminal.resume(self, &line, sent);
+        let own = self.end_line(terminal, output);
+        let output = own
+            .output
+            .english()
+            .strip_suffix('\n')
+            .map_or_else(|| own.output.clone(), |text| text.to_owned().into());
+        ConsoleAnswer { output, node: answer.node, took_ns: answer.took_ns, ..own }
+    }
+
+    fn end_line(&mut self, mut terminal: Terminal, mut output: Output) -> ConsoleAnswer {
+        if terminal.end_jobs(self) {
+            output.warn(say!("The program has ended with its line. It keeps running in the terminal, at #terminal.").as_ref());
+        }
+        self.playhead.move_to(self.clock_ns());
+        self.workbench.terminal = Some((self.branch(), terminal));
+        self.workbench.has_ended = output.ending.is_some();
         let (out, error) = (output.text(Stream::Out), output.text(Stream::Error));
         let ok = output.status == 0;
         // The console has no place for the warnings of a command that succeeds, other than its output.
@@ -35,12 +109,7 @@ impl Run {
             (out, Some(error))
         };
         let error = error.map(|text| Phrase::from(text.trim_end().to_owned()));
-        Ok(Answer::Console(ConsoleAnswer {
-            ok,
-            output: out.into(),
-            error,
-            ..ConsoleAnswer::default()
-        }))
+        ConsoleAnswer { ok, output: out.into(), error, ..ConsoleAnswer::default() }
     }
 }
 

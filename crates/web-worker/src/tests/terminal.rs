@@ -19,7 +19,7 @@ fn shell_lines_restore_a_cluster_that_is_stored_and_shared() {
     {
         tab.output(line);
     }
-    assert_eq!(tab.output("etcdctl --endpoints=n2:2379 get a"), "a\n1\n");
+    assert_eq!(tab.output("etcdctl --endpoints=n2:2379 get a"), "a\n1");
     let (shared, replayed) = tab.fingerprint_by_replay();
     assert_eq!(shared, replayed);
 
@@ -45,7 +45,112 @@ fn shell_lines_in_the_past_start_a_branch_with_its_own_files() {
     tab.play(5);
     let listed = tab.output("mkdir second; ls");
     assert!(listed.contains("second") && !listed.contains("first"), "{listed}");
-    assert!(tab.output("etcdctl --endpoints=n1:2379 watch a").contains("The watch has ended"));
+    assert!(
+        tab.output("etcdctl --endpoints=n1:2379 watch a &").contains("has ended with its line")
+    );
+    assert!(tab.output("etcdctl lock m").starts_with("m/"));
+    assert_eq!(tab.output("echo next"), "next\n");
+}
+
+fn started() -> Tab {
+    let mut tab = Tab::fresh(SCENARIO);
+    tab.play(60);
+    tab
+}
+
+/// Returns each line of the console with what it printed, and how many pasted lines did not run.
+fn pasted(tab: &mut Tab, text: &str) -> (Vec<(String, String)>, usize) {
+    let before = tab.lines.len();
+    let id = tab.ask(|id| Command::Paste { id, at: None, text: text.to_owned() });
+    let Ok(Answer::Pasted(_, skipped)) = tab.answer(id) else { panic!("{text}") };
+    tab.play(600);
+    let said = |line: &ConsoleLine| {
+        let answer = line.answer.clone().expect("it has ended");
+        (line.line.clone(), answer.error.unwrap_or(answer.output).into_english())
+    };
+    (tab.lines[before..].iter().map(said).collect(), skipped)
+}
+
+#[test]
+fn etcdctl_has_one_meaning_whatever_its_options() {
+    let mut tab = started();
+    assert_eq!(tab.output("etcdctl put a 1"), "OK");
+    assert!(tab.output("etcdctl get a --count-only").contains("only for `--write-out=fields`"));
+    assert!(tab.output("etcdctl snapshot restore nope.db --data-dir=r").contains("no such file"));
+    tab.output("crash n3");
+    tab.output("export ETCDCTL_ENDPOINTS=n3:2379");
+    for line in ["etcdctl put b 2", "etcdctl get a", "etcdctl get a -w json"] {
+        assert!(tab.output(line).ends_with("context deadline exceeded"), "{line}");
+    }
+    let (shared, replayed) = tab.fingerprint_by_replay();
+    assert_eq!(shared, replayed);
+}
+
+#[test]
+fn etcdctl_request_has_stages_and_its_output_follows_a_crash() {
+    let mut tab = started();
+    let selection = web_protocol::Selection { has_stages: true, ..Default::default() };
+    tab.command(Command::Select(selection));
+    tab.command(Command::Pause);
+    let line = "etcdctl put a 1 -w json && echo done".to_owned();
+    let id = tab.ask(|id| Command::Console { id, at: None, line, drive: false });
+    let frame = Frame::<View>::decode(&tab.session.run_mut().frame(false)).expect("it is a frame");
+    assert!(frame.action.names.len() > 4, "{:?}", frame.action);
+    tab.console("crash all");
+    tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
+    let Ok(Answer::Console(answer)) = tab.answer(id) else { panic!("it is answered") };
+    assert!(!answer.ok && !answer.output.english().contains("done"), "{answer:?}");
+}
+
+#[test]
+fn etcdctl_watch_and_keep_alive_last_in_the_workbench() {
+    let mut tab = started();
+    let lease = tab.output("etcdctl lease grant 2 | cut -d' ' -f2");
+    for line in [&format!("etcdctl lease keep-alive {lease}"), "etcdctl watch a", "sleep 6"] {
+        assert!(!tab.output(line).contains("has ended"), "{line}");
+    }
+    assert_eq!(tab.output(&format!("etcdctl put a 1 --lease {lease}")), "OK");
+}
+
+#[test]
+fn paste_runs_one_line_after_the_other() {
+    for program in ["etcdctl ", ""] {
+        let mut tab = started();
+        let script: Vec<String> =
+            (0..10).map(|n| format!("$ {program}put color {n}\r\n{program}get color")).collect();
+        let (said, _) = pasted(&mut tab, &script.join("\n# next\n"));
+        let reads: Vec<&str> =
+            said.iter().skip(1).step_by(2).map(|(_, text)| text.as_str()).collect();
+        assert_eq!(reads, (0..10).map(|n| format!("color\n{n}")).collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn paste_keeps_a_construct_whole_and_stops_at_missing_syntax() {
+    let mut tab = started();
+    let script = "put a 1\netcdctl txn <<EOF\nvalue(\"a\") = \"1\"\n\nput a yes\n\nput a no\n\nEOF\nfor i in {1..2}\ndo etcdctl put k$i v\ndone\n\
+        etcdctl snapshot save s.db 2>/dev/null\netcdutl snapshot status s.db\nif false; then\netcdctl del a\nfi\ndel a\ndel k1";
+    let (said, skipped) = pasted(&mut tab, script);
+    assert_eq!((said.len(), skipped), (6, 2), "{said:?}");
+    assert_eq!((&*said[1].1, &*said[2].1), ("SUCCESS\n\nOK", "OK\nOK\n"));
+    assert!(said[4].1.contains("kB") && said[5].1.starts_with("if: not available"), "{said:?}");
+    assert_eq!(pasted(&mut tab, "crahs n1\ndel a").1, 1);
+    assert_eq!(tab.output("get a"), "a\nyes");
+}
+
+#[test]
+fn prompt_of_zookeeper_has_the_quoting_of_zkcli() {
+    let mut tab = Tab::fresh("cluster zookeeper nodes=1 seed=1\n");
+    tab.play(200);
+    for (typed, stored) in [
+        (r#"{"a":1}"#, r#"{"a":1}"#),
+        (r"C:\dir", r"C:\dir"),
+        ("it's", "it's"),
+        (r#""a 'b' c""#, "a 'b' c"),
+    ] {
+        let (said, _) = pasted(&mut tab, &format!("create /j {typed}\nget /j\ndelete /j"));
+        assert_eq!(said[1].1, stored);
+    }
 }
 
 #[test]

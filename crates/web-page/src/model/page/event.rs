@@ -64,6 +64,8 @@ pub(crate) enum PageEvent {
     Prompt(Option<Node>),
     /// A line was sent.
     Asked(String),
+    /// A pasted line has run. The user may be typing the next one already.
+    Remember(String),
     /// Recall the previous history entry.
     Older,
     /// Recall the next history entry.

@@ -83,7 +83,15 @@ fn alert(attempt: &ExerciseView) -> Html {
         Some(verdict) if verdict.advice.is_some() => {
             (within("b", "broken", verdict.headline.html()), verdict.consequence.html())
         }
-        Some(verdict) => (verdict.headline.html(), told(&attempt.alert)),
+        Some(verdict) => {
+            let mut unmet =
+                attempt.goals.iter().zip(&verdict.misses).filter(|(_, miss)| miss.is_some());
+            let goal = unmet.next().map(|(goal, _)| told(goal));
+            (
+                verdict.headline.html(),
+                html! { <>{ words::NOT_MET.html() }{ words::COLON }{ goal }</> },
+            )
+        }
         None => (html! { <>{ badge }{ told(&attempt.alert) }</> }, told(&attempt.position)),
     };
     html! { <>{ within("h2", "", headline) }{ within("p", "", text) }</> }

@@ -179,6 +179,24 @@ fn text(input: &mut &str) -> Result<String, ErrMode<ContextError>> {
     delimited('"', inside, '"').parse_next(input)
 }
 
+fn as_word(line: &str) -> Option<Word> {
+    Words::split(&quoted(line)).ok()?.take()
+}
+
+impl Compare {
+    /// Parses a line as `etcdctl txn` reads it.
+    pub fn of_line(line: &str) -> Option<Compare> {
+        compare(&as_word(line)?).ok()
+    }
+}
+
+impl TxnRequest {
+    /// Parses a line as `etcdctl txn` reads it.
+    pub fn of_line(line: &str) -> Option<TxnRequest> {
+        request(&as_word(line)?).ok()
+    }
+}
+
 impl Txn {
     /// Whether any of its requests could change something.
     pub fn writes(&self) -> bool {
