@@ -71,6 +71,10 @@ async function changedLinks(visitor, context, address) {
     await page.close();
   }
   const { page } = visitor;
+  await open(page, shared);
+  await visitor.cluster("Unsaved cluster");
+  await page.goBack();
+  await visitor.cluster("My cluster");
   await open(page, "#Figure-8/2.");
   await until("the lesson", async () => (await hash(page)) === "#figure-8/2");
   const broken = shared.slice(0, -9);

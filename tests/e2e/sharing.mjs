@@ -87,7 +87,7 @@ export const sharing = [
         await page.getByRole("heading", { name: "Figure 7", level: 1 }).waitFor();
         await page.locator(".worlds[data-arrived=true]").waitFor();
         await page.keyboard.press("ArrowRight");
-        await page.locator("main:has([data-arrived=true]) .say", { hasText: "Who can replace it?" }).waitFor();
+        await page.locator("main:has([data-arrived=true]) .say", { hasText: "But now it is down" }).waitFor();
         await page.keyboard.press("ArrowRight");
         await press(page.locator(".answers").getByRole("button", { name: "n6", exact: true }));
         await page.locator(".answers", { hasText: "Correct." }).waitFor();

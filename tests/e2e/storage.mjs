@@ -48,7 +48,7 @@ async function recovery(visitor) {
 
 async function startup({ page }) {
   for (const [at, verb] of ["load", "replay", "rebuild", "apply"].entries()) {
-    await page.evaluate((step) => (location.hash = `#power-cut/${step}`), 4 + at);
+    await page.evaluate((step) => (location.hash = `#power-cut/${step}`), 5 + at);
     await page.locator(".inside .verb", { hasText: verb }).waitFor();
     await holds(page, ".memory-log", verb === "load" ? [] : ["cup=tea", "pet=cat", "pet=dog"]);
     if (verb === "replay") await page.locator(".inside .ghost", { hasText: "cut off" }).waitFor();

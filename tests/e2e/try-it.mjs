@@ -1,4 +1,4 @@
-// Does the task at the end of each lesson about storage with the mouse, and checks the result that the lesson promises.
+// Does the task at the end of each lesson about storage with the mouse, and checks the result that the lesson predicts.
 
 import { same } from "./harness.mjs";
 import { accessible } from "./looks.mjs";

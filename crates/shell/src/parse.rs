@@ -450,6 +450,10 @@ impl<'a> Parser<'a> {
             }
             '$' if self.rest.starts_with(is_of_name) => {
                 word.push(variable(self.take_while(is_of_name)));
+                // Bash would expand the braces first, and so read other names.
+                if !is_quoted && self.rest.starts_with('{') {
+                    self.lacks("$NAME{");
+                }
             }
             _ => push(word, letter.encode_utf8(&mut [0; 4])),
         }

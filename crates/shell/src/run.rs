@@ -160,12 +160,12 @@ impl Runner<'_> {
                     continue;
                 }
                 Redirection::Input(path) => {
-                    let path = self.text(path)?;
+                    let path = self.file(path)?;
                     let read = tools::read(self.system, &path).map(|text| input = Some(text));
                     (path, read)
                 }
                 Redirection::Output { stream, path, appends } => {
-                    let path = self.text(path)?;
+                    let path = self.file(path)?;
                     let sink = if path == "/dev/null" {
                         Ok(Sink::Nowhere)
                     } else {
@@ -179,6 +179,12 @@ impl Runner<'_> {
             }
         }
         Ok(Ok(input))
+    }
+
+    /// Expands the word of a redirection, which must name one file.
+    fn file(&mut self, word: &Word) -> Ran<String> {
+        let paths: Result<[String; 1], _> = self.arguments(std::slice::from_ref(word))?.try_into();
+        paths.map(|[path]| path).map_err(|_| Stop::Limit("ambiguous redirect".to_owned()))
     }
 
     fn body(&mut self, body: &Body, arguments: &[String], input: &str, is_background: bool) -> Ran {

@@ -9,7 +9,7 @@
 use phrase::{Phrase, say};
 
 use crate::base::{ClientId, Node, Outcome};
-use crate::engine::{Command, Ended};
+use crate::engine::Ended;
 use crate::fault::{Fault, POINTS, Restart, RestartAlone, RestartExisting};
 use crate::scenario::{
     Action, ClientAction, ClusterSpec, Group, ParseError, Target, Verb, find_verb, read_command,
@@ -72,10 +72,7 @@ pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
     {
         *on = Some(Target::Node(world.contact(command)));
     }
-    let asks = |command: &Command| {
-        command.subscription().is_none() && !command.ends_watches() && !command.is_on_stream()
-    };
-    let is_request = matches!(&action, Action::Client(client) if asks(&client.command));
+    let is_request = is_request(&action);
     let output = output_of(&action, world);
     let performed = world.perform(action);
     Ok(if is_request { Entered::Asked(performed) } else { Entered::Acted(performed, output) })
@@ -255,4 +252,10 @@ fn about(verb: &Verb) -> Phrase {
         all.push(&say!("\n  POINT is one of: {}", names.join(", ")));
     }
     all
+}
+
+/// Whether the console waits for a response to this action. A command that opens or ends a stream has none.
+pub fn is_request(action: &Action) -> bool {
+    let Action::Client(ClientAction { command, .. }) = action else { return false };
+    command.subscription().is_none() && !command.ends_watches() && !command.is_on_stream()
 }

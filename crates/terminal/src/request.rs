@@ -4,6 +4,7 @@
 //! and finds the response. Its output therefore describes what really happened in between, such as a crash.
 
 use shell::Output;
+use sim::console::is_request;
 use sim::scenario::{ClientAction, Target};
 use sim::{Action, Node, Performed, World};
 
@@ -46,7 +47,7 @@ impl Terminal {
     pub fn request_of(&self, world: &World, line: &str) -> Option<(Node, Action)> {
         let mut trial = Trial { world: world.clone(), action: None, has_failed: false };
         self.clone().run(&mut trial, line);
-        let action = trial.action.filter(|_| !trial.has_failed)?;
+        let action = trial.action.filter(|action| !trial.has_failed && is_request(action))?;
         let Action::Client(ClientAction { on: Some(Target::Node(node)), .. }) = action else {
             return None;
         };

@@ -468,10 +468,10 @@ impl Session {
         self.say(Event::Storage(status));
     }
 
-    /// Closes the session, and replies to every pending request.
+    /// Closes the session, and replies to every request that a script waits for.
     pub fn leave(&mut self) {
         self.unfollow();
-        let replies = self.run.abandon(text!("another run was opened"));
+        let replies = self.run.interrupt(text!("another run was opened"));
         self.reply_all(replies);
     }
 

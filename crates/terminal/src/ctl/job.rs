@@ -4,7 +4,8 @@
 
 use shell::{Output, Sink, Stream};
 use sim::Action;
-use sim::scenario::{ClientCall, ExternalAction, MILLISECOND_NS, SECOND_NS};
+use sim::engine::etcd::Command;
+use sim::scenario::{ClientAction, ClientCall, ExternalAction, MILLISECOND_NS, SECOND_NS, Target};
 use sim::world::Delivery;
 
 use super::client::{Endpoint, serving};
@@ -42,6 +43,22 @@ pub(super) enum Work {
 pub(super) fn is_for_console(run: &Run<'_, '_>) -> bool {
     let is_on_screen = matches!(run.call.sinks[0], Sink::Terminal(_));
     run.host.session.is_in_workbench && !run.call.is_background && is_on_screen
+}
+
+/// Leaves a stream to the workbench's console, once an endpoint serves.
+pub(super) fn hand_over(run: &mut Run<'_, '_>, command: Command, notice: &str) -> Ran {
+    let endpoints = run.endpoints();
+    run.host.pass_until(run.arguments.duration("command-timeout"), &|host| {
+        serving(host.world(), &endpoints).is_some()
+    });
+    let (_, node) = serving(run.host.world(), &endpoints)
+        .ok_or_else(|| error(1, "context deadline exceeded"))?;
+    run.host.perform(Action::Client(ClientAction {
+        on: Some(Target::Node(node)),
+        command: command.into(),
+    }))?;
+    run.output.line(notice);
+    Ok(())
 }
 
 /// Fails if the command cannot keep running.

@@ -4,7 +4,7 @@ use etcd::mvcc::prefix_end;
 use etcd::proto::calls::watch_request::Request as OnStream;
 use etcd::proto::calls::{WatchCreateRequest, WatchRequest};
 use etcd::request::{Event, EventKind, RequestError, WatchResponse};
-use shell::{Output, Stream};
+use shell::Output;
 use sim::engine::ClientError;
 use sim::engine::etcd::{self as console, Command, Until};
 use sim::world::Delivery;
@@ -27,14 +27,8 @@ pub(super) fn watch(run: &mut Run<'_, '_>) -> Ran {
     let keys = kv::keys(run, "bad number of arguments")?;
     let (revision, prev_kv) = (run.arguments.number("rev"), run.arguments.is_set("prev-kv"));
     if job::is_for_console(run) {
-        let answer = run.ask(Command::Watch(console::Watch {
-            keys,
-            revision,
-            prev_kv,
-            ..Default::default()
-        }))?;
-        run.output.print(Stream::Out, &answer.simple());
-        return Ok(());
+        let watch = console::Watch { keys, revision, prev_kv, ..Default::default() };
+        return job::hand_over(run, Command::Watch(watch), "Showing changes until `unwatch`.");
     }
     let range_end = match keys.until {
         Until::End(end) => end.into(),

@@ -16,7 +16,7 @@ const NAMED: usize = 5;
 /// Each key's value, and the revision that wrote it.
 pub(super) type Keys = Map<Bytes, (Bytes, i64)>;
 
-/// Returns the keys of the server with the newest data, if any serves. A key with a lease may end by itself.
+/// Returns the keys of the server with the newest data, if any serves. A key with a lease may expire, and is left out.
 pub(super) fn served(world: &World) -> Option<Keys> {
     let keys = |node| Some((world.stored_revision(node), keys_of(world, node, &KeyRange::all())?));
     let (_, pairs) = world.up().filter_map(keys).max_by_key(|(revision, _)| *revision)?;

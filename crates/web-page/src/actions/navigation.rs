@@ -138,11 +138,13 @@ pub(crate) fn open_workbench(actions: &Actions) {
     actions.send(Command::Enter);
 }
 
-/// Shows the user's cluster in the workbench. The run of a story or of a crash test is closed.
+/// Shows the user's cluster in the workbench. The run of a story or of a crash test is closed, and so is that of a link
+/// whose address the user has just left.
 fn return_to_workbench(actions: &Actions) {
     let navigation = actions.page().navigation.clone();
     let is_story = matches!(navigation.origin, Origin::Story(_));
-    if is_story || navigation.is_loading || navigation.is_recovery() {
+    let is_link = navigation.origin == Origin::Link && !navigation.layout.is_list();
+    if is_story || is_link || navigation.is_loading || navigation.is_recovery() {
         actions.leave(PageEvent::Left(Layout::Workbench));
         actions.ask(|id| Command::Return { id });
     } else {

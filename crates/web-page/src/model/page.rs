@@ -441,6 +441,7 @@ impl Page {
 
     fn asked(&mut self, line: &str) {
         self.acted();
+        self.refusal = None;
         self.console_mut().asked(line);
     }
 

@@ -179,6 +179,16 @@ impl Run {
         }
     }
 
+    /// Fails what a script waits for. A typed line goes on if the user comes back.
+    pub fn interrupt(&mut self, why: Text) -> Vec<Reply> {
+        let typed: Vec<Ask> = self.asks.extract_if(.., |ask| !ask.drive).collect();
+        let waiting =
+            self.workbench.waiting.take().filter(|line| typed.iter().any(|ask| ask.id == line.id));
+        let replies = self.abandon(why);
+        (self.asks, self.workbench.waiting) = (typed, waiting);
+        replies
+    }
+
     /// Fails the pending console lines, because their world is being closed.
     pub fn abandon(&mut self, why: Text) -> Vec<Reply> {
         self.workbench.waiting = None;

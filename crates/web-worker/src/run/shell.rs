@@ -22,9 +22,9 @@ pub(super) struct Workbench {
     pub(super) has_ended: bool,
 }
 
-/// A line whose request is on its way.
+/// A line whose request has not ended yet.
 pub(super) struct Waiting {
-    id: RequestId,
+    pub(super) id: RequestId,
     line: String,
     sent: (Node, Performed),
     terminal: Terminal,
@@ -95,7 +95,7 @@ impl Run {
 
     fn end_line(&mut self, mut terminal: Terminal, mut output: Output) -> ConsoleAnswer {
         if terminal.end_jobs(self) {
-            output.warn(say!("The program has ended with its line. It keeps running in the terminal, at #terminal.").as_ref());
+            output.warn(say!("The program has ended with its line. To keep one running, use the cluster at #terminal.").as_ref());
         }
         self.playhead.move_to(self.clock_ns());
         self.workbench.terminal = Some((self.branch(), terminal));

@@ -48,7 +48,7 @@ fn shell_lines_in_the_past_start_a_branch_with_its_own_files() {
     assert!(
         tab.output("etcdctl --endpoints=n1:2379 watch a &").contains("has ended with its line")
     );
-    assert!(tab.output("etcdctl lock m").starts_with("m/"));
+    assert!(tab.output("etcdctl lock m").contains("has ended with its line"));
     assert_eq!(tab.output("echo next"), "next\n");
 }
 
@@ -106,10 +106,31 @@ fn etcdctl_request_has_stages_and_its_output_follows_a_crash() {
 fn etcdctl_watch_and_keep_alive_last_in_the_workbench() {
     let mut tab = started();
     let lease = tab.output("etcdctl lease grant 2 | cut -d' ' -f2");
-    for line in [&format!("etcdctl lease keep-alive {lease}"), "etcdctl watch a", "sleep 6"] {
-        assert!(!tab.output(line).contains("has ended"), "{line}");
-    }
+    let renewed = tab.output(&format!("etcdctl lease keep-alive {lease}"));
+    assert_eq!(renewed, format!("lease {lease} keepalived with TTL(2)"));
+    assert_eq!(tab.output("etcdctl watch a"), "Showing changes until `unwatch`.\n");
+    tab.output("sleep 6");
     assert_eq!(tab.output(&format!("etcdctl put a 1 --lease {lease}")), "OK");
+}
+
+#[test]
+fn etcdctl_watch_waits_for_the_startup_and_no_longer() {
+    let mut tab = Tab::fresh(SCENARIO);
+    assert_eq!(tab.output("etcdctl watch a"), "Showing changes until `unwatch`.\n");
+    assert!(tab.session.run().world().now_ns() < 2_000_000_000);
+}
+
+#[test]
+fn typed_line_gets_its_answer_after_the_user_has_been_elsewhere() {
+    for line in ["put a 1", "etcdctl put a 1"] {
+        let mut tab = started();
+        let id =
+            tab.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
+        tab.session.run_mut().pause();
+        tab.session.leave();
+        tab.session.resume(true);
+        assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if answer.ok), "{line}");
+    }
 }
 
 #[test]
