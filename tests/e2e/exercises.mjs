@@ -90,14 +90,17 @@ async function typing({ page }) {
 
 async function ownBackup({ page }) {
   await button(page, "Rehearse a restore").click();
+  await page.locator(".backup", { hasText: "data is not served" }).waitFor();
   await pasteSolution(page);
+  await page.locator(".backup.won", { hasText: "data is served" }).waitFor();
   await enter(page, "etcdctl get '' --prefix --count-only -w fields");
   await shows(page, /"Count" : [1-9]/);
 }
 
 async function workbench({ page }) {
   await enter(page, "sleep 3; etcdctl --endpoints=$ALL endpoint status -w table");
-  await page.locator(".transcript pre", { hasText: "IS LEADER" }).waitFor();
+  const table = page.locator(".transcript pre", { hasText: "IS LEADER" });
+  same(await table.evaluate((pre) => getComputedStyle(pre).whiteSpace), "pre", "wrapping of a table");
 }
 
 async function looks({ page }, screen) {

@@ -31,8 +31,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (mut attempt, is_interactive) = (open(arguments)?, io::stdin().is_terminal());
     let view = attempt.view();
     if is_interactive {
-        let end =
-            if view.goals.is_empty() { "Ctrl+D exits." } else { "Ctrl+D checks your repair." };
+        let end = match (&view.backup, view.goals.is_empty()) {
+            (Some(_), _) => "Ctrl+D says whether the backup's data is served, and exits.",
+            (None, true) => "Ctrl+D exits.",
+            (None, false) => "Ctrl+D checks your repair.",
+        };
         for line in [&view.alert, &view.position, &format!("Type `help` for the commands. {end}")] {
             output::log(line);
         }
@@ -47,6 +50,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
             Some(Ending::Refused | Ending::Exit) => break,
             None => {}
         }
+    }
+    if let Some(verdict) = attempt.view().backup {
+        output::log(format!("{} {}", verdict.headline, verdict.detail));
     }
     if view.goals.is_empty() {
         return Ok(ExitCode::from(u8::from(status != 0)));

@@ -31,6 +31,19 @@ pub struct ExerciseView {
     pub names: Vec<String>,
     /// The result of the check, until the next line.
     pub verdict: Option<Verdict>,
+    /// In a rehearsal, the state after the last line.
+    pub backup: Option<BackupVerdict>,
+}
+
+/// Whether the servers serve the data of the user's backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupVerdict {
+    /// Whether every server that responds has all of its keys.
+    pub is_served: bool,
+    /// The result in one sentence.
+    pub headline: Phrase,
+    /// The number of keys, and what was not checked.
+    pub detail: Phrase,
 }
 
 /// One command line and its output.

@@ -73,9 +73,18 @@ pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
         *on = Some(Target::Node(world.contact(command)));
     }
     let is_request = is_request(&action);
-    let output = output_of(&action, world);
+    let (output, is_on_host) = (output_of(&action, world), matches!(action, Action::Host(_)));
     let performed = world.perform(action);
+    let output = is_on_host.then(|| host_error(world, performed)).flatten().unwrap_or(output);
     Ok(if is_request { Entered::Asked(performed) } else { Entered::Acted(performed, output) })
+}
+
+/// Runs an action on the host's files in a copy of the world, and returns its error.
+fn host_error(world: &World, performed: Performed) -> Option<Answer> {
+    let mut copy = world.clone();
+    copy.run_until(performed.at_ns);
+    let error = say!("Error: {}", copy.refusal(performed)?);
+    Some(Answer { error: Some(error), ..Answer::default() })
 }
 
 /// Returns the response to a client command, or `None` while it is pending.

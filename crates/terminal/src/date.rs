@@ -1,7 +1,7 @@
 //! The program `date`, which prints the simulated time in UTC, as the servers' logs do.
 
+use etcd_output::log::timestamp;
 use shell::{Call, Output, unavailable};
-use sim::engine::etcd::timestamp;
 use sim::scenario::SECOND_NS;
 
 use crate::host::{Failure, Host};

@@ -77,7 +77,7 @@ pub(crate) fn list(
         None => name.to_owned(),
         Some(FileInfo::Directory) => format!("drwx------ {:>9} {name}", 4096),
         Some(FileInfo::File(len)) if options.has('h') => {
-            format!("-rw------- {:>9} {name}", sim::engine::etcd::readable_size(len))
+            format!("-rw------- {:>9} {name}", etcd_output::readable_size(len))
         }
         Some(FileInfo::File(len)) => format!("-rw------- {len:>9} {name}"),
     };

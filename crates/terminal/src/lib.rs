@@ -95,6 +95,8 @@ struct Session {
     is_blocked: bool,
     /// Whether the world goes on without the terminal between lines. See [`Terminal::in_workbench`].
     is_in_workbench: bool,
+    /// etcdctl's endpoint, unless a line or a variable names another.
+    endpoint: Option<Node>,
     /// A request that the line finds already sent, with its server. See [`Terminal::resume`].
     sent: Option<(Node, Performed)>,
 }
@@ -132,6 +134,11 @@ impl Terminal {
         Ok(terminal)
     }
 
+    /// Chooses etcdctl's default endpoint. Without one it is `localhost`, which is n1.
+    pub fn set_endpoint(&mut self, node: Option<Node>) {
+        self.session.endpoint = node;
+    }
+
     /// Runs a command line. A program that is still [blocked](Terminal::is_blocked) is interrupted first.
     pub fn run(&mut self, driver: &mut dyn Driver, line: &str) -> Output {
         let before = self.interrupt(driver);
@@ -145,9 +152,9 @@ impl Terminal {
         output
     }
 
-    /// Defines `$N1` and so on. The workbench can add machines at any time.
+    /// Defines `$N1` and so on, also for the machine that `member add` would create next.
     fn name_servers(&mut self, world: &World) {
-        for node in (1..=world.spec().nodes).map(Node) {
+        for node in (1..=world.spec().nodes + 1).map(Node) {
             let name = format!("N{}", node.0);
             if self.shell.variables().all(|known| known != name) {
                 self.shell.set(&name, &server::usual_flags(node));

@@ -3,10 +3,12 @@
 use etcd::flags::table;
 use etcd::flags::{FlagError, Flags, Url};
 use etcd::release::{Rule, Version};
+use etcd_output::json;
+use etcd_output::log::{Level, log_line};
 use shell::{Call, Output, Sink};
 use sim::engine::ServerFlags;
 use sim::engine::Settings;
-use sim::engine::etcd::{Level, json, log_line, node_of_address, unsimulated, with_flags};
+use sim::engine::etcd::{node_of_address, unsimulated, with_flags};
 use sim::scenario::{HostAction, MILLISECOND_NS};
 use sim::{Node, World};
 
@@ -87,7 +89,7 @@ fn unverified(now_ns: u64, error: &str) -> Failure {
         now_ns,
         "etcdmain/etcd.go:75",
         "failed to verify flags",
-        &format!(r#""error":{}"#, json(error)),
+        &format!(r#""error":{}"#, json::string(error)),
     )
     .into()
 }
@@ -101,7 +103,7 @@ pub(crate) fn conflict(now_ns: u64, variable: &str) -> Failure {
         now_ns,
         "flags/flag.go:85",
         message,
-        &format!(r#""environment-variable":{}"#, json(variable)),
+        &format!(r#""environment-variable":{}"#, json::string(variable)),
     )
     .into()
 }
@@ -110,7 +112,8 @@ pub(crate) fn conflict(now_ns: u64, variable: &str) -> Failure {
 fn machine(world: &World, flags: &Flags) -> Result<Node, Failure> {
     let now_ns = world.now_ns();
     let unbound = |address: &str, why| {
-        let error = format!(r#""error":{}"#, json(&format!("listen tcp {address}: bind: {why}")));
+        let error =
+            format!(r#""error":{}"#, json::string(&format!("listen tcp {address}: bind: {why}")));
         Failure::from(log_line(
             Level::Fatal,
             now_ns,
@@ -134,8 +137,13 @@ fn machine(world: &World, flags: &Flags) -> Result<Node, Failure> {
             let (address, _) = url.host_and_port().filter(|(_, port)| *port == wanted_port).ok_or_else(|| {
                 format!("etcd: --{name} {text} is not simulated: each machine has the ports 2379 and 2380")
             })?;
-            let node =
-                node_of_address(address).filter(|node| (1..=world.spec().nodes).contains(&node.0));
+            let next = Node(world.spec().nodes + 1);
+            if node_of_address(address) == Some(next) {
+                return Err(Failure::Lacks(format!(
+                    "etcd: there is no machine {next}. In the workbench, the line `member add {next}` creates it."
+                )));
+            }
+            let node = node_of_address(address).filter(|node| (1..next.0).contains(&node.0));
             let (binds, is_specific) = (
                 name.starts_with("listen"),
                 !matches!(address, "0.0.0.0" | "127.0.0.1" | "localhost"),

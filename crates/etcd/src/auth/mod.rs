@@ -16,8 +16,7 @@ pub(crate) use password::BYTES_MAX as PASSWORD_BYTES_MAX;
 pub use password::ClearText;
 pub use ranges::Ranges;
 pub use rights::Checks;
-pub(crate) use store::is_enabled;
-pub use store::{AuthStore, Changed, is_valid_range};
+pub use store::{AuthStore, Changed, is_enabled, is_valid_range};
 pub(crate) use tokens::{COMMON_NAME, Tokens};
 
 use crate::request::RequestError;

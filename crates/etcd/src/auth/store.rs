@@ -40,7 +40,7 @@ pub enum Changed {
 }
 
 /// Whether a backend has authentication enabled.
-pub(crate) fn is_enabled(backend: &impl Backend) -> bool {
+pub fn is_enabled(backend: &impl Backend) -> bool {
     backend.get(Bucket::Auth, ENABLED).is_some_and(|value| value[..] == [1])
 }
 

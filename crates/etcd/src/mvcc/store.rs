@@ -23,7 +23,8 @@ pub(crate) const CONSISTENT_INDEX: &[u8] = b"consistent_index";
 /// The key in [`Bucket::Meta`] for the term of the entry at the consistent index, since 3.5.
 pub(crate) const TERM: &[u8] = b"term";
 /// The key in [`Bucket::Meta`] for the version of the file's schema, since 3.6.
-pub(crate) const STORAGE_VERSION: &[u8] = b"storageVersion";
+/// The key in the `meta` bucket that names the format of the database.
+pub const STORAGE_VERSION: &[u8] = b"storageVersion";
 /// The key in [`Bucket::Meta`] for the revision of the last scheduled compaction.
 pub const SCHEDULED_COMPACT_REVISION: &[u8] = b"scheduledCompactRev";
 /// The key in the `meta` bucket for the revision of the last completed compaction.

@@ -12,7 +12,7 @@ pub(crate) fn excerpt(bytes: &[u8], head: usize, tail: usize) -> String {
 }
 
 /// Go's `%q`: keeps printable characters, and escapes control characters and invalid UTF-8.
-pub(crate) fn quote(bytes: &[u8]) -> String {
+pub fn quote(bytes: &[u8]) -> String {
     let mut out = String::from("\"");
     for chunk in bytes.utf8_chunks() {
         chunk.valid().chars().for_each(|c| quote_char(c, &mut out));
@@ -37,11 +37,15 @@ fn quote_char(c: char, out: &mut String) {
         '\0'..='\x1f' | '\x7f' => {
             write!(out, "\\x{:02x}", u32::from(c)).expect("writing to a string");
         }
-        '\u{80}'..='\u{9f}' => {
-            write!(out, "\\u{:04x}", u32::from(c)).expect("writing to a string");
-        }
-        printable => out.push(printable),
+        _ if is_printable(c) => out.push(c),
+        ..='\u{ffff}' => write!(out, "\\u{:04x}", u32::from(c)).expect("writing to a string"),
+        _ => write!(out, "\\U{:08x}", u32::from(c)).expect("writing to a string"),
     }
+}
+
+fn is_printable(c: char) -> bool {
+    // Go prints combining marks. `escape_debug` keeps them only after a base character, so prepend one.
+    c.is_ascii() || ['x', c].iter().collect::<String>().escape_debug().count() == 2
 }
 
 /// Nanoseconds since 1970 as Go prints a UTC time: `2026-11-20 11:27:22.782078238 +0000 UTC`.
@@ -70,6 +74,11 @@ mod tests {
     #[test]
     fn a_string_prints_as_in_go() {
         assert_eq!(quote(b"a\"b\\\n\x01\xff\xc3\xa9"), r#""a\"b\\\n\x01\xffé""#);
+        assert_eq!(quote(b"\x7f\t\x07\x0b'"), r#""\x7f\t\a\v'""#);
+        assert_eq!(
+            quote("é日e\u{301}\u{85}\u{200b}\u{e0001}".as_bytes()),
+            "\"é日e\u{301}\\u0085\\u200b\\U000e0001\""
+        );
         assert_eq!(excerpt(b"abcdef", 2, 1), r#""ab"..."f""#);
     }
 }

@@ -12,7 +12,7 @@
 
 mod convert;
 mod generated;
-mod go;
+pub mod go;
 pub mod layout;
 mod logged;
 pub mod strict;

@@ -208,6 +208,14 @@ rules! {
     TRIMS_STATUS_ERRORS = [NO, NO, NO, ALL]:
         "an alarm in a status has no trailing space";
 
+    // etcdctl.
+    DRAWS_BOXES = [NO, ALL, NO, ALL]:
+        "tables have box-drawing characters (in 3.5, those of Debian's build)";
+    TIMES_DEFRAGMENTATION = [NO, NO, ALL, ALL]:
+        "`defrag` prints how long it took";
+    COUNTS_LIVE_KEYS = [NO, NO, ALL, ALL]:
+        "`snapshot status` counts the current keys instead of all rows";
+
     // Flags.
     HAS_FEATURE_GATES = [NO, NO, ALL, ALL]:
         "`--feature-gates` exists";

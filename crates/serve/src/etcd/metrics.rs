@@ -2,37 +2,24 @@
 
 use std::fmt::Display;
 
-use etcd::request::StatusReply;
 use hyper::{Response, StatusCode};
 
 use super::own_status;
-use super::releases::storage_version;
 use crate::client::Client;
 use crate::driver::etcd_view;
 use crate::http::{self, Body};
 
 pub(crate) async fn version(client: &Client) -> Response<Body> {
-    let Ok(StatusReply { version, .. }) = own_status(client).await else { return unavailable() };
-    let minor = version.rsplit_once('.').map_or(version.as_str(), |(minor, _)| minor);
-    let storage = storage_version(client).map(|storage| format!(r#","storage":"{storage}""#));
-    let storage = storage.unwrap_or_default();
-    let versions = format!(r#"{{"etcdserver":"{version}","etcdcluster":"{minor}.0"{storage}}}"#);
+    if own_status(client).await.is_err() {
+        return unavailable();
+    }
+    let versions = etcd_output::metrics::version(super::settings(client).version);
     http::typed(StatusCode::OK, "application/json", versions)
 }
 
 pub(crate) async fn metrics(client: &Client) -> Response<Body> {
     let Ok(status) = own_status(client).await else { return unavailable() };
-    let leads = status.leader == status.header.member_id;
-    let figures = [
-        ("etcd_server_has_leader", u64::from(status.leader != 0)),
-        ("etcd_server_is_leader", u64::from(leads)),
-        ("etcd_server_is_learner", u64::from(status.is_learner)),
-        ("etcd_server_proposals_committed_total", status.raft_index),
-        ("etcd_server_proposals_applied_total", status.raft_applied_index),
-        ("etcd_mvcc_db_total_size_in_bytes", status.db_size_bytes),
-        ("etcd_mvcc_db_total_size_in_use_in_bytes", status.db_size_in_use_bytes),
-        ("etcd_debugging_mvcc_current_revision", status.header.revision.unsigned_abs()),
-    ];
+    let figures = etcd_output::metrics::gauges(&status);
     let memory = resident_bytes().map(|bytes| ("process_resident_memory_bytes", bytes));
     let gauges =
         figures.into_iter().chain(memory).map(|(name, value)| metric("gauge", name, "", value));

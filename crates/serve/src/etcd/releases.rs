@@ -10,7 +10,8 @@
 use bytes::Bytes;
 use etcd::proto::{calls, rpc};
 use etcd::release::{Rule, Version};
-use etcd::request::{Call, Reply, RequestError, StatusReply};
+use etcd::request::{Call, Reply, RequestError};
+use etcd_output::rows;
 use prost::Message as _;
 use rpc::request_op::Request as Operation;
 
@@ -32,7 +33,7 @@ pub(super) fn has_method(version: Version, method: &str) -> bool {
 
 /// The storage version, if the release reports it. All members run the same release, so it is also the cluster version.
 pub(super) fn storage_version(client: &Client) -> Option<String> {
-    has(client, Rule::REPORTS_STORAGE).then(|| settings(client).version.of_cluster().to_string())
+    rows::storage_version(settings(client).version)
 }
 
 /// Does what newer releases do before they serve a call.
@@ -75,12 +76,6 @@ fn has_known_orders(txn: &rpc::TxnRequest) -> bool {
     })
 }
 
-fn status_errors(client: &Client, status: &StatusReply) -> Vec<String> {
-    let is_trimmed = has(client, Rule::TRIMS_STATUS_ERRORS);
-    let errors = status.errors().into_iter();
-    errors.map(|error| if is_trimmed { error.trim_end().to_owned() } else { error }).collect()
-}
-
 /// Encodes the response to a call, with the fields that the release has.
 pub(super) fn response(client: &Client, call: &Call, reply: Reply) -> Result<Bytes, Status> {
     let reports_storage = has(client, Rule::REPORTS_STORAGE);
@@ -99,13 +94,13 @@ pub(super) fn response(client: &Client, call: &Call, reply: Reply) -> Result<Byt
             storage_version: storage_version(client).unwrap_or_default(),
             db_size_quota: settings(client).quota_bytes.cast_signed(),
             downgrade_info: Some(DowngradeInfo {}),
-            errors: status_errors(client, &reply),
+            errors: rows::status_errors(settings(client).version, &reply),
             ..response::status(reply)
         }),
         Reply::HashKv(reply) if reports_storage => {
             let asked = calls::HashKvRequest::decode(call.message().clone()).unwrap_or_default();
-            let hash_revision =
-                if asked.revision == 0 { reply.hash_kv.revision } else { asked.revision };
+            let hashed = rows::hash_revision(settings(client).version, &reply, asked.revision);
+            let hash_revision = hashed.unwrap_or_default();
             encoded(&HashKvResponse { hash_revision, ..response::hash_kv(reply) })
         }
         reply => response::message(reply, &client.port.addresses),

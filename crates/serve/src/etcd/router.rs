@@ -106,7 +106,7 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Bo
         return gateway::answer(client, request).await;
     }
     let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
-    match (path, health::checks_at(client, path)) {
+    match (path, health::checks_at(client, path, query)) {
         ("/metrics", _) => metrics::metrics(client).await,
         ("/health" | "/version", _) | (_, Some(_)) if request.method() != Method::GET => {
             let mut refusal = http::text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n");

@@ -7,9 +7,9 @@ use etcd::mvcc::{KeyRange, RangeOptions};
 use etcd::proto::mvccpb::KeyValue;
 use etcd::request::{Call, Code, Reply, RequestError, StatusReply};
 use etcd::server::{Phase, View};
-use sim::engine::etcd::{
-    Command, Get, Keys, Level, MemberCommand, json, log_line, node_of_address,
-};
+use etcd_output::json;
+use etcd_output::log::{Level, log_line};
+use sim::engine::etcd::{Command, Get, Keys, MemberCommand, node_of_address};
 use sim::engine::{AnswerBody, ClientError, Ended, PATIENCE_NS};
 use sim::scenario::{ClientAction, ClientCall, ExternalAction, Target};
 use sim::{Action, CommandState, Node, Performed, World};
@@ -129,9 +129,11 @@ impl Error {
             ),
             None => "Addr: <nil>, LocalAddr: <nil>, AuthInfo: <nil>".to_owned(),
         };
-        let target = json(&format!("etcd-endpoints://0xc000000000/{}", self.endpoint.text));
-        let error =
-            json(&format!("rpc error: code = {:?} desc = {}", self.status.0, self.status.1));
+        let target = json::string(&format!("etcd-endpoints://0xc000000000/{}", self.endpoint.text));
+        let error = json::string(&format!(
+            "rpc error: code = {:?} desc = {}",
+            self.status.0, self.status.1
+        ));
         let fields =
             format!(r#""target":{target},"peer":"Peer{{{peer}}}","attempt":0,"error":{error}"#);
         log_line(

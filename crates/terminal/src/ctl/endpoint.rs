@@ -1,13 +1,21 @@
 //! The commands that ask each endpoint (`endpoint`, `defrag`), and `alarm`.
 
 use etcd::flags::print_duration;
+use etcd::release::Rule;
 use etcd::request::{Alarm, AlarmKind, Reply, StatusReply};
+use etcd_output::json::{self, Object, array};
+use etcd_output::rows;
+use etcd_output::table::{Row, titles};
 use shell::Stream;
-use sim::engine::etcd::{Command, Maintenance, readable_size};
+use sim::engine::etcd::{Command, Maintenance};
 
-use super::client::{Answer, Endpoint, status_of};
-use super::format::{Format, Object, array, rows};
-use super::{Ran, Run, error, snapshot};
+use super::client::{Answer, Endpoint, Error, status_of, view_of};
+use super::{Format, Ran, Run, error, snapshot};
+
+const HEALTH: [&str; 4] = ["ENDPOINT", "HEALTH", "TOOK", "ERROR"];
+
+/// Each endpoint that has responded, with its response.
+type Answers = Vec<(String, Answer)>;
 
 /// Returns the endpoints of `--endpoints`, or with `--cluster` those of all members.
 fn endpoints(run: &mut Run<'_, '_>) -> Ran<Vec<Endpoint>> {
@@ -25,116 +33,85 @@ fn endpoints(run: &mut Run<'_, '_>) -> Ran<Vec<Endpoint>> {
         .collect())
 }
 
-/// Asks the endpoints in turn, and returns the responses. A failure is printed as `failure`, with `{}` for the endpoint.
+/// Asks one endpoint. After a failure, it prints the warning of the client library.
+fn ask_one(
+    run: &mut Run<'_, '_>,
+    endpoint: &Endpoint,
+    command: Maintenance,
+) -> Result<Answer, Error> {
+    let answer = run.client_of(vec![endpoint.clone()]).ask(Command::Maintenance(command));
+    answer.map_err(|error| {
+        let error = error.with_target(run.endpoints().first().unwrap_or(endpoint));
+        run.output.warn(&error.warning("etcd-client"));
+        error
+    })
+}
+
+/// Asks the endpoints in turn. Returns the responses, and the last error. `what` names the result in an error.
 fn ask_in_turn(
     run: &mut Run<'_, '_>,
     command: &Maintenance,
-    failure: &str,
-) -> Ran<Vec<(String, Reply)>> {
-    let mut replies = Vec::new();
+    what: &str,
+) -> Ran<(Answers, Option<Error>)> {
+    let (mut answers, mut last_error) = (Vec::new(), None);
     for endpoint in endpoints(run)? {
-        let answer =
-            run.client_of(vec![endpoint.clone()]).ask(Command::Maintenance(command.clone()));
-        match answer {
-            Ok(answer) => replies.push((endpoint.text, answer.reply)),
+        match ask_one(run, &endpoint, command.clone()) {
+            Ok(answer) => answers.push((endpoint.text, answer)),
             Err(error) => {
-                let error = error.with_target(run.endpoints().first().unwrap_or(&endpoint));
-                run.output.warn(&error.warning("etcd-client"));
-                run.output.fail(
-                    1,
-                    &format!("{} ({})", failure.replace("{}", &endpoint.text), error.message),
-                );
+                let (endpoint, why) = (endpoint.text, &error.message);
+                run.output
+                    .fail(1, &format!("Failed to get the {what} of endpoint {endpoint} ({why})"));
+                last_error = Some(error);
             }
         }
     }
-    Ok(replies)
+    Ok((answers, last_error))
 }
 
 /// Prints one result for each endpoint, as a row or as a JSON object.
-fn print(run: &mut Run<'_, '_>, format: Format, titles: &str, results: Vec<(Vec<String>, String)>) {
-    let (lines, objects): (Vec<_>, Vec<_>) = results.into_iter().unzip();
-    let text = if format == Format::Json {
-        array(objects.into_iter()) + "\n"
+fn print(run: &mut Run<'_, '_>, format: Format, titles: &[&str], results: Vec<(Row, String)>) {
+    let (rows, objects): (Vec<_>, Vec<_>) = results.into_iter().unzip();
+    if format == Format::Json {
+        run.output.line(&array(objects.into_iter()));
     } else {
-        rows(format, titles, &lines)
-    };
-    run.output.print(Stream::Out, &text);
+        run.print_rows(format, titles, &rows);
+    }
 }
 
 pub(super) fn status(run: &mut Run<'_, '_>) -> Ran {
-    let format = run.format(&[Format::Json, Format::Table])?;
-    let result = |(endpoint, reply): (String, Reply)| {
-        let Reply::Status(status) = reply else { return None };
+    let (format, version) = (run.format(&[Format::Json, Format::Table])?, run.version());
+    let (answers, _) = ask_in_turn(run, &Maintenance::Status, "status")?;
+    let result = |(endpoint, answer): (String, Answer)| {
+        let Reply::Status(status) = answer.reply else { return None };
+        let view = view_of(run.host.world(), answer.ended.operation.node);
+        let quota_bytes = view.map_or(0, |view| view.config().quota_backend_bytes);
         let object = Object::default()
             .text("Endpoint", &endpoint)
-            .json("Status", &status_object(&status))
-            .end();
-        let StatusReply {
-            header,
-            version,
-            is_learner,
-            raft_term,
-            raft_index,
-            raft_applied_index,
-            ..
-        } = &status;
-        let (id, size, leads) = (
-            header.member_id,
-            readable_size(status.db_size_bytes),
-            status.leader == header.member_id,
-        );
-        let row = format!(
-            "{id:x} {version} {leads} {is_learner} {raft_term} {raft_index} {raft_applied_index}"
-        );
-        let mut row: Vec<String> =
-            [endpoint.as_str()].into_iter().chain(row.split(' ')).map(str::to_owned).collect();
-        row.insert(3, size);
-        row.push(status.errors().join(", "));
-        Some((row, object))
+            .json("Status", &json::status(version, &status, quota_bytes));
+        Some((rows::status(version, &endpoint, &status, quota_bytes), object.end()))
     };
-    let replies =
-        ask_in_turn(run, &Maintenance::Status, "Failed to get the status of endpoint {}")?;
-    let titles = "ENDPOINT,ID,VERSION,DB SIZE,IS LEADER,IS LEARNER,RAFT TERM,RAFT INDEX,RAFT APPLIED INDEX,ERRORS";
-    print(run, format, titles, replies.into_iter().filter_map(result).collect());
+    let results = answers.into_iter().filter_map(result).collect();
+    print(run, format, &titles(&rows::status(version, "", &StatusReply::default(), 0)), results);
     Ok(())
-}
-
-fn status_object(status: &StatusReply) -> String {
-    let object = Object::with(&status.header)
-        .text("version", &status.version)
-        .value("dbSize", &status.db_size_bytes);
-    let object = object
-        .value("leader", &status.leader)
-        .value("raftIndex", &status.raft_index)
-        .value("raftTerm", &status.raft_term);
-    let object = object
-        .value("raftAppliedIndex", &status.raft_applied_index)
-        .texts("errors", &status.errors());
-    object
-        .value("dbSizeInUse", &status.db_size_in_use_bytes)
-        .value("isLearner", &status.is_learner)
-        .end()
 }
 
 pub(super) fn hash(run: &mut Run<'_, '_>) -> Ran {
-    let (format, revision) =
-        (run.format(&[Format::Json, Format::Table])?, run.arguments.number("rev").max(0));
-    let result = |(endpoint, reply): (String, Reply)| {
-        let Reply::HashKv(reply) = reply else { return None };
+    let (format, version) = (run.format(&[Format::Json, Format::Table])?, run.version());
+    let revision = run.arguments.number("rev").max(0);
+    let result = |(endpoint, answer): (String, Answer)| {
+        let Reply::HashKv(reply) = answer.reply else { return None };
+        let hashed = rows::hash_revision(version, &reply, revision);
         let hash = Object::with(&reply.header)
             .value("hash", &reply.hash_kv.hash)
-            .value("compact_revision", &reply.hash_kv.compact_revision);
-        let object =
-            Object::default().text("Endpoint", &endpoint).json("HashKV", &hash.end()).end();
-        Some((vec![endpoint, reply.hash_kv.hash.to_string()], object))
+            .value("compact_revision", &reply.hash_kv.compact_revision)
+            .value("hash_revision", &hashed.unwrap_or(0));
+        let object = Object::default().text("Endpoint", &endpoint).json("HashKV", &hash.end());
+        Some((rows::hash(&endpoint, reply.hash_kv.hash, hashed), object.end()))
     };
-    let replies = ask_in_turn(
-        run,
-        &Maintenance::HashKv { revision },
-        "Failed to get the hash of endpoint {}",
-    )?;
-    print(run, format, "ENDPOINT,HASH", replies.into_iter().filter_map(result).collect());
-    Ok(())
+    let (answers, last_error) = ask_in_turn(run, &Maintenance::HashKv { revision }, "hash")?;
+    let columns = rows::hash("", 0, version.has(Rule::REPORTS_STORAGE).then_some(0));
+    print(run, format, &titles(&columns), answers.into_iter().filter_map(result).collect());
+    last_error.map_or(Ok(()), |last| Err(error(1, &last.message)))
 }
 
 pub(super) fn defragment(run: &mut Run<'_, '_>) -> Ran {
@@ -144,10 +121,21 @@ pub(super) fn defragment(run: &mut Run<'_, '_>) -> Ran {
         );
         return snapshot::defragment_directory(run);
     }
-    for (endpoint, _) in
-        ask_in_turn(run, &Maintenance::Defrag, "Failed to defragment etcd member[{}]")?
-    {
-        run.output.line(&format!("Finished defragmenting etcd member[{endpoint}]"));
+    let is_timed = run.version().has(Rule::TIMES_DEFRAGMENTATION);
+    for endpoint in endpoints(run)? {
+        let began_ns = run.host.now_ns();
+        let answer = ask_one(run, &endpoint, Maintenance::Defrag);
+        let ended_ns = answer.as_ref().map_or(run.host.now_ns(), |answer| answer.ended.at_ns);
+        let took = format!(". took {}", print_duration(ended_ns.saturating_sub(began_ns)));
+        let (took, stop) = if is_timed { (took.as_str(), ".") } else { ("", "") };
+        let member = format!("etcd member[{}]{took}", endpoint.text);
+        match answer {
+            Ok(_) => run.output.line(&format!("Finished defragmenting {member}")),
+            Err(why) => {
+                run.output
+                    .fail(1, &format!("Failed to defragment {member}{stop} ({})", why.message));
+            }
+        }
     }
     Ok(())
 }
@@ -183,14 +171,17 @@ pub(super) fn health(run: &mut Run<'_, '_>) -> Ran {
                     .json("health", &is_well.to_string())
                     .text("took", &took);
                 results.push((
-                    vec![endpoint, is_well.to_string(), took, problem.clone()],
+                    HEALTH
+                        .into_iter()
+                        .zip([endpoint, is_well.to_string(), took, problem.clone()])
+                        .collect(),
                     object.text("error", &problem).end(),
                 ));
             }
         }
         is_healthy &= is_well;
     }
-    print(run, format, "ENDPOINT,HEALTH,TOOK,ERROR", results);
+    print(run, format, &HEALTH, results);
     if is_healthy { Ok(()) } else { Err(error(1, "unhealthy cluster")) }
 }
 

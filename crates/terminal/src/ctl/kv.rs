@@ -2,12 +2,13 @@
 
 use etcd::proto::rpc::PutRequest;
 use etcd::request::{RangeReply, Reply};
-use shell::Stream;
+use etcd_output::fields;
+use etcd_output::json::{self, Object, array};
+use shell::{Sink, Stream};
 use sim::engine::etcd::{Command, Delete, Get, Keys, Order, Print, Put, SortBy, Until};
 
 use super::client::{Answer, call};
-use super::format::{Format, Object, array};
-use super::{Ran, Run, bad_arguments, error, lease};
+use super::{Format, Ran, Run, bad_arguments, error, lease};
 
 pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
     let (format, set) = (run.format(&[Format::Json])?, |name| run.arguments.is_set(name));
@@ -107,8 +108,13 @@ pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
         serializable,
         print: printed_part(run, format)?,
     };
+    let part = get.print;
     let answer = run.ask(Command::Get(get))?;
-    print(run, format, &answer);
+    if let (Reply::Range(reply), Format::Simple) = (&answer.reply, format) {
+        print_pairs(run, part, reply);
+    } else {
+        print(run, format, &answer);
+    }
     Ok(())
 }
 
@@ -152,15 +158,15 @@ pub(super) fn compact(run: &mut Run<'_, '_>) -> Ran {
 }
 
 fn print(run: &mut Run<'_, '_>, format: Format, answer: &Answer) {
-    let pairs = |all: &[_]| array(all.iter().map(Object::of_pair));
+    let pairs = |all: &[_]| array(all.iter().map(json::pair));
     let object = match (&answer.reply, format) {
-        (Reply::Range(reply), Format::Fields) => return run.output.line(&fields(reply)),
+        (Reply::Range(reply), Format::Fields) => return run.output.line(&with_fields(reply)),
         (Reply::Range(reply), Format::Json) => Object::with(&reply.header)
             .value("kvs", &pairs(&reply.kvs))
             .value("more", &reply.more)
             .value("count", &reply.count),
         (Reply::Put(reply), Format::Json) => Object::with(&reply.header)
-            .value("prev_kv", &reply.prev_kv.as_ref().map(Object::of_pair).unwrap_or_default()),
+            .value("prev_kv", &reply.prev_kv.as_ref().map(json::pair).unwrap_or_default()),
         (Reply::DeleteRange(reply), Format::Json) => Object::with(&reply.header)
             .value("deleted", &reply.deleted)
             .value("prev_kvs", &pairs(&reply.prev_kvs)),
@@ -169,27 +175,30 @@ fn print(run: &mut Run<'_, '_>, format: Format, answer: &Answer) {
     run.output.line(&object.end());
 }
 
-fn fields(RangeReply { header, kvs, more, count }: &RangeReply) -> String {
-    let field = |name, value: &dyn std::fmt::Display| format!("\"{name}\" : {value}");
-    let quoted = |bytes: &[u8]| format!("\"{}\"", bytes.escape_ascii()).replace("\\'", "'");
-    let mut lines = vec![
-        field("ClusterID", &header.cluster_id),
-        field("MemberID", &header.member_id),
-        field("Revision", &header.revision),
-        field("RaftTerm", &header.raft_term),
-    ];
-    for pair in kvs {
-        lines.extend([
-            field("Key", &quoted(&pair.key)),
-            field("CreateRevision", &pair.create_revision),
-            field("ModRevision", &pair.mod_revision),
-        ]);
-        lines.extend([
-            field("Version", &pair.version),
-            field("Value", &quoted(&pair.value)),
-            field("Lease", &pair.lease),
-        ]);
+fn with_fields(reply: &RangeReply) -> String {
+    let mut parts = vec![fields::header(&reply.header)];
+    parts.extend(reply.kvs.iter().map(fields::pair));
+    parts.push(fields::footer(reply.more, reply.count));
+    parts.join("\n")
+}
+
+/// Pipes and files hold only text. One `?` for each other byte keeps the length of a value.
+fn print_pairs(run: &mut Run<'_, '_>, part: Print, reply: &RangeReply) {
+    let is_shown = matches!(run.call.sinks[0], Sink::Terminal(_) | Sink::Nowhere);
+    let (mut text, mut replaced) = (String::new(), 0);
+    let pairs = reply.kvs.iter().map(|pair| [&pair.key, &pair.value]);
+    for bytes in pairs.flat_map(|both| both.into_iter().skip((part == Print::Values).into())) {
+        for chunk in bytes.utf8_chunks() {
+            text.push_str(chunk.valid());
+            text.extend(chunk.invalid().iter().map(|_| if is_shown { '\u{fffd}' } else { '?' }));
+            replaced += chunk.invalid().len();
+        }
+        text.push('\n');
     }
-    lines.extend([field("More", more), field("Count", count)]);
-    lines.join("\n")
+    run.output.print(Stream::Out, &text);
+    if replaced > 0 && !is_shown {
+        run.host.session.news.warn(
+            "etcdctl: pipes and files hold only text here, so other bytes became `?`. `-w json` keeps them.",
+        );
+    }
 }

@@ -1,15 +1,15 @@
 //! The `lease` commands.
 
 use etcd::request::{Reply, RequestError};
+use etcd_output::json::{Object, array};
 use shell::{Output, Stream};
 use sim::engine::AnswerBody;
 use sim::engine::etcd::{Command, LeaseCommand};
 use sim::scenario::SECOND_NS;
 
-use super::format::{Format, Object, array};
 use super::job::{self, Work};
 use super::lock::Claim;
-use super::{Ran, Run, bad_arguments, error};
+use super::{Format, Ran, Run, bad_arguments, error};
 
 /// Parses a lease ID.
 pub(super) fn id(text: &str) -> Ran<i64> {

@@ -4,24 +4,16 @@ use etcd::flags::Url;
 use etcd::membership::Member;
 use etcd::proto::calls::{MemberAddRequest, MemberRequest, MemberUpdateRequest};
 use etcd::request::{MemberChangeReply, Reply, ResponseHeader};
-use shell::Stream;
+use etcd_output::json::{self, Object, array};
+use etcd_output::{rows, table};
 use sim::engine::etcd::{Command, Maintenance};
 
 use super::client::call;
-use super::format::{Format, Object, array, rows};
-use super::{Ran, Run, bad_arguments, error};
+use super::{Format, Ran, Run, bad_arguments, error};
 
-fn object(member: &Member) -> String {
-    let named = Object::default()
-        .value("ID", &member.id)
-        .text("name", &member.name)
-        .texts("peerURLs", &member.peer_urls);
-    named.texts("clientURLs", &member.client_urls).value("isLearner", &member.is_learner).end()
-}
-
-fn json(header: &ResponseHeader, added: Option<&Member>, members: &[Member]) -> String {
-    let added = Object::with(header).value("member", &added.map(object).unwrap_or_default());
-    added.value("members", &array(members.iter().map(object))).end()
+fn members_json(header: &ResponseHeader, added: Option<&Member>, members: &[Member]) -> String {
+    let added = Object::with(header).value("member", &added.map(json::member).unwrap_or_default());
+    added.value("members", &array(members.iter().map(json::member))).end()
 }
 
 pub(super) fn list(run: &mut Run<'_, '_>) -> Ran {
@@ -29,23 +21,11 @@ pub(super) fn list(run: &mut Run<'_, '_>) -> Ran {
     let listed = run.client().members();
     let (answer, members) = listed.map_err(|failure| run.failed(&failure, "{}"))?;
     if let (Reply::MemberList(reply), Format::Json) = (&answer.reply, format) {
-        run.output.line(&json(&reply.header, None, &members));
+        run.output.line(&members_json(&reply.header, None, &members));
         return Ok(());
     }
-    let row = |Member { id, name, peer_urls, client_urls, is_learner }: &Member| {
-        let status = if name.is_empty() { "unstarted" } else { "started" };
-        vec![
-            format!("{id:x}"),
-            status.to_owned(),
-            name.clone(),
-            peer_urls.join(","),
-            client_urls.join(","),
-            is_learner.to_string(),
-        ]
-    };
-    let titles = "ID,STATUS,NAME,PEER ADDRS,CLIENT ADDRS,IS LEARNER";
-    run.output
-        .print(Stream::Out, &rows(format, titles, &members.iter().map(row).collect::<Vec<_>>()));
+    let titles = table::titles(&rows::member(&Member::default()));
+    run.print_rows(format, &titles, &members.iter().map(rows::member).collect::<Vec<_>>());
     Ok(())
 }
 
@@ -81,7 +61,7 @@ fn change(
     let format = run.format(&[Format::Json])?;
     let Reply::MemberChange(reply) = run.ask(command)?.reply else { return Ok(None) };
     if format == Format::Json {
-        run.output.line(&json(
+        run.output.line(&members_json(
             &reply.header,
             reply.member.as_ref().filter(|_| id == 0),
             &reply.members,
@@ -105,7 +85,7 @@ pub(super) fn add(run: &mut Run<'_, '_>) -> Ran {
         &MemberAddRequest { peer_urls: peer_urls.clone(), is_learner },
         false,
     );
-    let names_role = is_learner && run.host.world().spec().engine.etcd().version.minor >= 6;
+    let names_role = is_learner && run.version().minor >= 6;
     let Some(reply) =
         change(run, command, 0, if names_role { "added as learner to" } else { "added to" })?
     else {

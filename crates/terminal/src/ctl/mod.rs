@@ -1,4 +1,5 @@
-//! The programs `etcdctl` and `etcdutl` of etcd 3.5, with their output, error messages and exit codes.
+//! The programs `etcdctl` and `etcdutl`. Their results follow the cluster's release. Their options, log lines and exit codes
+//! are those of 3.5.
 //!
 //! `table` lists the commands, and `arguments` parses them as Cobra does. A command or an option that the real program
 //! has and this one lacks fails with "not simulated".
@@ -6,7 +7,6 @@
 mod arguments;
 mod client;
 mod endpoint;
-mod format;
 mod job;
 mod kv;
 mod lease;
@@ -20,17 +20,28 @@ mod watch;
 
 use std::cell::Cell;
 
-use shell::{Call, Output};
+use etcd::release::Version;
+use etcd_output::table::{Row, line, table};
+use shell::{Call, Output, Stream};
 
 use self::arguments::Arguments;
 pub(crate) use self::client::{Client, Endpoint, Reach, TIMED_CLIENT, keys_of, status_of, view_of};
-use self::format::Format;
 pub(crate) use self::job::Job;
+pub(crate) use self::snapshot::read_store;
 pub(crate) use self::usage::words;
 use crate::host::{Failure, Host};
 
 /// The time that a program takes to start.
 const STARTUP_NS: u64 = 20_000_000;
+
+/// A value of `--write-out`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Format {
+    Simple,
+    Json,
+    Table,
+    Fields,
+}
 
 /// One run of a command.
 struct Run<'a, 'h> {
@@ -104,12 +115,31 @@ impl<'h> Run<'_, 'h> {
         }
     }
 
+    /// The programs are of the same release as the cluster.
+    fn version(&self) -> Version {
+        crate::server::version(self.host.world())
+    }
+
+    /// Prints rows as a table, or else each on a line.
+    fn print_rows(&mut self, format: Format, titles: &[&str], rows: &[Row]) {
+        let text = if format == Format::Table {
+            table(self.version(), titles, rows)
+        } else {
+            rows.iter().map(|row| line(row) + "\n").collect()
+        };
+        self.output.print(Stream::Out, &text);
+    }
+
     /// Returns exactly `N` operands.
     fn operands<const N: usize>(&self, problem: &str) -> Ran<[String; N]> {
         self.arguments.operands.clone().try_into().map_err(|_| bad_arguments(problem))
     }
 
     fn endpoints(&self) -> Vec<Endpoint> {
+        if let (Some(node), None) = (self.host.session.endpoint, self.arguments.given("endpoints"))
+        {
+            return vec![Endpoint::of(self.host.world(), &format!("{node}:2379"))];
+        }
         self.arguments
             .list("endpoints")
             .iter()
@@ -140,7 +170,7 @@ impl<'h> Run<'_, 'h> {
 }
 
 fn version(run: &mut Run<'_, '_>) -> Ran {
-    let version = crate::server::version(run.host.world()).to_string();
+    let version = run.version().to_string();
     let minor = version.rsplit_once('.').map_or("", |(minor, _)| minor);
     run.output.line(&format!("{} version: {version}\nAPI version: {minor}", run.call.name));
     run.operands::<0>("version takes no arguments").map(drop)

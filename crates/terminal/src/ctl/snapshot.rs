@@ -1,18 +1,20 @@
 //! The commands that work on files: `snapshot save`, `snapshot status`, `snapshot restore` and `defrag --data-dir`.
 
 use etcd::flags::Flags;
-use etcd::mvcc::DatabaseStatus;
+use etcd::mvcc::store::STORAGE_VERSION;
+use etcd::mvcc::{Backend as _, Bucket, DatabaseStatus, FileBackend, KeyRange, Store};
+use etcd::release::{Rule, Version};
 use etcd::restore::DATABASE;
-use shell::Stream;
-use sim::engine::etcd::{
-    Command, Level, Maintenance, json, json_list, log_line, readable_size, timestamp,
-};
+use etcd_output::json::{self, Object};
+use etcd_output::log::{Level, log_line, timestamp};
+use etcd_output::rows::storage_version;
+use etcd_output::{readable_size, table};
+use sim::engine::etcd::{Command, Maintenance};
 use sim::engine::{RestoreOptions, ServerFlags};
 use sim::host::{FileInfo, absolute, parent};
 use sim::scenario::HostAction;
 
-use super::format::{Format, Object, rows};
-use super::{Ran, Run, bad_arguments, error};
+use super::{Format, Ran, Run, bad_arguments, error};
 use crate::host::Failure;
 
 pub(super) fn save(run: &mut Run<'_, '_>) -> Ran {
@@ -36,8 +38,8 @@ pub(super) fn save(run: &mut Run<'_, '_>) -> Ran {
         run.output.warn(&log_line(Level::Info, run.host.now_ns(), caller, message, fields));
     };
     let (path_field, endpoint) = (
-        |path: &str| format!(r#""path":{}"#, json(path)),
-        format!(r#""endpoint":{}"#, json(&endpoints)),
+        |path: &str| format!(r#""path":{}"#, json::string(path)),
+        format!(r#""endpoint":{}"#, json::string(&endpoints)),
     );
     log(
         run,
@@ -72,6 +74,9 @@ pub(super) fn save(run: &mut Run<'_, '_>) -> Ran {
     );
     log(run, "snapshot/v3_snapshot.go:97", "saved", &path_field(&path));
     run.output.line(&format!("Snapshot saved at {path}"));
+    if let Some(storage) = storage_version(run.version()) {
+        run.output.line(&format!("Server version {storage}"));
+    }
     Ok(())
 }
 
@@ -90,7 +95,7 @@ fn check_unlocked(run: &mut Run<'_, '_>, path: &str) -> Ran {
     Err(Failure::Blocked)
 }
 
-fn open(run: &Run<'_, '_>, path: &str) -> Ran<(DatabaseStatus, u64)> {
+fn open(run: &Run<'_, '_>, path: &str) -> Ran<(DatabaseStatus, bolt::File)> {
     run.host
         .info(path)
         .ok_or_else(|| error(1, &format!("stat {path}: no such file or directory")))?;
@@ -99,7 +104,7 @@ fn open(run: &Run<'_, '_>, path: &str) -> Ran<(DatabaseStatus, u64)> {
         .map_err(|_| error(1, "invalid database"))?;
     let status = DatabaseStatus::of(&file)
         .map_err(|problem| error(1, &format!("snapshot file integrity check failed: {problem}")))?;
-    Ok((status, file.size_bytes()))
+    Ok((status, file))
 }
 
 pub(super) fn status(run: &mut Run<'_, '_>) -> Ran {
@@ -108,31 +113,47 @@ pub(super) fn status(run: &mut Run<'_, '_>) -> Ran {
         run.operands("snapshot status requires exactly one argument")?,
         run.format(&[Format::Json, Format::Table])?,
     );
-    let (DatabaseStatus { hash, revision, total_keys }, size) = open(run, &path)?;
+    let (DatabaseStatus { hash, revision, total_keys }, file) = open(run, &path)?;
     check_unlocked(run, &path)?;
-    let text = if format == Format::Json {
-        let fields = [
-            ("hash", hash.into()),
-            ("revision", revision.unsigned_abs()),
-            ("totalKey", total_keys),
-            ("totalSize", size),
-        ];
-        fields
-            .iter()
-            .fold(Object::default(), |object, (name, value)| object.json(name, &value.to_string()))
-            .end()
-            + "\n"
+    let size = file.size_bytes();
+    let (keys, storage) = if run.version().has(Rule::COUNTS_LIVE_KEYS) {
+        let store = read_store(file, run.version()).map_err(|why| error(1, &why))?;
+        let storage = store.backend().get(Bucket::Meta, STORAGE_VERSION).unwrap_or_default();
+        let keys = store.index().range(&KeyRange::all(), store.revision()).count();
+        (keys as u64, Some(String::from_utf8_lossy(&storage).into_owned()))
     } else {
-        let row = vec![
-            format!("{hash:x}"),
-            revision.to_string(),
-            total_keys.to_string(),
-            readable_size(size),
-        ];
-        rows(format, "HASH,REVISION,TOTAL KEYS,TOTAL SIZE", &[row])
+        (total_keys, None)
     };
-    run.output.print(Stream::Out, &text);
+    if format == Format::Json {
+        let object = Object::default()
+            .json("hash", &hash.to_string())
+            .json("revision", &revision.to_string())
+            .json("totalKey", &keys.to_string())
+            .json("totalSize", &size.to_string());
+        let object =
+            storage.iter().fold(object, |object, text| object.json("version", &json::string(text)));
+        run.output.line(&object.end());
+        return Ok(());
+    }
+    let mut row = vec![
+        ("HASH", format!("{hash:x}")),
+        ("REVISION", revision.to_string()),
+        ("TOTAL KEYS", keys.to_string()),
+        ("TOTAL SIZE", readable_size(size)),
+    ];
+    row.extend(storage.map(|storage| ("VERSION", storage)));
+    run.print_rows(format, &table::titles(&row), &[row]);
     Ok(())
+}
+
+/// Opens the keys in a database file.
+pub(crate) fn read_store(file: bolt::File, version: Version) -> Result<Store<FileBackend>, String> {
+    let backend = FileBackend::new(file).map_err(|problem| problem.to_string())?;
+    let store = Store::restore(backend, version.rules()).map_err(|error| error.to_string())?;
+    match store.backend().problem() {
+        Some(problem) => Err(problem.to_string()),
+        None => Ok(store),
+    }
 }
 
 fn require_data_dir(run: &Run<'_, '_>) -> Ran {
@@ -194,7 +215,7 @@ pub(super) fn restore(run: &mut Run<'_, '_>) -> Ran {
         data_dir.clone(),
         format!("{data_dir}/member/snap"),
     ]
-    .map(|path| json(&path));
+    .map(|path| json::string(&path));
     let paths = format!(
         r#""path": {path}, "wal-dir": {wal}, "data-dir": {data}, "snap-dir": {snap}, "initial-memory-map-size": 10737418240"#
     );
@@ -214,7 +235,8 @@ pub(super) fn restore(run: &mut Run<'_, '_>) -> Ran {
         );
     }
     for member in &cluster.members {
-        let (cluster, id, urls) = (cluster.cluster_id(), member.id, json_list(&member.peer_urls));
+        let (cluster, id, urls) =
+            (cluster.cluster_id(), member.id, json::strings(&member.peer_urls));
         let fields = format!(
             r#""cluster-id": "{cluster:x}", "local-member-id": "0", "added-peer-id": "{id:x}", "added-peer-peer-urls": {urls}, "added-peer-is-learner": false"#
         );
@@ -231,10 +253,10 @@ pub(super) fn defragment_directory(run: &mut Run<'_, '_>) -> Ran {
     open(run, &path)?;
     check_unlocked(run, &path)?;
     run.host.act(HostAction::Defragment(data_dir)).map_err(|why| error(1, &why))?;
-    let (_, size) = open(run, &path)?;
+    let size = open(run, &path)?.1.size_bytes();
     let fields = format!(
         r#""path": {}, "current-db-size-bytes": {size}, "current-db-size": "{}""#,
-        json(&path),
+        json::string(&path),
         readable_size(size)
     );
     log(run, "backend/backend.go:589", "finished defragmenting directory", &fields);

@@ -18,26 +18,21 @@ pub(super) fn metrics(world: &World, node: Node) -> String {
     });
     let failures =
         failed_sends.iter().map(|(peer, count)| (format!(r#"{{To="{peer:x}"}}"#), number(*count)));
-    [
-        plain("debugging_mvcc_current_revision", status.header.revision.unsigned_abs()),
-        histogram("disk_backend_commit_duration_seconds", &log.metrics.backend_commits),
-        histogram("disk_wal_fsync_duration_seconds", &log.metrics.wal_fsyncs),
-        plain("mvcc_db_total_size_in_bytes", status.db_size_bytes),
-        plain("mvcc_db_total_size_in_use_in_bytes", status.db_size_in_use_bytes),
-        family("network_active_peers", &sorted(peers)),
-        family("network_peer_sent_failures_total", &sorted(failures)),
-        plain("server_has_leader", (status.leader != 0).into()),
-        plain("server_heartbeat_send_failures_total", log.metrics.late_heartbeats),
-        plain("server_is_leader", (status.leader == own).into()),
-        plain("server_is_learner", status.is_learner.into()),
-        plain("server_leader_changes_seen_total", log.metrics.leader_changes),
-        plain("server_proposals_applied_total", status.raft_applied_index),
-        plain("server_proposals_committed_total", status.raft_index),
-        plain("server_proposals_failed_total", log.metrics.failed_proposals),
-        plain("server_proposals_pending", log.pending_proposals() as u64),
-        plain("server_quota_backend_bytes", view.config().quota_backend_bytes),
-    ]
-    .concat()
+    let own_metrics = [
+        histogram("etcd_disk_backend_commit_duration_seconds", &log.metrics.backend_commits),
+        histogram("etcd_disk_wal_fsync_duration_seconds", &log.metrics.wal_fsyncs),
+        family("etcd_network_active_peers", &sorted(peers)),
+        family("etcd_network_peer_sent_failures_total", &sorted(failures)),
+        plain("etcd_server_heartbeat_send_failures_total", log.metrics.late_heartbeats),
+        plain("etcd_server_leader_changes_seen_total", log.metrics.leader_changes),
+        plain("etcd_server_proposals_failed_total", log.metrics.failed_proposals),
+        plain("etcd_server_proposals_pending", log.pending_proposals() as u64),
+        plain("etcd_server_quota_backend_bytes", view.config().quota_backend_bytes),
+    ];
+    let gauges = etcd_output::metrics::gauges(&status).map(|(name, value)| plain(name, value));
+    let mut families = [&gauges[..], &own_metrics].concat();
+    ordered::sort_by(&mut families, Ord::cmp);
+    families.concat()
 }
 
 fn sorted(samples: impl Iterator<Item = (String, String)>) -> Vec<(String, String)> {
@@ -48,7 +43,7 @@ fn sorted(samples: impl Iterator<Item = (String, String)>) -> Vec<(String, Strin
 
 /// Prints the samples of a metric, each with the rest of its name and its labels.
 fn family(name: &str, samples: &[(String, String)]) -> String {
-    samples.iter().flat_map(|(labels, value)| ["etcd_", name, labels, " ", value, "\n"]).collect()
+    samples.iter().flat_map(|(labels, value)| [name, labels, " ", value, "\n"]).collect()
 }
 
 fn histogram(name: &str, Histogram { buckets, count, sum_ns }: &Histogram) -> String {

@@ -1,12 +1,14 @@
 //! The program `curl`, for the HTTP endpoints of a server: `/health`, `/livez`, `/readyz`, `/version` and `/metrics`.
 
-mod health;
 mod metrics;
 
+use etcd::request::RequestError;
+use etcd_output::health::{self, Read, Response};
 use shell::{Call, Options, Output};
+use sim::Node;
 use sim::scenario::SECOND_NS;
 
-use crate::ctl::{Endpoint, Reach};
+use crate::ctl::{Client, Endpoint, Reach, status_of};
 use crate::host::{Failure, Host};
 use crate::processes::interval;
 
@@ -20,9 +22,6 @@ const LONG: [(&str, &str); 7] = [
     ("--max-time", "-m"),
     ("--write-out", "-w"),
 ];
-
-/// An HTTP status and a body.
-type Response = (u16, String);
 
 pub(crate) fn curl(
     host: &mut Host<'_>,
@@ -112,21 +111,38 @@ fn fetch(
         }
     };
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
-    let version = crate::server::version(host.world()).to_string();
-    let minor = version.rsplit_once('.').map_or("", |(minor, _)| minor);
+    let version = crate::server::version(host.world());
     let response = match path {
         _ if as_client.is_some() && path != "/version" => {
             return Err(Failure::Lacks(format!("curl: {path} on the peer port is not simulated")));
         }
-        "/health" => Some(health::summary(host, node, query)),
-        "/version" => {
-            Some((200, format!(r#"{{"etcdserver":"{version}","etcdcluster":"{minor}.0"}}"#)))
+        "/health" => {
+            Some(match health::begin_summary(version, &status_of(host.world(), node), query) {
+                Ok(asked) => health::end_summary(version, read(host, node, asked)),
+                Err(response) => response,
+            })
         }
+        "/version" => Some((200, etcd_output::metrics::version(version))),
         "/metrics" => Some((200, metrics::metrics(host.world(), node))),
         _ if ["/v3", "/debug", "/config"].iter().any(|start| path.starts_with(start)) => {
             return Err(Failure::Lacks(format!("curl: {path} is not simulated")));
         }
-        _ => health::probe(host, node, path, query),
+        _ => health::checks_at(version, path, query).map(|checks| {
+            let run = |check: health::Check| match check.read() {
+                Some(asked) => (check, read(host, node, asked)),
+                None => (check, check.judge(&status_of(host.world(), node))),
+            };
+            health::probe(&checks.into_iter().map(run).collect::<Vec<_>>(), query)
+        }),
     };
     Ok(Ok(response.unwrap_or_else(|| (404, "404 page not found\n".to_owned()))))
+}
+
+/// Reads as the server's own handler does: with its request timeout, and also on a learner.
+fn read(host: &mut Host<'_>, node: Node, asked: Read) -> Result<(), String> {
+    let is_serializable = asked.is_serializable || status_of(host.world(), node).is_learner;
+    let mut client = Client::of_node(host, node, asked.timeout_ns.unwrap_or(8 * SECOND_NS));
+    client.read_health(is_serializable).map_err(|error| {
+        if error.is_timeout() { RequestError::Timeout.to_string() } else { error.message }
+    })
 }

@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 use etcd::mvcc::KeyRange;
+use etcd::proto::mvccpb::KeyValue;
 use ordered::Map;
 use phrase::{Phrase, say};
-use sim::World;
 use sim::check::LostWrite;
+use sim::{Node, World};
 
 use super::Attempt;
 use crate::ctl::keys_of;
@@ -16,12 +17,21 @@ const NAMED: usize = 5;
 /// Each key's value, and the revision that wrote it.
 pub(super) type Keys = Map<Bytes, (Bytes, i64)>;
 
-/// Returns the keys of the server with the newest data, if any serves. A key with a lease may expire, and is left out.
-pub(super) fn served(world: &World) -> Option<Keys> {
-    let keys = |node| Some((world.stored_revision(node), keys_of(world, node, &KeyRange::all())?));
-    let (_, pairs) = world.up().filter_map(keys).max_by_key(|(revision, _)| *revision)?;
+/// A key with a lease may expire, and is left out.
+pub(super) fn lasting(pairs: Vec<KeyValue>) -> Keys {
     let lasting = pairs.into_iter().filter(|pair| pair.lease == 0);
-    Some(lasting.map(|pair| (pair.key, (pair.value, pair.mod_revision))).collect())
+    lasting.map(|pair| (pair.key, (pair.value, pair.mod_revision))).collect()
+}
+
+/// Returns the lasting keys of a server, if it serves.
+pub(super) fn served_by(world: &World, node: Node) -> Option<Keys> {
+    keys_of(world, node, &KeyRange::all()).map(lasting)
+}
+
+/// Returns the lasting keys of the server with the newest data, if any serves.
+pub(super) fn served(world: &World) -> Option<Keys> {
+    let keys = |node| Some((world.stored_revision(node), served_by(world, node)?));
+    world.up().filter_map(keys).max_by_key(|(revision, _)| *revision).map(|(_, keys)| keys)
 }
 
 /// The keys of the setup that an attempt has changed.

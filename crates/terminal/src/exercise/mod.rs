@@ -3,14 +3,17 @@
 //! A pause follows each command line, and no time passes otherwise. An attempt is therefore a function of its
 //! lines, and going back is an attempt with fewer lines. A repair is judged by its outcome, never by its commands.
 
+mod backup;
 mod changes;
 mod rehearsal;
 mod verdict;
 
+use std::sync::Arc;
+
 use ordered::Map;
 use phrase::{Phrase, say, text};
 use sim::scenario::{Challenge, SECOND_NS, SHELL_LINES_MAX, ShellLines, Statement, is_translation};
-use sim::view::exercise::{ExerciseView, INTERRUPT, TerminalEntry, Verdict};
+use sim::view::exercise::{BackupVerdict, ExerciseView, INTERRUPT, TerminalEntry, Verdict};
 use sim::{Node, Scenario, World};
 
 use crate::{Output, Stream, Terminal};
@@ -35,6 +38,8 @@ pub struct Attempt {
     /// The keys after the setup's last write.
     keys: changes::Keys,
     verdict: Option<Verdict>,
+    /// The user's backup, in a rehearsal.
+    backup: Option<Arc<backup::Backup>>,
 }
 
 #[derive(Clone)]
@@ -43,6 +48,7 @@ struct State {
     terminal: Terminal,
     /// The line that led to the state.
     entry: TerminalEntry,
+    backup: Option<BackupVerdict>,
 }
 
 /// Whether a scenario is an exercise or a terminal session.
@@ -61,6 +67,7 @@ impl Attempt {
             terminal: Terminal::new(&world, true)?,
             world,
             entry: TerminalEntry::default(),
+            backup: None,
         };
         let mut attempt = Attempt {
             scenario: scenario.clone(),
@@ -68,6 +75,7 @@ impl Attempt {
             writers,
             keys,
             verdict: None,
+            backup: None,
         };
         lines.typed.iter().try_for_each(|line| attempt.enter(line).map(drop))?;
         Ok(attempt)
@@ -121,7 +129,8 @@ impl Attempt {
         }
         let entry =
             TerminalEntry { line: line.to_owned(), label: label(line), output: shortened(&output) };
-        self.states.push(State { world, terminal, entry });
+        let backup = self.backup.as_ref().map(|backup| backup.judge(&world));
+        self.states.push(State { world, terminal, entry, backup });
         self.verdict = None;
         Ok(output)
     }
@@ -185,6 +194,7 @@ impl Attempt {
             pause_ns: self.pause_ns(),
             names: self.state().terminal.names(self.world()),
             verdict: self.verdict.clone(),
+            backup: self.state().backup.clone(),
         }
     }
 

@@ -28,7 +28,12 @@ impl Session {
 
     /// No server has run yet.
     pub(crate) fn empty() -> Session {
-        let mut session = Session::of(&format!("{USUAL_CLUSTER}\n0s kill all"));
+        Session::empty_of("3.5.30")
+    }
+
+    pub(crate) fn empty_of(version: &str) -> Session {
+        let cluster = USUAL_CLUSTER.replace("3.5.30", version);
+        let mut session = Session::of(&format!("{cluster}\n0s kill all"));
         session.ok("rm -rf n1.etcd n2.etcd n3.etcd n1.log n2.log n3.log");
         session
     }

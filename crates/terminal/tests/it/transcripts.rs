@@ -1,4 +1,4 @@
-//! Replays the transcripts of real etcd 3.5.30 in `operations/`.
+//! Replays the transcripts of real etcd 3.5.30 and 3.6.14 in `operations/`.
 //!
 //! Each stream is compared line by line, after [`VARYING`] and the masks below.
 
@@ -171,6 +171,58 @@ fn transcripts_of_a_full_database_match() {
     // The number of writes that fit depends on when pages are freed.
     replay("nospace", &["rev=$("]);
     replay("nospace-wrong", &[]);
+}
+
+/// The log lines of 3.6 name other source lines, and are left out.
+#[test]
+fn transcript_of_3_6_matches() {
+    let Some(steps) = steps("output-3.6") else { return };
+    let mut session = Session::empty_of("3.6.14");
+    let results = |text: &str| {
+        let text = masked(
+            text,
+            &[
+                (r"127\.44\.1\.(\d):44(3\d\d)", "n${1}:2${2}"),
+                (r#"(?m)^(\{"level"|\d{4}-\S+\tinfo).*\n"#, ""),
+                // Members and endpoints come in the order of their IDs and responses.
+                (r"\[\{|\},\{|\}\]", "\n"),
+                ("took 5s", "took 5.0s"),
+                (r"-{3,}", "-"),
+                (r" *\| *", "|"),
+                (r"(kB|MB|GB)(, |\|)(true|false)", "${1}${2}LEADS"),
+                (r"\d+%", "N%"),
+                (r"false\|\d+\|\d+\|\d+\|", "false|N|N|N|"),
+                (r"(?m)^(\|?)[0-9a-f]{6,8}([,|])", "${1}HASH${2}"),
+            ],
+        );
+        comparable(&text, &|_| false)
+    };
+    // These need IDs of the recorded run, or print what the terminal lacks or what 3.6 has removed.
+    let skipped = [
+        "-w fields",
+        "--hex",
+        "etcdutl hashkv",
+        "| head",
+        "member add",
+        "member remove",
+        "member promote",
+    ];
+    let (mut differences, mut has_other_members) = (Vec::new(), false);
+    for step in steps.iter().filter(|step| !step.line.starts_with('N')) {
+        has_other_members =
+            step.line.contains("member add") || has_other_members && step.line.contains("member ");
+        let line = masked(&step.line, &[(r"127\.44\.1\.(\d):44(3\d\d)", "n${1}:2${2}")]);
+        let line = masked(&line, &[(r"^# \(waited (\d) s\)", "sleep ${1}")]);
+        let is_skipped = has_other_members || skipped.iter().any(|part| line.contains(part));
+        let Some(line) = playable(&line).filter(|_| !is_skipped) else { continue };
+        let output = session.run(&line);
+        let found = [Stream::Out, Stream::Error].map(|stream| results(&output.text(stream)));
+        let expected = [&step.out, &step.error].map(|text| results(text));
+        if (&found, output.status) != (&expected, step.status) {
+            differences.push(format!("$ {line}\nreal: {expected:#?}\nsimulated: {found:#?}"));
+        }
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
 
 /// That transcript injects its fault with strace, and its other lines are functions. These are their equivalents.

@@ -131,7 +131,7 @@ fn reply(exchange: &Exchange, is_paused: bool) -> Html {
     let said = if said == exchange.line.trim() { words::DONE.spoken() } else { said };
     html! {
         <>
-            if !answer.output.is_empty() { <pre class="said">{ said }</pre> }
+            if !answer.output.is_empty() { <pre class={classes!("said", super::terminal::has_table(said).then_some("table"))}>{ said }</pre> }
             if let Some(error) = &answer.error { <pre class="said error">{ with_code(&error.spoken()) }</pre> }
         </>
     }

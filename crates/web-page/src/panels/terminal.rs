@@ -65,9 +65,14 @@ pub(crate) fn Terminal(Props { attempt, transcript, programs, version }: &Props)
     }
 }
 
+/// A table of etcdctl scrolls sideways, because it cannot be read with wrapped lines.
+pub(super) fn has_table(text: &str) -> bool {
+    text.contains('┌') || text.contains("-+-")
+}
+
 fn entry((at, entry): (usize, &TerminalEntry)) -> Html {
     let piece = |(is_error, text): &(bool, String)| {
-        let class = match (is_error, text.contains('┌')) {
+        let class = match (is_error, has_table(text)) {
             (true, _) => "broken",
             (false, true) => "table",
             (false, false) => "",

@@ -37,7 +37,7 @@ impl Run {
         let prefixed = with_etcdctl(self.world().spec(), line);
         let line = prefixed.as_deref().unwrap_or(line);
         if self.live.is_none() && is_for_shell(self.world().spec(), line) {
-            return self.shell(id, terminal::without_prompt(line), drive);
+            return self.shell(id, at, terminal::without_prompt(line), drive);
         }
         let line = command_in(line);
         // A script of the API has the scenario language, with its quoting.

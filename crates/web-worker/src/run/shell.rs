@@ -32,7 +32,13 @@ pub(super) struct Waiting {
 
 impl Run {
     /// Starts a command line at the displayed time. Returns its reply, unless that waits for a request.
-    pub(super) fn shell(&mut self, id: RequestId, line: &str, drive: bool) -> Option<Reply> {
+    pub(super) fn shell(
+        &mut self,
+        id: RequestId,
+        at: Option<Node>,
+        line: &str,
+        drive: bool,
+    ) -> Option<Reply> {
         self.actions.forget_last();
         // The jobs and text files of a terminal belong to the moment at which it was last used.
         let kept = self.workbench.terminal.take();
@@ -43,6 +49,7 @@ impl Run {
                 Ok(terminal) => terminal,
                 Err(message) => return Some((id, Err(Refusal::NotPossible { message }))),
             };
+        terminal.set_endpoint(at);
         self.act(|_| {});
         if let Some((node, request)) = terminal.request_of(self.shown(), line) {
             let sent = (node, self.send(id, request, drive));

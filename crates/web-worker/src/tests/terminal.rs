@@ -87,6 +87,26 @@ fn etcdctl_has_one_meaning_whatever_its_options() {
 }
 
 #[test]
+fn etcdctl_asks_the_chosen_server_unless_the_line_names_one() {
+    let mut tab = started();
+    for (line, endpoint) in [("", "n3:2379"), ("--endpoints=n2:2379", "n2:2379")] {
+        let (at, line) = (Some(sim::Node(3)), format!("etcdctl endpoint status {line}"));
+        let id = tab.ask(|id| Command::Console { id, at, line, drive: true });
+        let Ok(Answer::Console(answer)) = tab.answer(id) else { panic!("it is answered") };
+        assert!(answer.output.english().starts_with(endpoint), "{answer:?}");
+    }
+}
+
+#[test]
+fn file_command_without_a_prefix_reports_its_error() {
+    let (mut tab, line) = (started(), "snapshot restore nope.db --data-dir=r".to_owned());
+    let id = tab.ask(|id| Command::Console { id, at: None, line, drive: true });
+    let Ok(Answer::Console(answer)) = tab.answer(id) else { panic!("it is answered") };
+    let error = answer.error.map(phrase::Phrase::into_english);
+    assert_eq!(error.as_deref(), Some("Error: open nope.db: no such file or directory"));
+}
+
+#[test]
 fn etcdctl_request_has_stages_and_its_output_follows_a_crash() {
     let mut tab = started();
     let selection = web_protocol::Selection { has_stages: true, ..Default::default() };

@@ -49,7 +49,6 @@ pub use layout::{DATA_DIR, LOG_DIR};
 pub use load::{CLIENTS_MAX, Distribution, Mix, Operator, Pace, Weights, ZIPF_KEYS_MAX};
 pub use message::{Dial, Message};
 pub(crate) use print::print;
-pub use print::readable_size;
 pub use process::Server;
 pub use request::call;
 pub(crate) use request::watched;
@@ -58,9 +57,7 @@ pub use restore::RestoreOptions;
 pub(crate) use restore::defragmented;
 pub(crate) use retained::Retained;
 pub(crate) use server_log::{Happening, ServerLogs};
-pub use server_log::{
-    Histogram, Level, Metrics, ServerLog, exit_status, json, json_list, log_line, timestamp,
-};
+pub use server_log::{Histogram, Metrics, ServerLog, exit_status};
 pub use settings::{PreVote, Settings};
 
 pub(crate) use view::Cache;

@@ -1,13 +1,14 @@
 //! Formats responses as etcdctl prints them.
 
-use ::etcd::membership::Member;
 use ::etcd::mvcc::DatabaseStatus;
+use ::etcd::release::Version;
 use ::etcd::request::{
     DeleteRangeReply, KeyValue, LeaseKeepAliveReply, LeaseTimeToLiveReply, MemberChangeReply,
     OperationReply, PutReply, RangeReply, Reply, RequestError, SnapshotReply, StatusReply,
     TxnReply,
 };
 use ::etcd::snap::DIGEST_BYTES;
+use etcd_output::{readable_size, rows, table};
 use phrase::{Phrase, say};
 
 use crate::base::Node;
@@ -46,7 +47,9 @@ pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Phra
             let found = format!("found {} leases", reply.leases.len());
             lines(std::iter::once(found).chain(reply.leases.iter().map(|id| format!("{id:016x}"))))
         }
-        Reply::MemberList(reply) => members(&reply.members),
+        Reply::MemberList(reply) => {
+            lines(reply.members.iter().map(|member| table::line(&rows::member(member))))
+        }
         Reply::MemberChange(reply) => member_change(command, reply),
         Reply::MoveLeader => moved(command, node),
         Reply::Status(reply) => status(node, reply),
@@ -194,26 +197,9 @@ pub(super) fn lines(lines: impl Iterator<Item = String>) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-fn members(members: &[Member]) -> String {
-    lines(members.iter().map(|member| {
-        let started = if member.name.is_empty() { "unstarted" } else { "started" };
-        let peers = member.peer_urls.join(",");
-        let clients = member.client_urls.join(",");
-        let (id, name, learner) = (member.id, &member.name, member.is_learner);
-        format!("{id:x}, {started}, {name}, {peers}, {clients}, {learner}")
-    }))
-}
-
+/// A scenario command prints the columns of 3.4 in every release, because scripts read them from `run`.
 fn status(node: Node, reply: &StatusReply) -> String {
-    let StatusReply { header, version, raft_term, raft_index, raft_applied_index, .. } = reply;
-    let (id, leads) = (header.member_id, reply.leader == header.member_id);
-    let size = readable_size(reply.db_size_bytes);
-    let learner = reply.is_learner;
-    let errors = reply.errors().join(", ");
-    format!(
-        "{node}:2379, {id:x}, {version}, {size}, {leads}, {learner}, {raft_term}, {raft_index}, \
-         {raft_applied_index}, {errors}"
-    )
+    table::line(&rows::status(Version::DEFAULT, &format!("{node}:2379"), reply, 0))
 }
 
 /// The file name to print if the command has none. No file is written then.
@@ -233,20 +219,4 @@ fn snapshot(command: &Command, reply: &SnapshotReply) -> Result<String, String> 
         SNAPSHOT_NAME
     };
     Ok(format!("Snapshot saved at {name}\n{hash:x}, {revision}, {total_keys}, {size}"))
-}
-
-/// As go-humanize writes sizes: `20 kB`, two digits of precision below ten.
-pub fn readable_size(bytes: u64) -> String {
-    let units = ["B", "kB", "MB", "GB", "TB"];
-    let mut scale: u64 = 1;
-    let mut unit = 0;
-    while bytes / scale >= 1_000 && unit + 1 < units.len() {
-        scale *= 1_000;
-        unit += 1;
-    }
-    let tenths = (bytes * 10 + scale / 2) / scale;
-    if unit == 0 || tenths >= 100 {
-        return format!("{} {}", (bytes + scale / 2) / scale, units[unit]);
-    }
-    format!("{}.{} {}", tenths / 10, tenths % 10, units[unit])
 }

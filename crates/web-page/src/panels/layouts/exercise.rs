@@ -44,7 +44,7 @@ pub(super) fn exercise(
             { notices(actions, page) }
             { track(actions, attempt) }
             <section class="say"><div aria-live="polite">{ alert(attempt) }</div>{ buttons(actions, page, attempt, ended) }</section>
-            { around("section", "worlds play practice", vec![left, around("div", "score", vec![goals(attempt), hint, picture])]) }
+            { around("section", "worlds play practice", vec![left, around("div", "score", vec![goals(attempt), backup(attempt), hint, picture])]) }
         </>
     }
 }
@@ -152,6 +152,16 @@ fn goals(attempt: &ExerciseView) -> Html {
                 <ol>{ for attempt.goals.iter().enumerate().map(goal) }</ol>
             </div>
         }
+    }
+}
+
+fn backup(attempt: &ExerciseView) -> Html {
+    let Some(verdict) = &attempt.backup else { return Html::default() };
+    html! {
+        <div class={classes!("news", "backup", verdict.is_served.then_some("won"))} aria-live="polite">
+            { within("b", "", verdict.headline.html()) }
+            { within("p", "", with_code(&verdict.detail.spoken())) }
+        </div>
     }
 }
 

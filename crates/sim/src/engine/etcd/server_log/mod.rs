@@ -3,7 +3,6 @@
 //! The log has the lines that operators search for during an outage, and is much shorter than a real one. It is derived
 //! from what the server does, and never affects the run. The `caller` fields are those of etcd 3.5.30.
 
-mod line;
 mod metrics;
 mod peers;
 mod requests;
@@ -17,12 +16,12 @@ use ::etcd::server::View;
 use disk::Ticket;
 use ordered::{Map, SharedList};
 
-pub use self::line::{Level, json, json_list, log_line, timestamp};
 pub use self::metrics::{Histogram, Metrics};
 pub use self::server::exit_status;
 use crate::base::Node;
 use crate::engine::{Command, Message, ServerEvent};
 use crate::machine::{Answer, Machine};
+use etcd_output::log::{Level, log_line};
 
 /// At least this many of a server's latest lines are kept.
 const LINES_KEPT: usize = 500;

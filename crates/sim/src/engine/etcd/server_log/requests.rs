@@ -8,11 +8,11 @@ use ::etcd::request::{Reply, Request, RequestError};
 
 use super::Level::{Info, Warn};
 use super::Writer;
-use super::line::json;
+use crate::engine::etcd::call;
 use crate::engine::etcd::launch::described_member;
-use crate::engine::etcd::{call, readable_size};
 use crate::engine::{AnswerBody, ClientError, Command};
 use crate::machine::{Answer, Certainty};
+use etcd_output::{json, readable_size};
 
 /// The delay before an unanswered read index request is sent again.
 const READ_RETRY_NS: u64 = 500_000_000;
@@ -73,7 +73,7 @@ impl Writer<'_> {
                 is_learner: add.is_learner,
                 ..Member::default()
             };
-            let member = json(&described_member(&member));
+            let member = json::string(&described_member(&member));
             self.line(
                 Warn,
                 "etcdserver/server.go:1710",
@@ -104,7 +104,7 @@ impl Writer<'_> {
     fn defragmented(&mut self) {
         let ((since_ns, size_before, in_use_before), (size, in_use)) =
             (self.log.process.defragmenting, self.sizes());
-        let path = json(&format!("{}/member/snap/db", self.log.process.data_dir));
+        let path = json::string(&format!("{}/member/snap/db", self.log.process.data_dir));
         let [size_change, in_use_change] = [(size, size_before), (in_use, in_use_before)]
             .map(|(now, before)| now.cast_signed() - before.cast_signed());
         let (took, size_text, in_use_text) =

@@ -6,16 +6,20 @@ use ::etcd::server::{REMOVED, TERMINATED, Warning};
 use raft::Role;
 
 use super::Level::{self, Fatal, Info, Panic, Warn};
-use super::line::{json, json_list, log_line};
 use super::{Metrics, Process, ServerLog, Writer};
 use crate::engine::etcd::Event;
 use crate::machine::KILLED;
+use etcd_output::{json, log::log_line};
 
 impl Writer<'_> {
     pub(super) fn started(&mut self, data_dir: &str) {
         let (data_dir, config) = (data_dir.to_owned(), self.view.config());
-        let (name, path, version, forced) =
-            (json(&config.name), json(&data_dir), config.version, config.forces_new_cluster);
+        let (name, path, version, forced) = (
+            json::string(&config.name),
+            json::string(&data_dir),
+            config.version,
+            config.forces_new_cluster,
+        );
         let (tick, election) =
             (print_duration(config.tick_ns), print_duration(config.election_timeout_ns()));
         self.log.metrics = Metrics::default();
@@ -196,7 +200,8 @@ impl Writer<'_> {
         [id_key, urls_key, learner_key]: [&str; 3],
         member: &Member,
     ) {
-        let (cluster, own, urls) = (self.view.cluster_id(), self.id, json_list(&member.peer_urls));
+        let (cluster, own, urls) =
+            (self.view.cluster_id(), self.id, json::strings(&member.peer_urls));
         let Member { id, is_learner, .. } = member;
         self.line(
             Info,
@@ -245,7 +250,7 @@ impl Writer<'_> {
         }
         self.log.process.publishes_ns = Some(self.now_ns);
         let attributes =
-            json(&format!("{{Name:{} ClientURLs:[{}]}}", config.name, config.client_url));
+            json::string(&format!("{{Name:{} ClientURLs:[{}]}}", config.name, config.client_url));
         self.line(
             Warn,
             "etcdserver/server.go:2195",
@@ -290,7 +295,7 @@ pub(super) fn exited(log: &mut ServerLog, now_ns: u64, reason: &str) {
     let mut line = |level, caller, message: &str, fields: &str| {
         log.push(log_line(level, now_ns, caller, message, fields));
     };
-    let error = |text| format!(r#""error":{}"#, json(text));
+    let error = |text| format!(r#""error":{}"#, json::string(text));
     match Exit::of(reason) {
         Exit::Killed => {}
         Exit::Terminated => line(

@@ -1,6 +1,8 @@
 //! Formats a log line as etcd's zap logger does.
 
-use crate::base::SECOND_NS;
+use crate::json::string;
+
+const SECOND_NS: u64 = 1_000_000_000;
 
 /// The severity of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,16 +38,6 @@ pub fn log_line(level: Level, now_ns: u64, caller: &str, message: &str, fields: 
         None => format!(r#""caller":"{caller}""#),
     };
     let (time, message, comma) =
-        (timestamp(now_ns), json(message), if fields.is_empty() { "" } else { "," });
+        (timestamp(now_ns), string(message), if fields.is_empty() { "" } else { "," });
     format!(r#"{{"level":"{name}","ts":"{time}",{source},"msg":{message}{comma}{fields}{end}}}"#)
-}
-
-/// Returns a JSON string.
-pub fn json(text: &str) -> String {
-    serde_json::to_string(text).expect("a string is valid JSON")
-}
-
-/// Returns a JSON array of strings.
-pub fn json_list(items: &[String]) -> String {
-    format!("[{}]", items.iter().map(|item| json(item)).collect::<Vec<_>>().join(","))
 }
