@@ -1,14 +1,17 @@
-//! Implements `etcdutl snapshot restore` and `etcdutl defrag`, which copy a database bucket by bucket.
+//! Implements `etcdutl snapshot restore` and `etcdutl defrag`.
 //!
 //! Errors have etcdutl's messages. Source: etcd release-3.5, `etcdutl/snapshot/v3_snapshot.go`.
 
-use bolt::{Build, File};
+use std::error::Error;
+
+use bolt::{Build, Db, DbOptions, File, Progress};
 use bytes::Bytes;
+use disk::Disk;
 use files::DataFile;
 use ordered::Map;
 use sha2::{Digest as _, Sha256};
 
-use super::{DATABASE, REVISION_END, RaftState, Row, bump_row};
+use super::{DATABASE, REVISION_END, RaftState, bump_row};
 use crate::flags::InitialCluster;
 use crate::membership::{Cluster, join_context};
 use crate::mvcc::{Bucket, DatabaseStatus};
@@ -39,7 +42,8 @@ pub struct Restored {
 
 /// Turns a snapshot file into the data directory of one member of a new cluster.
 pub fn restore(snapshot: &Bytes, options: &Restore) -> Result<Restored, String> {
-    let file = open(without_digest(snapshot, options.skips_hash_check)?)?;
+    let database = without_digest(snapshot, options.skips_hash_check)?;
+    let file = open(database.clone())?;
     let revision = DatabaseStatus::of(&file).map_err(|error| error.to_string())?.revision;
     let raised = revision.checked_add(options.bump).filter(|raised| *raised < REVISION_END);
     let raised = raised.ok_or("--bump-revision is too large: the result must be below 2^62")?;
@@ -61,26 +65,49 @@ pub fn restore(snapshot: &Bytes, options: &Restore) -> Result<Restored, String> 
         tail: &[],
         is_since_3_5: options.is_since_3_5,
     };
-    let database = copy(&file, &|bucket, rows| {
-        let is = |wanted: Bucket| bucket == wanted.name().as_bytes();
-        if is(Bucket::Members) || is(Bucket::MembersRemoved) {
-            rows.clear();
+    let database = rewritten(&database, &state, bumped).map_err(|error| error.to_string())?;
+    Ok(Restored { files: vec![state.snap_file(), database, state.wal_file()], revision })
+}
+
+/// Changes a copy of the database in one transaction. Its free pages stay, so a restore frees no space.
+fn rewritten(
+    database: &[u8],
+    state: &RaftState<'_>,
+    bumped: Option<i64>,
+) -> Result<DataFile, Box<dyn Error>> {
+    let mut disk = Disk::new(u64::MAX);
+    let id = disk.create("/db")?;
+    disk.write(id, 0, database)?;
+    let mut db = Db::open(&disk, id, DbOptions::default())?;
+    let mut tx = db.begin();
+    let changes = [
+        (Bucket::Members, state.member_rows()),
+        (Bucket::MembersRemoved, Vec::new()),
+        (Bucket::Meta, state.meta_rows(bumped)),
+        (Bucket::Key, bumped.map(bump_row).into_iter().collect()),
+    ];
+    for (bucket, rows) in changes {
+        let (root, name) = (tx.root(), bucket.name().as_bytes());
+        if matches!(bucket, Bucket::Members | Bucket::MembersRemoved)
+            && tx.bucket(root, name).is_some()
+        {
+            tx.delete_bucket(root, name)?;
         }
-        let added: Vec<Row> = match () {
-            () if is(Bucket::Members) => state.member_rows(),
-            () if is(Bucket::Meta) => state.meta_rows(bumped),
-            () if is(Bucket::Key) => bumped.map(bump_row).into_iter().collect(),
-            () => Vec::new(),
-        };
-        rows.extend(added);
-    })?;
-    let files = vec![state.snap_file(), DataFile::new(DATABASE, database, 0), state.wal_file()];
-    Ok(Restored { files, revision })
+        let bucket = tx.create_bucket_if_missing(root, name)?;
+        rows.into_iter().try_for_each(|(key, value)| tx.put(bucket, &key, value))?;
+    }
+    let mut progress = Progress::Waiting(db.commit(tx, &mut disk)?);
+    while let Progress::Waiting(commit) = progress {
+        let ticket = commit.ticket();
+        disk.complete(ticket);
+        progress = commit.on_synced(ticket, &mut db, &mut disk)?;
+    }
+    Ok(DataFile::new(DATABASE, disk.read_range(id, 0..db.size_bytes())?, disk.len(id)))
 }
 
 /// Returns a database without its free pages.
 pub fn defragmented(database: Bytes) -> Result<Vec<u8>, String> {
-    copy(&open(database)?, &|_, _| {})
+    copy(&open(database)?)
 }
 
 /// Checks and removes the SHA-256 that `snapshot save` appends. A copied database has none.
@@ -104,16 +131,12 @@ fn open(database: Bytes) -> Result<File, String> {
     File::open(database, len).map_err(|_| "invalid database".to_owned())
 }
 
-/// Changes the pairs of the bucket with this name.
-type Edit<'a> = &'a dyn Fn(&[u8], &mut Map<Bytes, Bytes>);
-
-/// Copies every bucket, after `edit` has seen its name and rows.
-fn copy(file: &File, edit: Edit<'_>) -> Result<Vec<u8>, String> {
+/// Copies every bucket.
+fn copy(file: &File) -> Result<Vec<u8>, String> {
     let buckets = read(file).map_err(|problem| problem.to_string())?;
     let mut bytes = Vec::new();
     let mut build = Build::begin(&mut bytes);
-    let mut write = |(name, mut rows): (Bytes, Map<Bytes, Bytes>)| {
-        edit(&name, &mut rows);
+    let mut write = |(name, rows): (Bytes, Map<Bytes, Bytes>)| {
         build.bucket(&name)?;
         rows.iter().try_for_each(|(key, value)| build.put(key, value))
     };
