@@ -3,6 +3,9 @@
 mod exercises;
 mod programs;
 mod real;
+mod rehearsals;
+mod releases;
 mod session;
+mod starts;
 mod transcripts;
 mod tutorials;

@@ -7,6 +7,7 @@ use std::process::Command;
 use terminal::{Output, Stream};
 
 use crate::session::{Session, masked};
+use crate::starts::{MOVED, NEW_LEADER, lines};
 use crate::transcripts::{comparable, playable, steps};
 
 /// Bash in a new folder, where `nN` is a loopback address of its own.
@@ -146,6 +147,18 @@ fn real_etcd_answers_the_transcripts_like_the_terminal() {
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
+#[test]
+#[ignore = "needs etcd 3.5"]
+fn real_etcd_serves_after_the_same_unusual_starts() {
+    if reference::Etcd::v3_5().is_none() {
+        return;
+    }
+    for script in [MOVED, NEW_LEADER] {
+        let found = differences(&lines(script));
+        assert!(found.is_empty(), "{}", found.join("\n"));
+    }
+}
+
 const START: &str = "export ETCDCTL_ENDPOINTS=n1:2379
     etcd --name n1 --listen-client-urls http://127.46.0.1:2379 --advertise-client-urls http://n1:2379 --listen-peer-urls http://127.46.0.1:2380 --initial-advertise-peer-urls http://n1:2380 &>n1.log & P=$!
     etcdctl --command-timeout=30s get health";
@@ -215,6 +228,10 @@ fn real_etcd_starts_from_a_simulated_restore_as_from_its_own() {
              --initial-advertise-peer-urls $(echo n1=http://n1:2380 n2=http://n2:2380 n3=http://n3:2380 | grep -o \"$n=[^ ]*\" | cut -d= -f2); done"
         ))
     };
+    session.ok(
+        "for i in 1 2 3 4; do head -c 200000 /dev/zero | tr '\\0' x | etcdctl put a; sleep 1; done",
+    );
+    session.ok("etcdctl put a 0; etcdctl compact 6 --physical; sleep 1");
     session.ok("etcdctl put a 1; etcdctl put a 2; etcdctl put b 3 --lease $(etcdctl lease grant 600 | cut -d' ' -f2); etcdctl snapshot save s.db");
     session.ok(&restore("simulated"));
     let files = session.world.files();
@@ -236,10 +253,13 @@ fn real_etcd_starts_from_a_simulated_restore_as_from_its_own() {
              etcdctl get a --rev=3 2>&1 | tail -1; kill -9 $(jobs -p); wait"
         )
     };
-    let outputs = real.run(&[restore("real"), serve("real"), serve("simulated")]);
+    let sizes = "stat -c %s real/n1/member/snap/db simulated/n1/member/snap/db".to_owned();
+    let mut outputs = real.run(&[restore("real"), sizes, serve("real"), serve("simulated")]);
+    let sizes = outputs.remove(1).text(Stream::Out);
+    assert!(sizes.lines().next() == sizes.lines().nth(1), "free pages stay: {sizes}");
     let [own, simulated] = [1, 2].map(|at| outputs[at].text(Stream::Out));
     assert!(
-        own.contains("\"Revision\" : 1005")
+        own.contains("\"Revision\" : 1010")
             && own.contains("found 1 leases")
             && own.contains("compacted"),
         "{own}"

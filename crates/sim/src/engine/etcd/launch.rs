@@ -157,12 +157,13 @@ impl Launch {
         self.config.forces_new_cluster
     }
 
-    /// With a WAL, the flags that start with `initial` do not matter, unless the first start wrote no entry.
+    /// With a WAL, the flags that start with `initial` do not matter, unless they repeat a first start that wrote no entry.
     fn resume(&mut self, own: &Machine, flags: &Flags, is_new: bool) {
         let Some(ids) = ids_on_disk(&own.disk) else { return };
-        let listed =
-            InitialCluster::of(flags).ok().filter(|listed| is_new && listed.own_id == ids.node_id);
-        if let Some(listed) = listed {
+        let is_same = |listed: &InitialCluster| {
+            is_new && (listed.own_id, listed.cluster_id()) == (ids.node_id, ids.cluster_id)
+        };
+        if let Some(listed) = InitialCluster::of(flags).ok().filter(is_same) {
             self.list(&listed.members);
             self.config.joins = false;
         }

@@ -98,9 +98,10 @@ impl Server {
     }
 
     /// Records the machine that a member's message came from, so that the server can respond to a member that it does
-    /// not know yet. Source: etcd release-3.4, `rafthttp/http.go` (`AddRemote`).
+    /// not know yet, or that has moved. Source: etcd release-3.4, `rafthttp/http.go` (`AddRemote`).
     fn note_member_machine(&mut self, id: u64, node: Node) {
-        if self.node_of(id).is_none() {
+        if self.node_of(id) != Some(node) {
+            self.machines.retain(|(peer, _)| *peer != id);
             self.machines.push((id, node));
         }
     }

@@ -361,8 +361,10 @@ impl Shadows {
         self.all.iter()
     }
 
+    /// A member's directory can move. The machine that ran it last counts.
     pub(crate) fn of_member(&self, id: u64) -> Option<&Shadow> {
-        self.all.iter().find(|shadow| shadow.member_id == id)
+        let machines = self.all.iter().rev().filter(|shadow| shadow.member_id == id);
+        machines.max_by_key(|shadow| (shadow.is_up, shadow.clock_ns))
     }
 
     /// Updates a server's copy after a step, using the events that it reported.
