@@ -72,11 +72,6 @@ impl<K, V> Map<K, V> {
         self.rows.iter_mut().map(|row| &mut row.1)
     }
 
-    /// Consumes the map and yields its keys in ascending order.
-    pub fn into_keys(self) -> impl DoubleEndedIterator<Item = K> {
-        self.rows.into_iter().map(|row| row.0)
-    }
-
     /// Consumes the map and yields its values in key order.
     pub fn into_values(self) -> impl DoubleEndedIterator<Item = V> {
         self.rows.into_iter().map(|row| row.1)
@@ -100,11 +95,6 @@ impl<K, V> Map<K, V> {
     /// Removes and returns the entry with the smallest key.
     pub fn pop_first(&mut self) -> Option<(K, V)> {
         if self.rows.is_empty() { None } else { Some(self.rows.remove(0)) }
-    }
-
-    /// Removes and returns the entry with the largest key.
-    pub fn pop_last(&mut self) -> Option<(K, V)> {
-        self.rows.pop()
     }
 
     /// Removes and yields the entries for which `takes` returns true. Entries that the iterator does not reach are
@@ -440,11 +430,6 @@ impl<K: Ord> Set<K> {
         self.members.iter().filter(|member| !other.contains(*member))
     }
 
-    /// Iterates over the elements that are in both sets.
-    pub fn intersection<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a K> {
-        self.members.iter().filter(|member| other.contains(*member))
-    }
-
     /// Whether every element of `self` is in `other`.
     pub fn is_subset(&self, other: &Self) -> bool {
         self.members.iter().all(|member| other.contains(member))
@@ -601,7 +586,6 @@ mod tests {
             let (one, two): (Set<u8>, BTreeSet<u8>) =
                 (other.iter().copied().collect(), other.into_iter().collect());
             prop_assert!(ours.difference(&one).eq(theirs.difference(&two)));
-            prop_assert!(ours.intersection(&one).eq(theirs.intersection(&two)));
             prop_assert_eq!(ours.is_subset(&one), theirs.is_subset(&two));
             let bytes = postcard::to_allocvec(&ours).unwrap();
             prop_assert_eq!(&bytes, &postcard::to_allocvec(&theirs).unwrap());

@@ -195,11 +195,6 @@ impl Backlog {
         self.due.pages.len()
     }
 
-    /// The last slice known to be in the store.
-    pub fn last_completed(&self) -> u64 {
-        self.completed
-    }
-
     /// The number that the next slice will have.
     pub fn next_number(&self) -> u64 {
         self.begun + 1
