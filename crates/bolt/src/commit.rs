@@ -74,6 +74,17 @@ impl Commit {
         }
     }
 
+    /// Blocks until the transaction is durable. See [`Disk::wait`].
+    pub fn wait(self, db: &mut Db, disk: &mut Disk) -> Result<(), DbError> {
+        let mut progress = Progress::Waiting(self);
+        disk.wait(|disk, ticket| {
+            if let Progress::Waiting(commit) = std::mem::replace(&mut progress, Progress::Done) {
+                progress = commit.on_synced(ticket, db, disk)?;
+            }
+            Ok(())
+        })
+    }
+
     fn write_data(db: &mut Db, plan: Arc<Plan>, disk: &mut Disk) -> Result<Commit, DbError> {
         let page_bytes = u64::from(plan.meta.page_bytes);
         let mut ranges = Vec::new();

@@ -1,4 +1,24 @@
-//! Reads and writes the bbolt file format, in which etcd stores its backend.
+//! Reads and writes the bbolt file format, in which etcd stores its backend. It writes only to the simulated
+//! [`disk::Disk`]. The API may change in any release.
+//!
+//! ```
+//! use bolt::{Db, DbOptions, File};
+//!
+//! let mut disk = disk::Disk::new(1 << 30);
+//! let id = disk.create("/db")?;
+//! let (mut db, _) = Db::create(&mut disk, id, DbOptions::default())?;
+//! let mut tx = db.begin();
+//! let bucket = tx.create_bucket(tx.root(), b"fruit")?;
+//! tx.put(bucket, b"apple", "red".into())?;
+//! db.commit(tx, &mut disk)?.wait(&mut db, &mut disk)?;
+//!
+//! // Read the bytes as any bbolt file.
+//! let bytes = bytes::Bytes::from(disk.read_range(id, 0..db.size_bytes())?);
+//! let file = File::open(bytes, db.size_bytes())?;
+//! let fruit = file.root().bucket(b"fruit")?.ok_or("no such bucket")?;
+//! assert_eq!(fruit.value(b"apple")?, Some("red".into()));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 //!
 //! A file is a sequence of equally sized pages (1 KiB to 64 KiB). All numbers are little endian. Pages 0 and 1 are meta
 //! pages, and the parity of the transaction ID selects which one is written. The other pages form copy-on-write trees,

@@ -1,4 +1,20 @@
-//! A simulated disk with power loss, torn writes, bit rot and device faults.
+//! A simulated disk with power loss, torn writes, bit rot and device faults. It never touches a real file. The API may
+//! change in any release.
+//!
+//! ```
+//! let mut disk = disk::Disk::new(1 << 20);
+//! let file = disk.create("/log")?;
+//! disk.write(file, 0, b"synced")?;
+//! for ticket in [disk.sync_file(file)?, disk.sync_dir("/")?] {
+//!     disk.complete(ticket);
+//! }
+//! disk.write(file, 6, b", and not")?;
+//!
+//! // Cut the power, and lose every unsynced change.
+//! disk.crash(&mut |_| false);
+//! assert_eq!(disk.read_range(file, 0..disk.len(file))?, b"synced");
+//! # Ok::<(), disk::DiskError>(())
+//! ```
 //!
 //! A [`Disk`] is a tree of directories and files. It keeps two images of that tree:
 //!

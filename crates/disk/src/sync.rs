@@ -121,6 +121,23 @@ impl Disk {
         self.end_sync(ticket).expect("a device without faults completes its syncs");
     }
 
+    /// Completes every sync that has been issued, for a process that blocks on its fsyncs. `on_synced` gets each ticket, and
+    /// may start more syncs.
+    pub fn wait<E: From<DiskError>>(
+        &mut self,
+        mut on_synced: impl FnMut(&mut Disk, Ticket) -> Result<(), E>,
+    ) -> Result<(), E> {
+        while !self.issued.is_empty() {
+            if self.tripped() {
+                return Err(DiskError::PowerLost.into());
+            }
+            let ticket = self.issued.remove(0);
+            self.end_sync(ticket)?;
+            on_synced(self, ticket)?;
+        }
+        Ok(())
+    }
+
     /// Completes a sync, applying any active faults, and returns the result that the process sees. Ignores a ticket
     /// that a crash has canceled.
     pub fn end_sync(&mut self, ticket: Ticket) -> Result<(), DiskError> {

@@ -4,7 +4,9 @@
 //! [`disk::Disk`]. The file formats match etcd's byte for byte: real etcd starts from the files that this crate writes,
 //! and this crate reads the files that real etcd writes. Readers never panic on invalid input. They return an error
 //! with the location of the problem. `docs/reference/compatibility.md` lists the behavior that differs between
-//! releases.
+//! releases. The API may change in any release.
+//!
+//! `examples/raftexample` builds a small replicated store from [`wal`], [`snap`] and [`raft`].
 //!
 //! The entry point is [`server::Server`], which takes inputs and produces effects. The crate [`bolt`] has the format of
 //! the database file, and `etcd_datadir` verifies and repairs data directories. The modules, in reading order:

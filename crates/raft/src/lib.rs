@@ -138,6 +138,11 @@
 //! # Ok::<(), raft::Error>(())
 //! ```
 
+/// Runs the README's code as a doc test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
+
 mod bugs;
 mod changer;
 mod chunks;

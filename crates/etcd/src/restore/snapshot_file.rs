@@ -4,7 +4,7 @@
 
 use std::error::Error;
 
-use bolt::{Build, Db, DbOptions, File, Progress};
+use bolt::{Build, Db, DbOptions, File};
 use bytes::Bytes;
 use disk::Disk;
 use files::DataFile;
@@ -96,12 +96,7 @@ fn rewritten(
         let bucket = tx.create_bucket_if_missing(root, name)?;
         rows.into_iter().try_for_each(|(key, value)| tx.put(bucket, &key, value))?;
     }
-    let mut progress = Progress::Waiting(db.commit(tx, &mut disk)?);
-    while let Progress::Waiting(commit) = progress {
-        let ticket = commit.ticket();
-        disk.complete(ticket);
-        progress = commit.on_synced(ticket, &mut db, &mut disk)?;
-    }
+    db.commit(tx, &mut disk)?.wait(&mut db, &mut disk)?;
     Ok(DataFile::new(DATABASE, disk.read_range(id, 0..db.size_bytes())?, disk.len(id)))
 }
 

@@ -6,10 +6,11 @@ use rand_core::{Rng as _, SeedableRng as _};
 
 /// Draws election timeouts.
 #[derive(Debug, Clone)]
-pub(super) struct ElectionTimeouts(ChaCha8Rng);
+pub struct ElectionTimeouts(ChaCha8Rng);
 
 impl ElectionTimeouts {
-    pub(super) fn new(seed: u64) -> Self {
+    /// Equal seeds give equal timeouts.
+    pub fn new(seed: u64) -> Self {
         Self(ChaCha8Rng::seed_from_u64(seed))
     }
 }

@@ -75,6 +75,7 @@ mod tests;
 pub use autocompact::Retention;
 pub use config::{Limits, Peer, QUOTA_BACKEND_BYTES, ServerConfig};
 pub use corruption::{HashBody, HashMessage};
+pub use election::ElectionTimeouts;
 pub use event::{MemberChange, MemberChangeKind, ServerEvent};
 pub use fatal::{Cause, Fatal};
 pub use log_work::{Dropped, DroppedBy};

@@ -124,6 +124,11 @@ impl SaveFile {
         }
     }
 
+    /// Blocks until the file is durable. See [`Disk::wait`].
+    pub fn wait(mut self, disk: &mut Disk) -> Result<(), DiskError> {
+        disk.wait(|disk, ticket| self.on_synced(disk, ticket).map(drop))
+    }
+
     /// Whether the file and its name are durable.
     pub fn is_done(&self) -> bool {
         self.phase == Phase::Done
@@ -148,19 +153,6 @@ fn empty_file(disk: &mut Disk, path: &str) -> Result<FileId, DiskError> {
 mod tests {
     use super::*;
 
-    fn drive(disk: &mut Disk, save: &mut SaveFile) -> Result<(), DiskError> {
-        while !save.is_done() {
-            for ticket in disk.take_issued() {
-                disk.complete(ticket);
-                save.on_synced(disk, ticket)?;
-            }
-            if disk.tripped() {
-                return Err(DiskError::PowerLost);
-            }
-        }
-        Ok(())
-    }
-
     #[test]
     fn a_cut_at_any_operation_leaves_the_whole_file_or_none_under_its_name() {
         let (mut finished, mut cuts) = (false, 0);
@@ -173,7 +165,7 @@ mod tests {
                 disk.take_issued();
                 disk.arm_crash(operation);
                 let begun = SaveFile::database(&mut disk, "/snap", 1, 9, &[7; 5000]);
-                let ended = begun.and_then(|mut save| drive(&mut disk, &mut save));
+                let ended = begun.and_then(|save| save.wait(&mut disk));
                 let _report = disk.crash(&mut |_| survives);
                 let path = "/snap/0000000000000009.snap.db";
                 if let Ok(file) = disk.open(path) {

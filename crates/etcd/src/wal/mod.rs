@@ -1,4 +1,22 @@
-//! The write-ahead log (WAL), byte-compatible with etcd's.
+//! The write-ahead log (WAL), byte-compatible with etcd's. It writes only to the simulated [`disk::Disk`].
+//!
+//! ```
+//! use etcd::wal::{SnapshotMark, Wal, WalOptions};
+//!
+//! let (mut disk, options) = (disk::Disk::new(1 << 30), WalOptions::default());
+//! let entry = |index| raft::Entry { term: 1, index, ..raft::Entry::default() };
+//! let mut wal = Wal::create(&mut disk, "/wal", b"metadata", options)?;
+//! wal.save(&mut disk, &[entry(1)], None)?;
+//! wal.wait(&mut disk)?;
+//!
+//! // Cut the power between an append and its fsync.
+//! wal.save(&mut disk, &[entry(2)], None)?;
+//! disk.crash(&mut |_| false);
+//!
+//! let (_, replay) = Wal::open(&mut disk, "/wal", &SnapshotMark::default(), options, &mut |_| {})?;
+//! assert_eq!(replay.entries, [entry(1)]);
+//! # Ok::<(), etcd::wal::WalError>(())
+//! ```
 //!
 //! A WAL is a directory of segments named `<sequence>-<first index>.wal`, where both numbers are sixteen hex digits. A
 //! segment is a sequence of 8-byte-aligned frames, followed by zeros up to its preallocated length:

@@ -24,6 +24,11 @@ impl SnapshotMark {
         SnapshotMark { index, term, conf_state: None }
     }
 
+    /// The mark of a snapshot, without its members.
+    pub fn of(snapshot: &raft::Snapshot) -> SnapshotMark {
+        SnapshotMark::new(snapshot.metadata.index, snapshot.metadata.term)
+    }
+
     pub(crate) fn to_proto(&self) -> walpb::Snapshot {
         let conf_state = self.conf_state.clone();
         walpb::Snapshot { index: self.index, term: self.term, conf_state }

@@ -180,6 +180,11 @@ impl Wal {
         Ok(wal)
     }
 
+    /// Returns the snapshot records in `directory` that a server may start from.
+    pub fn snapshots(disk: &Disk, directory: &str) -> Result<Vec<SnapshotMark>, WalError> {
+        super::valid_snapshots_on(disk, directory, &mut |_, _| {})
+    }
+
     /// Opens a WAL for appending, and replays it from a snapshot. Calls `note` for each record, and zeroes everything
     /// after the last valid record.
     ///
@@ -277,6 +282,11 @@ impl Wal {
             return Ok(true);
         }
         Ok(self.covered.remove(&ticket))
+    }
+
+    /// Blocks until the WAL is idle. See [`Disk::wait`].
+    pub fn wait(&mut self, disk: &mut Disk) -> Result<(), WalError> {
+        disk.wait(|disk, ticket| self.on_synced(disk, ticket).map(drop))
     }
 
     /// Every save up to this one is durable, or needed no sync of its own.
