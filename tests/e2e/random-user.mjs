@@ -18,7 +18,9 @@ const KEYS = ["Escape", "ArrowRight", "PageDown", "PageUp"];
 
 /** Clicks the control that `roll` selects, and returns its text. Runs in the page, so the layout cannot change meanwhile. */
 function clickAny(roll) {
-  const isSaved = document.querySelector("[data-layout=workbench]") && !document.querySelector("[data-state=memory]");
+  // On the way to the saved cluster, the workbench briefly shows the previous run, but a click already reaches the next.
+  const isUnsaved = document.querySelector("[data-state=memory]") && !["", "#workbench", "#s1=cut"].includes(location.hash);
+  const isSaved = document.querySelector("[data-layout=workbench]") && !isUnsaved;
   const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Storage|Logs|WAL|Keys|Open a data directory)/;
   const isAllowed = (one) => {
     if (one.matches("[target], [download], .language, [href^=http]") || one.closest("[inert], #cluster-menu")) return false;
@@ -79,6 +81,9 @@ async function goHome(visitor) {
   }
   await page.locator("[popovertarget=speed-menu]").click();
   await page.locator("#speed-menu").getByText("×1", { exact: true }).click();
+  // The cluster comes back paused if the user has left it so.
+  const play = page.locator(".timeline .play");
+  await until("a running cluster", async () => (await play.innerText()).startsWith("Pause") || void (await play.click()));
   await visitor.type("restart all");
   await page.locator(".node.leader").waitFor();
 }
@@ -106,7 +111,9 @@ async function wander(context, address, dice) {
       same(visitor.noise, [], "errors in the browser's console");
     }
   } catch (error) {
-    throw new Error(`${error.message}\nat ${page.url().slice(0, 80)}, after: ${done.slice(-ACTS).join("; ")}`, { cause: error });
+    const lines = await page.locator(".transcript .exchange").allInnerTexts().catch(() => []);
+    const place = `at ${page.url().slice(0, 80)}, after: ${done.slice(-ACTS).join("; ")}`;
+    throw new Error(`${error.message}\n${place}\nconsole: ${JSON.stringify(lines)}`, { cause: error });
   }
 }
 
