@@ -30,12 +30,12 @@ struct Cluster {
     /// The server that no message reaches.
     isolated: Option<NodeId>,
     /// Decides which unsynced changes a power loss keeps.
-    survives: fn(Unsynced) -> bool,
+    survives: fn(&Unsynced) -> bool,
     story: Vec<String>,
 }
 
 impl Cluster {
-    fn new(survives: fn(Unsynced) -> bool) -> Cluster {
+    fn new(survives: fn(&Unsynced) -> bool) -> Cluster {
         let machines = MEMBERS.map(|id| Machine { id, disk: Disk::new(1 << 20), server: None });
         Cluster { machines: machines.into(), isolated: None, survives, story: Vec::new() }
     }
@@ -53,7 +53,7 @@ impl Cluster {
         self.story.push("all machines lose power".to_owned());
         for machine in &mut self.machines {
             machine.server = None;
-            let _report = machine.disk.crash(&mut self.survives);
+            let _report = machine.disk.crash(&mut |change| (self.survives)(&change));
         }
         Ok(())
     }
@@ -113,7 +113,7 @@ impl Cluster {
         Err(format!("{key} was not committed").into())
     }
 
-    /// Writes twelve keys. n3 misses so many that it needs a snapshot.
+    /// Writes twelve keys. n3 misses seven of them, and then needs a snapshot.
     fn write_keys(&mut self) -> Result<(), Failure> {
         for number in 1..=12 {
             self.isolated = (3..=9).contains(&number).then_some(3);
@@ -130,7 +130,7 @@ impl Cluster {
 }
 
 /// Keeps every other sector, which tears a long record.
-fn tears(change: Unsynced) -> bool {
+fn tears(change: &Unsynced) -> bool {
     !matches!(change, Unsynced::Sector { sector, .. } if sector % 2 == 1)
 }
 
@@ -160,7 +160,7 @@ mod tests {
     /// Cuts the power at each disk operation of one machine in turn, and returns each run's result.
     fn crash_everywhere(
         at: usize,
-        survives: fn(Unsynced) -> bool,
+        survives: fn(&Unsynced) -> bool,
         skipped: &[Purpose],
     ) -> Vec<Result<Vec<usize>, String>> {
         let crash_at = |operation| {
@@ -187,7 +187,7 @@ mod tests {
     #[test]
     fn power_loss_at_any_disk_operation_keeps_all_committed_keys() {
         for at in 0..MEMBERS.len() {
-            for survives in [|_| false, |_| true, tears] {
+            for survives in [|_: &Unsynced| false, |_: &Unsynced| true, tears] {
                 let results = crash_everywhere(at, survives, &[]);
                 assert!(results.len() > 40, "only {} operations", results.len());
                 for (operation, result) in (1..).zip(results) {
