@@ -90,9 +90,10 @@ async function typing({ page }) {
 
 async function ownBackup({ page }) {
   await button(page, "Rehearse a restore").click();
-  await page.locator(".backup", { hasText: "data is not served" }).waitFor();
+  await enter(page, "ls");
+  await page.locator(".say h2", { hasText: "data is not served" }).waitFor();
   await pasteSolution(page);
-  await page.locator(".backup.won", { hasText: "data is served" }).waitFor();
+  await page.locator(".say h2 .agreed", { hasText: "data is served" }).waitFor();
   await enter(page, "etcdctl get '' --prefix --count-only -w fields");
   await shows(page, /"Count" : [1-9]/);
 }

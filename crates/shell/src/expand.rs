@@ -111,7 +111,7 @@ impl Runner<'_> {
             ("!", _) => shell.last_process.map(|process| process.to_string()).unwrap_or_default(),
             // Every session has the same numbers, so that it can be replayed.
             ("RANDOM", _) => {
-                shell.random = shell.random.wrapping_mul(1_103_515_245).wrapping_add(12_345);
+                shell.random = shell.random.wrapping_mul(1_103_515_245).wrapping_add(1_013_904_223);
                 (shell.random >> 16 & 0x7fff).to_string()
             }
             _ if shell.options.contains('u') => {

@@ -38,7 +38,7 @@ pub struct ExerciseView {
 /// Whether the servers serve the data of the user's backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupVerdict {
-    /// Whether every server that responds has all of its keys.
+    /// Whether every server with a leader has all of its keys.
     pub is_served: bool,
     /// The result in one sentence.
     pub headline: Phrase,

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use files::DataFile;
 use prost::Message as _;
 
-pub use self::snapshot_file::{Restore, Restored, defragmented, restore};
+pub use self::snapshot_file::{Restore, Restored, defragmented, has_wrong_digest, restore};
 use crate::membership::{Cluster, conf_state_json, join_context};
 use crate::mvcc::Revision;
 use crate::mvcc::store::SCHEDULED_COMPACT_REVISION;

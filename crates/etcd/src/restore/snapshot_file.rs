@@ -105,6 +105,11 @@ pub fn defragmented(database: Bytes) -> Result<Vec<u8>, String> {
     copy(&open(database)?)
 }
 
+/// Whether a snapshot file ends with a SHA-256 that does not match it.
+pub fn has_wrong_digest(snapshot: &Bytes) -> bool {
+    snapshot.len() % 512 == DIGEST_BYTES && without_digest(snapshot, false).is_err()
+}
+
 /// Checks and removes the SHA-256 that `snapshot save` appends. A copied database has none.
 fn without_digest(snapshot: &Bytes, skips_check: bool) -> Result<Bytes, String> {
     if snapshot.len() % 512 != DIGEST_BYTES {

@@ -2,13 +2,14 @@
 
 use etcd::auth;
 use etcd::mvcc::{KeyRange, RangeOptions};
+use etcd::restore::has_wrong_digest;
 use phrase::{Phrase, say};
 use sim::host::absolute;
 use sim::view::exercise::BackupVerdict;
 use sim::{Node, World};
 
 use super::changes::{Keys, lasting, served, served_by};
-use crate::ctl::read_store;
+use crate::ctl::{read_store, status_of};
 
 /// What a backup contains.
 #[derive(Clone)]
@@ -24,6 +25,9 @@ impl Backup {
     pub(super) fn read(world: &World, path: &str) -> Backup {
         let mut caveats = Vec::new();
         let keys = world.files().read(&absolute(path)).and_then(|bytes| {
+            if has_wrong_digest(&bytes) {
+                caveats.push(say!("The backup does not match its checksum, so it is damaged."));
+            }
             let len = bytes.len() as u64;
             let file = bolt::File::open(bytes, len).map_err(|error| error.to_string())?;
             let store = read_store(file, crate::server::version(world))?;
@@ -67,18 +71,18 @@ impl Backup {
     }
 }
 
-/// The data is served if every server that serves clients has all of it.
+/// The data is served if every server with a leader has all of it.
 fn compare(keys: &Keys, world: &World) -> (bool, Phrase) {
     let found = |node: Node| {
-        let own = served_by(world, node)?;
+        let own = served_by(world, node).filter(|_| status_of(world, node).leader != 0)?;
         let is_same =
             |(key, (value, _)): &(_, &(_, _))| own.get(*key).is_some_and(|it| it.0 == *value);
         Some((keys.iter().filter(is_same).count(), node))
     };
     let (counts, total): (Vec<_>, _) = (world.up().filter_map(found).collect(), keys.len());
     let Some(&(count, _)) = counts.iter().min() else {
-        return (false, say!("No server responds to clients."));
+        return (false, say!("No server runs with a leader."));
     };
     let nodes = counts.iter().filter(|(own, _)| *own == count).map(|(_, node)| node.to_string());
-    (count == total, say!("Keys on {}: {count} of {total}.", Phrase::list(nodes)))
+    (count == total, say!("Its keys and values on {}: {count} of {total}.", Phrase::list(nodes)))
 }

@@ -34,14 +34,17 @@ fn solved(files: Files) -> Attempt {
 #[test]
 fn rehearsal_follows_the_keys_of_a_snapshot() {
     let mut attempt = solved(backup("etcdctl snapshot save backup.db"));
-    let served = "true The backup's data is served. Keys on n1, n2, n3: 2 of 2.";
+    let served = "true The backup's data is served. Its keys and values on n1, n2, n3: 2 of 2.";
     assert_eq!(said(&attempt), served);
     for (line, expected) in [
         ("etcdctl put other 1", served),
-        ("etcdctl put a 2", "false The backup's data is not served. Keys on n1, n2, n3: 1 of 2."),
         (
-            "kill -9 $(ps | grep etcd | cut -d' ' -f1)",
-            "false The backup's data is not served. No server responds to clients.",
+            "etcdctl put a 2",
+            "false The backup's data is not served. Its keys and values on n1, n2, n3: 1 of 2.",
+        ),
+        (
+            "kill -9 $(ps | grep 'name n[23]' | cut -d' ' -f1); sleep 5",
+            "false The backup's data is not served. No server runs with a leader.",
         ),
     ] {
         attempt.enter(line).expect("the line is short");
@@ -56,7 +59,11 @@ fn rehearsal_of_a_damaged_snapshot_is_no_success() {
     let mut files = backup("etcdctl snapshot save backup.db");
     *files[0].2.last_mut().expect("it has a digest") ^= 1;
     let text = said(&solved(files.clone()));
-    assert!(text.starts_with("false") && text.contains("0 of 2"), "{text}");
+    assert!(
+        text.starts_with("false")
+            && text.contains("0 of 2. The backup does not match its checksum"),
+        "{text}"
+    );
     files[0].2[..8192].fill(7);
     let text = said(&solved(files));
     assert!(text.starts_with("false") && text.contains("cannot be read"), "{text}");
@@ -69,10 +76,16 @@ fn rehearsal_of_a_directory_counts_the_writes_in_its_wal() {
          rm n1.etcd/member/snap/db; mv old n1.etcd/member/snap/db; mv n1.etcd backup.etcd",
     );
     let mut attempt = solved(files);
-    assert_eq!(said(&attempt), "true The backup's data is served. Keys on n1: 4 of 4.");
+    assert_eq!(
+        said(&attempt),
+        "true The backup's data is served. Its keys and values on n1: 4 of 4."
+    );
     attempt.go_back(1);
     let restore = "etcdutl snapshot restore backup.etcd/member/snap/db --skip-hash-check --name n1 --data-dir n1.etcd \
         --initial-cluster n1=http://n1:2380 --initial-advertise-peer-urls http://n1:2380; etcd $N1; sleep 5";
     attempt.enter(restore).expect("the line is short");
-    assert_eq!(said(&attempt), "false The backup's data is not served. Keys on n1: 2 of 4.");
+    assert_eq!(
+        said(&attempt),
+        "false The backup's data is not served. Its keys and values on n1: 2 of 4."
+    );
 }

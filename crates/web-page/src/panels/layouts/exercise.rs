@@ -44,7 +44,7 @@ pub(super) fn exercise(
             { notices(actions, page) }
             { track(actions, attempt) }
             <section class="say"><div aria-live="polite">{ alert(attempt) }</div>{ buttons(actions, page, attempt, ended) }</section>
-            { around("section", "worlds play practice", vec![left, around("div", "score", vec![goals(attempt), backup(attempt), hint, picture])]) }
+            { around("section", "worlds play practice", vec![left, around("div", "score", vec![goals(attempt), hint, picture])]) }
         </>
     }
 }
@@ -92,7 +92,13 @@ fn alert(attempt: &ExerciseView) -> Html {
                 html! { <>{ words::NOT_MET.html() }{ words::COLON }{ goal }</> },
             )
         }
-        None => (html! { <>{ badge }{ told(&attempt.alert) }</> }, told(&attempt.position)),
+        None => match attempt.backup.as_ref().filter(|_| !attempt.entries.is_empty()) {
+            Some(backup) => (
+                within("b", if backup.is_served { "agreed" } else { "" }, backup.headline.html()),
+                with_code(&backup.detail.spoken()),
+            ),
+            None => (html! { <>{ badge }{ told(&attempt.alert) }</> }, told(&attempt.position)),
+        },
     };
     html! { <>{ within("h2", "", headline) }{ within("p", "", text) }</> }
 }
@@ -152,16 +158,6 @@ fn goals(attempt: &ExerciseView) -> Html {
                 <ol>{ for attempt.goals.iter().enumerate().map(goal) }</ol>
             </div>
         }
-    }
-}
-
-fn backup(attempt: &ExerciseView) -> Html {
-    let Some(verdict) = &attempt.backup else { return Html::default() };
-    html! {
-        <div class={classes!("news", "backup", verdict.is_served.then_some("won"))} aria-live="polite">
-            { within("b", "", verdict.headline.html()) }
-            { within("p", "", with_code(&verdict.detail.spoken())) }
-        </div>
     }
 }
 
