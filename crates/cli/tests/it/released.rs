@@ -13,9 +13,12 @@ use crate::directories::{json, quorarium, scratch};
 const FINGERPRINTS: &str = include_str!("../../../sim/tests/fingerprints.txt");
 
 /// Released scenarios whose run was wrong, with the fingerprint that they have now.
-const CORRECTED: [(&str, &str); 1] = [
+const CORRECTED: [(&str, &str); 3] = [
     // The removed leader designated the highest id. A real leader designates the lowest.
     ("ensemble-reconfig.scn", "f50c4b1dce30facc"),
+    // A restore rebuilt the database. Real etcdutl copies it, with its free pages.
+    ("exercise/missing-keys.scn", "0a150b44047a2bb5"),
+    ("exercise/two-answers.scn", "753ec8e5c08b2e87"),
 ];
 
 /// Each release's folder, with the number of its scenarios other than exercises, and its recordings.
@@ -91,6 +94,10 @@ fn fingerprint(scenario: &Path) -> Value {
     json(&quorarium(&["run", scenario.to_str().unwrap(), "--json"]))["fingerprint"].take()
 }
 
+fn corrected<'a>(name: &str, released: &'a str) -> &'a str {
+    CORRECTED.iter().find(|(one, _)| *one == name).map_or(released, |(_, now)| now)
+}
+
 fn scenarios() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/scenarios")
 }
@@ -117,9 +124,8 @@ fn the_released_scenarios_keep_their_fingerprints() {
                 line.trim_start_matches("released/").replacen(".2 ", " ", 1).starts_with(&start)
             });
             let found: Vec<&str> = lines.filter_map(|line| line.rsplit(' ').next()).collect();
-            let corrected = CORRECTED.iter().find(|(one, _)| one == name).map(|(_, now)| *now);
             assert!(
-                found.contains(&corrected.unwrap_or(released)),
+                found.contains(&corrected(name, released)),
                 "{release}: {name} has {found:?}, not {released}"
             );
         }
@@ -137,7 +143,7 @@ fn released_exercises_and_their_attempts_keep_their_fingerprints() {
             // The earlier text of a rewritten exercise is kept as a test input.
             let earlier = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(&name);
             let file = if earlier.exists() { earlier } else { scenarios().join(&name) };
-            assert_eq!(fingerprint(&file), released, "{release}: {name}");
+            assert_eq!(fingerprint(&file), corrected(&name, &released), "{release}: {name}");
         }
         assert_attempts_replay(release, "exercise/");
     }
