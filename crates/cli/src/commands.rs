@@ -74,8 +74,9 @@ pub(crate) enum Command {
     Reports(reports::Arguments),
     /// Practice etcd operations on a simulated cluster, with etcdctl and etcdutl.
     ///
-    /// Runs the command lines of standard input; `help` lists the commands. Each line is followed by 100 ms, or 10 s in an exercise.
-    /// No command reads or changes a real file or server. With an exercise, checks the repair at the end of the input.
+    /// Runs the command lines of standard input; `help` lists the commands. After each line, 100 simulated milliseconds
+    /// pass, or 10 seconds in an exercise. No command reads or changes a real file or server. With an exercise, checks the
+    /// repair at the end of the input.
     ///
     /// Does not mask the values that a command prints, including Kubernetes Secrets.
     #[command(after_long_help = example("quorarium shell --exercise no-leader"))]

@@ -14,6 +14,7 @@ use ::etcd::membership::Member;
 use ::etcd::request::Alarm;
 use ::etcd::server::View;
 use disk::Ticket;
+use etcd_output::log::{Level, log_line};
 use ordered::{Map, SharedList};
 
 pub use self::metrics::{Histogram, Metrics};
@@ -21,7 +22,6 @@ pub use self::server::exit_status;
 use crate::base::Node;
 use crate::engine::{Command, Message, ServerEvent};
 use crate::machine::{Answer, Machine};
-use etcd_output::log::{Level, log_line};
 
 /// At least this many of a server's latest lines are kept.
 const LINES_KEPT: usize = 500;

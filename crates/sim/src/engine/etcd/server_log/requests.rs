@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ::etcd::flags::print_duration;
 use ::etcd::membership::{Member, joining_member_id};
 use ::etcd::request::{Reply, Request, RequestError};
+use etcd_output::{json, readable_size};
 
 use super::Level::{Info, Warn};
 use super::Writer;
@@ -12,7 +13,6 @@ use crate::engine::etcd::call;
 use crate::engine::etcd::launch::described_member;
 use crate::engine::{AnswerBody, ClientError, Command};
 use crate::machine::{Answer, Certainty};
-use etcd_output::{json, readable_size};
 
 /// The delay before an unanswered read index request is sent again.
 const READ_RETRY_NS: u64 = 500_000_000;

@@ -3,13 +3,14 @@
 use ::etcd::flags::print_duration;
 use ::etcd::membership::Member;
 use ::etcd::server::{REMOVED, TERMINATED, Warning};
+use etcd_output::json;
+use etcd_output::log::log_line;
 use raft::Role;
 
 use super::Level::{self, Fatal, Info, Panic, Warn};
 use super::{Metrics, Process, ServerLog, Writer};
 use crate::engine::etcd::Event;
 use crate::machine::KILLED;
-use etcd_output::{json, log::log_line};
 
 impl Writer<'_> {
     pub(super) fn started(&mut self, data_dir: &str) {
