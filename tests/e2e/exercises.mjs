@@ -27,12 +27,12 @@ const paste = (page, text) =>
   }, text);
 
 /** Asks for hints until the solution appears, and pastes it. */
-async function pasteSolution(page) {
+async function pasteSolution(page, linesBefore = 0) {
   const solution = page.locator(".hint pre");
   await until("the solution", async () => (await solution.count()) > 0 || void (await button(page, "Hint").click()));
   const text = await solution.textContent();
   await (text.includes("\n") ? paste : enter)(page, text);
-  await hasLines(page, text.split("\n").length);
+  await hasLines(page, linesBefore + text.split("\n").length);
 }
 
 async function everyExercise({ page }) {
@@ -92,8 +92,10 @@ async function ownBackup({ page }) {
   await button(page, "Rehearse a restore").click();
   await enter(page, "ls");
   await page.locator(".say h2", { hasText: "data is not served" }).waitFor();
-  await pasteSolution(page);
+  await pasteSolution(page, 1);
   await page.locator(".say h2 .agreed", { hasText: "data is served" }).waitFor();
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.locator(".say p", { hasText: "Its keys and values on n1" }).waitFor();
   await enter(page, "etcdctl get '' --prefix --count-only -w fields");
   await shows(page, /"Count" : [1-9]/);
 }

@@ -38,8 +38,8 @@ pub struct ExerciseView {
 /// Whether the servers serve the data of the user's backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupVerdict {
-    /// Whether every server with a leader has all of its keys.
-    pub is_served: bool,
+    /// Whether the backup matches its checksum, and every server with a quorum has all of its keys.
+    pub is_passed: bool,
     /// The result in one sentence.
     pub headline: Phrase,
     /// The number of keys, and what was not checked.

@@ -21,7 +21,7 @@ fn backup(line: &str) -> Files {
 
 fn said(attempt: &Attempt) -> String {
     let verdict = attempt.view().backup.expect("it is a rehearsal");
-    format!("{} {} {}", verdict.is_served, verdict.headline, verdict.detail)
+    format!("{} {} {}", verdict.is_passed, verdict.headline, verdict.detail)
 }
 
 fn solved(files: Files) -> Attempt {
@@ -43,8 +43,8 @@ fn rehearsal_follows_the_keys_of_a_snapshot() {
             "false The backup's data is not served. Its keys and values on n1, n2, n3: 1 of 2.",
         ),
         (
-            "kill -9 $(ps | grep 'name n[23]' | cut -d' ' -f1); sleep 5",
-            "false The backup's data is not served. No server runs with a leader.",
+            "kill -9 $(ps | grep 'name n[23]' | cut -d' ' -f1)",
+            "false The backup's data is not served. No server runs with a quorum.",
         ),
     ] {
         attempt.enter(line).expect("the line is short");
@@ -64,6 +64,11 @@ fn rehearsal_of_a_damaged_snapshot_is_no_success() {
             && text.contains("0 of 2. The backup does not match its checksum"),
         "{text}"
     );
+    let mut unchecked = Attempt::rehearsal(files.clone(), None).expect("the files fit");
+    let skip = |line: &String| line.replace("backup.db", "backup.db --skip-hash-check");
+    let lines: Vec<String> = unchecked.view().solution.iter().map(skip).collect();
+    unchecked.enter_all(&lines).expect("the lines are short");
+    assert!(said(&unchecked).starts_with("false The data of a damaged"), "{}", said(&unchecked));
     files[0].2[..8192].fill(7);
     let text = said(&solved(files));
     assert!(text.starts_with("false") && text.contains("cannot be read"), "{text}");

@@ -94,7 +94,11 @@ fn alert(attempt: &ExerciseView) -> Html {
         }
         None => match attempt.backup.as_ref().filter(|_| !attempt.entries.is_empty()) {
             Some(backup) => (
-                within("b", if backup.is_served { "agreed" } else { "" }, backup.headline.html()),
+                within(
+                    "b",
+                    if backup.is_passed { "backup agreed" } else { "backup" },
+                    backup.headline.html(),
+                ),
                 with_code(&backup.detail.spoken()),
             ),
             None => (html! { <>{ badge }{ told(&attempt.alert) }</> }, told(&attempt.position)),
