@@ -256,7 +256,9 @@ fn real_etcd_starts_from_a_simulated_restore_as_from_its_own() {
     let sizes = "stat -c %s real/n1/member/snap/db simulated/n1/member/snap/db".to_owned();
     let mut outputs = real.run(&[restore("real"), sizes, serve("real"), serve("simulated")]);
     let sizes = outputs.remove(1).text(Stream::Out);
-    assert!(sizes.lines().next() == sizes.lines().nth(1), "free pages stay: {sizes}");
+    let sizes: Vec<u64> = sizes.lines().map(|size| size.parse().expect("it is a size")).collect();
+    assert!(sizes.len() == 2 && sizes[0] == sizes[1], "free pages stay: {sizes:?}");
+    assert!(sizes[0] > 800_000, "the compacted values have left no free pages: {sizes:?}");
     let [own, simulated] = [1, 2].map(|at| outputs[at].text(Stream::Out));
     assert!(
         own.contains("\"Revision\" : 1010")
