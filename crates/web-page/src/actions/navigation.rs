@@ -138,8 +138,8 @@ pub(crate) fn open_workbench(actions: &Actions) {
     actions.send(Command::Enter);
 }
 
-/// Shows the user's cluster in the workbench. The run of a story or of a crash test is closed, and so is that of a link
-/// whose address the user has just left.
+/// Shows the user's cluster in the workbench. The run of a story or of a crash test is closed, and so is the run of a
+/// link whose address the user has just left.
 fn return_to_workbench(actions: &Actions) {
     let navigation = actions.page().navigation.clone();
     let is_story = matches!(navigation.origin, Origin::Story(_));
