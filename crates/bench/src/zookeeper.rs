@@ -5,7 +5,7 @@ use bytes::Bytes;
 use files::DataFile;
 use zookeeper::database::{Database, Files};
 use zookeeper::txn::{Create, CreateKind, Header, Logged, Txn};
-use zookeeper::{Acl, Zxid, datadir, txnlog};
+use zookeeper::{Acl, Zxid, txnlog};
 
 use crate::shared::allocation::live_bytes;
 use crate::shared::measure::{Effort, Measurement, blocks};
@@ -78,7 +78,7 @@ fn snapshot() -> Files {
     for logged in transactions() {
         database.apply(&logged, &mut |_, _| {});
     }
-    Files::of(&[datadir::snapshot(&database)])
+    Files::of(&[zookeeper_datadir::snapshot(&database)])
 }
 
 fn log() -> Files {
@@ -87,5 +87,8 @@ fn log() -> Files {
         log.extend(txnlog::frame(&logged.encode()));
     }
     let len = log.len() as u64;
-    Files::of(&[datadir::snapshot(&Database::new()), DataFile::new("version-2/log.1", log, len)])
+    Files::of(&[
+        zookeeper_datadir::snapshot(&Database::new()),
+        DataFile::new("version-2/log.1", log, len),
+    ])
 }

@@ -148,9 +148,9 @@ fn omitted(arguments: &Arguments) -> Result<Vec<KeyRange>, Failure> {
 
 /// Exports the tree as one snapshot that a server can start from.
 fn of_zookeeper(
-    directory: &zookeeper::datadir::DataDir,
+    directory: &zookeeper_datadir::DataDir,
     arguments: &Arguments,
-) -> Result<zookeeper::datadir::Exported, Failure> {
+) -> Result<zookeeper_datadir::Exported, Failure> {
     if arguments.form.is_some() || arguments.rev != 0 {
         return Err(Failure::Usage(
             "--as and --rev apply only to etcd; use --at to select a ZooKeeper transaction".into(),

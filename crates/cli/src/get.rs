@@ -15,7 +15,7 @@ use etcd::request::{Range, RangeReply, ResponseHeader, SortOrder, SortTarget};
 use etcd_datadir::{DataDir, Listing};
 use files::report::excerpt;
 use zookeeper::Zxid;
-use zookeeper::datadir::NodeSummary;
+use zookeeper_datadir::NodeSummary;
 
 pub(crate) use self::answer::Kv;
 use self::answer::{Answer, Footer, Form};
@@ -238,7 +238,7 @@ fn warn_of_v2_keys(directory: &DataDir, range: &Range) {
 
 /// Prints one ZooKeeper node.
 fn node(
-    directory: &zookeeper::datadir::DataDir,
+    directory: &zookeeper_datadir::DataDir,
     arguments: &Arguments,
 ) -> Result<ExitCode, Failure> {
     let fails = |error: &dyn Display| Failure::state(arguments.path.display().to_string(), error);

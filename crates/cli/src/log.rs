@@ -5,8 +5,8 @@ mod zookeeper;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use ::zookeeper::datadir::DataDir;
 use etcd_datadir::{Kind, LogRecord};
+use zookeeper_datadir::DataDir;
 
 use crate::failure::Failure;
 use crate::number;

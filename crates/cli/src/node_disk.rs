@@ -106,7 +106,7 @@ fn files(world: &World, node: Node) -> Result<Vec<DataFile>, Failure> {
     }
     let disk = &world.machine(node).disk;
     let directory =
-        zookeeper::datadir::DataDir::from_disk(disk, engine::zookeeper::DATA_DIR).map_err(
+        zookeeper_datadir::DataDir::from_disk(disk, engine::zookeeper::DATA_DIR).map_err(
             |error| Failure::State { source_name: source_name(node), detail: error.to_string() },
         )?;
     Ok(directory.files().to_vec())

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use etcd_datadir::{DataDirError, DataFile, History, Kind, Uncommitted};
 use files::archive::{Collector, FILES_MAX, Limits};
 use zookeeper::FileKind;
-use zookeeper::datadir::DataDirError::NotFound;
+use zookeeper_datadir::DataDirError::NotFound;
 
 use crate::failure::Failure;
 use crate::host_file;
@@ -40,7 +40,7 @@ pub(crate) enum Source {
     /// An etcd data directory, snapshot file or database file.
     Etcd(etcd_datadir::DataDir),
     /// A ZooKeeper data directory.
-    Zookeeper(zookeeper::datadir::DataDir),
+    Zookeeper(zookeeper_datadir::DataDir),
 }
 
 /// Opens the data directory at `path`, where `-` means an archive on standard input. Files outside an archive are read
@@ -126,7 +126,7 @@ pub(crate) fn open_etcd(path: &Path, instead: &str) -> Result<etcd_datadir::Data
 pub(crate) fn open_zookeeper(
     path: &Path,
     instead: &str,
-) -> Result<zookeeper::datadir::DataDir, Failure> {
+) -> Result<zookeeper_datadir::DataDir, Failure> {
     match open(path)? {
         Source::Zookeeper(directory) => Ok(directory),
         Source::Etcd(_) => Err(Failure::Unsupported {
@@ -186,7 +186,7 @@ impl Source {
         };
         // `snapshot.db` is a common name for an etcd backup, but ZooKeeper would read it as the snapshot at zxid 0xdb.
         files.retain(|file| !etcd_datadir::is_backup(file));
-        match zookeeper::datadir::DataDir::from_files(files) {
+        match zookeeper_datadir::DataDir::from_files(files) {
             Ok(directory) => Ok(Source::Zookeeper(directory)),
             Err(NotFound { .. }) => Err(Failure::NoDataDir { source_name, error }),
             Err(error) => Err(Failure::state(source_name, &error)),

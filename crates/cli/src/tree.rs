@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use zookeeper::datadir::{NodeSummary, largest};
 use zookeeper::tree::{Node, Tree};
 use zookeeper::{Acl, Acls, Data, Owner, Zxid};
+use zookeeper_datadir::{NodeSummary, largest};
 
 use crate::failure::Failure;
 use crate::output::{Output, warn};

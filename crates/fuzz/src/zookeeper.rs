@@ -2,9 +2,9 @@
 
 use files::DataFile;
 use zookeeper::database::Database;
-use zookeeper::datadir::{DataDir, LogRecord, diff, largest, snapshot};
 use zookeeper::jute::Writer;
 use zookeeper::txn::{Logged, Txn};
+use zookeeper_datadir::{DataDir, LogRecord, diff, largest, snapshot};
 
 use crate::split;
 

@@ -42,8 +42,8 @@ struct Member {
 pub fn boot(files: &[DataFile]) -> ReaderReply {
     let is_etcd =
         matches!(DataDir::from_files(files.to_vec()), Ok(_) | Err(DataDirError::Several { .. }));
-    let session = match zookeeper::datadir::DataDir::from_files(files.to_vec()) {
-        Err(zookeeper::datadir::DataDirError::Several { folders }) if !is_etcd => {
+    let session = match zookeeper_datadir::DataDir::from_files(files.to_vec()) {
+        Err(zookeeper_datadir::DataDirError::Several { folders }) if !is_etcd => {
             bootable_ensemble(files, &folders)
         }
         _ => bootable(files),
@@ -52,7 +52,7 @@ pub fn boot(files: &[DataFile]) -> ReaderReply {
 }
 
 /// Builds a session from a ZooKeeper directory. Snapshots and logs are merged into one folder.
-pub fn boot_zookeeper(directory: &zookeeper::datadir::DataDir) -> ReaderReply {
+pub fn boot_zookeeper(directory: &zookeeper_datadir::DataDir) -> ReaderReply {
     let said = Booted { said: ALONE.into(), is_short: false };
     let file = disk_with(&ensemble::database(directory), ZOOKEEPER_DIR, DISK_BYTES)
         .and_then(|disk| session("cluster zookeeper nodes=1 seed=1", vec![disk]));

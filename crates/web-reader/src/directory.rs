@@ -7,7 +7,7 @@ use files::DataFile;
 use files::report::Findings;
 use phrase::Phrase;
 use sim::view::WalRow;
-use zookeeper::datadir::DataDirError::{NotFound, Several};
+use zookeeper_datadir::DataDirError::{NotFound, Several};
 
 use super::dropped::{self, Dropped};
 use super::opened::{OpenError, Opened};
@@ -55,7 +55,7 @@ impl Directory {
         let name = name.to_owned();
         // `snapshot.db` is a common etcd file name, but ZooKeeper would read it as the snapshot of zxid 0xdb.
         files.retain(|file| !etcd_datadir::is_backup(file));
-        match zookeeper::datadir::DataDir::from_files(files) {
+        match zookeeper_datadir::DataDir::from_files(files) {
             Ok(directory) => Ok(Directory::Zookeeper(Box::new(Zookeeper::of(name, directory)))),
             Err(NotFound { .. }) => Err(OpenError::DataDir { name, error }),
             Err(Several { folders }) => Err(OpenError::Several { name, folders }),

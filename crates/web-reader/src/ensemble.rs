@@ -8,9 +8,9 @@ use files::DataFile;
 use phrase::{Phrase, Say, Text, say, text};
 use sim::scenario::Node;
 use zookeeper::FileKind;
-use zookeeper::datadir::{DataDir, Inspection};
 use zookeeper::server::quorum::{Members, ServerId};
 use zookeeper::tree::CONFIG;
+use zookeeper_datadir::{DataDir, Inspection};
 
 /// The simulator's maximum ensemble size. It is duplicated here because the reader is built without that engine.
 pub(super) const SERVERS_MAX: usize = 25;

@@ -7,7 +7,7 @@ use phrase::Phrase;
 use sim::engine::zookeeper::DATA_DIR;
 use sim::scenario::{Node, SECOND_NS, Scenario};
 use sim::world::World;
-use zookeeper::datadir::DataDir;
+use zookeeper_datadir::DataDir;
 
 use super::boot::boot;
 use super::boot_tests::{act, lived, revived};

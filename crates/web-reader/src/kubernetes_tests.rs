@@ -55,7 +55,7 @@ fn files_of(scenario: &str) -> Vec<DataFile> {
     let disk = &world.machine(Node(1)).disk;
     if scenario.starts_with("cluster zookeeper") {
         let directory =
-            zookeeper::datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR);
+            zookeeper_datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR);
         return directory.unwrap().files().to_vec();
     }
     etcd_datadir::DataDir::from_disk(disk, DATA_DIR).unwrap().files().to_vec()

@@ -80,8 +80,8 @@ pub(super) fn repair_etcd(
 /// Repairs a ZooKeeper directory.
 pub(super) fn repair_zookeeper(
     name: &str,
-    directory: &zookeeper::datadir::DataDir,
-    release: Option<zookeeper::datadir::Release>,
+    directory: &zookeeper_datadir::DataDir,
+    release: Option<zookeeper_datadir::Release>,
 ) -> Result<Rewritten, Phrase> {
     let repaired = directory.repair(release).map_err(|error| error.say())?;
     Ok(Rewritten::new(name, "repaired", repaired.into()))
@@ -130,7 +130,7 @@ pub(super) fn export_etcd(
 /// Exports a ZooKeeper directory's state.
 pub(super) fn export_zookeeper(
     name: &str,
-    directory: &zookeeper::datadir::DataDir,
+    directory: &zookeeper_datadir::DataDir,
     wanted: &ExportOptions,
 ) -> Result<Rewritten, Phrase> {
     let at = (wanted.until > 0).then_some(Zxid(wanted.until.cast_signed()));

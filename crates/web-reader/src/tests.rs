@@ -470,7 +470,7 @@ fn of_zookeeper() -> Vec<Written> {
         let header = Header { zxid: Zxid(zxid), ..Header::default() };
         log.extend(txnlog::frame(&Logged { header, txn, digest: None }.encode()));
     }
-    let first = zookeeper::datadir::snapshot(&zookeeper::database::Database::new());
+    let first = zookeeper_datadir::snapshot(&zookeeper::database::Database::new());
     let snapshot = first.range(0, first.len()).expect("in memory").to_vec();
     let file = |path: &str, bytes| Written { path: format!("data/{path}"), bytes };
     vec![file("version-2/snapshot.0", snapshot), file("version-2/log.1", log)]

@@ -4,12 +4,10 @@ use files::report::{Findings, Piece, fact};
 use phrase::{Phrase, Say, say, text};
 use sim::view::{SegmentView, WalRow};
 use zookeeper::database::Restored;
-use zookeeper::datadir::{
-    DataDir, Inspection, LogRecord, NodeSummary, Record, Records as LogRecords, Release,
-    UnknownRelease,
-};
 use zookeeper::tree::{Node, Tree};
+use zookeeper::txnlog::{Record, Records as LogRecords};
 use zookeeper::{Acls, Data, Zxid};
+use zookeeper_datadir::{DataDir, Inspection, LogRecord, NodeSummary, Release, UnknownRelease};
 
 use super::opened::{FOR_SESSION, shortened};
 use super::rewrite::{Rewritten, export_zookeeper, repair_zookeeper};

@@ -88,11 +88,11 @@ pub struct Restored {
     /// name, and the log has only the earlier ones among them.
     pub is_rolled_back: bool,
     /// Whether replay then returns to the snapshot's tree. ZooKeeper does not.
-    pub(crate) undoes_rollback: bool,
+    pub undoes_rollback: bool,
     /// The first transaction whose repeated record was skipped. ZooKeeper skips none.
-    pub(crate) repeated: Option<Zxid>,
+    pub repeated: Option<Zxid>,
     /// The first transaction that was replayed although its zxid does not increase.
-    pub(crate) out_of_order: Option<Zxid>,
+    pub out_of_order: Option<Zxid>,
 }
 
 /// The tree of a snapshot that contains transactions after its name, while those transactions are replayed.
@@ -151,7 +151,7 @@ impl Restored {
     }
 
     /// Like [`Restored::replay`], but without a length limit, and applies a repeated transaction only once.
-    pub(crate) fn replay_once(
+    pub fn replay_once(
         &mut self,
         logs: &[LogFile],
         until: Option<Zxid>,
@@ -345,7 +345,7 @@ impl Files {
 
     /// Restores the database, optionally with the bug
     /// [`ServerConfig::forgets_acls`](crate::server::ServerConfig::forgets_acls).
-    pub(crate) fn restore_with(
+    pub fn restore_with(
         &self,
         forgets_acls: bool,
         observer: &mut RestoreObserver<'_>,

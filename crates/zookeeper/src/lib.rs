@@ -11,7 +11,6 @@
 //! | [`snapshot`] | snapshots, plain and compressed |
 //! | [`tree`] | the data tree, and how transactions change it |
 //! | [`database`] | tree and sessions, and their recovery from snapshot and log |
-//! | [`datadir`] | inspecting, verifying, repairing and exporting data directories |
 //! | [`request`] | client requests, responses and authentication |
 //! | [`session`] | session IDs, passwords and expiry |
 //! | [`server`] | the server, standalone or as an ensemble member |
@@ -20,11 +19,10 @@
 mod acl;
 mod code;
 pub mod database;
-pub mod datadir;
-mod epoch_files;
+pub mod epoch_files;
 mod file_name;
 pub mod jute;
-mod on_disk;
+pub mod on_disk;
 mod random;
 pub mod request;
 pub mod server;
@@ -42,4 +40,4 @@ pub use code::{Code, Number};
 pub use file_name::FileKind;
 pub use files::report::Zxid;
 pub use stat::{ClientStat, Owner, Stat};
-pub use text::{Acls, Data, Date};
+pub use text::{Acls, Data};

@@ -4,7 +4,7 @@ use disk::{Disk, DiskError, EntryKind};
 use files::DataFile;
 
 /// Returns a directory's files, sorted by name. Trailing zeros, such as a log's preallocated space, use no memory.
-pub(crate) fn files(disk: &Disk, directory: &str) -> Result<Vec<DataFile>, DiskError> {
+pub fn files(disk: &Disk, directory: &str) -> Result<Vec<DataFile>, DiskError> {
     files_named(disk, directory, &|_| true)
 }
 
@@ -24,7 +24,7 @@ pub(crate) fn files_named(
 }
 
 /// Creates an empty file, replacing any existing file.
-pub(crate) fn create(disk: &mut Disk, path: &str) -> Result<disk::FileId, DiskError> {
+pub fn create(disk: &mut Disk, path: &str) -> Result<disk::FileId, DiskError> {
     if !disk.exists(path) {
         return disk.create(path);
     }

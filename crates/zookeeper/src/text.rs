@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use files::report::JavaDate;
+
 use crate::txn::{Create, CreateKind, Txn};
 use crate::{Acl, ClientStat, Number};
 
@@ -43,9 +45,9 @@ impl fmt::Display for ClientStat {
             "cZxid = {}\nctime = {}\nmZxid = {}\nmtime = {}\npZxid = {}\ncversion = {}\ndataVersion = {}\n\
              aclVersion = {}\nephemeralOwner = {:#x}\ndataLength = {}\nnumChildren = {}",
             self.czxid,
-            Date(self.ctime),
+            JavaDate(self.ctime),
             self.mzxid,
-            Date(self.mtime),
+            JavaDate(self.mtime),
             self.pzxid,
             self.cversion,
             self.version,
@@ -113,26 +115,6 @@ impl fmt::Display for Acls<'_> {
     }
 }
 
-/// Milliseconds since 1970, as Java prints a date: `Mon Jan 01 00:00:10 UTC 2024`.
-#[derive(Debug, Clone, Copy)]
-pub struct Date(pub i64);
-
-const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
-const MONTHS: [&str; 12] =
-    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-
-impl fmt::Display for Date {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let seconds = self.0.div_euclid(1000);
-        let (days, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
-        let (year, month, day) = files::report::date(days);
-        let of = |names: &[&'static str], at: i64| names[usize::try_from(at).unwrap_or(0)];
-        let (week_day, month) = (of(&DAYS, days.rem_euclid(7)), of(&MONTHS, month - 1));
-        let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
-        write!(f, "{week_day} {month} {day:02} {hour:02}:{minute:02}:{second:02} UTC {year}")
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -144,12 +126,6 @@ mod tests {
         assert_eq!(shown(b"\0\xff"), "0x00ff");
         assert_eq!(shown(&[b'x'; 61]), format!("\"{}\"… 61 bytes", "x".repeat(60)));
         assert_eq!(Data(None).to_string(), "null");
-    }
-
-    #[test]
-    fn a_date_is_that_of_java() {
-        assert_eq!(Date(1_704_067_210_999).to_string(), "Mon Jan 01 00:00:10 UTC 2024");
-        assert_eq!(Date(-1).to_string(), "Wed Dec 31 23:59:59 UTC 1969");
     }
 
     #[test]

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use zookeeper::Zxid;
 use zookeeper::database::Restored;
-use zookeeper::datadir::{DataDir, Difference, Differs, diff};
 use zookeeper::tree::Tree;
+use zookeeper_datadir::{DataDir, Difference, Differs, diff};
 
 use super::Arguments;
 use crate::failure::Failure;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use zookeeper::Zxid;
-use zookeeper::datadir::{DataDir, LogRecord};
+use zookeeper_datadir::{DataDir, LogRecord};
 
 use crate::failure::Failure;
 use crate::output::Output;

@@ -14,7 +14,7 @@ mod verification;
 mod zxid;
 
 pub use damage::{DamageAt, DamageKind, Follows};
-pub use date::date;
+pub use date::{JavaDate, date};
 pub use findings::{Finding, Findings};
 pub use lost::{Lost, LostKind};
 pub use note::{Note, NoteKind};

@@ -211,7 +211,7 @@ fn check_etcd(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, w
 fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Seen, what: &str) {
     let ((view, _), machine) = (view(viewer, world, node, None), world.machine(node));
     let open = |disk: &Disk| {
-        zookeeper::datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR).ok()
+        zookeeper_datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR).ok()
     };
     let transactions = |disk: &Disk| -> Contents {
         let Some(directory) = open(disk) else { return Vec::new() };

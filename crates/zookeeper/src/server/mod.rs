@@ -57,9 +57,6 @@ mod sync;
 mod view;
 mod watches;
 
-#[cfg(test)]
-mod tests;
-
 pub use config::ServerConfig;
 pub use event::ServerEvent;
 pub use message::{ClientMessage, Connect, ConnectionId, EventKind, Message, WatchEvent};

@@ -210,7 +210,7 @@ impl Txn {
     }
 
     /// Returns the type and the first few paths, without any data: `multi /a /b`.
-    pub(crate) fn subject(&self) -> String {
+    pub fn subject(&self) -> String {
         const PATHS_MAX: usize = 10;
         let operations = if let Txn::Multi(all) = self { all } else { std::slice::from_ref(self) };
         let paths = operations.iter().filter_map(Txn::path).take(PATHS_MAX);

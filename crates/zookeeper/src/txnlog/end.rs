@@ -167,7 +167,7 @@ impl Say for EndKind {
 }
 
 /// Returns the compression program whose files start with this magic number.
-pub(crate) fn packer(magic: i32) -> Option<&'static str> {
+pub fn packer(magic: i32) -> Option<&'static str> {
     match magic.to_be_bytes() {
         [0x1f, 0x8b, ..] => Some("gzip"),
         [b'P', b'K', 3, 4] => Some("zip"),

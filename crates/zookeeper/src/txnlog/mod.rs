@@ -15,18 +15,22 @@
 //! ```
 //!
 //! A crash leaves a file that ends early, and ZooKeeper cannot distinguish that from damage. [`Entries`] reads one file
-//! and reports where and why it ends ([`End`]). [`Replay`] reads across files as ZooKeeper does. [`TxnLog`] writes the
-//! log.
+//! and reports where and why it ends ([`End`]). [`Replay`] reads across files as ZooKeeper does. [`Records`] also reads
+//! past damage. [`TxnLog`] writes the log.
 
 mod append;
 mod end;
 mod entries;
+mod fields;
+mod records;
 mod replay;
+pub mod scan;
 
 pub use append::{Appended, PREALLOCATION_BYTES, TxnLog, contains};
-pub(crate) use end::packer;
+pub use end::packer;
 pub use end::{End, EndKind};
 pub use entries::{Entries, Entry};
+pub use records::{Record, Records};
 pub use replay::Replay;
 
 use files::DataFile;
@@ -41,7 +45,7 @@ pub const HEADER_BYTES: u64 = 16;
 /// Size of a record's checksum, length and end marker.
 pub const FRAME_BYTES: u64 = 8 + 4 + 1;
 /// The end marker of a complete record.
-pub(crate) const COMPLETE: u8 = b'B';
+pub const COMPLETE: u8 = b'B';
 
 /// Returns the file header.
 pub fn header() -> Vec<u8> {

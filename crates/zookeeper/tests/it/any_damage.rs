@@ -2,7 +2,7 @@
 //! not exist.
 
 use files::DataFile;
-use zookeeper::datadir::{DataDir, RepairError, diff};
+use zookeeper_datadir::{DataDir, RepairError, diff};
 
 use crate::corpus;
 

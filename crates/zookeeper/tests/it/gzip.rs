@@ -6,7 +6,7 @@ use files::DataFile;
 use files::report::Verdict;
 use flate2::write::GzEncoder;
 use zookeeper::database::Database;
-use zookeeper::datadir::{DataDir, snapshot};
+use zookeeper_datadir::{DataDir, snapshot};
 
 use crate::real::{self, RealZooKeeper};
 

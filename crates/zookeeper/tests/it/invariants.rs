@@ -3,7 +3,7 @@
 use std::fs;
 
 use files::report::{Served, Verdict};
-use zookeeper::datadir::{DataDir, diff};
+use zookeeper_datadir::{DataDir, diff};
 
 use crate::corpus;
 

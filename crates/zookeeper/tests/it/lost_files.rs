@@ -4,9 +4,9 @@ use std::ops::RangeInclusive;
 
 use files::DataFile;
 use zookeeper::database::Database;
-use zookeeper::datadir::{self, DataDir, RepairError, Repaired};
 use zookeeper::txn::{CreateKind, Header, Logged};
 use zookeeper::{Zxid, txnlog};
+use zookeeper_datadir::{DataDir, RepairError, Repaired};
 
 use crate::real::{self, RealZooKeeper};
 use crate::warnings::{create, warnings};
@@ -29,7 +29,7 @@ fn snapshot(last: i64) -> DataFile {
     for zxid in last - Zxid(last).counter() + 1..=last {
         database.apply(&transaction(zxid), &mut |_, _| {});
     }
-    let file = datadir::snapshot(&database);
+    let file = zookeeper_datadir::snapshot(&database);
     file.at(format!("data/{}", file.path))
 }
 

@@ -8,6 +8,7 @@
 mod any_damage;
 mod corpus;
 mod differential;
+mod directories;
 mod gzip;
 mod invariants;
 mod log_on_disk;
@@ -19,6 +20,7 @@ mod repaired;
 mod reported;
 mod restored;
 mod round_trip;
+mod server;
 mod stray_files;
 mod taken_over;
 mod verdicts;

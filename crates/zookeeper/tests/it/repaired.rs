@@ -2,7 +2,7 @@
 
 use files::report::{Served, Verdict};
 use zookeeper::Zxid;
-use zookeeper::datadir::{DataDir, diff};
+use zookeeper_datadir::{DataDir, diff};
 
 use crate::corpus;
 

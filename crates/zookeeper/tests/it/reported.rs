@@ -2,8 +2,8 @@
 
 use files::DataFile;
 use files::report::{DamageKind, LostKind, Served, Verdict, Verification};
-use zookeeper::datadir::{DataDir, Repaired, diff};
 use zookeeper::{Acl, Zxid};
+use zookeeper_datadir::{DataDir, Repaired, diff};
 
 use crate::corpus::{edited, report};
 use crate::real::{self, RealZooKeeper};
@@ -395,7 +395,7 @@ fn a_snapshot_with_parts_of_lost_transactions_gives_way_to_an_older_one() {
     let files = whole.files().iter().filter_map(|file| {
         let log = whole.database().logs.iter().find(|log| log.file.path == file.path);
         let Some(log) = log else { return Some(file.clone()) };
-        let mut records = zookeeper::datadir::Records::new(log);
+        let mut records = zookeeper::txnlog::Records::new(log);
         let next = records
             .find(|record| record.what.as_ref().is_ok_and(|logged| logged.header.zxid > last));
         match next {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use zookeeper::Zxid;
 use zookeeper::database::{Files, Restored};
-use zookeeper::datadir::DataDir;
 use zookeeper::tree::{Node, Tree};
+use zookeeper_datadir::DataDir;
 
 use crate::corpus::{self, Case};
 

@@ -5,8 +5,8 @@ use std::io::Write as _;
 use files::report::{DamageKind, Served, Verdict};
 use files::{DataFile, NewFiles};
 use flate2::write::GzEncoder;
-use zookeeper::datadir::{DataDir, Repaired, diff};
 use zookeeper::{Zxid, txnlog};
+use zookeeper_datadir::{DataDir, Repaired, diff};
 
 use crate::corpus::{edited, operated, report};
 use crate::real::{self, RealZooKeeper};

@@ -3,7 +3,7 @@
 use files::report::{Served, Verdict};
 use serde_json::Value;
 use zookeeper::Zxid;
-use zookeeper::datadir::DataDir;
+use zookeeper_datadir::DataDir;
 
 use crate::corpus;
 

@@ -2,9 +2,9 @@
 
 use files::DataFile;
 use zookeeper::database::Database;
-use zookeeper::datadir::{DataDir, NodeSummary, snapshot};
 use zookeeper::txn::{Create, CreateKind, Header, Logged, Txn};
 use zookeeper::{Acl, Zxid};
+use zookeeper_datadir::{DataDir, NodeSummary, snapshot};
 
 use crate::corpus::{edited, operated};
 

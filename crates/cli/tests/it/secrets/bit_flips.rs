@@ -71,14 +71,14 @@ fn flipped_bits_in_etcd_files_reveal_no_secret() {
 #[test]
 fn flipped_bits_in_the_length_of_a_znode_path_reveal_no_data() {
     let mut sample = Sample::zookeeper();
-    let source = zookeeper::datadir::DataDir::from_files(sample.files.clone()).unwrap();
+    let source = zookeeper_datadir::DataDir::from_files(sample.files.clone()).unwrap();
     sample.files = NewFiles::from(source.export(None).unwrap()).files;
     let snapshot = sample.files.iter().rfind(|file| file.path.contains("snapshot.")).unwrap();
     let bytes = sample::bytes(snapshot);
     let path = bytes.windows(6).position(|at| at == b"/vault").unwrap();
     for bit in 0..8 {
         let files = sample.changed(&snapshot.path, |bytes| bytes[path - 1] ^= 1 << bit);
-        let directory = zookeeper::datadir::DataDir::from_files(files).unwrap();
+        let directory = zookeeper_datadir::DataDir::from_files(files).unwrap();
         let report = json(&directory.verify(None)) + &json(&directory.inspect());
         assert_eq!(sample.markers.find(report.as_bytes()), None, "bit {bit}: {report}");
     }

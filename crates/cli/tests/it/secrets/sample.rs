@@ -120,7 +120,7 @@ impl Sample {
         ));
         let disk = &world.machine(Node(1)).disk;
         let directory =
-            zookeeper::datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR).unwrap();
+            zookeeper_datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR).unwrap();
         let files = without_preallocation(directory.files());
         Sample { files, markers: Markers::new(&[SECRET.as_bytes(), DIGEST.as_bytes()]) }
     }

@@ -1,8 +1,7 @@
 //! Chooses the log bit to flip for bit rot. The bit is inside a transaction, so a checksum covers it.
 
 use ::zookeeper::FileKind;
-use ::zookeeper::datadir::Records;
-use ::zookeeper::txnlog::{FRAME_BYTES, LogFile};
+use ::zookeeper::txnlog::{FRAME_BYTES, LogFile, Records};
 use bytes::Bytes;
 use disk::Disk;
 use files::DataFile;

@@ -1,10 +1,10 @@
 //! Runs the tools for real data directories on a simulated server's files.
 
 use ::zookeeper::FileKind;
-use ::zookeeper::datadir::DataDir;
 use disk::Disk;
 use files::DataFile;
 use phrase::{Phrase, Say as _};
+use zookeeper_datadir::DataDir;
 
 use super::{DATA_DIR, LOG_DIR, Server};
 use crate::machine::Repair;

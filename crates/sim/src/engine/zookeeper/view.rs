@@ -11,9 +11,8 @@ pub(super) mod summary;
 mod tails;
 mod votes;
 
-use ::zookeeper::datadir::{Record, Records};
 use ::zookeeper::server::View;
-use ::zookeeper::txnlog::{EndKind, HEADER_BYTES, LogFile};
+use ::zookeeper::txnlog::{EndKind, HEADER_BYTES, LogFile, Record, Records};
 use ::zookeeper::{FileKind, Zxid};
 use bytes::Bytes;
 use disk::{Disk, FileId};

@@ -4,9 +4,9 @@
 
 use std::fmt::Write as _;
 
-use ::zookeeper::Date;
 use ::zookeeper::server::quorum::{LearnerView, PeerState, PeerView, ZabState};
 use ::zookeeper::server::{Phase, View};
+use files::report::JavaDate;
 
 use super::command::Ask;
 use super::ensemble::CLIENT_PORT;
@@ -171,7 +171,7 @@ fn write_expiries(view: View<'_>, text: &mut String) {
     let sets = sessions.chunk_by(|one, next| one.0 == next.0);
     let _ = write!(text, "\nSession Sets ({})/({}):", sets.clone().count(), sessions.len());
     for set in sets {
-        let date = Date(view.config().started_at_ms + set[0].0);
+        let date = JavaDate(view.config().started_at_ms + set[0].0);
         let _ = write!(text, "\n{} expire at {date}:", set.len());
         for (_, id) in set {
             let _ = write!(text, "\n\t{id:#x}");

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use files::DataFile;
 use files::archive::{Collector, Limits};
 use serde_json::Value;
-use zookeeper::datadir::DataDir;
+use zookeeper_datadir::DataDir;
 
 /// A data directory and the result that a real server produced from it.
 pub(crate) struct Case {

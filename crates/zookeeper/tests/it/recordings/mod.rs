@@ -13,8 +13,8 @@ use std::io::read_to_string;
 use std::path::Path;
 
 use serde_json::{Value, json};
-use zookeeper::datadir::DataDir;
 use zookeeper::server::quorum::ServerId;
+use zookeeper_datadir::DataDir;
 
 use ensemble::{Ensemble, Machine};
 use network::Network;

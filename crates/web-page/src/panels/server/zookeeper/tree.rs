@@ -1,9 +1,9 @@
 //! The Tree panel: a ZooKeeper server's nodes as an indented list. An expanded node shows its stat.
 
+use files::report::JavaDate;
 use ordered::Set;
 use sim_view::{TreeView, ZnodeView};
 use yew::prelude::*;
-use zookeeper::Date;
 
 use crate::actions::Actions;
 use crate::model::page::PageEvent;
@@ -79,9 +79,9 @@ fn details(node: &ZnodeView) -> Html {
     let zxid = |number: u64| format!("{number:#x}");
     let facts = [
         ("cZxid", zxid(node.czxid)),
-        ("ctime", Date(node.ctime).to_string()),
+        ("ctime", JavaDate(node.ctime).to_string()),
         ("mZxid", zxid(node.mzxid)),
-        ("mtime", Date(node.mtime).to_string()),
+        ("mtime", JavaDate(node.mtime).to_string()),
         ("pZxid", zxid(node.pzxid)),
         ("cversion", node.cversion.to_string()),
         ("dataVersion", node.version.to_string()),
