@@ -4,7 +4,8 @@
 use std::hint::black_box;
 
 use ::sim::check::linearizability::{Bounds, Branch, Operation, Verdict, decide};
-use ::sim::{Scenario, World, seed_search};
+use ::sim::{Scenario, World};
+use sim_tools::seed_search;
 
 use crate::shared::measure::{Effort, Measurement, blocks};
 use crate::{Area, Listener, Target};

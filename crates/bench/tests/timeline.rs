@@ -6,8 +6,8 @@
 use std::time::Instant;
 
 use bench::shared::allocation::live_bytes;
-use sim::timeline::{Timeline, Wanted};
 use sim::{Scenario, World};
+use sim_tools::timeline::{Timeline, Wanted};
 
 /// The cluster of a first visit under 100 requests a second.
 const BUSY: &str = "\

@@ -8,9 +8,9 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 use sim::Node;
-use sim::crash_test::{CrashTest, Run, Subject};
 use sim::link::Link;
 use sim::view::{CrashCell, CrashGrid, CrashMode, CrashOptions, CrashRow, CrashVerdict};
+use sim_tools::crash_test::{CrashTest, Run, Subject};
 
 use crate::failure::Failure;
 use crate::output::{Output, progress};

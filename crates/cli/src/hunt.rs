@@ -27,7 +27,8 @@ use std::time::{Duration, Instant};
 
 use sim::check::Invariant;
 use sim::scenario::Scenario;
-use sim::seed_search::{self, Fork, Run};
+use sim_tools::seed_search;
+use sim_tools::seed_search::{Fork, Run};
 
 use self::line::Line;
 use self::seeds::Seeds;

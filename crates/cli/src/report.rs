@@ -8,8 +8,8 @@ use sim::check::State;
 use sim::client::Ended;
 use sim::judge::Judgement;
 use sim::scenario::{Question, Remark, Scenario};
-use sim::transcript::{Entry, EntryKind, Transcript, remarks};
 use sim::{World, console};
+use sim_tools::transcript::{Entry, EntryKind, Transcript, remarks};
 
 use crate::run::{Incident, Summary, Verdict};
 use crate::{violation, watches};

@@ -14,8 +14,8 @@ use serde::Serialize;
 use sim::check::Invariant;
 use sim::link::Link;
 use sim::scenario::Scenario;
-use sim::seed_search;
-use sim::shrink::Shrink;
+use sim_tools::seed_search;
+use sim_tools::shrink::Shrink;
 
 use crate::failure::Failure;
 use crate::output::{Output, progress, warn};

@@ -10,9 +10,8 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 use sim::scenario::Node;
-use sim::trace::describe_record;
-use sim::trace::{Record, TraceEvent};
-use sim::viewer::describe_message;
+use sim::trace::{Record, TraceEvent, describe_record};
+use sim_tools::viewer::describe_message;
 
 use crate::output::write_json;
 

@@ -1,6 +1,6 @@
 //! A simulated world as plain data, for the web app's panels and for tests.
 //!
-//! This crate has no presentation logic and no simulation logic; `sim::viewer` and the engines build the views. The page
+//! This crate has no presentation logic and no simulation logic; `sim_tools::viewer` and the engines build the views. The page
 //! depends on it and not on the simulator, so a change to an engine does not rebuild the page. A [`View`] always contains
 //! the cluster, and can contain one server in detail and the trace of the last console request.
 

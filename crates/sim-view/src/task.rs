@@ -1,4 +1,4 @@
-//! What a button of the workbench asks for. `sim::tasks` turns a task into scenario lines.
+//! What a button of the workbench asks for. `sim_tools::tasks` turns a task into scenario lines.
 
 use serde::{Deserialize, Serialize};
 

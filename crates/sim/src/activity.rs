@@ -2,6 +2,7 @@
 //!
 //! Only a timeline keeps this. It is for display: nothing in the world depends on it, and a reload discards it.
 
+mod level;
 mod storage;
 
 use std::collections::VecDeque;
@@ -9,7 +10,8 @@ use std::sync::Arc;
 
 use ordered::Map;
 
-pub(crate) use self::storage::{PowerCut, StoragePast};
+pub use self::level::{Level, Levels};
+pub use self::storage::{PowerCut, StoragePast};
 use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
 use crate::engine::{Ballot, Command, Ended};
 use crate::scenario::{Action, ClientCall, ExternalAction};
@@ -23,64 +25,75 @@ const VICTORY_NS: u64 = 300 * MILLISECOND_NS;
 
 /// The recent past of a run.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Activity {
+pub struct Activity {
     /// When each server took its roles. `None` means that it went down.
-    pub(crate) roles: Map<Node, VecDeque<(u64, Option<Role>)>>,
+    pub roles: Map<Node, VecDeque<(u64, Option<Role>)>>,
     /// When the groups of connected servers changed.
-    pub(crate) partitions: VecDeque<(u64, Vec<Vec<Node>>)>,
+    pub partitions: VecDeque<(u64, Vec<Vec<Node>>)>,
     /// The last campaign of each server that is a candidate or leader.
-    pub(crate) campaigns: Map<Node, Campaign>,
+    pub campaigns: Map<Node, Campaign>,
     /// The votes in flight.
     ballots: Map<u64, Ballot>,
     /// The clients, the one that sent a request last at the end.
-    pub(crate) clients: VecDeque<Requests>,
+    pub clients: VecDeque<Requests>,
     /// The first client of each workload, with its number of clients.
     pub(crate) loads: Map<u32, u32>,
     /// The bytes that `flip` has changed, oldest first.
     flips: VecDeque<Flipped>,
-    pub(crate) storage: StoragePast,
+    /// The past of each server's storage.
+    pub storage: StoragePast,
     /// Whether the current event is an action.
     has_acted: bool,
 }
 
 /// A byte on a disk, and its value before the first flip.
 #[derive(Clone, Debug)]
-pub(crate) struct Flipped {
+pub struct Flipped {
     pub(crate) node: Node,
-    pub(crate) path: String,
-    pub(crate) offset: u64,
-    pub(crate) before: u8,
+    /// The file's path.
+    pub path: String,
+    /// The byte's offset in the file.
+    pub offset: u64,
+    /// The byte before the flip.
+    pub before: u8,
 }
 
 /// A server's attempt to become leader.
 #[derive(Clone, Debug)]
-pub(crate) struct Campaign {
-    pub(crate) is_pre_vote: bool,
-    pub(crate) term: u64,
-    pub(crate) won_ns: Option<u64>,
+pub struct Campaign {
+    /// Whether the server asks for pre-votes.
+    pub is_pre_vote: bool,
+    /// The term that the server campaigns for.
+    pub term: u64,
+    /// When the server won.
+    pub won_ns: Option<u64>,
     /// Once it is won: when the election is over. An action ends it early, because it may change the voters.
     over_ns: Option<u64>,
     /// The votes in order of arrival, with the candidate's own first.
-    pub(crate) votes: Vec<(Node, bool)>,
+    pub votes: Vec<(Node, bool)>,
 }
 
 /// The requests of one client.
 #[derive(Clone, Debug)]
-pub(crate) struct Requests {
-    pub(crate) client: Client,
+pub struct Requests {
+    /// The client.
+    pub client: Client,
     /// The ID of the latest request.
-    pub(crate) request: u64,
-    pub(crate) command: Arc<Command>,
-    pub(crate) node: Node,
-    pub(crate) count: u64,
+    pub request: u64,
+    /// The latest request's command.
+    pub command: Arc<Command>,
+    /// The server that the latest request went to.
+    pub node: Node,
+    /// The number of requests.
+    pub count: u64,
     /// How many of the latest requests went to that server.
-    pub(crate) at_node: u64,
+    pub at_node: u64,
     /// Whether all requests were about one key.
-    pub(crate) has_one_key: bool,
+    pub has_one_key: bool,
     /// The request that ended last.
-    pub(crate) ended: Option<Arc<Ended>>,
+    pub ended: Option<Arc<Ended>>,
     /// Whether the client did not get the response to the latest request.
-    pub(crate) is_lost: bool,
+    pub is_lost: bool,
 }
 
 fn push<T>(list: &mut VecDeque<T>, item: T) {
@@ -91,13 +104,13 @@ fn push<T>(list: &mut VecDeque<T>, item: T) {
 }
 
 /// Returns the name after a command's `as`.
-pub(crate) fn name_of(command: &Command) -> Option<ClientName> {
+pub fn name_of(command: &Command) -> Option<ClientName> {
     command.session()?.client_name().map(ClientName::new)
 }
 
 impl Activity {
     /// Returns a client as the pictures draw it. They omit the clients that keep leases alive.
-    pub(crate) fn client(&self, client: ClientId, command: &Command) -> Option<Client> {
+    pub fn client(&self, client: ClientId, command: &Command) -> Option<Client> {
         match client {
             ClientId::CONSOLE => Some(name_of(command).map_or(Client::Console, Client::Named)),
             ClientId::Simulated(number) => {
@@ -222,7 +235,8 @@ impl Activity {
         }
     }
 
-    pub(crate) fn flips_of(&self, node: Node) -> impl Iterator<Item = &Flipped> {
+    /// Returns the flipped bytes on a server's disk.
+    pub fn flips_of(&self, node: Node) -> impl Iterator<Item = &Flipped> {
         self.flips.iter().filter(move |one| one.node == node)
     }
 
@@ -251,7 +265,8 @@ impl Activity {
 }
 
 impl Campaign {
-    pub(crate) fn is_over(&self, now_ns: u64) -> bool {
+    /// Whether the campaign has ended by this time.
+    pub fn is_over(&self, now_ns: u64) -> bool {
         self.over_ns.is_some_and(|over_ns| over_ns <= now_ns)
     }
 

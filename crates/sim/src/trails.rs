@@ -44,9 +44,11 @@ pub struct Trails {
 }
 
 /// A followed write.
-pub(crate) struct Followed {
-    pub(crate) view: WriteView,
-    pub(crate) command: Arc<Command>,
+pub struct Followed {
+    /// What the pictures show of the write.
+    pub view: WriteView,
+    /// The client's command.
+    pub command: Arc<Command>,
 }
 
 /// A request trace, with the state needed to extend it.
@@ -111,7 +113,7 @@ impl Trails {
     }
 
     /// Returns the followed writes, oldest first.
-    pub(crate) fn followed(&self, unwritten: Unwritten<'_>) -> Vec<Followed> {
+    pub fn followed(&self, unwritten: Unwritten<'_>) -> Vec<Followed> {
         let mut writes: Vec<Followed> =
             self.writes().map(|write| write.followed(unwritten)).collect();
         writes.reverse();

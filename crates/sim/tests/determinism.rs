@@ -13,10 +13,11 @@
 use std::sync::LazyLock;
 
 use sim::bugs::BugId;
-use sim::challenge::Attempt;
 use sim::scenario::{Expected, Statement};
-use sim::transcript::Transcript;
-use sim::{Action, Scenario, World, seed_search};
+use sim::{Action, Scenario, World};
+use sim_tools::challenge::Attempt;
+use sim_tools::seed_search;
+use sim_tools::transcript::Transcript;
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test;

@@ -1,7 +1,8 @@
 //! The programs that work on files: `ls`, `find`, `cp`, `mv`, `rm` and `mkdir`, with the messages of GNU coreutils.
 
 use shell::{Call, Options, Output};
-use sim::host::{FileInfo, absolute, below, parent};
+use sim::host::{FileInfo, absolute, below};
+use sim::path::parent;
 use sim::scenario::HostAction;
 
 use crate::host::{Failure, Host};

@@ -6,7 +6,8 @@
 use std::sync::Arc;
 
 use ordered::Map;
-use sim::host::{FileInfo, absolute, below, parent};
+use sim::host::{FileInfo, absolute, below};
+use sim::path::parent;
 use sim::{Node, World};
 
 /// The most text files.

@@ -8,8 +8,8 @@ use files::archive::ArchiveError;
 use files::report::{Findings, Overview};
 use ordered::Map;
 use phrase::{Phrase, Say, Text, say, text};
-use sim::engine::etcd::{history_view, key_with_values, store_view};
 use sim::view::{KeyView, StoreView, Window};
+use sim_tools::viewer::etcd::{history_view, key_with_values, store_view};
 
 use super::boot::boot;
 use super::pieces::{self, OpenFile};

@@ -6,8 +6,8 @@ use sim::scenario::{Node, SECOND_NS, Scenario};
 use sim::view::{
     EtcdView, HistoryView, Inside, PagesView, Query, SegmentView, ServerView, TickView, Window,
 };
-use sim::viewer::Viewer;
 use sim::world::World;
+use sim_tools::viewer::Viewer;
 
 use super::directory::Directory;
 use web_protocol::reader::{Keys, Past, Question, ROWS_MAX, ReaderReply, Records};

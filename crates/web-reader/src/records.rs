@@ -14,8 +14,8 @@ use etcd::wal::{FRAME_HEADER_BYTES, FrameError, RecordKind, Segment, frame_at};
 use etcd_datadir::{DataDir, DataFile, Piece, records_behind};
 use phrase::say;
 use prost::Message as _;
-use sim::engine::etcd::{named_snapshot, tick_kind, ticks, wal_row_without_fields};
 use sim::view::{DirectoryView, SegmentView, SnapshotMark, TickKind, TickView, WalRow};
+use sim_tools::viewer::etcd::{named_snapshot, tick_kind, ticks, wal_row_without_fields};
 
 use web_protocol::reader::{PIECE_BYTES, ROWS_MAX};
 

@@ -3,7 +3,7 @@
 use files::report::{NoteKind, Verdict};
 use sim::scenario::{Node, SECOND_NS};
 use sim::view::Query;
-use sim::viewer::{Viewer, contents};
+use sim_tools::viewer::{Viewer, contents};
 
 use super::boot_tests::{act, lived, revived};
 use super::directory::Directory;

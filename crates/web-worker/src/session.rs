@@ -7,7 +7,7 @@ use super::cadence::Cadence;
 use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
 use sim::Node;
-use sim::timeline::Wanted;
+use sim_tools::timeline::Wanted;
 
 use super::journal::OWN_LINES;
 use super::run::{Reply, Run, captioned, story_step};

@@ -5,7 +5,7 @@ pub const FIRST_VISIT: &str = include_str!("../../../www/scenarios/first-visit.s
 
 /// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
 /// `commitLogCount` is scaled down, so that a follower that misses 100 writes needs a snapshot. The superuser, whose
-/// password is `test`, lets `sim::tasks` change the members.
+/// password is `test`, lets `sim_tools::tasks` change the members.
 macro_rules! ensemble {
     ($nodes:literal) => {
         concat!(

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sim::scenario::Scenario;
-use sim::seed_search::Run;
+use sim_tools::seed_search::Run;
 
 use super::summary::Summary;
 use crate::failure::Failure;

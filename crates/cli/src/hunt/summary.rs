@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sim::check::Invariant;
-use sim::engine::ENGINES;
-use sim::seed_search::Run;
+use sim_tools::seed_search::Run;
 
 use super::seeds::{self, Seeds};
 use crate::failure::Failure;
@@ -148,7 +147,7 @@ impl Summary {
         };
         let makes_all =
             |ids: &Vec<&str>| self.looked.keys().all(|looked| ids.contains(&looked.as_str()));
-        let kinds = ENGINES.iter().flat_map(|engine| (engine.invariants)());
+        let kinds = sim::check::invariants_by_cluster_kind().into_iter();
         let mut promises = kinds.map(ids).find(makes_all).unwrap_or_default();
         promises.retain(|id| !self.looked.contains_key(*id));
         promises

@@ -3,10 +3,10 @@
 //! A student's link contributes only its moves, which are played in the teacher's file.
 
 use serde::Serialize;
-use sim::challenge::{Attempt, is_same};
 use sim::link::Link;
 use sim::scenario::{Challenge, Scenario};
 use sim::view::exercise::{ExerciseView, TerminalEntry};
+use sim_tools::challenge::{Attempt, is_same};
 
 use crate::failure::Failure;
 

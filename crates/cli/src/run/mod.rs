@@ -8,11 +8,12 @@ mod summary;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use sim::challenge::Attempt;
 use sim::link::{Link, LinkError};
 use sim::scenario::{Challenge, Scenario, Statement, parse_time};
-use sim::transcript::Transcript;
-use sim::{Action, World, seed_search};
+use sim::{Action, World};
+use sim_tools::challenge::Attempt;
+use sim_tools::seed_search;
+use sim_tools::transcript::Transcript;
 use terminal::exercise;
 
 pub(crate) use self::challenge::Verdict;

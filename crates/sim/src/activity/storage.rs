@@ -10,15 +10,15 @@ use std::sync::Arc;
 use disk::Disk;
 use ordered::Map;
 
+use super::Levels;
 use crate::base::Node;
 use crate::engine::Engine;
-use crate::engine::storage::Levels;
 use crate::machine::Machine;
 use crate::trace::TraceEvent;
 
 /// The past of each server's storage.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct StoragePast {
+pub struct StoragePast {
     servers: Map<Node, ServerPast>,
     /// What to measure at the end of the current event.
     due: Vec<(Node, Medium)>,
@@ -41,11 +41,13 @@ enum Medium {
 }
 
 /// A disk just before and after a power cut.
-pub(crate) struct PowerCut {
-    pub(crate) before: Disk,
-    pub(crate) after: Disk,
+pub struct PowerCut {
+    /// The disk just before the cut.
+    pub before: Disk,
+    /// The disk just after the cut.
+    pub after: Disk,
     /// The number of startups until then.
-    pub(crate) boots: u32,
+    pub boots: u32,
 }
 
 impl fmt::Debug for PowerCut {
@@ -55,15 +57,18 @@ impl fmt::Debug for PowerCut {
 }
 
 impl StoragePast {
-    pub(crate) fn levels(&self, node: Node) -> Levels {
+    /// Returns the sizes of a server's places.
+    pub fn levels(&self, node: Node) -> Levels {
         self.servers.get(&node).map(|past| past.levels).unwrap_or_default()
     }
 
-    pub(crate) fn last_power_cut(&self, node: Node) -> Option<&Arc<PowerCut>> {
+    /// Returns a server's disk around its last power cut.
+    pub fn last_power_cut(&self, node: Node) -> Option<&Arc<PowerCut>> {
         self.servers.get(&node)?.power_cut.as_ref()
     }
 
-    pub(crate) fn failed_sync_ns(&self, node: Node) -> Option<u64> {
+    /// Returns when an fsync of the server last failed.
+    pub fn failed_sync_ns(&self, node: Node) -> Option<u64> {
         self.servers.get(&node)?.failed_sync_ns
     }
 
@@ -80,7 +85,7 @@ impl StoragePast {
         machine: &Machine,
     ) {
         let past = self.servers.get_or_default(machine.node());
-        past.set_files(now_ns, (engine.storage.file_sizes)(&before));
+        past.set_files(now_ns, (engine.file_sizes)(&before));
         let cut = PowerCut { before, after: machine.disk.clone(), boots: machine.boots() };
         past.power_cut = Some(Arc::new(cut));
     }
@@ -115,9 +120,9 @@ impl StoragePast {
             let (past, machine) = (self.servers.get_or_default(node), &machines[node.index()]);
             match medium {
                 Medium::Memory => {
-                    past.set_memory(now_ns, machine.server().and_then(engine.storage.memory_sizes));
+                    past.set_memory(now_ns, machine.server().and_then(engine.memory_sizes));
                 }
-                Medium::Files => past.set_files(now_ns, (engine.storage.file_sizes)(&machine.disk)),
+                Medium::Files => past.set_files(now_ns, (engine.file_sizes)(&machine.disk)),
             }
         }
     }

@@ -66,7 +66,8 @@ pub struct Clients {
     ended: VecDeque<Arc<Ended>>,
     /// The console's completed operations, kept separately so that workloads do not evict them.
     console_ended: VecDeque<Arc<Ended>>,
-    pub(crate) workloads: Workloads,
+    /// The running workloads.
+    pub workloads: Workloads,
     operations: Operations,
     turn: u64,
     pub(crate) keepers: Keepers,
@@ -168,7 +169,7 @@ impl Clients {
 
     /// Returns the connections that external clients have used: the client's number, the server, and whether it is a
     /// stream.
-    pub(crate) fn external(&self) -> impl Iterator<Item = (u32, Node, bool)> {
+    pub fn external(&self) -> impl Iterator<Item = (u32, Node, bool)> {
         self.connection_free_ns.keys().filter_map(|(client, node)| {
             Some((client.external()?, *node, self.streams.contains_key(client)))
         })

@@ -7,8 +7,7 @@ use ordered::Map;
 
 use super::{Clients, Operations};
 use crate::base::{ClientId, MILLISECOND_NS, Node, Outcome};
-use crate::engine::ClientError;
-use crate::engine::{AnswerBody, Command, Ended, Operation, Progress};
+use crate::engine::{AnswerBody, ClientError, Command, Ended, Operation, Progress};
 use crate::machine::{Answer, Certainty};
 
 /// How long etcd's client waits before it repeats a request.
@@ -64,7 +63,7 @@ impl Clients {
     }
 
     /// Returns the number of a client's operations that have no response yet.
-    pub(crate) fn under_way(&self, client: ClientId) -> usize {
+    pub fn under_way(&self, client: ClientId) -> usize {
         self.pending.values().filter(|one| one.client == client).count()
     }
 

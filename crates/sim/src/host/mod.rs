@@ -25,8 +25,6 @@ use crate::engine::ServerFlags;
 
 /// The home directory.
 pub const HOME: &str = "/root";
-/// The maximum length of a path.
-pub const PATH_BYTES_MAX: usize = 512;
 /// The capacity of the host's own disk.
 const DISK_BYTES: u64 = 1 << 30;
 /// The folder of a data directory that a machine's disk holds.
@@ -158,12 +156,4 @@ pub fn below<'a>(path: &'a str, folder: &str) -> Option<&'a str> {
 
 pub(crate) fn is_within(path: &str, folder: &str) -> bool {
     below(path, folder).is_some()
-}
-
-/// Returns the directory that contains an absolute path.
-pub fn parent(path: &str) -> &str {
-    path.rsplit_once('/')
-        .map(|(parent, _)| parent)
-        .filter(|parent| !parent.is_empty())
-        .unwrap_or("/")
 }

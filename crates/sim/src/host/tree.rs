@@ -5,9 +5,10 @@
 use bytes::Bytes;
 use disk::{Disk, DiskError};
 
-use super::{HOME, Host, MEMBER, below, is_within, parent};
+use super::{HOME, Host, MEMBER, below, is_within};
 use crate::base::Node;
 use crate::machine::Machine;
+use crate::path::parent;
 
 /// The folder on the host's disk that operators see as `/`.
 pub(super) const ROOT: &str = "/host";

@@ -152,12 +152,12 @@ impl Network {
     }
 
     /// Whether a partition separates two servers in at least one direction.
-    pub(crate) fn is_cut(&self, one: Node, other: Node) -> bool {
+    pub fn is_cut(&self, one: Node, other: Node) -> bool {
         self.cuts.of(one, other).or_else(|| self.cuts.of(other, one)).is_some()
     }
 
     /// Whether every server can reach every other server.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub fn is_whole(&self) -> bool {
         self.cuts.is_empty()
     }
 

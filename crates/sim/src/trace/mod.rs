@@ -17,7 +17,7 @@ use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 pub use self::text::describe_record;
-pub(crate) use self::text::log_lines;
+pub use self::text::log_lines;
 pub use crate::view::timeline::{Mark, MarkKind};
 
 use crate::base::{ClientId, Node, Outcome};

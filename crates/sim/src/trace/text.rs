@@ -9,7 +9,7 @@ use crate::scenario::{Action, Fault};
 use crate::view::LogLine;
 
 /// Returns the latest notable events, oldest first.
-pub(crate) fn log_lines(trace: &Trace, lines: usize, engine: &Engine) -> Vec<LogLine> {
+pub fn log_lines(trace: &Trace, lines: usize, engine: &Engine) -> Vec<LogLine> {
     let notable = trace.notable();
     let skipped = notable.len().saturating_sub(lines);
     notable.skip(skipped).filter_map(|record| line(record, engine)).collect()

@@ -65,14 +65,14 @@ impl World {
     }
 
     /// Starts or stops recording the disk operations of all server processes.
-    pub(crate) fn record_disk_operations(&mut self, is_on: bool) {
+    pub fn record_disk_operations(&mut self, is_on: bool) {
         for machine in &mut self.machines {
             machine.operations = is_on.then(Vec::new);
         }
     }
 
     /// Collects the recorded disk operations of each server.
-    pub(crate) fn take_disk_operations(&mut self) -> Vec<(Node, Vec<Recorded>)> {
+    pub fn take_disk_operations(&mut self) -> Vec<(Node, Vec<Recorded>)> {
         let take = |machine: &mut Machine| {
             Some((machine.node(), std::mem::take(machine.operations.as_mut()?)))
         };

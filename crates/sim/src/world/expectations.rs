@@ -8,13 +8,12 @@ use phrase::{Phrase, say, text};
 use super::World;
 use crate::base::{Node, Role, print_time};
 use crate::check::CheckResults;
-use crate::engine::{Caches, Operation};
+use crate::engine::Operation;
 use crate::invariant::{Invariant, State};
 use crate::judge::Judgement;
 use crate::machine::{Machine, Power};
 use crate::queue::Due;
-use crate::scenario::Write;
-use crate::scenario::{Expectation, Expected};
+use crate::scenario::{Expectation, Expected, Write};
 use crate::trace::TraceEvent;
 use crate::view::Label;
 
@@ -206,19 +205,13 @@ impl World {
     }
 
     fn find_stored(&self, node: Node, index: u64) -> Result<(), Phrase> {
-        let outline = self.spec.engine.engine().log.ok_or(text!("only etcd supports `stored`"))?;
-        let log = outline(&mut Caches::default(), &self.checks, self.machine(node), None);
-        let stable = log.stable.min(log.last().0);
+        let stored_index = self.spec.engine.engine().stored_index;
+        let stable = stored_index.ok_or(text!("only etcd supports `stored`"))?(self.machine(node));
         if stable >= index { Ok(()) } else { Err(say!("{node} has synced up to {stable}")) }
     }
 
     /// Checks the last line of the latest response to a command that was sent at or after `since_ns`.
-    pub(crate) fn find_answer(
-        &self,
-        command: &str,
-        wanted: &str,
-        since_ns: u64,
-    ) -> Result<(), Phrase> {
+    pub fn find_answer(&self, command: &str, wanted: &str, since_ns: u64) -> Result<(), Phrase> {
         let is_it = |Operation { command: own, node, started_ns, .. }: &Operation| {
             *started_ns >= since_ns
                 && command.strip_prefix(&format!("on {node} ")).unwrap_or(command)

@@ -28,7 +28,7 @@ impl World {
     }
 
     /// Returns the server whose store is queried: the leader, or else the server with the highest applied index.
-    pub(crate) fn witness(&self) -> Option<Node> {
+    pub fn witness(&self) -> Option<Node> {
         let most =
             || self.up().max_by_key(|node| self.status(*node).map_or(0, |status| status.applied));
         self.leader().or_else(most)
@@ -50,7 +50,7 @@ impl World {
     }
 
     /// Returns the members according to the most up-to-date server, or else the initial members.
-    pub(crate) fn members(&self) -> Vec<Node> {
+    pub fn members(&self) -> Vec<Node> {
         let witness = self.witness().and_then(|witness| self.machine(witness).server());
         let mut members: Vec<Node> = witness
             .map(|server| server.members())

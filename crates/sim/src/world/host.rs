@@ -6,8 +6,9 @@ use super::{Performed, World};
 use crate::base::{Node, SECOND_NS};
 use crate::check::{Data, Origin};
 use crate::engine::{Launch, RestoreOptions, ServerFlags, defragmented};
-use crate::host::{FileInfo, Files, FilesMut, Tree, absolute, below, is_within, parent};
+use crate::host::{FileInfo, Files, FilesMut, Tree, absolute, below, is_within};
 use crate::machine::{Blame, Fatal, Machine, Start};
+use crate::path::parent;
 use crate::scenario::HostAction;
 use crate::trace::TraceEvent;
 

@@ -38,7 +38,7 @@ impl World {
     }
 
     /// Whether a session's client reaches a server that has accepted it. Only an ensemble tells the client so.
-    pub(crate) fn is_connected(&self, watcher: &crate::client::Watcher) -> bool {
+    pub fn is_connected(&self, watcher: &crate::client::Watcher) -> bool {
         let is_cut_off = watcher
             .session()
             .is_some_and(|own| self.is_cut_off(watcher.client, &own.session, watcher.node));

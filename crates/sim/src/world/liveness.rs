@@ -2,7 +2,8 @@
 
 use super::World;
 use crate::base::Node;
-use crate::check::{FaultFreeServers, PATIENCE_ELECTIONS};
+use crate::check::FaultFreeServers;
+use crate::fault::PATIENCE_ELECTIONS;
 use crate::scenario::ClusterSpec;
 
 /// The step limit for the search for fully connected servers. It is enough for any partition of ten servers.

@@ -11,7 +11,8 @@ use crate::rule::Links;
 use crate::trace::TraceEvent;
 
 impl World {
-    pub(crate) fn send(&mut self, from: Node, to: Node, message: &Message) {
+    /// Sends a message from one server to another.
+    pub fn send(&mut self, from: Node, to: Node, message: &Message) {
         if self.has_connections() {
             return self.send_segment(from, to, message);
         }

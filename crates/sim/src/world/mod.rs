@@ -49,9 +49,8 @@ pub use run::CommandState;
 use crate::activity::Activity;
 use crate::base::{ClientId, Node};
 use crate::bugs::BugId;
-use crate::check::{CheckResults, Unchecked};
+use crate::check::{CheckResults, Checks, Unchecked};
 use crate::client::Clients;
-use crate::engine::Checks;
 use crate::engine::ServerLogs;
 use crate::host::Host;
 use crate::judge::Judgement;
@@ -86,7 +85,7 @@ pub struct World {
     trace: Trace,
     trails: Trails,
     /// What the pictures remember, if the world belongs to a timeline.
-    pub(crate) activity: Option<Box<Activity>>,
+    pub activity: Option<Box<Activity>>,
     checks: Checks,
     bugs: Set<BugId>,
     /// The names of the fsyncs that are switched off.
@@ -121,7 +120,7 @@ struct RequestOptions {
 
 /// An action performed from outside, and the event after which it was performed.
 #[derive(Clone, Debug)]
-pub(crate) struct GivenAction {
+pub struct GivenAction {
     event: u64,
     at_ns: u64,
     /// `None` cancels the scheduled actions.
@@ -214,7 +213,7 @@ impl World {
     }
 
     /// Cancels the scheduled actions. Replays from earlier points repeat that.
-    pub(crate) fn drop_future(&mut self) {
+    pub fn drop_future(&mut self) {
         if let Some(all) = &mut self.given {
             all.push(GivenAction { event: self.event, at_ns: self.now_ns, action: None });
         }
@@ -301,7 +300,7 @@ impl World {
     }
 
     /// Returns the time of the first action that [`World::step_again`] is about to schedule.
-    pub(crate) fn next_given_ns(&self, later: &World) -> Option<u64> {
+    pub fn next_given_ns(&self, later: &World) -> Option<u64> {
         let due = later
             .given()
             .iter()
@@ -311,7 +310,7 @@ impl World {
     }
 
     /// Replays the next event as it happened in `later`, a later state of the same run.
-    pub(crate) fn step_again(&mut self, later: &World) -> Option<u64> {
+    pub fn step_again(&mut self, later: &World) -> Option<u64> {
         while let Some(given) = later.given().get(self.given().len())
             && given.event == self.event
         {
@@ -341,14 +340,14 @@ impl World {
     }
 
     /// Returns a copy for a timeline to replay from.
-    pub(crate) fn checkpoint(&self) -> World {
+    pub fn checkpoint(&self) -> World {
         let mut copy = self.clone();
         copy.trace.shorten();
         copy
     }
 
     /// Returns a copy for many short runs. It keeps recent records, and nothing that only the pictures need.
-    pub(crate) fn for_trials(&self) -> World {
+    pub fn for_trials(&self) -> World {
         let mut copy = World { logs: None, activity: None, given: None, ..self.checkpoint() };
         copy.trace.forget();
         copy.keep_records();
@@ -357,7 +356,7 @@ impl World {
     }
 
     /// Stops checking invariants and pending expectations. Neither affects what the servers and clients do.
-    pub(crate) fn stop_checking(&mut self) {
+    pub fn stop_checking(&mut self) {
         self.checks = Checks::Off(Box::new(Unchecked(CheckResults::new())));
         self.open.clear();
         self.trails = Trails::default();
@@ -377,7 +376,7 @@ impl World {
 
 /// Creates the checker for a world that starts with these machines.
 fn checks_of(spec: &ClusterSpec, machines: &[Machine]) -> Checks {
-    let mut checks = (spec.engine.engine().checks)(machines);
+    let mut checks = Checks::new(&spec.engine, machines);
     if !spec.logs.is_empty() {
         checks.begun_with_logs();
     }

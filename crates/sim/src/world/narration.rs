@@ -258,12 +258,12 @@ impl World {
     }
 
     /// Whether a story has stopped for a condition at or after a time, and has moved on since.
-    pub(crate) fn has_told_since(&self, since_ns: u64) -> bool {
+    pub fn has_told_since(&self, since_ns: u64) -> bool {
         self.narration.met_ns.iter().any(|met_ns| (since_ns..self.now_ns).contains(met_ns))
     }
 
     /// Returns the messages in flight that the current step waits for.
-    pub(crate) fn awaited_messages(&self) -> Vec<u64> {
+    pub fn awaited_messages(&self) -> Vec<u64> {
         let place = self.narration.reached(self.now_ns).checked_sub(1);
         place.map_or_else(Vec::new, |place| {
             awaited_messages(self, &self.narration.stops[place].when).collect()
@@ -277,7 +277,7 @@ impl World {
 
     /// Returns when a lesson's diagram of messages begins: half a second before its first step. A lesson is a story that
     /// hides something.
-    pub(crate) fn lesson_begins_ns(&self) -> Option<u64> {
+    pub fn lesson_begins_ns(&self) -> Option<u64> {
         let first = self.narration.stops.first().filter(|stop| !stop.staging.hide.is_empty())?;
         Some(first.at_ns.saturating_sub(500 * crate::base::MILLISECOND_NS))
     }

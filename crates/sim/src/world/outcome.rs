@@ -129,8 +129,8 @@ impl World {
     }
 
     /// Returns what clients can read from a server, if it serves them.
-    pub(crate) fn data(&self, node: Node) -> Option<Data> {
-        (self.spec.engine.engine().durability.data)(self.machine(node).server()?)
+    pub fn data(&self, node: Node) -> Option<Data> {
+        (self.spec.engine.engine().data)(self.machine(node).server()?)
     }
 
     pub(super) fn find_data(&self, node: Node, wanted: u64) -> Result<(), Phrase> {

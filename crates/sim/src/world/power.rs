@@ -146,7 +146,7 @@ impl World {
 
     /// Resolves a target to servers. `all` means every server that has ever started, plus members that have yet to
     /// start for the first time.
-    pub(crate) fn targets(&self, target: Target) -> Vec<Node> {
+    pub fn targets(&self, target: Target) -> Vec<Node> {
         match target {
             Target::Node(node) => vec![node],
             Target::Leader => self.leader().into_iter().collect(),

@@ -21,7 +21,7 @@ impl World {
     }
 
     /// Whether the server has started, is a voter, and reaches a majority.
-    pub(crate) fn votes_in_majority(&self, node: Node) -> bool {
+    pub fn votes_in_majority(&self, node: Node) -> bool {
         let is_voter =
             |server: &Server| !server.is_booting() && server.members().contains(&(node, true));
         self.is_running(node)

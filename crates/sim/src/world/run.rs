@@ -7,8 +7,9 @@ use disk::Disk;
 use super::narration::Guess;
 use super::{GivenAction, Performed, World};
 use crate::base::Node;
+use crate::check::Checks;
 use crate::client::{Clients, Operations};
-use crate::engine::{Checks, Ended};
+use crate::engine::Ended;
 use crate::invariant::Invariant;
 use crate::judge::Judgement;
 use crate::machine::Machine;
@@ -118,7 +119,7 @@ impl World {
     }
 
     /// Returns the next nanosecond at which no action is scheduled.
-    pub(crate) fn free_ns(&self) -> u64 {
+    pub fn free_ns(&self) -> u64 {
         let mut at_ns = self.now_ns + 1;
         while self.queue.actions().any(|(due_ns, _)| due_ns == at_ns) {
             at_ns += 1;
@@ -127,7 +128,7 @@ impl World {
     }
 
     /// Whether an action is scheduled for this time or earlier.
-    pub(crate) fn has_action_due(&self, until_ns: u64) -> bool {
+    pub fn has_action_due(&self, until_ns: u64) -> bool {
         self.queue.actions().any(|(due_ns, _)| due_ns <= until_ns)
     }
 
@@ -163,7 +164,7 @@ impl World {
     }
 
     /// Prepares the world for a timeline, which needs marks, server startups and only the latest notable records.
-    pub(crate) fn begin_timeline(&mut self) {
+    pub fn begin_timeline(&mut self) {
         self.trace.keep_marks();
         self.keep_logs();
         let loads = self.clients.workloads().map(|one| (one.client, one.load.clients()));
@@ -173,17 +174,17 @@ impl World {
     }
 
     /// Stores all trace records again, for a copy of a timeline's world.
-    pub(crate) fn keep_records(&mut self) {
+    pub fn keep_records(&mut self) {
         self.trace.keep_records();
     }
 
     /// Collects the marks since the last call.
-    pub(crate) fn take_marks(&mut self) -> Vec<Mark> {
+    pub fn take_marks(&mut self) -> Vec<Mark> {
         self.trace.take_marks()
     }
 
     /// Returns the actions performed from outside.
-    pub(crate) fn given(&self) -> &[GivenAction] {
+    pub fn given(&self) -> &[GivenAction] {
         self.given.as_deref().unwrap_or_default()
     }
 
@@ -234,7 +235,7 @@ impl World {
     }
 
     /// Returns the number of initial members.
-    pub(crate) fn founders(&self) -> u32 {
+    pub fn founders(&self) -> u32 {
         self.founders
     }
 

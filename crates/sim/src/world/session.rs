@@ -21,7 +21,7 @@ use crate::trace::TraceEvent;
 
 impl World {
     /// Returns the session in which a client sends this command, if the session can move between servers.
-    pub(crate) fn session_for(&self, client: ClientId, command: &Command) -> Option<&Watcher> {
+    pub fn session_for(&self, client: ClientId, command: &Command) -> Option<&Watcher> {
         let session = self.has_connections().then(|| command.session())??;
         self.clients.session_of(client, &session)
     }

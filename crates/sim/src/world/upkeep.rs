@@ -16,7 +16,7 @@ impl World {
     }
 
     /// Checks that a server has an election timer. An ensemble's leader has one: its limit for hearing from a quorum.
-    pub(crate) fn may_campaign(&self, node: Node) -> Result<(), Phrase> {
+    pub fn may_campaign(&self, node: Node) -> Result<(), Phrase> {
         match self.status(node).filter(|status| !status.is_booting) {
             None => Err(say!("{node} is not running")),
             Some(status) if status.is_learner => Err(say!("{node} is not a voter")),

@@ -175,7 +175,7 @@ fn a_client_that_dies_has_not_ended_its_session() {
     let ended = world.clients().watchers().next().and_then(|one| one.ended.clone());
     assert_eq!(ended.as_deref(), Some("the client is gone; its session expires after the timeout"));
     let query = sim::view::Query { node: Some(sim::Node(1)), ..sim::view::Query::default() };
-    let view = sim::viewer::Viewer::new().view(world, &query);
+    let view = sim_tools::viewer::Viewer::new().view(world, &query);
     let Some(Inside::Zookeeper(inside)) = view.server.map(|server| server.inside) else {
         panic!("it is one")
     };
@@ -270,7 +270,7 @@ fn a_learner_is_seen_as_one_until_it_is_promoted() {
     world.perform(command("restart n4"));
     run_for(&mut world, 5);
     let is_learner = |world: &World| {
-        sim::viewer::cluster_view(world)
+        sim_tools::viewer::cluster_view(world)
             .nodes
             .iter()
             .map(|node| node.is_learner)
@@ -280,7 +280,7 @@ fn a_learner_is_seen_as_one_until_it_is_promoted() {
     told(&mut world, "member promote n4");
     run_for(&mut world, 1);
     assert_eq!(is_learner(&world), [false; 4]);
-    let log = sim::viewer::cluster_view(&world).log;
+    let log = sim_tools::viewer::cluster_view(&world).log;
     let told: Vec<&str> =
         log.iter().map(|line| &*line.text).filter(|text| text.contains("n4")).collect();
     assert!(told.contains(&"promotes n4 to a voter"), "{told:?}");

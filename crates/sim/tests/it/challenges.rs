@@ -1,8 +1,8 @@
 //! Tests the verdicts of the course's challenges, and the rules of turn-based play.
 
 use sim::Scenario;
-use sim::challenge::{Attempt, is_same};
 use sim::link::Link;
+use sim_tools::challenge::{Attempt, is_same};
 
 /// Each challenge's name, a solution other than its own, and a near miss. Semicolons separate moves.
 const CASES: [(&str, &str, &str); 12] = [

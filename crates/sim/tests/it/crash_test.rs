@@ -4,9 +4,9 @@ mod actions;
 mod cases;
 mod mistakes;
 
-use sim::crash_test::{CrashTest, POINTS_MAX, Run, Subject};
 use sim::view::{CrashGrid, CrashMode, CrashOptions, CrashVerdict};
 use sim::{Node, Scenario, World};
+use sim_tools::crash_test::{CrashTest, POINTS_MAX, Run, Subject};
 
 const WRITE: &str = "cluster etcd nodes=1\n2s put pet cat\n3s put pet dog\n";
 

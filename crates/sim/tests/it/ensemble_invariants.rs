@@ -5,7 +5,8 @@ use std::path::Path;
 
 use sim::bugs::BugId;
 use sim::check::{Invariant, State};
-use sim::{Scenario, World, seed_search};
+use sim::{Scenario, World};
+use sim_tools::seed_search;
 
 use crate::support::{Store, command, played, scenario, seeds};
 

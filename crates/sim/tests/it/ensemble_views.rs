@@ -8,8 +8,8 @@ use sim::view::{
     Ending, EntryState, Inside, Query, Remark, Role, SessionClient, Sheet, SheetKind, Tone,
     TrailKind, ZabPhase, ZookeeperView,
 };
-use sim::viewer::{Viewer, cluster_view};
 use sim::{Node, World};
+use sim_tools::viewer::{Viewer, cluster_view};
 
 /// An ensemble that has elected its last voter, and has a node.
 fn ensemble(settings: &str) -> World {

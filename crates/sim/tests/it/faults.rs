@@ -5,14 +5,15 @@
 
 use std::collections::BTreeMap;
 
-use crate::support::{command, conditions, run_for, seeds, typed, world};
 use sim::engine::etcd::Command;
 use sim::engine::{Server, ServerEvent};
 use sim::scenario::SECOND_NS;
 use sim::trace::TraceEvent;
 use sim::view::{Condition, Outcome};
-use sim::viewer::cluster_view;
 use sim::{Node, World};
+use sim_tools::viewer::cluster_view;
+
+use crate::support::{command, conditions, run_for, seeds, typed, world};
 
 /// Every put, by request, and the revision at which it was acknowledged.
 #[derive(Default)]

@@ -1,9 +1,11 @@
 //! Tests forking a run at an event and continuing it with another seed.
 
-use crate::support::scenario;
 use sim::check::Invariant;
-use sim::seed_search::{self, FUTURES, Failure, Fork, Inevitable, Run, Sample, steepest};
 use sim::{Scenario, World};
+use sim_tools::seed_search;
+use sim_tools::seed_search::{FUTURES, Failure, Fork, Inevitable, Run, Sample, steepest};
+
+use crate::support::scenario;
 
 /// A leader that is cut off answers reads of its own, now and then after others have written.
 const STALE: &str = "\

@@ -3,7 +3,8 @@
 
 use sim::bugs::BugId;
 use sim::check::{Invariant, State, Violation};
-use sim::{Scenario, World, seed_search};
+use sim::{Scenario, World};
+use sim_tools::seed_search;
 
 const BUSY: &str = "\
 cluster etcd nodes=3 seed=3 segment=8KB

@@ -2,7 +2,7 @@
 
 use sim::World;
 use sim::check::{Invariant, State};
-use sim::transcript::Transcript;
+use sim_tools::transcript::Transcript;
 
 use crate::support::{played, scenario};
 

@@ -1,9 +1,10 @@
 //! Tests membership changes in a running cluster.
 
-use crate::support::{command, run_for, typed, world};
 use sim::World;
 use sim::scenario::{Node, SECOND_NS};
 use sim::view::Condition;
+
+use crate::support::{command, run_for, typed, world};
 
 fn done(world: &mut World, line: &str) -> String {
     let answer = typed(world, line);
@@ -261,7 +262,7 @@ fn a_new_member_that_reaches_nobody_dies_and_says_why() {
     world.perform(command("isolate n4"));
     done(&mut world, "restart n4");
     run_for(&mut world, 1);
-    let view = sim::viewer::cluster_view(&world);
+    let view = sim_tools::viewer::cluster_view(&world);
     let Condition::Failed { reason } = &view.nodes[3].condition else { panic!("it has died") };
     assert!(reason.starts_with("cannot fetch cluster info from peer urls"), "{reason}");
 }
@@ -277,5 +278,17 @@ fn a_server_alone_and_three_that_find_each_other_mostly_need_not_wait_for_an_ele
         };
         let led = (1..=20).filter(is_led).count();
         assert!(if are_ahead { led > 10 } else { led == 0 }, "{nodes} servers: {led} of 20");
+    }
+}
+
+#[test]
+fn members_ignore_a_message_to_an_earlier_member_on_their_machine() {
+    let mut world = World::new(sim::scenario::ClusterSpec::default());
+    world.run_until(2 * SECOND_NS);
+    let member = world.machine(Node(1)).member_id();
+    for (to, is_up) in [(member + 1, true), (member, false)] {
+        world.send(Node(2), Node(1), &sim::engine::etcd::Message::Removed(to).into());
+        world.run_until(world.now_ns() + SECOND_NS);
+        assert_eq!(world.machine(Node(1)).is_up(), is_up, "the removal of {to:x}");
     }
 }

@@ -1,10 +1,10 @@
 //! Tests that the log outlines, the server loop view and the run comparison match the servers' state.
 
 use sim::scenario::SECOND_NS;
-use sim::timeline::{Beside, Timeline};
 use sim::view::{LogView, Query, TurnView, Window};
-use sim::viewer::Viewer;
 use sim::{Node, World};
+use sim_tools::timeline::{Beside, Timeline};
+use sim_tools::viewer::Viewer;
 
 use crate::support::{command, etcd, world};
 
@@ -104,4 +104,25 @@ fn the_run_beside_a_bug_is_the_fixed_one_forth_and_back() {
         assert_eq!(beside.view(second * SECOND_NS), Viewer::new().side(&fixed, None), "{second} s");
         assert_eq!(beside.view(second * SECOND_NS).broken, [""; 0]);
     }
+}
+
+#[test]
+fn stored_index_equals_the_outline_on_running_stopped_and_damaged_servers() {
+    let (mut stopped, mut damaged) = (0, 0);
+    for seed in 1..6 {
+        let mut world = world(&format!(
+            "cluster etcd nodes=3 seed={seed} segment=4KiB snapshot-count=40 catch-up=8\n0s load put key=k value=9B rate=20/s\n1s chaos for=20s\n21s disk rot n1 3\n21s kill n1\n22s wipe n2\n"
+        ));
+        let stored_index = world.spec().engine.engine().stored_index.unwrap();
+        for tenth in 0..240 {
+            world.run_until(tenth * SECOND_NS / 10);
+            for (machine, log) in world.machines().iter().zip(logs(&mut Viewer::new(), &world)) {
+                let expected = log.stable.min(log.last().0);
+                assert_eq!(stored_index(machine), expected, "seed {seed}, {tenth}");
+                stopped += u32::from(!machine.is_up());
+                damaged += u32::from(log.is_damaged);
+            }
+        }
+    }
+    assert!(stopped > 100 && damaged > 10, "{stopped} stopped, {damaged} damaged");
 }

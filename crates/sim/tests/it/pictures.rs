@@ -1,10 +1,10 @@
 //! Tests the data of the cluster picture and of the Messages diagram: values, clients, votes and past messages.
 
 use sim::base::MILLISECOND_NS;
-use sim::timeline::Timeline;
 use sim::view::{Client, Fate, Inside, MessageClass, Party, Query, Reply, Role, View};
-use sim::viewer::Viewer;
 use sim::{Node, World};
+use sim_tools::timeline::Timeline;
+use sim_tools::viewer::Viewer;
 
 use crate::support::{seeds, world};
 

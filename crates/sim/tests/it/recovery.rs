@@ -1,15 +1,16 @@
 //! Tests that the recovery view's steps match the server's real startup.
 
-use crate::support::etcd;
 use sim::console::enter;
 use sim::scenario::SECOND_NS;
-use sim::timeline::{Timeline, Wanted};
 use sim::view::{
     DamageView, Inside, Query, Rebuilt, RebuiltLog, Recovered, RecoveryView, StepKind, StepView,
     Window,
 };
-use sim::viewer::Viewer;
 use sim::{Node, Scenario, World};
+use sim_tools::timeline::{Timeline, Wanted};
+use sim_tools::viewer::Viewer;
+
+use crate::support::etcd;
 
 const CLUSTER: &str = "cluster etcd nodes=1 seed=3 snapshot-count=20 catch-up=5\n";
 const LOAD: &str = "2s load put key=user/{0..9} value=64B rate=50/s count=50\n";

@@ -3,8 +3,9 @@
 use sim::bugs::BugId;
 use sim::check::Invariant;
 use sim::scenario::{Action, Statement};
-use sim::shrink::Shrink;
-use sim::{Scenario, World, seed_search};
+use sim::{Scenario, World};
+use sim_tools::seed_search;
+use sim_tools::shrink::Shrink;
 
 /// Much happens that has nothing to do with any bug.
 const BUSY: &str = "\

@@ -7,8 +7,8 @@ use etcd::server::ServerEvent as Event;
 use sim::engine::{Server, ServerEvent};
 use sim::scenario::SECOND_NS;
 use sim::trace::TraceEvent;
-use sim::viewer::cluster_view;
 use sim::{Node, World};
+use sim_tools::viewer::cluster_view;
 
 const BEHIND: &str = "\
 cluster etcd nodes=3 seed=5 snapshot-count=20 catch-up=5 segment=4KB

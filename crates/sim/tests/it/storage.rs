@@ -1,12 +1,13 @@
 //! Tests the storage panels: revisions under a compaction, the compaction's trace, and the data directory.
 
-use crate::support::{etcd, typed, world};
 use sim::scenario::SECOND_NS;
 use sim::view::{
     CompactionEffect, CompactionPhase, HistoryView, PageUse, Query, ServerView, TrailKind,
 };
-use sim::viewer::{Viewer, contents};
 use sim::{Node, World};
+use sim_tools::viewer::{Viewer, contents};
+
+use crate::support::{etcd, typed, world};
 
 /// Revisions 2, 4, 5 (deleted), 6, 8 and 10 of one key, and 3, 7, 9, 11 and 12 of another.
 const TWO_KEYS: &str = "\

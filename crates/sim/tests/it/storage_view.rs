@@ -11,13 +11,13 @@ use etcd::proto::{LoggedRequest, raftpb};
 use etcd::wal::{Decoder, RecordKind};
 use prost::Message as _;
 use sim::base::MILLISECOND_NS;
-use sim::timeline::Timeline;
 use sim::view::{
     Color, Gauge, Label, Query, Revisions, Stage, StateView, StorageChange, StorageView, Tile,
     TileState, Transfer, Trees, View, Window, WriteView,
 };
-use sim::viewer::Viewer;
 use sim::{Node, World};
+use sim_tools::timeline::Timeline;
+use sim_tools::viewer::Viewer;
 use zookeeper::txn::{Create, Txn};
 
 use crate::support::{scenario, seeds, world};
@@ -250,7 +250,7 @@ fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Se
 
 /// Whether no sector is unreadable. The readers of data directories give up on such a disk.
 fn is_readable(world: &World, node: Node) -> bool {
-    sim::viewer::contents(world, node).is_ok()
+    sim_tools::viewer::contents(world, node).is_ok()
 }
 
 /// Runs chaos with a typed write every 400 ms, and checks some server every few events.

@@ -8,10 +8,10 @@ use std::path::Path;
 use sim::scenario::{
     Action, Cue, Expected, Line, Question, Remark, Runs, Statement, is_translation,
 };
-use sim::timeline::Timeline;
 use sim::view::{Condition, HighlightView, Inside, Query, View, Window};
-use sim::viewer::Viewer;
 use sim::{Scenario, World};
+use sim_tools::timeline::Timeline;
+use sim_tools::viewer::Viewer;
 
 /// The scenarios that the gallery lists with a reading time, by name, in the groups that start with one of `marks`.
 fn listed(marks: &[char]) -> Vec<(String, Scenario)> {

@@ -8,8 +8,8 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use sim::view::{Condition, Endpoint, MessageClass, NodeView, Query, Role};
-use sim::viewer::Viewer;
 use sim::{Scenario, World};
+use sim_tools::viewer::Viewer;
 
 const FEATURED: [&str; 9] = [
     "lost-leader",

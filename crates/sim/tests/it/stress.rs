@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use sim::World;
 use sim::bugs::BugId;
 use sim::check::{Invariant, State};
 use sim::scenario::{Node, SECOND_NS};
-use sim::{World, seed_search};
+use sim_tools::seed_search;
 
 use crate::support::{played, scenario, seeds};
 

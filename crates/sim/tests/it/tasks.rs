@@ -5,10 +5,10 @@ mod effects;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
-use sim::timeline::Timeline;
 use sim::view::{Query, Task};
-use sim::viewer::Viewer;
 use sim::{Node, World};
+use sim_tools::timeline::Timeline;
+use sim_tools::viewer::Viewer;
 
 use self::bench::{
     assert_sound, begin, etcd, follower, lines, play, presets, refusal, reload, started, write,

@@ -1,11 +1,11 @@
 //! Tests that seeking to any point in time restores the exact state, and that a branch leaves the original run
 //! unchanged.
 
-use crate::support::command;
-use sim::console;
 use sim::machine::Machine;
-use sim::timeline::{MarkKind, Timeline, Wanted};
-use sim::{Scenario, World};
+use sim::{Scenario, World, console};
+use sim_tools::timeline::{MarkKind, Timeline, Wanted};
+
+use crate::support::command;
 
 const CLUSTER: &str = "cluster etcd nodes=3 seed=7 segment=16KB snapshot-count=100 catch-up=20\n";
 const LOAD: &str = "1s load put key=user/{0..50} value=64B rate=100/s\n";

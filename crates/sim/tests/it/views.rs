@@ -1,13 +1,14 @@
 //! Tests that the panel data matches the simulator's state.
 
-use crate::support::{command, etcd, run_for, world};
 use sim::scenario::SECOND_NS;
 use sim::view::{
     Condition, DroppedBy, DroppedView, Endpoint, EntryState, Inside, MessageClass, Outcome, Query,
     RaftView, Role, ServerView, SessionClient, TrailKind, WalRow, Window, ZookeeperView,
 };
-use sim::viewer::{Viewer, cluster_view};
 use sim::{Node, World};
+use sim_tools::viewer::{Viewer, cluster_view};
+
+use crate::support::{command, etcd, run_for, world};
 
 fn query(node: u32) -> Query {
     Query { node: Some(Node(node)), ..Query::default() }

@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use sim::bugs::BugId;
 use sim::check::{Invariant, State};
 use sim::trace::TraceEvent;
-use sim::{Head, World, seed_search};
+use sim::{Head, World};
+use sim_tools::seed_search;
 
 use crate::support::{Store, command, run_for, scenario, seeds, typed, world};
 
@@ -93,7 +94,7 @@ fn a_client_that_finds_no_server_is_worth_one_line() {
     told(world, "create /a x");
     typed(world, "crash n1");
     run_for(world, 3);
-    let log = sim::viewer::cluster_view(world).log;
+    let log = sim_tools::viewer::cluster_view(world).log;
     let lines = log.iter().filter(|line| line.text.contains("lost its connection"));
     assert_eq!(lines.count(), 1, "{log:?}");
 }
@@ -192,7 +193,7 @@ fn a_slow_disk_is_named_in_the_log_and_counted() {
     typed(world, "disk slow n1 1500ms");
     assert_eq!(told(world, "set /a y"), "");
     assert_eq!(count(world), "zk_fsync_threshold_exceed_count\t1");
-    let log = sim::viewer::cluster_view(world).log;
+    let log = sim_tools::viewer::cluster_view(world).log;
     let line = log
         .iter()
         .find(|line| line.text.contains("fsync-ing the write ahead log"))

@@ -3,12 +3,12 @@
 
 use std::path::Path;
 
-use sim::timeline::Timeline;
 use sim::view::{
     Inside, Query, Remark, SessionClient, SheetKind, StepKind, WalView, Window, ZookeeperView,
 };
-use sim::viewer::{Viewer, cluster_view};
 use sim::{Node, World};
+use sim_tools::timeline::Timeline;
+use sim_tools::viewer::{Viewer, cluster_view};
 
 use crate::support::world;
 

@@ -11,7 +11,8 @@ use etcd_output::rows::storage_version;
 use etcd_output::{readable_size, table};
 use sim::engine::etcd::{Command, Maintenance};
 use sim::engine::{RestoreOptions, ServerFlags};
-use sim::host::{FileInfo, absolute, parent};
+use sim::host::{FileInfo, absolute};
+use sim::path::parent;
 use sim::scenario::HostAction;
 
 use super::{Format, Ran, Run, bad_arguments, error};

@@ -256,8 +256,8 @@ pub(crate) fn nearest<'a>(arrows: &[Arrow<'a>], (x, y): (f64, f64)) -> Option<&'
 
 #[cfg(test)]
 mod tests {
-    use sim::timeline::Timeline;
     use sim::{Scenario, World};
+    use sim_tools::timeline::Timeline;
     use sim_view::MessageClass;
 
     use super::*;
@@ -272,7 +272,7 @@ mod tests {
         while timeline.shown().now_ns() < until_ms * 1_000_000 {
             timeline.step();
         }
-        sim::viewer::diagram(timeline.shown())
+        sim_tools::viewer::diagram(timeline.shown())
     }
 
     #[test]

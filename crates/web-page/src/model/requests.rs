@@ -50,8 +50,8 @@ pub(crate) fn order(requests: &[Request<'_>]) -> Option<Vec<usize>> {
 
 #[cfg(test)]
 mod tests {
-    use sim::timeline::Timeline;
     use sim::{Scenario, World};
+    use sim_tools::timeline::Timeline;
     use sim_view::Node;
 
     use super::*;
@@ -64,7 +64,7 @@ mod tests {
         let mut timeline = Timeline::new(World::of_scenario(&scenario));
         let mut order_at = |step| {
             while timeline.shown().is_before_stop(step) && timeline.step().is_some() {}
-            let view = sim::viewer::diagram(timeline.shown());
+            let view = sim_tools::viewer::diagram(timeline.shown());
             let chart =
                 Chart::new(&view, &[Node(1), Node(2), Node(3)], view.until_ns, None, (600, 400));
             order(&requests(&chart.arrows(0..i32::MAX, None)))

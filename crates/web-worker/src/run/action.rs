@@ -1,14 +1,15 @@
-//! Starts the user's actions with their [stages](sim::stages), and enters the lines of a task as the run reaches them.
+//! Starts the user's actions with their [stages](sim_tools::stages), and enters the lines of a task as the run reaches them.
 
 use phrase::{Phrase, say};
 use sim::console::{self, Entered};
-use sim::crash_test::{is_offered, purpose_of};
 use sim::scenario::{Node, Statement};
-use sim::stages::{Preview, remedies};
-use sim::tasks::{self, Step};
-use sim::timeline::Timeline;
 use sim::view::{ActionView, Task};
 use sim::world::World;
+use sim_tools::crash_test::{is_offered, purpose_of};
+use sim_tools::stages::{Preview, remedies};
+use sim_tools::tasks;
+use sim_tools::tasks::Step;
+use sim_tools::timeline::Timeline;
 use web_protocol::{ConsoleLine, RequestId};
 
 use super::Run;

@@ -3,8 +3,8 @@
 //! A copy of the world runs ahead and measures for how long messages travel and for how long nothing does. That sets the
 //! [`Pace`]. The whole way takes less than five seconds.
 
-use sim::timeline::Wanted;
 use sim::world::World;
+use sim_tools::timeline::Wanted;
 
 use super::Run;
 use super::mode::Until;

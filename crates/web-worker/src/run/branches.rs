@@ -1,7 +1,7 @@
 //! Branch operations, their stored form, and the timeline data for the UI.
 
 use phrase::{Say as _, say, text};
-use sim::timeline::{Beside, MAIN, Mark, Timeline};
+use sim_tools::timeline::{Beside, MAIN, Mark, Timeline};
 
 use super::Run;
 use web_protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};

@@ -1,9 +1,9 @@
 //! Shows an attempt at a challenge. Each change to the moves plays them again from the start, in a new run.
 
 use phrase::{Phrase, Say as _, text};
-use sim::challenge::Attempt;
 use sim::scenario::{Move, Scenario};
-use sim::timeline::Wanted;
+use sim_tools::challenge::Attempt;
+use sim_tools::timeline::Wanted;
 
 use super::Run;
 use super::animation::Destination;

@@ -1,14 +1,15 @@
-//! Runs a [crash test](sim::crash_test) of the user's last action, a few runs in each turn.
+//! Runs a [crash test](sim_tools::crash_test) of the user's last action, a few runs in each turn.
 //!
 //! The test works on copies. The user's run only pauses, and a frame shows the selected cell's disk in place of its own.
 
 use phrase::{Phrase, Say as _, say};
-use sim::crash_test::{self, CrashTest, Subject};
 use sim::link::Link;
 use sim::scenario::Scenario;
 use sim::view::{CellId, CrashMode, CrashOptions, CrashTestView, View};
-use sim::viewer::Viewer;
 use sim::world::World;
+use sim_tools::crash_test;
+use sim_tools::crash_test::{CrashTest, Subject};
+use sim_tools::viewer::Viewer;
 use web_protocol::{Caption, CrashTestAct, CrashTestLink, Refusal};
 
 use super::Run;

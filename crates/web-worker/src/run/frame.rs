@@ -2,9 +2,9 @@
 use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
 use sim::scenario::Node;
-use sim::timeline::Wanted;
 use sim::view::{Condition, Query, Role, Trail, View, Window};
-use sim::viewer::{Viewer, card, contents, diagram};
+use sim_tools::timeline::Wanted;
+use sim_tools::viewer::{Viewer, card, contents, diagram};
 
 use super::Run;
 use super::mode::Goal;

@@ -44,16 +44,17 @@ mod story;
 mod story_tests;
 mod undo;
 
+use sim::engine::Engine;
+use sim::scenario::{Scenario, Statement};
+use sim::view::Query;
+use sim::world::{Guess, World};
+use sim_tools::timeline::{Beside, Timeline};
+use sim_tools::viewer::Viewer;
+
 pub use self::console::{syntax, usages};
 pub use self::frame::{MOMENT_MAX, captioned};
 pub use self::shell::programs;
 pub use self::story::story_step;
-use sim::engine::Engine;
-use sim::scenario::{Scenario, Statement};
-use sim::timeline::{Beside, Timeline};
-use sim::view::Query;
-use sim::viewer::Viewer;
-use sim::world::{Guess, World};
 
 use self::action::Actions;
 use self::animation::Animation;

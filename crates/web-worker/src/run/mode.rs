@@ -1,7 +1,7 @@
 //! The playback mode of a run: paused, playing or seeking.
 
 use sim::scenario::Node;
-use sim::timeline::Wanted;
+use sim_tools::timeline::Wanted;
 
 use web_protocol::RequestId;
 

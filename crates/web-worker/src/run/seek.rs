@@ -2,7 +2,7 @@
 
 use phrase::say;
 use sim::scenario::Node;
-use sim::timeline::Wanted;
+use sim_tools::timeline::Wanted;
 
 use super::mode::{Goal, Mode, Until};
 use super::{Reply, Run};

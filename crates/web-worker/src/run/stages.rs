@@ -2,11 +2,11 @@
 //!
 //! The clock stands still during a stage.
 
-use sim::stages::Stage;
-use sim::tasks::Step;
-use sim::timeline::Wanted;
 use sim::view::{Picture, Query, View};
-use sim::viewer::Viewer;
+use sim_tools::stages::Stage;
+use sim_tools::tasks::Step;
+use sim_tools::timeline::Wanted;
+use sim_tools::viewer::Viewer;
 use web_protocol::Speed;
 
 use super::Run;

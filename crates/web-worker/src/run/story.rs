@@ -3,8 +3,8 @@
 //! An animation first skips to the time of the step's `meanwhile` line, if it has one.
 
 use sim::scenario::Scenario;
-use sim::timeline::Wanted;
 use sim::view::Query;
+use sim_tools::timeline::Wanted;
 
 use super::animation::Destination;
 use super::{Run, syntax};

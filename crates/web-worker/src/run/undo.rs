@@ -2,9 +2,9 @@
 //! branch that is left still has the action.
 
 use sim::scenario::{Action, Fault, Node, Statement, Target};
-use sim::stages::{AHEAD_NS_MAX, Preview};
-use sim::timeline::{Timeline, Wanted};
 use sim::world::World;
+use sim_tools::stages::{AHEAD_NS_MAX, Preview};
+use sim_tools::timeline::{Timeline, Wanted};
 
 use super::Run;
 use super::mode::Mode;

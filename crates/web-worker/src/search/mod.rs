@@ -7,11 +7,11 @@
 mod shell;
 
 use phrase::{Phrase, say};
-use sim::seed_search::{FUTURES, Failure, Inevitable};
-use sim::shrink::Shrink;
 use sim::trace::describe_record;
 use sim::view::search::{Sample, steepest};
 use sim::{Scenario, World};
+use sim_tools::seed_search::{FUTURES, Failure, Inevitable};
+use sim_tools::shrink::Shrink;
 use web_protocol::search::{Finding, Question, Search};
 
 #[cfg(target_arch = "wasm32")]

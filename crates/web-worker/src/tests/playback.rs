@@ -66,7 +66,7 @@ fn a_crash_while_time_stands_takes_place_at_once() {
     let now_ns = tab.shown_ns;
     let id = tab.ask(|id| Command::Perform { id, line: "crash n1".to_string() });
     tab.turn();
-    let cluster = sim::viewer::Viewer::new()
+    let cluster = sim_tools::viewer::Viewer::new()
         .view(tab.session.run().world(), &sim::view::Query::default())
         .cluster;
     assert_eq!(cluster.nodes[0].condition, Condition::Down);

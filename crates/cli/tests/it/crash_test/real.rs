@@ -15,10 +15,10 @@ use std::time::{Duration, Instant};
 use reference::Etcd;
 use serde_json::Value;
 use sim::console::{self, Entered};
-use sim::crash_test::{CrashTest, Subject};
 use sim::scenario::SECOND_NS;
 use sim::view::CrashOptions;
 use sim::{Node, Scenario, World};
+use sim_tools::crash_test::{CrashTest, Subject};
 
 use super::cases::{CASES, Case};
 use crate::real::{self, scratch};
@@ -76,7 +76,7 @@ fn crashed(case: &Case, source: &str, seen: &mut BTreeSet<u64>) -> Vec<Crashed> 
 /// A spare WAL segment that is still empty makes no difference.
 fn hash_of(world: &World, node: Node) -> u64 {
     let (mut files, mut hasher) =
-        (sim::viewer::contents(world, node).unwrap(), DefaultHasher::new());
+        (sim_tools::viewer::contents(world, node).unwrap(), DefaultHasher::new());
     files.retain(|(path, _, bytes)| {
         !(path.starts_with("member/wal/") && bytes.is_empty() && path.contains(".tmp"))
     });
@@ -86,7 +86,7 @@ fn hash_of(world: &World, node: Node) -> u64 {
 
 fn export(world: &World, node: Node, folder: &Path) -> PathBuf {
     let directory = folder.join(node.to_string());
-    for (path, length, bytes) in sim::viewer::contents(world, node).unwrap() {
+    for (path, length, bytes) in sim_tools::viewer::contents(world, node).unwrap() {
         let path = directory.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(&path, bytes).unwrap();

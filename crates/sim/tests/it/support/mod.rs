@@ -8,9 +8,9 @@ use disk::{Disk, PageKey};
 use sim::console::{Answer, Entered, answer, enter};
 use sim::engine::ENGINES;
 use sim::scenario::{Action, Context, SECOND_NS, Scenario, parse_command};
-use sim::transcript::Transcript;
 use sim::view::{EtcdView, Inside, ServerView};
 use sim::{Node, World};
+use sim_tools::transcript::Transcript;
 
 /// The seeds that the environment asks for, or a short portion.
 pub(crate) fn seeds(portion: Range<u64>) -> Range<u64> {
@@ -105,7 +105,7 @@ pub(crate) fn run_for(world: &mut World, seconds: u64) {
 /// The conditions of all servers, one letter each: up, booting, down, failed.
 pub(crate) fn conditions(world: &World) -> String {
     use sim::view::Condition;
-    sim::viewer::cluster_view(world)
+    sim_tools::viewer::cluster_view(world)
         .nodes
         .iter()
         .map(|node| match node.condition {

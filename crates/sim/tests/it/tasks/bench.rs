@@ -2,9 +2,9 @@
 
 use sim::console::{Answer, Entered, answer, enter};
 use sim::scenario::SECOND_NS;
-use sim::tasks::plan;
 use sim::view::Task;
 use sim::{Head, Node, World};
+use sim_tools::tasks::plan;
 
 use crate::support::{run_for, typed, world};
 

@@ -195,7 +195,7 @@ fn tasks_work_on_the_leader() {
         for task in all_tasks(world.leader().unwrap()) {
             if is_etcd(&world) && matches!(task, Task::Campaign(_)) {
                 let lines = |task| {
-                    sim::tasks::plan(&world, task).unwrap().into_iter().map(|step| step.line)
+                    sim_tools::tasks::plan(&world, task).unwrap().into_iter().map(|step| step.line)
                 };
                 let first =
                     Task::Campaign(world.up().find(|node| Some(*node) != world.leader()).unwrap());

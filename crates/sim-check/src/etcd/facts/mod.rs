@@ -1,0 +1,128 @@
+//! Tracks the cluster state that all checks share. This module reports no violations.
+//!
+//! ```text
+//! shadow          each server's log, durable log and raft state; the committed log
+//!   ↓
+//! configurations  the members, on each server and at each index
+//!   ↓
+//! replay          the committed log applied once to the model: each entry's effect
+//! ```
+//!
+//! The facts are updated for a whole step before any check runs. The step's changes are in its [`StepChanges`] and in the
+//! server's [`Shadow`](shadow::Shadow).
+
+mod access;
+pub(super) mod configurations;
+pub(super) mod digest;
+pub(super) mod durable;
+pub(super) mod log;
+pub(super) mod metadata;
+pub(super) mod model;
+mod read;
+pub(super) mod replay;
+pub(super) mod shadow;
+pub(super) mod users;
+
+use configurations::Configurations;
+use phrase::Text;
+use replay::{Replay, Replayed};
+use shadow::Shadows;
+use sim_core::machine::Machine;
+
+use super::Step;
+use crate::Past;
+
+/// The cluster state that all checks share.
+#[derive(Clone, Debug)]
+pub(super) struct Facts {
+    /// [`ENTRIES_KEPT`], or fewer in tests.
+    pub(super) entries_kept: u64,
+    pub(super) shadows: Shadows,
+    pub(super) configurations: Configurations,
+    pub(super) replay: Replay,
+    pub(super) past: Past,
+    /// The number of the [history](super::lineage) that these facts describe.
+    pub(super) history: u32,
+    /// Whether the servers' logs have entries from before these checks began.
+    pub(super) is_resumed: bool,
+}
+
+/// The minimum number of committed entries to remember. Older entries are dropped periodically once all servers have
+/// them and agree on them, so that a simulation can run for days.
+const ENTRIES_KEPT: u64 = 50_000;
+
+/// The facts that a step added.
+#[derive(Debug, Default)]
+pub(super) struct StepChanges {
+    /// The highest known commit index before the step.
+    pub(super) committed_before: u64,
+    /// The entry whose configuration took effect for the first time on any server.
+    pub(super) entered: Option<u64>,
+    /// The newly committed entries.
+    pub(super) replayed: Vec<Replayed>,
+    /// The reason why the replay stopped, if it did.
+    pub(super) lost: Option<Text>,
+    /// Requests before this one have been forgotten.
+    pub(super) forgotten: Option<u64>,
+}
+
+impl Facts {
+    pub(super) fn new(machines: &[Machine]) -> Facts {
+        Facts {
+            entries_kept: ENTRIES_KEPT,
+            shadows: Shadows::new(machines),
+            configurations: Configurations::default(),
+            replay: Replay::new(),
+            past: Past::default(),
+            history: 0,
+            is_resumed: false,
+        }
+    }
+
+    /// Creates the facts of a new history, which begins with the data of one machine.
+    pub(super) fn of_fork(machines: &[Machine], first: &Machine, history: u32) -> Facts {
+        let shadows = Shadows::after(machines, durable::newest_snapshot(&first.disk).unwrap_or(0));
+        let mut facts = Facts { shadows, history, ..Facts::new(&[]) };
+        facts.replay.takes_store = facts.shadows.unseen > 0;
+        facts
+    }
+
+    /// Starts the replay from an empty store after this entry. The replay is impossible if only newer snapshots remain.
+    pub(super) fn begin_after(&mut self, index: u64) {
+        if self.shadows.unseen == index {
+            self.replay.begin_after(index);
+        }
+    }
+
+    /// Updates the facts for one server step. Returns `None` if the server is not taking part in consensus.
+    pub(super) fn follow(&mut self, step: &Step<'_>) -> Option<StepChanges> {
+        self.shadows.follow(step.machine, &step.effects.trace);
+        let shadow = self.shadows.of(step.node);
+        if !shadow.is_up {
+            return None;
+        }
+        let unseen = self.shadows.unseen;
+        let entered = self.configurations.follow(shadow, step.machine, unseen);
+        let committed_before = self.shadows.committed.last_index();
+        self.shadows.commit(step.node);
+        self.replay.proposed(&step.effects.trace);
+        let mut changes = StepChanges { committed_before, entered, ..StepChanges::default() };
+        self.replay.follow(self.shadows.committed.last_index(), step.machine, &mut changes);
+        changes.forgotten = self.forget();
+        Some(changes)
+    }
+
+    /// Drops old entries once there are many. Returns the first request that is still remembered.
+    fn forget(&mut self) -> Option<u64> {
+        let Shadows { unseen, committed, .. } = &self.shadows;
+        let is_much = committed.last_index() > unseen + 2 * self.entries_kept;
+        let first_kept = is_much.then(|| self.shadows.everywhere(self.entries_kept))?;
+        if first_kept < self.shadows.unseen + self.entries_kept
+            || !self.shadows.agree_at(first_kept)
+        {
+            return None;
+        }
+        self.shadows.forget_before(first_kept);
+        Some(self.replay.forget_before(first_kept))
+    }
+}

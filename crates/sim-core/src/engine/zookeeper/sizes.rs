@@ -1,0 +1,42 @@
+//! Measures a ZooKeeper server's log and tree, in memory and on its disk.
+
+use ::zookeeper::{FileKind, Zxid};
+use disk::{DirEntry, Disk};
+
+use super::layout::{LAYOUT, LOG_DIR};
+use crate::engine::Server;
+
+/// The nodes that every tree has, starting with the root.
+pub const OWN_NODES: [&str; 4] = ["", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
+
+pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
+    let view = server.zookeeper().server().view();
+    let database = view.database()?;
+    let transactions = match view.peer() {
+        Some(peer) => peer.recent().chain(peer.uncommitted()).count() as u64,
+        None => view
+            .last_prepared()
+            .0
+            .cast_unsigned()
+            .saturating_sub(database.last_processed.0.cast_unsigned()),
+    };
+    Some([transactions, database.tree.len().saturating_sub(OWN_NODES.len()) as u64])
+}
+
+pub(super) fn file_sizes(disk: &Disk) -> [u64; 2] {
+    [LAYOUT.log_sizes(disk).sum(), snapshot_bytes(disk)]
+}
+
+/// Returns the size of all snapshot files.
+pub fn snapshot_bytes(disk: &Disk) -> u64 {
+    snapshots(disk).iter().map(|(_, entry)| entry.len).sum()
+}
+
+/// Lists the snapshot files, oldest first.
+pub fn snapshots(disk: &Disk) -> Vec<(Zxid, DirEntry)> {
+    let entries = disk.list(LOG_DIR).unwrap_or_default().into_iter();
+    let mut files: Vec<_> =
+        entries.filter_map(|entry| Some((FileKind::Snapshot.zxid(&entry.name)?, entry))).collect();
+    ordered::sort_by_key(&mut files, |(zxid, _)| *zxid);
+    files
+}

@@ -1,0 +1,155 @@
+//! The stages of a startup, from the steps that the startup code reports.
+
+use ::etcd::server::{BootStep, ServerEvent};
+use phrase::{say, text};
+use sim::base::Node;
+use sim::machine::Started;
+use sim::view::{Picture, Stage, StageView};
+
+/// What a startup has found.
+#[derive(Default)]
+struct Found {
+    /// The snapshot's index and term, or zeros.
+    snapshot: (u64, u64),
+    is_torn: bool,
+    last_index: u64,
+    commit: u64,
+    consistent_index: u64,
+    revision: i64,
+    /// The revision of an unfinished key compaction.
+    resumed: Option<i64>,
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the Recovery panel lists the other steps")]
+pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec<StageView> {
+    let mut found = Found::default();
+    for step in started.server.etcd().server().recovery(&started.disk) {
+        match step {
+            BootStep::Refused(_) => return Vec::new(),
+            BootStep::TornEndCut { .. } => found.is_torn = true,
+            BootStep::Event(ServerEvent::SnapshotLoaded { index, term, .. }) => {
+                found.snapshot = (index, term);
+            }
+            BootStep::Event(ServerEvent::Booted { last_index, commit, .. }) => {
+                (found.last_index, found.commit) = (last_index, commit);
+            }
+            BootStep::Event(ServerEvent::StoreRestored { consistent_index, revision }) => {
+                (found.consistent_index, found.revision) = (consistent_index, revision);
+            }
+            BootStep::Event(ServerEvent::CompactionResumed { revision }) => {
+                found.resumed = Some(revision);
+            }
+            _ => {}
+        }
+    }
+    if found.last_index == 0 {
+        return vec![StageView::inside(
+            node,
+            text!("stage" => "Start"),
+            say!("{node} starts without any data."),
+        )];
+    }
+    vec![
+        found.load(node).showing(Picture::Startup(Stage::Load)),
+        found.replay(node, written).showing(Picture::Startup(Stage::Replay)),
+        found.rebuild(node).showing(Picture::Startup(Stage::Rebuild)),
+        found.apply(node).showing(Picture::Startup(Stage::Apply)),
+    ]
+}
+
+impl Found {
+    fn load(&self, node: Node) -> StageView {
+        let stage = |sentence| StageView::inside(node, text!("stage" => "Load snapshot"), sentence);
+        match self.snapshot {
+            (0, _) => stage(say!("{node} starts with empty memory. It has no snapshot, so it needs its whole WAL."))
+                .calling("Snapshotter.LoadNewestAvailable", "", say!("ErrNoSnapshot: the sentinel is entry 0")),
+            (index, term) => stage(say!("{node} starts with empty memory. It loads its snapshot, so its log begins after entry {index}."))
+                .calling("MemoryStorage.ApplySnapshot", format!("index {index}, term {term}"), say!("entry {index} becomes the sentinel")),
+        }
+    }
+
+    fn replay(&self, node: Node, written: Option<u64>) -> StageView {
+        let stage = |sentence| StageView::inside(node, text!("stage" => "Replay WAL"), sentence);
+        let (first, last) = (self.snapshot.0 + 1, self.last_index);
+        if self.is_torn {
+            return stage(say!(
+                "{node} cuts off the torn record, and replays its WAL up to entry {last}."
+            ))
+            .calling(
+                "WAL.ReadAll",
+                "",
+                say!("ErrUnexpectedEOF: repair the file, and read it again"),
+            );
+        }
+        let sentence =
+            match ((last + 1).saturating_sub(first), written.filter(|index| *index >= first)) {
+                (0, _) => {
+                    return stage(say!("{node} finds no entry after the snapshot in its WAL."))
+                        .calling("WAL.ReadAll", "", say!("skip the entries up to {last}"));
+                }
+                (1, _) => say!("{node} replays entry {last} from its WAL."),
+                (count, Some(kept)) if kept <= last => {
+                    say!("{node} replays {count} entries from its WAL. Entry {kept} is among them.")
+                }
+                (count, Some(gone)) => say!(
+                    "{node} replays {count} entries from its WAL. Entry {gone} is not among them."
+                ),
+                (count, None) => {
+                    say!("{node} replays {count} entries from its WAL, up to entry {last}.")
+                }
+            };
+        let offset = 1;
+        stage(sentence).calling(
+            "MemoryStorage.Append",
+            format!("entries {first}..{last}"),
+            say!("offset {offset} equals the length: append"),
+        )
+    }
+
+    fn rebuild(&self, node: Node) -> StageView {
+        let Found { consistent_index, revision, .. } = self;
+        let sentence = match self.resumed {
+            Some(revision) => say!(
+                "{node} rebuilds its key index from the database, and resumes the compaction at revision {revision}."
+            ),
+            None => say!("{node} rebuilds its key index from the rows in its database."),
+        };
+        let branch = say!("revision {revision}, consistent index {consistent_index}");
+        StageView::inside(node, text!("stage" => "Rebuild index"), sentence).calling(
+            "store.restore",
+            "",
+            branch,
+        )
+    }
+
+    fn apply(&self, node: Node) -> StageView {
+        let Found { consistent_index: saved, commit, last_index: last, .. } = *self;
+        let sentence = if commit > saved {
+            say!(
+                "The database has entries up to {saved}. {node} applies the committed entries after that, up to {commit}."
+            )
+        } else if commit < saved && last == saved {
+            say!(
+                "The database has entries up to {saved}. The commit index fell to {commit}, because its last record was not synced."
+            )
+        } else if last > saved {
+            say!(
+                "The database has entries up to {saved}. {node} cannot apply entry {last} until it knows that it is committed."
+            )
+        } else {
+            say!(
+                "The database already has entries up to {saved}, so {node} does not change any key."
+            )
+        };
+        let stage = StageView::inside(node, text!("stage" => "Apply"), sentence);
+        if commit <= self.snapshot.0 {
+            return stage;
+        }
+        let entries = format!("entries {}..{commit}", self.snapshot.0 + 1);
+        stage.calling(
+            "EtcdServer.apply",
+            entries,
+            say!("up to consistent index {saved}: do not change the keys again"),
+        )
+    }
+}

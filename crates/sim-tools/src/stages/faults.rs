@@ -1,0 +1,201 @@
+//! The stages of faults: what was injected, and why a server has stopped.
+
+use phrase::{Phrase, say, text};
+use sim::base::Node;
+use sim::fault::{Crash, Fault};
+use sim::machine::{Blame, Machine, Power};
+use sim::scenario::Action;
+use sim::trace::TraceEvent;
+use sim::view::{Remedy, StageView};
+use sim::world::World;
+
+use super::last_write::cost;
+use super::request::quoted;
+
+/// Describes a fault, unless the stages of its effects do. `node` is the first server that it names.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the line itself describes the other faults")]
+pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Option<StageView> {
+    let records = world.trace().of_event(world.event());
+    let has = |is_so: fn(&TraceEvent) -> bool| records.iter().any(|record| is_so(&record.what));
+    let flipped = |node: Node| {
+        let sentence = say!(
+            "One bit on the disk of {node} is flipped. The server finds out only when it reads it."
+        );
+        StageView::inside(node, text!("stage" => "Bit flipped"), sentence)
+    };
+    let of_cluster = |name, sentence| StageView::of_cluster(node, name, sentence);
+    Some(match fault {
+        _ if has(|what| matches!(what, TraceEvent::Skipped(_))) => of_cluster(
+            text!("stage" => "Skipped"),
+            say!("{} cannot do that in its current state.", node?),
+        ),
+        _ if has(is_miss) => of_cluster(
+            text!("stage" => "Skipped"),
+            say!("The disk has no such place, so nothing is damaged."),
+        ),
+        Fault::Crash(Crash { at_disk_operation: Some(_), .. }) | Fault::CrashDuring(_) => {
+            StageView::inside(
+                node?,
+                text!("stage" => "Armed"),
+                say!("{} loses power when it reaches that point. Give it something to do.", node?),
+            )
+        }
+        Fault::Crash(_)
+        | Fault::Kill(_)
+        | Fault::Stop(_)
+        | Fault::Reload(_)
+        | Fault::Restart(_)
+        | Fault::RestartExisting(_)
+        | Fault::RestartAlone(_)
+        | Fault::Snapshot(_) => return None,
+        Fault::Campaign(_) => of_cluster(
+            text!("stage" => "Timeout"),
+            say!("The election timer of {} runs out early.", node?),
+        ),
+        Fault::Purge(_) => StageView::inside(
+            node?,
+            text!("stage" => "Purged"),
+            say!(
+                "{} keeps its three newest snapshots and the logs that they need. Older files are deleted.",
+                node?
+            ),
+        ),
+        Fault::RepairFiles(_) => StageView::inside(
+            node?,
+            text!("stage" => "Repaired"),
+            say!(
+                "The repair tool rewrites the damaged files of {}. The console lists what it changed.",
+                node?
+            ),
+        ),
+        Fault::Flip(flip) => flipped(flip.node),
+        Fault::DiskRot(rot) => flipped(rot.node),
+        Fault::Wipe(_) => StageView::inside(
+            node?,
+            text!("stage" => "Disk erased"),
+            say!("{} gets an empty disk.", node?),
+        ),
+        Fault::Isolate(_) => of_cluster(
+            text!("stage" => "Isolated"),
+            say!("{} keeps running, but no message passes between it and the others.", node?),
+        ),
+        Fault::Partition(_) => of_cluster(
+            text!("stage" => "Partition"),
+            say!("The network is split. Only a side with a majority can commit writes."),
+        ),
+        Fault::Heal(_) => {
+            of_cluster(text!("stage" => "Healed"), say!("All servers can reach each other again."))
+        }
+        _ => of_cluster(
+            text!("stage" => "Command"),
+            say!("The simulator runs: {}", quoted(&fault.to_string())),
+        ),
+    })
+}
+
+fn is_miss(record: &TraceEvent) -> bool {
+    matches!(
+        record,
+        TraceEvent::Flipped { ok: false, .. } | TraceEvent::DiskTouched { ok: false, .. }
+    )
+}
+
+/// Describes the power cut or exit among the records of an event.
+#[expect(clippy::wildcard_enum_match_arm, reason = "no other record stops a server")]
+pub(super) fn outage(
+    world: &World,
+    records: &[TraceEvent],
+    selected: Option<Node>,
+) -> Option<StageView> {
+    let mut stopped = Vec::new();
+    for record in records {
+        match record {
+            TraceEvent::Acted(action) if matches!(**action, Action::Fault(Fault::Wipe(_))) => {
+                return None;
+            }
+            TraceEvent::PowerCut { node, .. } | TraceEvent::Died(node, _) => stopped.push(*node),
+            _ => {}
+        }
+    }
+    let node = selected.filter(|node| stopped.contains(node)).or(stopped.first().copied())?;
+    let Power::Failed(fatal) = world.machine(node).power() else {
+        let sentence = power_cut(world, node, stopped.len() > 1 && world.up().next().is_none());
+        return Some(StageView::inside(node, text!("stage" => "Power cut"), sentence));
+    };
+    let sentence = match fatal.blames {
+        Blame::Removed => {
+            return Some(StageView::of_cluster(
+                None,
+                text!("stage" => "Exit"),
+                say!("{node} learns that it is no longer a member, and exits."),
+            ));
+        }
+        Blame::Signal if world.is_outside(node) => {
+            say!("{node} is no longer a member, and has stopped.")
+        }
+        Blame::Signal => say!(
+            "The process on {node} ends. The machine keeps its power, so even unsynced data stays."
+        ),
+        Blame::Checksum => say!(
+            "{node} finds a record with a wrong checksum. It exits rather than serve damaged data."
+        ),
+        _ => say!("{node} exits: {}", quoted(&fatal.reason)),
+    };
+    Some(StageView::inside(node, text!("stage" => "Exit"), sentence))
+}
+
+fn power_cut(world: &World, node: Node, hits_all: bool) -> Phrase {
+    match (cost(world, node), hits_all) {
+        (Some(cost), true) => Phrase::sentences([say!("All servers lose power."), cost]),
+        (Some(cost), false) => cost,
+        (None, true) => {
+            say!(
+                "All servers lose power. Their memory is gone, and their disks keep what was synced."
+            )
+        }
+        (None, false) => {
+            say!("{node} loses power. Its memory is gone, and its disk keeps what was synced.")
+        }
+    }
+}
+
+pub(super) fn may_cost_quorum(record: &TraceEvent) -> bool {
+    let is_split =
+        |action: &Action| matches!(action, Action::Fault(Fault::Isolate(_) | Fault::Partition(_)));
+    matches!(record, TraceEvent::PowerCut { .. } | TraceEvent::Died(..))
+        || matches!(record, TraceEvent::Acted(action) if is_split(action))
+}
+
+/// Says so if servers are running, and none of them reaches a majority.
+pub(super) fn no_quorum(world: &World) -> Option<StageView> {
+    let first =
+        world.up().next().filter(|_| !world.up().any(|node| world.reaches_majority(node)))?;
+    let sentence = say!(
+        "No server reaches a majority. Without a quorum, no leader is elected and no write commits."
+    );
+    Some(StageView::of_cluster(Some(first), text!("stage" => "No quorum"), sentence))
+}
+
+/// Lists the members that have run and are not running, each with what would bring it back.
+#[must_use]
+pub fn remedies(world: &World) -> Vec<(Node, Remedy)> {
+    let remedy = |machine: &Machine| match machine.power() {
+        Power::On(_) => None,
+        Power::Off => (machine.boots() > 0).then_some(Remedy::Restart),
+        Power::Failed(fatal) => match fatal.blames {
+            Blame::Removed => None,
+            // It could not join the cluster, and has no files yet.
+            Blame::Nothing if !machine.has_log() => Some(Remedy::Restart),
+            Blame::Signal | Blame::NoSpace | Blame::Call => Some(Remedy::Restart),
+            Blame::Nothing | Blame::Checksum | Blame::Header | Blame::Snapshots | Blame::Epochs => {
+                Some(Remedy::Repair)
+            }
+        },
+    };
+    world
+        .machines()
+        .iter()
+        .filter(|machine| !world.is_outside(machine.node()))
+        .filter_map(|machine| Some((machine.node(), remedy(machine)?)))
+        .collect()
+}

@@ -1,0 +1,435 @@
+//! Steps a copy of the world, and collects the stages of what an action has started: a request, an election, or a
+//! server's way back into its cluster.
+
+use phrase::{Phrase, say, text};
+use sim::base::{ClientId, MILLISECOND_NS, Node, SECOND_NS};
+use sim::engine::{Message, Operation, Settings};
+use sim::scenario::{Action, Fault};
+use sim::trace::TraceEvent;
+use sim::view::StageView;
+use sim::world::World;
+
+use super::last_write::{LastWrite, last_written};
+use super::request::{Interrupted, Request};
+use super::{Stage, faults};
+use crate::stages::narrator::{Narrator, Topic};
+
+/// How long the messages that follow the last stage may still lead to another.
+const AFTERWARDS_NS: u64 = 300 * MILLISECOND_NS;
+/// A load that lasts longer goes on at the speed of an idle cluster.
+const LOAD_NS_MAX: u64 = 3 * SECOND_NS;
+
+pub(super) struct Observer {
+    world: World,
+    selected: Option<Node>,
+    stages: Vec<Stage>,
+    /// The position of the current line's first stage.
+    line_start: usize,
+    /// The last event that belongs to the action, and its time.
+    end: (u64, u64),
+    /// Whether a line is scheduled and has not run yet.
+    awaits_action: bool,
+    /// Whether that line only prepares a later one.
+    is_preparation: bool,
+    /// The servers that the current line names.
+    named: Vec<Node>,
+    /// Whether the current line asks for work on their files. A new ZooKeeper leader takes a snapshot unasked.
+    is_about_files: bool,
+    /// The positions of the stages of each candidate's campaign. Only one campaign is kept, if possible the winner's.
+    campaigns: Vec<(usize, Node)>,
+    /// The messages in flight from the servers that the current line names.
+    flights: Vec<(u64, Message)>,
+    request: Option<Request>,
+    interrupted: Option<Interrupted>,
+    joining: Option<Joining>,
+    last_write: Option<LastWrite>,
+    /// The running servers that reach no majority.
+    cut_off: Vec<Node>,
+    /// The number of loads before the action started one, and the time until which to wait for its end.
+    load: Option<(usize, u64)>,
+}
+
+/// A server that is rejoining the cluster.
+struct Joining {
+    node: Node,
+    /// The last stage of its startup, which waits for the end of the startup.
+    started: Option<StageView>,
+    /// The leader's commit index when the server first followed it.
+    target: Option<u64>,
+}
+
+pub(super) fn narrator(world: &World) -> &'static dyn Narrator {
+    match world.spec().engine {
+        Settings::Etcd(_) => &crate::stages::etcd::Narrator,
+        Settings::Zookeeper(_) => &crate::stages::zookeeper::Narrator,
+    }
+}
+
+impl Observer {
+    pub(super) fn new(mut world: World, selected: Option<Node>) -> Observer {
+        world.keep_records();
+        Observer {
+            selected,
+            stages: Vec::new(),
+            line_start: 0,
+            end: (world.event(), world.now_ns()),
+            awaits_action: false,
+            is_preparation: false,
+            named: Vec::new(),
+            is_about_files: false,
+            campaigns: Vec::new(),
+            flights: Vec::new(),
+            request: None,
+            interrupted: Interrupted::of(&world),
+            joining: None,
+            last_write: None,
+            cut_off: cut_off(&world),
+            load: None,
+            world,
+        }
+    }
+
+    pub(super) fn world(&self) -> &World {
+        &self.world
+    }
+
+    pub(super) fn enter(&mut self, line: &str, is_preparation: bool) {
+        super::enter(&mut self.world, line);
+        (self.is_preparation, self.awaits_action) = (is_preparation, true);
+    }
+
+    /// Stays busy until the next action has run.
+    pub(super) fn await_action(&mut self) {
+        self.awaits_action = true;
+    }
+
+    pub(super) fn finish(mut self) -> (Vec<Stage>, (u64, u64)) {
+        let candidates = self.campaigns.iter().map(|(_, candidate)| *candidate);
+        let told = candidates.min_by_key(|node| Some(*node) != self.world.leader());
+        for (at, candidate) in self.campaigns.into_iter().rev() {
+            if Some(candidate) != told {
+                self.stages.remove(at);
+            }
+        }
+        (self.stages, self.end)
+    }
+
+    /// Whether more stages are to be expected.
+    pub(super) fn is_busy(&self) -> bool {
+        let world = &self.world;
+        let is_unsettled = || {
+            let is_writing = || self.named.iter().any(|node| world.machine(*node).syncs() > 0);
+            // A server starts a nanosecond after its `restart`.
+            world.next_event_ns() <= Some(world.now_ns() + 1)
+                || self.interrupted.is_some()
+                || !world.is_quiet()
+                || is_writing()
+        };
+        self.awaits_action
+            || self.request.is_some()
+            || self.joining.is_some()
+            || self.load.is_some()
+            || self.has_begun()
+                && (is_electing(world)
+                    || world.now_ns() < self.end.1 + AFTERWARDS_NS && is_unsettled())
+    }
+
+    fn has_begun(&self) -> bool {
+        !self.stages.is_empty() || !self.named.is_empty()
+    }
+
+    /// Says why the next line is needed. If a reason repeats, only its last round has stages.
+    pub(super) fn prepare(&mut self, reason: &Phrase) {
+        if let Some(at) = self.stages.iter().position(|stage| stage.view.sentence == *reason) {
+            self.stages.truncate(at + 1);
+            self.campaigns.retain(|(campaign, _)| *campaign < at);
+            self.line_start = at + 1;
+        } else {
+            self.add(StageView::of_cluster(
+                self.selected,
+                text!("stage" => "Prepare"),
+                reason.clone(),
+            ));
+        }
+    }
+
+    fn add(&mut self, view: StageView) {
+        self.extend_to_now();
+        self.stages.push(Stage { event: self.end.0, at_ns: self.end.1, view });
+    }
+
+    fn extend_to_now(&mut self) {
+        self.end = (self.world.event(), self.world.now_ns());
+    }
+
+    /// Adds the stages whose names the current line does not have yet. Servers retry, and several do the same.
+    fn add_new(&mut self, views: impl IntoIterator<Item = StageView>) {
+        for view in views {
+            if !self.has_stage(&view.name) {
+                self.add(view);
+            }
+        }
+    }
+
+    fn has_stage(&self, name: &Phrase) -> bool {
+        self.stages[self.line_start..].iter().any(|known| known.view.name == *name)
+    }
+
+    /// Runs one event. Returns false if there is none.
+    pub(super) fn step(&mut self) -> bool {
+        let loads = self.world.clients().workloads().count();
+        let Some(event) = self.world.step() else { return false };
+        let records: Vec<TraceEvent> = self
+            .world
+            .trace()
+            .of_event(event)
+            .into_iter()
+            .map(|record| record.what.clone())
+            .collect();
+        self.follow_request();
+        for record in &records {
+            self.observe(record, loads);
+        }
+        self.add_new(faults::outage(&self.world, &records, self.selected));
+        self.follow_interrupted();
+        self.follow_joining();
+        self.follow_load();
+        if records.iter().any(faults::may_cost_quorum)
+            && self.joining.is_none()
+            && !self.is_preparation
+        {
+            self.add_new(faults::no_quorum(&self.world));
+        }
+        true
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "most records are no stage")]
+    fn observe(&mut self, record: &TraceEvent, loads: usize) {
+        let (world, narrator) = (&self.world, narrator(&self.world));
+        match record {
+            TraceEvent::Acted(action) => self.acted(action, loads),
+            TraceEvent::Booted(node, _) => self.booted(*node),
+            TraceEvent::Reported(node, event) => {
+                self.offer(
+                    world
+                        .machine(*node)
+                        .server()
+                        .and_then(|server| narrator.event(event, *node, server)),
+                );
+            }
+            TraceEvent::Sent { flight, from, to, message, .. } => {
+                self.offer(narrator.refusal(message, world.machine(*from), world.machine(*to)));
+                self.flights.extend(self.named.contains(from).then(|| (*flight, message.clone())));
+            }
+            TraceEvent::Delivered { flight, from, to } => {
+                if let Some(at) = self.flights.iter().position(|(own, _)| own == flight) {
+                    let (_, message) = self.flights.swap_remove(at);
+                    self.offer(narrator.ignored(&message, *from, world.machine(*to)));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn acted(&mut self, action: &Action, loads: usize) {
+        if std::mem::take(&mut self.awaits_action) {
+            self.line_start = self.stages.len();
+            self.extend_to_now();
+        }
+        self.is_about_files =
+            matches!(action, Action::Client(_) | Action::Fault(Fault::Snapshot(_)));
+        if let Action::Fault(fault) = action {
+            self.named =
+                fault.targets().into_iter().flat_map(|target| self.world.targets(target)).collect();
+            self.add_new(faults::injected(&self.world, fault, self.named.first().copied()));
+            let shown = self.named.iter().min_by_key(|node| Some(**node) != self.selected);
+            self.last_write = shown
+                .filter(|_| matches!(fault, Fault::Restart(_)))
+                .and_then(|node| LastWrite::of(&self.world, *node));
+            let before = std::mem::replace(&mut self.cut_off, cut_off(&self.world));
+            let is_back =
+                |node: &Node| self.world.machine(*node).is_up() && !self.cut_off.contains(node);
+            if let Some(node) =
+                before.into_iter().filter(is_back).max_by_key(|node| Some(*node) == self.selected)
+            {
+                self.joining = Some(Joining { node, started: None, target: None });
+            }
+        } else if matches!(action, Action::Client(_)) {
+            self.requested();
+        } else if self.world.clients().workloads().count() > loads {
+            self.load = Some((loads, self.world.now_ns() + LOAD_NS_MAX));
+        }
+    }
+
+    fn requested(&mut self) {
+        let world = &self.world;
+        let is_new =
+            |one: &&Operation| one.client == ClientId::CONSOLE && one.started_ns == world.now_ns();
+        let Some(operation) = world.clients().all_pending().filter(is_new).last() else { return };
+        let has_key = operation.command.key().is_some();
+        if !(self.is_preparation && has_key) {
+            let (request, sent) = Request::begin(world, operation);
+            (self.request, self.interrupted) = (Some(request), None);
+            self.named = Vec::from_iter((!has_key).then_some(operation.node));
+            self.add_new(sent);
+        }
+    }
+
+    /// Adds a server's stage if the action is about its topic.
+    fn offer(&mut self, offered: Option<(Topic, StageView)>) {
+        let Some((topic, view)) = offered else { return };
+        let joining = self.joining.as_ref().map(|joining| joining.node);
+        let is_wanted = match topic {
+            // An ensemble member finds the leader that is already there by an election of its own.
+            Topic::Election(node) | Topic::Refusal(node) if joining == Some(node) => {
+                self.world.reaches_majority(node)
+                    && self.world.leader().is_none_or(|leader| leader == node)
+            }
+            Topic::Election(node) | Topic::Refusal(node) => {
+                self.world.reaches_majority(node) || self.named.contains(&node)
+            }
+            Topic::CatchUp(node) => joining == Some(node),
+            Topic::Files(node) => {
+                self.is_about_files && joining.is_none() && self.named.contains(&node)
+            }
+            // A request for a key names no server.
+            Topic::Members => self.request.is_some() && !self.named.is_empty(),
+        };
+        if !is_wanted {
+            return;
+        }
+        self.end_startup();
+        let Topic::Election(candidate) = topic else { return self.add_new([view]) };
+        let is_told = |(at, own): &(usize, Node)| {
+            *own == candidate && self.stages[*at].view.name == view.name
+        };
+        if !self.campaigns.iter().any(is_told) {
+            self.campaigns.push((self.stages.len(), candidate));
+            self.add(view);
+        }
+    }
+
+    /// Servers that restart together boot in consecutive events of one instant. Its stages show all of them booting.
+    fn extend_stages_of_instant(&mut self) {
+        let now = (self.world.event(), self.world.now_ns());
+        for stage in self.stages.iter_mut().rev().take_while(|stage| stage.at_ns == now.1) {
+            (stage.event, self.end) = (now.0, now);
+        }
+    }
+
+    fn booted(&mut self, node: Node) {
+        self.extend_stages_of_instant();
+        let is_other_shown = self.selected.is_some_and(|selected| {
+            selected != node
+                && self.named.contains(&selected)
+                && !self.world.machine(selected).is_up()
+        });
+        let started = self.world.machine(node).started();
+        let Some(started) = started.filter(|_| self.joining.is_none() && !is_other_shown) else {
+            return;
+        };
+        let written = last_written(&self.world, node).and_then(|(trail, _)| trail.index);
+        let mut stages = narrator(&self.world).startup(node, started, written);
+        self.joining = Some(Joining { node, started: stages.pop(), target: None });
+        self.add_new(stages);
+    }
+
+    /// Adds the last stage of a startup that has ended.
+    fn end_startup(&mut self) {
+        let is_over = |joining: &&mut Joining| {
+            self.world.machine(joining.node).server().is_some_and(|server| !server.is_booting())
+        };
+        let last = self.joining.as_mut().filter(is_over).and_then(|joining| joining.started.take());
+        self.add_new(last);
+    }
+
+    fn follow_request(&mut self) {
+        let Some(mut request) = self.request.take() else { return };
+        self.add_new(request.new_stages(&self.world));
+        if request.is_over(&self.world) {
+            let is_silent = self.stages.len() == self.line_start;
+            self.add_new(request.ending(&self.world, is_silent && !self.is_preparation));
+            self.interrupted = Interrupted::of(&self.world);
+            self.extend_to_now();
+        } else {
+            self.request = Some(request);
+        }
+    }
+
+    fn follow_interrupted(&mut self) {
+        if let Some(fate) = self.interrupted.as_ref().and_then(|write| write.fate(&self.world)) {
+            self.interrupted = None;
+            self.add_new([fate]);
+        }
+    }
+
+    fn follow_joining(&mut self) {
+        self.end_startup();
+        let Some(mut joining) = self.joining.take() else { return };
+        let (world, node) = (&self.world, joining.node);
+        let Some(server) = world.machine(node).server() else { return };
+        let status = server.status();
+        if !status.is_booting && !world.reaches_majority(node) {
+            let sentence = say!(
+                "{node} is running, but it reaches no majority. It cannot serve clients until it does."
+            );
+            return self.add_new([StageView::inside(
+                node,
+                text!("stage" => "No quorum"),
+                sentence,
+            )]);
+        }
+        let leader = world.leader().filter(|leader| status.leader == Some(*leader));
+        joining.target =
+            joining.target.or(leader.map(|leader| world.machine(leader).last_status().commit));
+        let is_current = joining.target.is_some_and(|target| status.applied >= target);
+        let Some(leader) = leader.filter(|_| is_current && server.is_serving()) else {
+            self.joining = Some(joining);
+            return;
+        };
+        self.add_new([self.ready(node, leader)]);
+    }
+
+    /// Ends a recovery with the write that the outage has affected, if there is one.
+    fn ready(&self, node: Node, leader: Node) -> StageView {
+        let write = self.last_write.as_ref();
+        let sentence = match write.and_then(|write| write.fate(&self.world, node, leader)) {
+            Some(fate) => fate,
+            None if leader == node => {
+                say!("{node} serves clients again, with the data from its disk.")
+            }
+            None if self.has_stage(&text!("stage" => "Snapshot sent").into()) => {
+                say!(
+                    "{node} has caught up with a snapshot from {leader}, in place of the old log entries."
+                )
+            }
+            None => say!("{node} has caught up, and follows {leader}."),
+        };
+        StageView {
+            label: write.map(|write| write.label.clone()),
+            ..StageView::inside(node, text!("stage" => "Ready"), sentence)
+        }
+    }
+
+    fn follow_load(&mut self) {
+        let Some((before, until_ns)) = self.load else { return };
+        let clients = self.world.clients();
+        if clients.workloads().count() <= before && clients.all_pending().next().is_none() {
+            self.load = None;
+            self.extend_to_now();
+        } else if self.world.now_ns() > until_ns {
+            self.load = None;
+        }
+    }
+}
+
+fn cut_off(world: &World) -> Vec<Node> {
+    world.up().filter(|node| !world.is_running(*node) || !world.reaches_majority(*node)).collect()
+}
+
+/// Whether a majority can talk, but has no leader that serves it.
+fn is_electing(world: &World) -> bool {
+    let is_able = |node: Node| world.is_running(node) && world.reaches_majority(node);
+    !world.leader().is_some_and(|leader| is_able(leader) && world.is_serving(leader))
+        && world.up().any(is_able)
+}

@@ -1,0 +1,307 @@
+//! The stages of a client's request, from its [trace](sim::trails).
+
+use std::sync::Arc;
+
+use phrase::{Phrase, say, text};
+use sim::base::{MILLISECOND_NS, Node, RequestKind};
+use sim::console::answer_of;
+use sim::engine::{AnswerBody, Command, Ended, Operation, Progress};
+use sim::view::{Label, Outcome, Picture, Reply, StageView, Trail, TrailKind};
+use sim::world::World;
+
+use super::observer::narrator;
+use crate::stages::narrator::{Work, Write};
+
+/// A request that has made no progress for this long is waiting for something.
+const OVERDUE_NS: u64 = 200 * MILLISECOND_NS;
+/// The most words that a sentence quotes from an error. The console has all of it.
+const ERROR_WORDS: usize = 15;
+
+/// A request that the user has just sent.
+pub(super) struct Request {
+    id: u64,
+    command: Arc<Command>,
+    /// The server that the client talks to.
+    contact: Node,
+    /// The number of steps of its trace that have been looked at.
+    seen: usize,
+    /// The highest revision before the request was applied.
+    revision: i64,
+    /// Whether its log entry only records that it has failed.
+    is_error: bool,
+    /// The work that it has started, and on which server.
+    work: Option<(Node, Box<dyn Work>)>,
+}
+
+/// Returns the server that logged a write first.
+fn writer(trail: &Trail) -> Option<Node> {
+    trail.steps.iter().find(|step| step.kind == TrailKind::Appended)?.node
+}
+
+impl Request {
+    /// Starts to follow a request, and returns its first stage if it is about keys.
+    pub(super) fn begin(world: &World, operation: &Operation) -> (Request, Option<StageView>) {
+        let &Operation { request: id, node: contact, ref command, .. } = operation;
+        let is_write = command.kind() == RequestKind::Write;
+        let work =
+            (!is_write).then(|| narrator(world).work(command, world.machine(contact))).flatten();
+        let (label, work) = (command.label(), work.map(|work| (contact, work)));
+        let leader = world
+            .machine(contact)
+            .server()
+            .and_then(|server| server.status().leader)
+            .filter(|_| is_write);
+        let sentence = match leader {
+            Some(leader) if leader != contact => {
+                say!(
+                    "The client sends {label} to {contact}, which forwards writes to the leader, {leader}."
+                )
+            }
+            Some(_) | None => say!("The client sends {label} to {contact}."),
+        };
+        let sent = StageView::inside(leader.unwrap_or(contact), text!("stage" => "Sent"), sentence);
+        let request = Request {
+            id,
+            command: Arc::clone(command),
+            contact,
+            seen: 0,
+            revision: 0,
+            is_error: false,
+            work,
+        };
+        let sent = request.labeled(sent);
+        (request, (command.key().is_some() || command.compacts().is_some()).then_some(sent))
+    }
+
+    /// Names the request in a stage. During a key compaction, *Storage* stays with the server that was asked.
+    fn labeled(&self, stage: StageView) -> StageView {
+        let is_elsewhere = self.command.compacts().is_some() && stage.node != Some(self.contact);
+        let picture = if is_elsewhere { Picture::Cluster } else { stage.picture };
+        StageView { label: Some(self.command.label()), picture, ..stage }
+    }
+
+    /// Returns the stages of the last event.
+    pub(super) fn new_stages(&mut self, world: &World) -> Vec<StageView> {
+        let Some(trail) = world.trails().of(self.id) else { return Vec::new() };
+        let mut stages = Vec::new();
+        for step in &trail.steps[std::mem::replace(&mut self.seen, trail.steps.len())..] {
+            stages.extend(
+                step.node
+                    .and_then(|node| self.of_step(world, trail, step.kind, node))
+                    .into_iter()
+                    .flatten(),
+            );
+        }
+        if let Some((node, work)) = &mut self.work {
+            stages.extend(std::iter::from_fn(|| work.next_stage(world.machine(*node))));
+        }
+        if let Some(writer) = writer(trail) {
+            self.revision = world.machine(writer).last_status().revision;
+        }
+        stages.extend(self.waiting(world, trail));
+        stages
+    }
+
+    fn of_step(
+        &mut self,
+        world: &World,
+        trail: &Trail,
+        kind: TrailKind,
+        node: Node,
+    ) -> Option<Vec<StageView>> {
+        let (narrator, machine) = (narrator(world), world.machine(node));
+        let server = machine.server()?;
+        if (trail.kind, kind) == (RequestKind::Read, TrailKind::Replied) {
+            return Some(vec![
+                narrator.read(&self.command, node, server).filter(|_| self.is_served(world))?,
+            ]);
+        }
+        // Every server compacts its own keys, and the stages show the one that was asked.
+        let is_compaction = self.command.compacts().is_some();
+        let worker = if is_compaction { self.contact } else { writer(trail)? };
+        if kind == TrailKind::Applied && node == worker {
+            self.work = narrator.work(&self.command, machine).map(|work| (node, work));
+        }
+        let write = self.write(world, trail).filter(|write| write.node == node)?;
+        self.is_error |= narrator.is_error(write.index, server);
+        // Any other write takes the same way into the log, and has more to show afterwards.
+        let is_told = self.command.key().is_some() || is_compaction && kind == TrailKind::Committed;
+        let labeled = |stage| self.labeled(stage);
+        (is_told && !self.is_error)
+            .then(|| narrator.write(kind, &write, server).into_iter().map(labeled).collect())
+    }
+
+    /// Whether the reply in flight is not a server error.
+    fn is_served(&self, world: &World) -> bool {
+        world.clients().all_pending().any(|operation| {
+            let Progress::Answering { answer, .. } = &operation.progress else { return false };
+            operation.request == self.id
+                && !matches!(answer.body, AnswerBody::Error(_) | AnswerBody::Unavailable(_))
+        })
+    }
+
+    fn write(&self, world: &World, trail: &Trail) -> Option<Write> {
+        let node = writer(trail)?;
+        let mut voters = world.machine(node).server()?.members();
+        voters.retain(|(_, has_vote)| *has_vote);
+        let holds = |voter: &Node| {
+            let wanted = if *voter == node {
+                (TrailKind::Synced, None)
+            } else {
+                (TrailKind::Acked, Some(*voter))
+            };
+            trail
+                .steps
+                .iter()
+                .any(|step| step.node == Some(node) && (step.kind, step.peer) == wanted)
+        };
+        let mut holders: Vec<Node> = voters.iter().map(|(voter, _)| *voter).filter(holds).collect();
+        ordered::sort_by_key(&mut holders, |holder| *holder);
+        Some(Write {
+            node,
+            label: self.command.label(),
+            index: trail.index?,
+            term: trail.term?,
+            revision: trail.revision.filter(|revision| *revision > self.revision),
+            holders,
+            voters: voters.len(),
+            is_committed: trail.is_committed(),
+        })
+    }
+
+    /// Says what an overdue request waits for, if that is known.
+    fn waiting(&self, world: &World, trail: &Trail) -> Option<StageView> {
+        let is_overdue = trail.steps.last()?.at_ns + OVERDUE_NS < world.now_ns();
+        if !is_overdue || trail.outcome.is_some() || trail.is_committed() {
+            return None;
+        }
+        let (name, node) = (text!("stage" => "Waiting"), self.contact);
+        if let Some(write) = self.write(world, trail) {
+            let (entry, count, majority) =
+                (narrator(world).entry(write.index), write.holders.len(), write.majority());
+            let sentence = say!(
+                "{} cannot commit {entry}: it needs {majority} copies on disk, and knows of {count}.",
+                write.node
+            );
+            let call = narrator(world).uncommitted(&write, world.machine(write.node).server()?);
+            return Some(StageView { call, ..StageView::inside(write.node, name, sentence) });
+        }
+        let sentence = match () {
+            () if !world.is_running(node) => say!("The request waits: {node} is not running."),
+            () if !world.reaches_majority(node) => {
+                say!("The request waits: {node} reaches no majority.")
+            }
+            () if world.machine(node).last_status().leader.is_none() => {
+                say!("The request waits: {node} knows no leader.")
+            }
+            () => return None,
+        };
+        Some(StageView::inside(node, name, sentence))
+    }
+
+    fn ended<'a>(&self, world: &'a World) -> Option<&'a Ended> {
+        world
+            .clients()
+            .console_ended()
+            .rev()
+            .find(|ended| ended.operation.request == self.id)
+            .map(|ended| &**ended)
+    }
+
+    pub(super) fn is_over(&self, world: &World) -> bool {
+        let is_working = self
+            .work
+            .as_ref()
+            .is_some_and(|(node, work)| world.machine(*node).is_up() && !work.is_done());
+        match self.ended(world) {
+            Some(ended) => ended.outcome != Outcome::Acknowledged || !is_working,
+            // A reload drops a request without ending it.
+            None => world.clients().all_pending().all(|operation| operation.request != self.id),
+        }
+    }
+
+    /// Says what the client has learned. A plain success is worth a stage only if the request `is_silent` otherwise.
+    pub(super) fn ending(&self, world: &World, is_silent: bool) -> Option<StageView> {
+        let ended = self.ended(world)?;
+        let stage =
+            |name, sentence| StageView::of_cluster(Some(ended.operation.node), name, sentence);
+        let reply = text!("stage" => "Reply");
+        Some(match (ended.answer.body.reply(ended.outcome), answer_of(ended).error) {
+            _ if ended.outcome == Outcome::Unknown => stage(
+                text!("stage" => "No reply"),
+                say!(
+                    "The client gets no reply, so it cannot tell whether its request took effect."
+                ),
+            ),
+            (_, Some(error)) => {
+                stage(text!("stage" => "Failed"), say!("The request fails: {}", quoted(&error)))
+            }
+            (Reply::Read(Some(value)), _) => {
+                stage(reply, say!("The client gets the value {}.", value.text))
+            }
+            (Reply::Read(None), _) => {
+                stage(reply, say!("The client learns that the key does not exist."))
+            }
+            _ if is_silent => stage(reply, say!("{} replies to the client.", ended.operation.node)),
+            _ => return None,
+        })
+    }
+}
+
+/// Returns the start of an error message.
+pub(super) fn quoted(error: &str) -> String {
+    let words: Vec<&str> = error.trim_start_matches("Error: ").split_whitespace().collect();
+    let more = if words.len() > ERROR_WORDS { "…" } else { "" };
+    words[..words.len().min(ERROR_WORDS)].join(" ") + more
+}
+
+/// An earlier write that is in some log, but neither committed nor overwritten.
+pub(super) struct Interrupted {
+    id: u64,
+    label: Label,
+}
+
+impl Interrupted {
+    pub(super) fn of(world: &World) -> Option<Interrupted> {
+        let trail = world.trails().changes().last()?;
+        let pending = world.clients().all_pending();
+        let mut operations =
+            pending.chain(world.clients().console_ended().map(|ended| &ended.operation));
+        let label =
+            operations.find(|operation| operation.request == trail.request)?.command.label();
+        // A standalone server has no later commit: its startup decides.
+        let is_open =
+            !trail.is_committed() && trail.overwritten_in.is_none() && !trail.is_committed_by_sync;
+        (trail.kind == RequestKind::Write && is_open)
+            .then_some(Interrupted { id: trail.request, label })
+    }
+
+    /// Says what has become of the write, once that is decided.
+    pub(super) fn fate(&self, world: &World) -> Option<StageView> {
+        let (trail, label) = (world.trails().of(self.id)?, &self.label);
+        let (name, sentence): (_, Phrase) = if trail.overwritten_in.is_some() {
+            (
+                text!("stage" => "Write lost"),
+                say!("{label} is lost: the new leader does not have it. The client never got OK."),
+            )
+        } else if !trail.is_committed() {
+            return None;
+        } else if trail.outcome == Some(Outcome::Unknown) {
+            (
+                text!("stage" => "Committed"),
+                say!(
+                    "{label} is committed after all: others had it. To lose a write, crash all servers before their fsync."
+                ),
+            )
+        } else {
+            (
+                text!("stage" => "Committed"),
+                say!("A majority has {label} on disk, so it is committed."),
+            )
+        };
+        Some(StageView {
+            label: Some(label.clone()),
+            ..StageView::of_cluster(world.leader(), name, sentence)
+        })
+    }
+}

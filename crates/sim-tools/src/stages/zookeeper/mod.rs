@@ -1,0 +1,124 @@
+//! Describes the stages of an action on ZooKeeper.
+
+mod events;
+mod write;
+
+use ::zookeeper::Zxid;
+use ::zookeeper::server::{BootStep, ServerEvent, View};
+use ::zookeeper::txn::Txn;
+use phrase::{Phrase, say, text};
+use sim::base::Node;
+use sim::engine;
+use sim::engine::zookeeper::EventDetail;
+use sim::engine::{Command, Server};
+use sim::machine::{Machine, Started};
+use sim::view::{Call, Picture, Stage, StageView, TrailKind};
+
+use crate::stages::narrator;
+use crate::stages::narrator::{Topic, Work, Write};
+
+pub(super) struct Narrator;
+
+fn view(server: &Server) -> View<'_> {
+    server.zookeeper().server().view()
+}
+
+fn zxid(index: u64) -> Zxid {
+    Zxid(index.cast_signed())
+}
+
+impl narrator::Narrator for Narrator {
+    fn entry(&self, index: u64) -> Phrase {
+        say!("transaction {}", zxid(index))
+    }
+
+    fn is_error(&self, index: u64, server: &Server) -> bool {
+        view(server)
+            .pending_transaction(zxid(index))
+            .is_some_and(|logged| matches!(logged.txn, Txn::Error { .. }))
+    }
+
+    fn write(&self, kind: TrailKind, write: &Write, server: &Server) -> Vec<StageView> {
+        write::stages(kind, write, view(server))
+    }
+
+    fn uncommitted(&self, write: &Write, server: &Server) -> Option<Call> {
+        view(server).peer().map(|_| write::try_to_commit(write))
+    }
+
+    fn read(&self, command: &Command, node: Node, server: &Server) -> Option<StageView> {
+        let path = command.key().filter(|_| command.verb() == "get")?;
+        let sentence = if view(server).peer().is_some() {
+            say!("{node} reads its own data without asking the others, so the result can be stale.")
+        } else {
+            say!("{node} reads from the tree in its memory. It does not need the disk.")
+        };
+        let branch = say!("the tree is at transaction {}", view(server).database()?.last_processed);
+        let stage = StageView::inside(node, text!("stage" => "Read"), sentence);
+        Some(stage.calling("DataTree.getData", files::report::excerpt(path.as_bytes()), branch))
+    }
+
+    fn work(&self, _: &Command, _: &Machine) -> Option<Box<dyn Work>> {
+        None
+    }
+
+    fn startup(&self, node: Node, started: &Started, written: Option<u64>) -> Vec<StageView> {
+        let steps = started.server.zookeeper().server().recovery(&started.disk);
+        let stages = |step: &BootStep| {
+            let BootStep::Event(ServerEvent::Restored { snapshot, replayed, last }) = *step else {
+                return None;
+            };
+            Some(match snapshot {
+                Some(snapshot) => {
+                    vec![loaded(node, snapshot), replay(node, replayed, last, written.map(zxid))]
+                }
+                None => vec![StageView::inside(
+                    node,
+                    text!("stage" => "Start"),
+                    say!("{node} starts without any data."),
+                )],
+            })
+        };
+        steps.iter().find_map(stages).unwrap_or_default()
+    }
+
+    fn event(
+        &self,
+        event: &engine::ServerEvent,
+        node: Node,
+        server: &Server,
+    ) -> Option<(Topic, StageView)> {
+        let EventDetail::Server(event) = &event.zookeeper().what else { return None };
+        events::stage(event, node, view(server))
+    }
+}
+
+fn loaded(node: Node, snapshot: Zxid) -> StageView {
+    let sentence =
+        say!("{node} starts with empty memory. It loads the whole tree from its snapshot.");
+    StageView::inside(node, text!("stage" => "Load snapshot"), sentence)
+        .calling(
+            "FileSnap.deserialize",
+            format!("snapshot.{:x}", snapshot.0),
+            say!("the newest file with a valid checksum"),
+        )
+        .showing(Picture::Startup(Stage::Load))
+}
+
+fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageView {
+    let sentence = match (count, written.filter(|zxid| *zxid > last)) {
+        (_, Some(gone)) => {
+            say!("{node} replays its log up to {last}. Transaction {gone} is not in it.")
+        }
+        (0, None) => say!("{node} finds no transaction after the snapshot in its log."),
+        (1, None) => say!("{node} replays transaction {last} from its log."),
+        (_, None) => say!("{node} replays {count} transactions from its log, up to {last}."),
+    };
+    StageView::inside(node, text!("stage" => "Replay log"), sentence)
+        .calling(
+            "FileTxnSnapLog.fastForwardFromEdits",
+            "",
+            say!("apply all that follows the snapshot, committed or not"),
+        )
+        .showing(Picture::Startup(Stage::Replay))
+}

@@ -1,0 +1,95 @@
+//! Plans damage to a server's log, its repair, and the restart after an outage.
+
+use phrase::say;
+use sim::base::Node;
+
+use super::trial::{Planned, Trial};
+use super::waits::{has_failed, no_member};
+
+impl Trial {
+    pub(super) fn flip_bit(&mut self, node: Node) -> Planned {
+        self.await_startup_end(node)?;
+        if self.world.is_outside(node) {
+            return Err(no_member(node));
+        }
+        if has_failed(self.world.machine(node)) {
+            return Err(say!("{node} has exited with an error. Repair or replace it first."));
+        }
+        if self.world.is_running(node) {
+            // etcd cannot replace a member of a cluster that never formed. Without a quorum, the flip still works.
+            self.attempt(|trial| trial.await_serving(node)).ok();
+        }
+        if self.attempt(|trial| trial.flip_and_restart(node)).is_ok() {
+            return Ok(());
+        }
+        self.await_serving(node)?;
+        self.because(say!(
+            "{node}'s log has no suitable record to damage, so a write comes first."
+        ));
+        self.write_filler(node)?;
+        self.run_until(&|world| world.machine(node).syncs() == 0);
+        self.flip_and_restart(node)
+    }
+
+    pub(super) fn repair(&mut self, node: Node) -> Planned {
+        self.await_startup_end(node)?;
+        if self.world.is_outside(node) {
+            return Err(no_member(node));
+        }
+        if !self.world.machine(node).has_log() && !has_failed(self.world.machine(node)) {
+            return Err(say!("{node} has no files to repair. Restart it instead."));
+        }
+        if self.world.machine(node).is_up() {
+            self.because(say!(
+                "A repair must not change files that are in use, so {node} stops first."
+            ));
+            self.act(&format!("kill {node}"))?;
+        }
+        if !self.world.machine(node).has_sound_disk() {
+            self.because(say!("{node}'s disk still fails, so its faults are cleared first."));
+            self.act(&format!("disk repair {node}"))?;
+        }
+        let beyond_repair =
+            || say!("{node}'s files cannot be repaired. Replace the server instead.");
+        let (repair, _) =
+            self.world.machine(node).repaired(self.world.spec()).map_err(|_| beyond_repair())?;
+        if repair.has_losses {
+            if self.world.spec().nodes > 1 {
+                return Err(say!(
+                    "A repair would drop data that the cluster may rely on. Replace {node} instead."
+                ));
+            }
+            self.because(say!("No other server has the damaged data, so the repair drops it."));
+        }
+        self.act(&format!("repair-files {node}"))?;
+        self.act(&format!("restart {node}"))?;
+        self.await_started(node).map_err(|_| beyond_repair())
+    }
+
+    /// A paused run can restart within a message's latency. That message would bring back a write that every server lost.
+    pub(super) fn restart_all(&mut self) -> Planned {
+        let reason = say!(
+            "A restart takes longer than a message, so this waits until the messages in flight are lost."
+        );
+        self.wait(reason, &|world| {
+            let is_down = |node| !world.machine(node).is_up();
+            let mut flights = world.network().flights();
+            !flights.any(|(_, one)| !one.is_held() && is_down(one.from) && is_down(one.to))
+        });
+        self.act("restart all")
+    }
+
+    fn flip_and_restart(&mut self, node: Node) -> Planned {
+        let unnoticed = || say!("{node} would not read the damaged record. Write something first.");
+        let newest_bit = self.world.spec().engine.engine().newest_bit;
+        let flip = newest_bit(self.world.machine(node)).ok_or_else(unnoticed)?;
+        self.act(&flip.to_string())?;
+        self.because(say!("A server checks its log when it starts, so {node} restarts."));
+        if self.world.machine(node).is_up() {
+            self.act(&format!("crash {node}"))?;
+        }
+        self.act(&format!("restart {node}"))?;
+        self.await_startup_end(node)?;
+        has_failed(self.world.machine(node)).then_some(()).ok_or_else(unnoticed)
+    }
+}

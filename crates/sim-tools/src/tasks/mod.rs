@@ -1,0 +1,66 @@
+//! Turns a [`Task`], the goal behind a button, into ordinary scenario lines.
+//!
+//! [`plan`] tries the task on a copy of the world, and returns the lines that worked. The caller steps the real world,
+//! and passes each line to [`console::enter`](sim::console::enter) at the line's event. The real world then does what
+//! the copy did, provided that the caller performs no other action and does not call [`World::wait_until`].
+//!
+//! A plan includes the waits and earlier steps that its task needs, each with a reason. It ends with its last line,
+//! whose effect comes later. Planning is bounded in events and in virtual time.
+
+mod compaction;
+mod damage;
+mod election;
+mod keys;
+mod members;
+mod snapshots;
+mod trial;
+mod waits;
+
+use phrase::{Phrase, say};
+use sim::view::Task;
+use sim::world::World;
+
+use self::trial::Trial;
+
+/// One line of a plan.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// The value of [`World::event`] at which to enter the line. It increases from step to step.
+    pub event: u64,
+    /// A console command.
+    pub line: String,
+    /// Why the task needs this line or the wait before it, as one sentence.
+    pub reason: Option<Phrase>,
+}
+
+/// Plans a task. A plan has at least one step. The error says why the task cannot act, and what the user can do.
+pub fn plan(world: &World, task: &Task) -> Result<Vec<Step>, Phrase> {
+    let mut trial = Trial::new(world);
+    let planned = match task {
+        Task::Write { key, value } => trial.write(key, value),
+        Task::Read(key) => trial.read(key),
+        Task::Delete(key) => trial.delete(key),
+        Task::WriteMany(key) => trial.write_many(key),
+        Task::Snapshot(node) if trial.is_etcd() => trial.snapshot(*node),
+        Task::Snapshot(node) => trial.snapshot_tree(*node),
+        Task::SnapshotAfter(node, entries) => trial.snapshot_after(*node, *entries),
+        Task::CompactLog(node) => trial.compact_log(*node),
+        Task::CompactKeys(node) => trial.compact_keys(*node),
+        Task::Defragment(node) => trial.defragment(*node),
+        Task::FlipBit(node) => trial.flip_bit(*node),
+        Task::AddServer => trial.add_server(),
+        Task::RemoveServer(node) => trial.remove_server(*node),
+        Task::Replace(node) => trial.replace(*node),
+        Task::Purge(node) => trial.purge(*node),
+        Task::Campaign(node) => trial.campaign(*node),
+        Task::Repair(node) => trial.repair(*node),
+        Task::RestartAll => trial.restart_all(),
+    };
+    match planned {
+        Ok(()) => Ok(trial.into_steps()),
+        Err(_) if trial.is_exhausted() => {
+            Err(say!("The cluster is too busy for this. Stop the load first."))
+        }
+        Err(why) => Err(why),
+    }
+}

@@ -1,0 +1,200 @@
+//! The history of one run: periodic checkpoints of the world, marks for notable events, and the requests of external
+//! clients.
+//!
+//! A world shares most of its memory with its clones, so checkpoints are cheap. Any other point in time is replayed
+//! from the nearest earlier checkpoint. Checkpoints get sparser with age.
+
+use std::sync::Arc;
+
+use phrase::say;
+use sim::base::MarkKind;
+use sim::invariant::Violation;
+use sim::trace::Mark;
+use sim::view::timeline::RequestRow;
+use sim::world::{Delivery, World};
+
+/// The number of events between checkpoints, which a browser replays in about 0.1 s.
+const SPACING: u64 = 2_048;
+/// The maximum number of checkpoints. At this spacing, they cover one busy minute.
+pub const MOMENTS_MAX: usize = 60;
+/// The minimum limit on checkpoints, however large the disks are.
+const MOMENTS_MIN: u64 = 12;
+/// The budget for the disks of all checkpoints. They usually share most pages, but not for a large database with
+/// scattered writes.
+const DISK_BYTES_MAX: u64 = 1 << 30;
+/// The maximum number of marks. Plain actions are dropped first, since each external request is one.
+const MARKS_MAX: usize = 2_000;
+/// The maximum number of requests. A scenario has no more lines, but a live cluster can go on.
+const REQUESTS_MAX: usize = 100_000;
+
+/// The checkpoints and marks of one run.
+#[derive(Clone)]
+pub struct History {
+    /// The checkpoints, in event order. The first is never dropped.
+    moments: Vec<Arc<World>>,
+    /// In event order.
+    marks: Vec<Arc<Mark>>,
+    /// The requests of external clients, in event order.
+    requests: Vec<Arc<RequestRow>>,
+    /// The number of changes to `requests`.
+    request_changes: u64,
+    /// The number of violations that already have a mark.
+    violations: usize,
+    /// The event at which the run was resumed, if it was.
+    resumed: u64,
+}
+
+impl History {
+    /// Starts a history with this world. The run may have been resumed at a later event.
+    pub(super) fn new(first: &World, resumed: u64) -> History {
+        let moments = vec![Arc::new(first.clone())];
+        History {
+            moments,
+            marks: Vec::new(),
+            requests: Vec::new(),
+            request_changes: 0,
+            violations: 0,
+            resumed,
+        }
+    }
+
+    pub(super) fn marks(&self) -> &[Arc<Mark>] {
+        &self.marks
+    }
+
+    pub(super) fn requests(&self) -> &[Arc<RequestRow>] {
+        &self.requests
+    }
+
+    pub(super) fn request_changes(&self) -> u64 {
+        self.request_changes
+    }
+
+    pub(super) fn first(&self) -> &World {
+        &self.moments[0]
+    }
+
+    pub(super) fn resumed(&self) -> u64 {
+        self.resumed
+    }
+
+    /// Records the latest events of the run.
+    pub(super) fn note(&mut self, world: &mut World) {
+        let marks = world.take_marks();
+        self.insert(marks);
+        self.note_violations(world);
+        self.note_requests(world);
+        self.keep(world);
+    }
+
+    /// Records replayed events from before the resume.
+    pub(super) fn note_recalled(&mut self, world: &mut World) {
+        let marks = world.take_marks();
+        self.insert(marks);
+        self.note_requests(world);
+        self.keep(world);
+    }
+
+    fn note_requests(&mut self, world: &World) {
+        for delivery in world.deliveries() {
+            let end = self.requests.partition_point(|row| row.event <= world.event());
+            if let Some(row) = delivery.row(world) {
+                self.requests.insert(end, Arc::new(row));
+                self.request_changes += 1;
+            } else if let Delivery::Lost(client, id) = *delivery
+                && let Some(row) = self.requests[..end]
+                    .iter_mut()
+                    .rfind(|row| (row.client, row.id, row.is_lost) == (client, id, false))
+            {
+                Arc::make_mut(row).is_lost = true;
+                self.request_changes += 1;
+            }
+        }
+        if self.requests.len() > REQUESTS_MAX {
+            self.requests.drain(..REQUESTS_MAX / 10);
+        }
+    }
+
+    fn note_violations(&mut self, world: &World) {
+        let violations = world.checks().results().violations();
+        let new = violations.iter().skip(self.violations).map(mark_of).collect();
+        self.violations = violations.len();
+        self.insert(new);
+    }
+
+    fn insert(&mut self, marks: Vec<Mark>) {
+        for mark in marks {
+            let place = self.marks.partition_point(|other| other.event <= mark.event);
+            // An action's mark also covers its immediate effects.
+            match place.checked_sub(1).map(|last| &mut self.marks[last]) {
+                Some(last) if last.event == mark.event && last.kind == MarkKind::Act => {
+                    *last = Arc::new(Mark { kind: mark.kind, ..Mark::clone(last) });
+                }
+                _ => self.marks.insert(place, Arc::new(mark)),
+            }
+        }
+        while self.marks.len() > MARKS_MAX {
+            let older = &self.marks[..MARKS_MAX / 2];
+            self.marks
+                .remove(older.iter().position(|mark| mark.kind == MarkKind::Act).unwrap_or(0));
+        }
+    }
+
+    /// Adds a checkpoint unless there is one nearby.
+    pub(super) fn keep(&mut self, world: &World) {
+        let event = world.event();
+        let place = self.moments.partition_point(|moment| moment.event() <= event);
+        let is_far = |moment: &Arc<World>| moment.event().abs_diff(event) >= SPACING;
+        if self.moments[place - 1..].iter().take(2).all(is_far) {
+            self.moments.insert(place, Arc::new(world.checkpoint()));
+            let most = moments_max(world);
+            while self.moments.len() > most {
+                self.thin();
+            }
+        }
+    }
+
+    /// Drops the least useful checkpoint, whose neighbors are closest relative to its age.
+    fn thin(&mut self) {
+        let newest = self.moments.last().map_or(0, |moment| moment.event());
+        let cost = |place: usize| {
+            let at = |place: usize| self.moments[place].event();
+            let (gap, age) = (at(place + 1) - at(place - 1), newest - at(place) + SPACING);
+            (gap << 20) / age
+        };
+        let least = (1..self.moments.len() - 1).min_by_key(|place| cost(*place));
+        self.moments.remove(least.expect("there are more than two"));
+    }
+
+    /// Returns the last checkpoint for which `is_before` is true, or else the first checkpoint.
+    pub(super) fn last(&self, is_before: impl Fn(&World) -> bool) -> &Arc<World> {
+        let place = self.moments.partition_point(|moment| is_before(moment));
+        &self.moments[place.saturating_sub(1)]
+    }
+
+    /// Discards the history after this world's event.
+    pub(super) fn cut(&mut self, last: &World) {
+        self.moments.retain(|moment| moment.event() <= last.event());
+        self.marks.retain(|mark| mark.event <= last.event());
+        self.resumed = self.resumed.min(last.event() + 1);
+        self.requests.retain(|row| row.event <= last.event());
+        self.violations = last.checks().results().violations().len();
+    }
+}
+
+/// Returns the limit on checkpoints for a world of this size.
+fn moments_max(world: &World) -> usize {
+    let bytes: u64 = world.machines().iter().map(|machine| machine.disk.used_bytes()).sum();
+    let most = (DISK_BYTES_MAX / bytes.max(1)).max(MOMENTS_MIN);
+    usize::try_from(most).unwrap_or(MOMENTS_MAX).min(MOMENTS_MAX)
+}
+
+fn mark_of(violation: &Violation) -> Mark {
+    Mark {
+        event: violation.event,
+        at_ns: violation.virtual_ns,
+        kind: MarkKind::Violation,
+        node: violation.nodes.first().copied(),
+        text: say!("violates {}: {}", violation.invariant.id(), violation.detail),
+    }
+}

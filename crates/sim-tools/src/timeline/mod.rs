@@ -1,0 +1,344 @@
+//! Time travel: shows a run at any point in time, and branches from there.
+//!
+//! A point in time is an event number. A branch is one run, consisting of its latest world and its [`History`]. While
+//! an earlier point is shown, [`Timeline::step`] replays the recorded events up to the latest event. An action at an
+//! earlier point starts a new branch and leaves the original run unchanged.
+//!
+//! A timeline does not affect the run: a scenario has the same fingerprint with and without it.
+
+mod beside;
+mod find;
+mod history;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+pub use beside::Beside;
+pub use find::Wanted;
+pub use history::{History, MOMENTS_MAX};
+
+use sim::scenario::Scenario;
+use sim::world::World;
+
+pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
+
+/// One run in a timeline.
+#[derive(Clone)]
+pub struct Branch {
+    /// An ID that is unique for the lifetime of the timeline.
+    pub id: u32,
+    /// The name shown to the user.
+    pub name: String,
+    /// The event at which the branch diverged from another branch.
+    pub began: Option<u64>,
+    /// The furthest event reached, and its time. A branch restored from its scenario restarts at event 0.
+    pub left_at: (u64, u64),
+    newest: World,
+    history: History,
+}
+
+/// The stored form of a branch. Its scenario fully determines it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeptBranch {
+    /// The name shown to the user.
+    pub name: String,
+    /// The event at which the branch diverged from another branch.
+    pub began: Option<u64>,
+    /// The run as a scenario.
+    pub lines: String,
+    /// The furthest event reached, and its time.
+    pub left_at: (u64, u64),
+}
+
+/// The branches of a run, and the point in time that is shown.
+pub struct Timeline {
+    branches: Vec<Branch>,
+    on: usize,
+    next_id: u32,
+    /// The displayed world, if it is not the latest.
+    earlier: Option<World>,
+    /// The replay of the run from before the world was resumed.
+    recalled: Option<World>,
+}
+
+impl Timeline {
+    /// Creates a timeline for this world. It extends into the past if the world has its earlier actions.
+    pub fn new(mut world: World) -> Timeline {
+        world.begin_timeline();
+        let mut recalled = None;
+        let history = if world.event() > 0 && world.remembers_all() {
+            let mut first = World::of_scenario(&world.recorded());
+            first.begin_timeline();
+            let mut history = History::new(&first, world.event());
+            history.keep(&world);
+            recalled = Some(first);
+            history
+        } else {
+            History::new(&world, world.event())
+        };
+        let mut timeline =
+            Timeline { branches: Vec::new(), on: 0, next_id: 0, earlier: None, recalled };
+        timeline.add(MAIN.to_owned(), None, world, history);
+        timeline
+    }
+
+    // ---- accessors ----
+
+    /// Returns the branch's latest world, which is the world that gets saved.
+    pub fn newest(&self) -> &World {
+        &self.branch().newest
+    }
+
+    /// Returns the latest world, so that the store can collect its disk changes.
+    pub fn newest_mut(&mut self) -> &mut World {
+        &mut self.branches[self.on].newest
+    }
+
+    /// Returns the displayed world.
+    pub fn shown(&self) -> &World {
+        self.earlier.as_ref().unwrap_or(self.newest())
+    }
+
+    /// Whether the displayed world is earlier than the latest.
+    pub fn is_earlier(&self) -> bool {
+        self.earlier.is_some()
+    }
+
+    /// Returns all branches in creation order.
+    pub fn branches(&self) -> &[Branch] {
+        &self.branches
+    }
+
+    /// Returns the current branch.
+    pub fn branch(&self) -> &Branch {
+        &self.branches[self.on]
+    }
+
+    // ---- time ----
+
+    /// Runs or replays the next event after the displayed world.
+    pub fn step(&mut self) -> Option<u64> {
+        let Branch { newest, history, .. } = &mut self.branches[self.on];
+        let Some(world) = &mut self.earlier else {
+            let event = newest.step();
+            history.note(newest);
+            return event;
+        };
+        let event = world.step_again(newest);
+        history.keep(world);
+        if world.event() >= newest.event() {
+            self.earlier = None;
+        }
+        event
+    }
+
+    /// Jumps to the nearest checkpoint from which [`Timeline::step`] reaches the target. Returns the target to step to,
+    /// or `None` if there is no such point.
+    pub fn look_for(&mut self, wanted: Wanted) -> Option<Wanted> {
+        let Branch { newest, history, .. } = &self.branches[self.on];
+        let wanted = if let Wanted::Words(words) = &wanted {
+            Wanted::Event(event_with(history, words, self.shown().event())?)
+        } else {
+            wanted
+        };
+        if wanted.is_newest_or_later(newest) {
+            self.earlier = None;
+            return Some(wanted);
+        }
+        if wanted.is_ahead_of(newest) {
+            return None;
+        }
+        let nearest = history.last(|world| wanted.is_ahead_of(world));
+        let is_on_the_way =
+            |world: &World| world.event() >= nearest.event() && wanted.is_ahead_of(world);
+        if !self.earlier.as_ref().is_some_and(is_on_the_way) {
+            self.earlier = Some(World::clone(nearest));
+        }
+        Some(wanted)
+    }
+
+    /// Shows the latest world.
+    pub fn look_at_newest(&mut self) {
+        self.earlier = None;
+    }
+
+    /// Continues replaying the run from before the resume, to rebuild its checkpoints and marks. Returns whether more
+    /// remains.
+    pub fn recall(&mut self) -> bool {
+        let branch = self.branches.iter_mut().find(|branch| branch.id == 0);
+        let (Some(world), Some(Branch { history, .. })) = (&mut self.recalled, branch) else {
+            return false;
+        };
+        let is_over = world.event() >= history.resumed() || world.step().is_none();
+        history.note_recalled(world);
+        if is_over {
+            self.recalled = None;
+        }
+        !is_over
+    }
+
+    /// Whether the replay from before the resume is unfinished.
+    pub fn is_recalling(&self) -> bool {
+        self.recalled.is_some()
+    }
+
+    // ---- acting ----
+
+    /// Applies `act` to the displayed world. If that world is in the past and an action was performed, a new branch
+    /// starts there.
+    pub fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
+        if !self.is_earlier() {
+            return act(self.newest_mut());
+        }
+        let mut world = self.start_of_branch();
+        let done = world.given().len();
+        let result = act(&mut world);
+        if world.given().len() > done {
+            self.begin_branch(world);
+        }
+        result
+    }
+
+    /// Starts a branch at the displayed world, for an action that comes later.
+    pub fn branch_here(&mut self) {
+        self.begin_branch(self.start_of_branch());
+    }
+
+    fn start_of_branch(&self) -> World {
+        let mut world = self.shown().clone();
+        // A restored run replays the user's actions as scheduled lines. They belong to the branch that is left.
+        if world.event() < self.branch().history.resumed() {
+            world.drop_future();
+        }
+        world
+    }
+
+    /// Starts a branch at the displayed world, without any of the actions that follow it.
+    pub fn branch_without_future(&mut self) {
+        let mut world = self.shown().clone();
+        world.drop_future();
+        self.begin_branch(world);
+    }
+
+    /// Replays the last world at or before a time.
+    #[must_use]
+    pub fn world_at(&self, at_ns: u64) -> World {
+        let (Branch { newest, history, .. }, wanted) = (self.branch(), Wanted::Time(at_ns));
+        let mut world = World::clone(history.last(|world| wanted.is_ahead_of(world)));
+        while wanted.is_ahead_in_replay(&world, newest) && world.step_again(newest).is_some() {}
+        world
+    }
+
+    fn begin_branch(&mut self, world: World) {
+        let began = self.earlier.take().map(|earlier| earlier.event());
+        let mut history = self.branch().history.clone();
+        history.cut(&world);
+        self.add(format!("branch {}", self.next_id), began, world, history);
+        self.on = self.branches.len() - 1;
+    }
+
+    fn add(&mut self, name: String, began: Option<u64>, newest: World, history: History) {
+        let (id, left_at) = (self.next_id, (newest.event(), newest.now_ns()));
+        self.next_id += 1;
+        self.branches.push(Branch { id, name, began, left_at, newest, history });
+    }
+
+    /// Returns the other branches for saving. Skips branches whose actions are not known from the start.
+    pub fn kept(&self) -> Vec<KeptBranch> {
+        let on = self.branch().id;
+        let others = self.branches.iter().filter(|one| one.id != on && one.newest.remembers_all());
+        let kept = |branch: &Branch| KeptBranch {
+            name: branch.name.clone(),
+            began: branch.began,
+            lines: branch.newest.recorded().to_string(),
+            left_at: branch.reached(),
+        };
+        others.map(kept).collect()
+    }
+
+    /// Restores saved branches, skipping those that no longer parse.
+    pub fn bring_back(&mut self, kept: Vec<KeptBranch>) {
+        for KeptBranch { name, began, lines, left_at } in kept {
+            let Ok(scenario) = Scenario::parse(&lines) else { continue };
+            let mut world = World::of_scenario(&scenario);
+            world.begin_timeline();
+            let history = History::new(&world, left_at.0);
+            self.add(name, began, world, history);
+            self.branches.last_mut().expect("it was added").left_at = left_at;
+        }
+    }
+
+    /// Switches to the latest world of another branch. Returns false if there is no such branch.
+    pub fn switch(&mut self, id: u32) -> bool {
+        let place = self.branches.iter().position(|branch| branch.id == id);
+        if let Some(place) = place {
+            (self.on, self.earlier) = (place, None);
+        }
+        place.is_some()
+    }
+
+    /// Restores the current branch's name and starting event.
+    pub fn call(&mut self, name: String, began: Option<u64>) {
+        let branch = &mut self.branches[self.on];
+        (branch.name, branch.began) = (name, began);
+    }
+
+    /// Renames a branch. Returns false if there is no such branch.
+    pub fn rename(&mut self, id: u32, name: String) -> bool {
+        let branch = self.branches.iter_mut().find(|branch| branch.id == id);
+        branch.map(|branch| branch.name = name).is_some()
+    }
+
+    /// Deletes a branch. The current branch cannot be deleted.
+    pub fn delete(&mut self, id: u32) -> bool {
+        let (on, branches) = (self.branch().id, self.branches.len());
+        self.branches.retain(|branch| branch.id != id || id == on);
+        self.on = self.branches.iter().position(|branch| branch.id == on).expect("it stays");
+        self.branches.len() < branches
+    }
+}
+
+/// Returns the next event after `event` whose mark or request contains the text, wrapping around to the start.
+fn event_with(history: &History, words: &str, event: u64) -> Option<u64> {
+    let marks = history.marks().iter().filter(|mark| mark.says(words)).map(|mark| mark.event);
+    let requests = history.requests().iter().filter(|row| row.says(words)).map(|row| row.event);
+    marks.chain(requests).min_by_key(|found| (*found <= event, *found))
+}
+
+impl Branch {
+    /// Returns the branch's latest world.
+    pub fn newest(&self) -> &World {
+        &self.newest
+    }
+
+    /// Returns the furthest event reached, and its time.
+    pub fn reached(&self) -> (u64, u64) {
+        self.left_at.max((self.newest.event(), self.newest.now_ns()))
+    }
+
+    /// Returns the number of actions, including scheduled actions.
+    pub fn actions(&self) -> usize {
+        self.newest.action_count()
+    }
+
+    /// Returns the branch's marks, oldest first.
+    pub fn marks(&self) -> &[Arc<Mark>] {
+        self.history.marks()
+    }
+
+    /// Returns the requests of external clients that have ended, oldest first.
+    pub fn requests(&self) -> &[Arc<RequestRow>] {
+        self.history.requests()
+    }
+
+    /// Returns a number that changes with [`Branch::requests`].
+    pub fn request_changes(&self) -> u64 {
+        self.history.request_changes()
+    }
+
+    /// Returns the earliest world that can be shown.
+    pub fn first(&self) -> &World {
+        self.history.first()
+    }
+}

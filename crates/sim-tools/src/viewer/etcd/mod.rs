@@ -1,0 +1,54 @@
+//! Builds the views of an etcd server: its raft log, WAL and keys.
+
+mod directory;
+mod history;
+mod key_index;
+mod outline;
+mod raft_log;
+mod recovery;
+mod revisions;
+mod storage;
+mod store;
+mod turns;
+mod wal;
+
+pub use history::history_view;
+use outline::outline;
+pub use store::{key_with_values, store_view};
+pub(crate) use wal::Cache;
+pub use wal::{named_snapshot, tick_kind, ticks, wal_row_without_fields};
+
+use ::etcd::server::View;
+use sim::machine::Machine;
+use sim::view::{EtcdView, Inside, Query, RaftView, Stage, StoreView, WalView};
+
+use crate::viewer::engine::{Caches, Views};
+
+pub(super) static VIEWS: Views = Views {
+    refine_summary: |_, _, _, _| {},
+    inside: |caches, _, machine, query| inside(caches, machine, query),
+    storage: storage::READERS,
+    stages: &[Stage::Load, Stage::Replay, Stage::Rebuild, Stage::Apply],
+    log: Some(outline),
+};
+
+/// Builds a server's current view. A server that is not running has only the WAL on its disk.
+fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> (WalView, Inside) {
+    let etcd = machine.server().map(|server| server.etcd().server().view());
+    let store = etcd.and_then(View::store);
+    let wal = wal::view(&mut caches.etcd, machine.node(), &machine.disk, query);
+    let looped = machine.server().filter(|_| query.has_loop);
+    let inside = EtcdView {
+        turns: looped.map(|server| turns::view(server.etcd())).unwrap_or_default(),
+        raft: etcd.map_or_else(RaftView::default, |view| raft_log::view(view, query)),
+        store: store.map_or_else(StoreView::default, |store| {
+            let keys = store::keys(store, query.keys);
+            let quota_bytes = etcd.map_or(0, |view| view.config().quota_backend_bytes);
+            let is_seen = query.keys.rows > 0;
+            let history = is_seen.then(|| history::history(store, quota_bytes, &keys, query));
+            StoreView { history, ..keys }
+        }),
+        recovery: recovery::view(&mut caches.etcd.recovery, machine, query),
+    };
+    (wal, Inside::Etcd(inside))
+}

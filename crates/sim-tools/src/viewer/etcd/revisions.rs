@@ -1,0 +1,186 @@
+//! Describes where an etcd server keeps its revisions: in the [`key_index`], the open batch and the database file.
+//!
+//! The database is read from the disk's durable image, so it looks the same whether or not the server runs.
+
+use std::ops::ControlFlow;
+use std::sync::{Arc, OnceLock};
+
+use ::etcd::mvcc::backend::Busy;
+use ::etcd::mvcc::{self, Backend, Bucket, DiskBackend, Revision, Store};
+use ::etcd::server::View;
+use bolt::{Db, DbOptions, File};
+use bytes::Bytes;
+use disk::{Disk, FileId};
+use sim::base::Node;
+use sim::engine::etcd::sizes::{durable, file_id};
+use sim::view::{DatabaseView, Label, Revisions, Stage, Tile, TileState};
+
+use super::key_index;
+use crate::viewer::readers::{Row, Subject};
+
+/// The revisions in the database that was read last.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cache(Option<Arc<Stored>>);
+
+/// The server, the file and its meta page, the number of corruptions, and the numbers in the meta bucket. Those tell
+/// the branches of a timeline apart.
+type Identity = (Node, FileId, bolt::Meta, u32, [u64; 3]);
+
+#[derive(Debug)]
+struct Stored {
+    identity: Identity,
+    /// The revision of each row, ascending.
+    revisions: Vec<Revision>,
+    /// The size of the free pages, once a stopped server has needed it.
+    free_bytes: OnceLock<u64>,
+}
+
+impl Cache {
+    fn read(&mut self, file: &File, identity: Identity) -> Option<&Stored> {
+        if self.0.as_ref().is_none_or(|known| known.identity != identity) {
+            let revisions = revisions_after(file, 0)?;
+            self.0 = Some(Arc::new(Stored { identity, revisions, free_bytes: OnceLock::new() }));
+        }
+        self.0.as_deref()
+    }
+}
+
+pub(super) fn view(
+    cache: &mut Cache,
+    subject: &Subject<'_>,
+    server: Option<View<'_>>,
+) -> Revisions {
+    let (stage, store) = (subject.stage(), server.and_then(View::store));
+    let disk = subject
+        .startup
+        .filter(|_| stage == Some(Stage::Load))
+        .map_or(subject.disk, |(_, before)| before);
+    let database = database(cache, subject, disk, server);
+    let saved = database.as_ref().and_then(|file| file.rows.last()).map_or(0, |tile| tile.last);
+    let indexed = store.filter(|_| stage.is_none_or(|stage| stage >= Stage::Rebuild));
+    let limit = if stage == Some(Stage::Rebuild) { saved } else { u64::MAX };
+    let applying = store.filter(|_| stage.is_none_or(|stage| stage == Stage::Apply));
+    let (batch, unsynced) = match applying.map(Store::backend) {
+        None => (None, only_in_cache(disk, saved).unwrap_or_default()),
+        Some(backend) if stage.is_none() && backend.busy() == Some(Busy::Commit) => {
+            (Some(Vec::new()), newer(backend, saved, TileState::Unsynced))
+        }
+        Some(backend) => (Some(newer(backend, saved, TileState::Plain)), Vec::new()),
+    };
+    let index = indexed.map(|store| key_index::view(subject, store, limit));
+    let batch_interval_ns = server.map_or(0, |server| server.config().batch_interval_ns);
+    Revisions { index, batch, batch_interval_ns, unsynced, database }
+}
+
+pub(super) fn number(revision: i64) -> u64 {
+    u64::try_from(revision).unwrap_or(0)
+}
+
+fn value(file: &File, bucket: Bucket, name: &[u8]) -> Option<Bytes> {
+    let value = file.root().bucket(bucket.name().as_bytes()).ok()??.value(name).ok()??;
+    Some(Bytes::copy_from_slice(&value))
+}
+
+/// Reads the durable image of the database.
+fn database(
+    cache: &mut Cache,
+    subject: &Subject<'_>,
+    disk: &Disk,
+    server: Option<View<'_>>,
+) -> Option<DatabaseView> {
+    let (id, file) = (file_id(disk)?, durable(disk)?);
+    let meta = |key: &str| {
+        Some(u64::from_be_bytes(*value(&file, Bucket::Meta, key.as_bytes())?.first_chunk()?))
+    };
+    let keys = ["consistent_index", "finishedCompactRev", "scheduledCompactRev"];
+    let numbers @ [consistent_index, ..] = keys.map(|key| meta(key).unwrap_or(0));
+    let stored =
+        cache.read(&file, (subject.node, id, *file.meta(), disk.corruptions(), numbers))?;
+    let free = |db: &Db| db.size_bytes() - db.in_use_bytes();
+    let free_bytes = match server.and_then(View::store) {
+        Some(store) => free(store.backend().db()),
+        None => *stored
+            .free_bytes
+            .get_or_init(|| Db::open(disk, id, DbOptions::default()).map_or(0, |db| free(&db))),
+    };
+    Some(DatabaseView {
+        rows: saved_rows(&file, &stored.revisions, server),
+        consistent_index,
+        gauge: subject.gauge(subject.levels.state_files, file.size_bytes()),
+        free_bytes: free_bytes.min(file.size_bytes()),
+    })
+}
+
+/// Builds the tiles of a file, and marks the rows that are no longer in the index. A compaction deletes them next.
+fn saved_rows(file: &File, revisions: &[Revision], server: Option<View<'_>>) -> Vec<Tile> {
+    let compacting = server.and_then(|server| {
+        server.store().filter(|store| server.durable_compactions().1 < store.compact_revision())
+    });
+    let indexed = compacting.map(key_index::revisions);
+    let state = |revision| match &indexed {
+        Some(indexed) if indexed.binary_search(&revision).is_err() => TileState::Compacted,
+        _ => TileState::Plain,
+    };
+    tiles(revisions, &state, &|revision| label(revision, &|name| value(file, Bucket::Key, name)))
+}
+
+/// Sorts ascending revisions into tiles.
+pub(super) fn tiles(
+    revisions: &[Revision],
+    state: &dyn Fn(Revision) -> TileState,
+    read: &dyn Fn(Revision) -> Option<Label>,
+) -> Vec<Tile> {
+    let mut row = Row::default();
+    for &revision in revisions.iter().rev() {
+        row.prepend(number(revision.main), state(revision), || read(revision));
+    }
+    row.tiles()
+}
+
+/// Labels the row of a revision. `get` looks up a name in the key bucket.
+pub(super) fn label(revision: Revision, get: &dyn Fn(&[u8]) -> Option<Bytes>) -> Option<Label> {
+    match get(&revision.to_bytes()) {
+        Some(bytes) => mvcc::Row::read(&bytes).map(|row| Label::put(row.key, row.value)),
+        None => mvcc::Row::read(&get(&revision.to_tombstone_bytes())?)
+            .map(|row| Label::of_key("del", row.key)),
+    }
+}
+
+/// The name of the first row after a revision.
+fn name_after(revision: u64) -> impl AsRef<[u8]> {
+    Revision::new(revision.saturating_add(1).cast_signed(), 0).to_bytes()
+}
+
+fn collect(revisions: &mut Vec<Revision>, name: &[u8]) -> ControlFlow<()> {
+    revisions.extend(Revision::from_bytes(name).map(|stored| stored.revision));
+    ControlFlow::Continue(())
+}
+
+/// Lists the revisions in a file. Returns `None` if the file is damaged.
+fn revisions_after(file: &File, after: u64) -> Option<Vec<Revision>> {
+    let mut revisions = Vec::new();
+    if let Some(bucket) = file.root().bucket(Bucket::Key.name().as_bytes()).ok()? {
+        bucket
+            .walk(name_after(after).as_ref(), &mut |name, _| collect(&mut revisions, name))
+            .ok()?;
+    }
+    Some(revisions)
+}
+
+/// Returns the rows that a running server has beyond those on its disk.
+fn newer(backend: &DiskBackend, saved: u64, state: TileState) -> Vec<Tile> {
+    let mut revisions = Vec::new();
+    backend.scan(Bucket::Key, name_after(saved).as_ref(), None, &mut |name, _| {
+        collect(&mut revisions, name)
+    });
+    tiles(&revisions, &|_| state, &|revision| {
+        label(revision, &|name| backend.get(Bucket::Key, name))
+    })
+}
+
+/// Returns the rows that a killed process has left in the page cache.
+fn only_in_cache(disk: &Disk, saved: u64) -> Option<Vec<Tile>> {
+    let file = File::open_mapped(disk.map(file_id(disk)?).ok()?).ok()?;
+    let read = |revision| label(revision, &|name| value(&file, Bucket::Key, name));
+    Some(tiles(&revisions_after(&file, saved)?, &|_| TileState::Unsynced, &read))
+}

@@ -1,0 +1,78 @@
+//! Describes where an etcd server keeps its log: in memory and in the WAL. [`revisions`] describes its keys.
+
+use ::etcd::mvcc::backend::Busy;
+use ::etcd::server::View;
+use sim::engine::etcd::sizes::wal_bytes;
+use sim::engine::etcd::wording::content;
+use sim::view::{
+    Content, DiskLog, Label, MemoryLog, Stage, StateView, StorageChange, StorageView, TileState,
+    Transfer,
+};
+
+use super::{key_index, revisions, wal};
+use crate::viewer::engine::Caches;
+use crate::viewer::readers::{Readers, Row, Subject, state_in_memory};
+
+pub(crate) const READERS: Readers = Readers {
+    view,
+    log_end: super::outline,
+    fates: wal::fates,
+    newest_key: |server| key_index::newest_key(server.etcd().server().view().store()?),
+};
+
+fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
+    let (server, stage) =
+        (subject.server.map(|server| server.etcd().server().view()), subject.stage());
+    let mut read = |disk| DiskLog {
+        next_snapshot: server.map(|server| server.log().next_snapshot),
+        gauge: subject.gauge(subject.levels.log_files, wal_bytes(disk)),
+        ..caches.etcd.disk_log(subject, disk)
+    };
+    let before = subject.startup.map(|(_, disk)| read(disk));
+    let was_torn =
+        before.iter().flat_map(|wal| &wal.damaged).any(|tile| tile.state == TileState::Torn);
+    let is_defragmenting = server.and_then(View::store).and_then(|store| store.backend().busy())
+        == Some(Busy::Defragmentation);
+    StorageView {
+        log: server.map(|server| memory_log(subject, server)),
+        wal: before.filter(|_| stage == Some(Stage::Load)).unwrap_or_else(|| read(subject.disk)),
+        state: StateView::Revisions(revisions::view(&mut caches.etcd.rows, subject, server)),
+        transfer: is_defragmenting.then_some(Transfer::Defragment),
+        changes: Vec::from_iter(
+            (was_torn && stage == Some(Stage::Replay)).then_some(StorageChange::TornRecordCut),
+        ),
+        stages: Vec::new(),
+        stage,
+    }
+}
+
+/// Returns the label of an entry's tile. The picture has no place for leases, so their entries stay in the runs.
+pub(super) fn label(content: Content) -> Option<Label> {
+    match content {
+        Content::Command(Label::Other(text)) if text.starts_with("lease") => None,
+        Content::Command(label) => Some(label),
+        Content::Empty | Content::Internal => None,
+    }
+}
+
+fn memory_log(subject: &Subject<'_>, server: View<'_>) -> MemoryLog {
+    let log = server.log();
+    let sentinel = log.sentinel.index;
+    let (last, applied) = match subject.stage() {
+        Some(Stage::Load) => (sentinel, None),
+        Some(Stage::Replay | Stage::Rebuild) => (log.last_index, Some(sentinel)),
+        Some(Stage::Apply) | None => (log.last_index, Some(log.applied)),
+    };
+    let mut row = Row::selecting(subject.selected);
+    for index in (log.first_index..=last).rev() {
+        let state = state_in_memory(index, log.unstable_offset.saturating_sub(1));
+        row.prepend(index, state, || label(content(server.entries(index..index + 1).first()?)));
+    }
+    MemoryLog {
+        sentinel: Some(sentinel),
+        entries: row.tiles(),
+        committed: applied.and(Some(log.committed)),
+        applied,
+        gauge: subject.gauge(subject.levels.log, last.saturating_sub(sentinel)),
+    }
+}

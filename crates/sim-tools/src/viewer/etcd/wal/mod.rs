@@ -1,0 +1,574 @@
+//! Builds the WAL view from the current contents of the disk.
+//!
+//! Record positions are cached, so only data appended since the last frame is scanned. The displayed rows are decoded
+//! again for every frame, so a flipped byte shows at once.
+
+mod tiles;
+
+use files::checksum::crc32c_append;
+use ordered::Map;
+use phrase::{Phrase, say};
+use std::ops::Range;
+
+use bytes::Bytes;
+use disk::{Disk, FileId};
+use etcd::proto::{raftpb, walpb};
+use etcd::snap::SnapName;
+use etcd::wal::{Frame, FrameError, RecordKind, Segment, SegmentName, frame_at, record_fields};
+use files::report::Piece;
+use prost::Message as _;
+use sim::base::Node;
+use sim::engine::etcd::wording::content_of;
+use sim::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
+use sim::view::{
+    Content, DamageView, LogView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow,
+    WalView,
+};
+
+pub(super) use self::tiles::fates;
+use super::directory::{self, Pages};
+use super::{recovery, revisions};
+
+/// The maximum number of records drawn per segment.
+const TICKS: u64 = 60;
+/// Longest part of a frame that a row shows.
+const ROW_BYTES_MAX: u64 = 4_096;
+/// Bytes that are shown of a frame whose length is unknown.
+const BROKEN_FRAME_BYTES: u64 = 64;
+
+/// The record positions of each server.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cache {
+    logs: Map<Node, Log>,
+    databases: Map<Node, Option<Pages>>,
+    pub(super) recovery: recovery::Cache,
+    pub(super) rows: revisions::Cache,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Log {
+    segments: Vec<KnownSegment>,
+    places: Vec<KnownRecord>,
+    /// The checksum chain after the last record.
+    crc: u32,
+    damage: Option<DamageView>,
+    /// Whether that damage is a frame that ends after its file, which startup treats as torn.
+    is_cut_short: bool,
+    /// The number of the first record with a wrong checksum.
+    first_damaged: Option<usize>,
+    /// Records that name a snapshot, each with its index and term.
+    marks: Vec<(usize, SnapshotMark, u64)>,
+    /// Entries and commit index of the records before the first damaged one.
+    outline: LogView,
+    /// The disk's corruption count when the log was read.
+    corruptions: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct KnownSegment {
+    name: SegmentName,
+    file: FileId,
+    /// The offset of the segment's next record.
+    end: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct KnownRecord {
+    segment: usize,
+    offset: u64,
+    length: u64,
+    /// The checksum chain before the record.
+    chain: u32,
+    /// The checksum that the record carries.
+    crc: u32,
+    kind: TickKind,
+    /// The index of an entry; 0 for other records.
+    index: u64,
+}
+
+impl Cache {
+    /// Returns what an entry holds in the WAL that [`Cache::outline`] has read.
+    pub(super) fn content(&self, node: Node, disk: &Disk, index: u64) -> Option<Content> {
+        let log = self.logs.get(&node)?;
+        log.content(disk, log.places.iter().rfind(|place| place.index == index)?)
+    }
+
+    /// Outlines the log that a startup would read: the entries after the newest snapshot that is committed and has a
+    /// file.
+    pub(super) fn outline(&mut self, node: Node, disk: &Disk) -> LogView {
+        let log = self.logs.get_or_default(node);
+        log.follow(disk);
+        let mut outline = log.outline.clone();
+        for (mark, (.., term)) in log.marks(disk).iter().zip(&log.marks) {
+            if mark.has_file && mark.index <= outline.committed {
+                outline.sentinel = (mark.index, *term);
+            }
+        }
+        outline.terms.retain(|(last, _)| *last > outline.sentinel.0);
+        outline.stable = outline.last().0;
+        outline.is_damaged |= log.damage.is_some();
+        outline
+    }
+}
+
+/// Builds the WAL view of a server's disk.
+pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) -> WalView {
+    let log = cache.logs.get_or_default(node);
+    log.follow(disk);
+    let total = log.places.len() as u64;
+    let shown = query.wal.of(total);
+    let at = |number| usize::try_from(number).expect("records are counted in memory");
+    let places = &log.places[at(shown.start)..at(shown.end)];
+    let is_seen = query.wal.rows > 0;
+    let directory = is_seen
+        .then(|| directory::view(cache.databases.get_or_default(node), disk, log.marks(disk)));
+    let light = |place| {
+        let mut row = log.row(disk, place, wal_row_without_fields)?;
+        row.piece.bytes = Vec::new();
+        Some(row)
+    };
+    let of_entry = query.entry.filter(|_| query.record.is_none()).and_then(|at| log.number_of(at));
+    WalView {
+        segments: (0..log.segments.len()).map(|at| log.segment(disk, at, is_seen)).collect(),
+        rows: places.iter().filter_map(light).collect(),
+        first: shown.start,
+        total,
+        record: of_entry
+            .or_else(|| log.number(query.record))
+            .and_then(|number| Some((number as u64, log.row(disk, &log.places[number], wal_row)?))),
+        flipped: Vec::new(),
+        damage: log.damage.clone(),
+        directory,
+    }
+}
+
+/// Builds the ticks for a segment's records. If several records share a tick, it shows an entry, or else the first
+/// record.
+pub fn ticks<T>(
+    mut records: &[T],
+    used_bytes: u64,
+    offset: impl Fn(&T) -> u64,
+    tick: impl Fn(&T) -> TickView,
+) -> Vec<TickView> {
+    let mut ticks = Vec::new();
+    while let Some(first) = records.first() {
+        let end = offset(first) + (used_bytes / TICKS).max(1);
+        let (here, next) = records.split_at(records.partition_point(|record| offset(record) < end));
+        // Entries alternate with other records, so the first few records are enough.
+        let mut few = here.iter().take(4).map(&tick);
+        ticks.push(few.find(|tick| tick.kind == TickKind::Entry).unwrap_or_else(|| tick(first)));
+        records = next;
+    }
+    ticks
+}
+
+/// The segments on a disk, in order.
+fn segments(disk: &Disk) -> Vec<KnownSegment> {
+    let entries = disk.list(LOG_DIR).unwrap_or_default();
+    entries
+        .iter()
+        .filter_map(|entry| {
+            let name = SegmentName::parse(&entry.name)?;
+            let file = disk.open(&format!("{LOG_DIR}/{}", entry.name)).ok()?;
+            Some(KnownSegment { name, file, end: 0 })
+        })
+        .collect()
+}
+
+impl KnownSegment {
+    fn view(&self, disk: &Disk) -> SegmentView {
+        SegmentView {
+            name: self.name.to_string(),
+            seq: self.name.sequence,
+            first_index: self.name.first_index,
+            bytes: disk.len(self.file),
+            used_bytes: self.end,
+            ticks: Vec::new(),
+        }
+    }
+
+    /// Reads the bytes from `offset` on as a separate segment. Offsets stay multiples of 8.
+    fn tail(&self, disk: &Disk, offset: u64) -> Segment {
+        let end = disk.data_end(self.file).max(offset);
+        let bytes = disk.read_range(self.file, offset..end).unwrap_or_default();
+        Segment::new(self.name, &Bytes::from(bytes), disk.len(self.file).saturating_sub(offset))
+    }
+}
+
+impl Log {
+    /// The record that starts at this segment and offset.
+    pub(super) fn record_at(&self, disk: &Disk, (segment, offset): (u64, u64)) -> Option<WalRow> {
+        let place = &self.places[self.number(Some((segment, offset)))?];
+        let is_there =
+            self.segments[place.segment].name.sequence == segment && place.offset == offset;
+        self.row(disk, place, wal_row).filter(|_| is_there)
+    }
+
+    /// Returns the first bytes of a frame at this place whose length field is unusable.
+    pub(super) fn broken_frame(
+        &self,
+        disk: &Disk,
+        name: SegmentName,
+        offset: u64,
+    ) -> Option<WalRow> {
+        let damage = self.damage.as_ref().filter(|damage| damage.offset == offset)?;
+        let file = self.segments.last().filter(|last| last.name == name)?.file;
+        let end = disk.len(file).min(offset + BROKEN_FRAME_BYTES);
+        let mut row = wal_row_without_fields(name.sequence, offset, &Bytes::new(), 0);
+        row.piece.bytes = disk.read_range(file, offset..end).ok()?;
+        (row.piece.length, row.piece.damage) = (end - offset, Some(damage.why.clone()));
+        (row.crc_ok, row.piece.kind) = (false, "damaged".into());
+        Some(row)
+    }
+
+    /// Continues scanning where it stopped, or starts over if the scanned data has changed.
+    pub(super) fn follow(&mut self, disk: &Disk) {
+        let found = segments(disk);
+        if !self.is_still_there(disk, &found) {
+            *self = Log { corruptions: disk.corruptions(), ..Log::default() };
+        }
+        self.damage = None;
+        for (index, segment) in found.into_iter().enumerate() {
+            if index >= self.segments.len() {
+                self.segments.push(segment);
+            }
+            if index + 1 >= self.segments.len() && self.damage.is_none() {
+                self.read_on(disk, index);
+            }
+        }
+    }
+
+    /// Whether the segments are the same files and the last known record is unchanged. That record's checksum covers
+    /// all earlier records.
+    fn is_still_there(&self, disk: &Disk, found: &[KnownSegment]) -> bool {
+        let same = self.corruptions == disk.corruptions()
+            && self.segments.len() <= found.len()
+            && self
+                .segments
+                .iter()
+                .zip(found)
+                .all(|(known, found)| (known.name, known.file) == (found.name, found.file));
+        // A torn record can be replaced by the whole record, which carries the same checksum.
+        let is_unchanged = |number: usize| {
+            let (place, was_damaged) = (&self.places[number], self.first_damaged == Some(number));
+            self.record(disk, place).is_some_and(|record| {
+                record.crc == place.crc
+                    && (self.first_damaged.is_some_and(|first| first < number)
+                        || is_chained(&record, place.chain) != was_damaged)
+            })
+        };
+        same && self
+            .places
+            .len()
+            .checked_sub(1)
+            .into_iter()
+            .chain(self.first_damaged)
+            .all(is_unchanged)
+    }
+
+    /// Builds a segment's view, with a sample of its records if `is_seen`.
+    fn segment(&self, disk: &Disk, at: usize, is_seen: bool) -> SegmentView {
+        let view = self.segments[at].view(disk);
+        if !is_seen {
+            return view;
+        }
+        let first = self.places.partition_point(|place| place.segment < at);
+        let places = &self.places[first..];
+        let places = &places[..places.partition_point(|place| place.segment == at)];
+        let tick = |place: &KnownRecord| TickView {
+            offset: place.offset,
+            kind: place.kind,
+            synced: disk.is_durable(self.segments[at].file, place.range()),
+        };
+        let ticks = ticks(places, view.used_bytes, |place| place.offset, tick);
+        SegmentView { ticks, ..view }
+    }
+
+    /// The snapshots that records name, and whether their files are there.
+    fn marks(&self, disk: &Disk) -> Vec<SnapshotMark> {
+        let mark = |(segment, mark, term): &(usize, SnapshotMark, u64)| {
+            let name = SnapName { term: *term, index: mark.index };
+            let has_file = disk.exists(&format!("{SNAP_DIR}/{name}"));
+            SnapshotMark { segment: self.segments[*segment].name.sequence, has_file, ..*mark }
+        };
+        self.marks.iter().map(mark).collect()
+    }
+
+    fn read_on(&mut self, disk: &Disk, index: usize) {
+        let start = self.segments[index].end;
+        let tail = self.segments[index].tail(disk, start);
+        let mut at = 0;
+        loop {
+            let frame = match frame_at(&tail, at) {
+                Ok(Some(frame)) => frame,
+                Ok(None) => break,
+                Err(error) => {
+                    self.is_cut_short = error == FrameError::UnexpectedEof;
+                    self.damage = Some(damage(&tail, start + at, error));
+                    break;
+                }
+            };
+            let record = walpb::Record::decode(frame.record.clone()).unwrap_or_default();
+            let (offset, length) = (start + at, frame.length());
+            let crc = record.crc;
+            let kind = tick_kind(&record);
+            if let Some(name) = named_snapshot(&record) {
+                let mark = SnapshotMark { segment: 0, offset, index: name.index, has_file: false };
+                self.marks.push((index, mark, name.term));
+            }
+            let (segment, chain) = (index, self.crc);
+            let index = self.note(&record).unwrap_or_default();
+            self.places.push(KnownRecord { segment, offset, length, chain, crc, kind, index });
+            self.crc = crc;
+            at += length;
+        }
+        self.segments[index].end = start + at;
+    }
+
+    /// Adds the next record to the outline. Returns its index if it is an entry before any damage.
+    fn note(&mut self, record: &walpb::Record) -> Option<u64> {
+        if !self.outline.is_damaged && !is_chained(record, self.crc) {
+            (self.outline.is_damaged, self.first_damaged) = (true, Some(self.places.len()));
+        }
+        let data = record.data.clone().filter(|_| !self.outline.is_damaged)?;
+        match tick_kind(record) {
+            TickKind::Entry => {
+                let entry = raftpb::Entry::decode(data).ok()?;
+                self.outline.append(entry.index, entry.term);
+                return Some(entry.index);
+            }
+            TickKind::State => {
+                self.outline.committed =
+                    raftpb::HardState::decode(data).map_or(0, |state| state.commit);
+            }
+            TickKind::Other => {}
+        }
+        None
+    }
+
+    /// The number of an entry's newest record, or of the damaged record that makes the entry unreadable.
+    fn number_of(&self, index: u64) -> Option<usize> {
+        let damaged = self.first_damaged.filter(|_| index > self.outline.last().0);
+        damaged.or_else(|| self.places.iter().rposition(|place| place.index == index))
+    }
+
+    /// The number of the record that contains this segment offset, or of the newest record.
+    fn number(&self, byte: Option<(u64, u64)>) -> Option<usize> {
+        let begins =
+            |place: &KnownRecord| (self.segments[place.segment].name.sequence, place.offset);
+        // A purged record maps to the oldest remaining record.
+        let up_to = |byte| self.places.partition_point(|place| begins(place) <= byte).max(1);
+        byte.map_or(self.places.len(), up_to).min(self.places.len()).checked_sub(1)
+    }
+
+    fn frame(&self, disk: &Disk, place: &KnownRecord) -> Option<Bytes> {
+        let file = self.segments.get(place.segment)?.file;
+        let range = place.range();
+        disk.read_range(file, range).ok().map(Bytes::from)
+    }
+
+    fn record(&self, disk: &Disk, place: &KnownRecord) -> Option<walpb::Record> {
+        let frame = self.frame(disk, place)?;
+        decode(&frame)
+    }
+
+    fn content(&self, disk: &Disk, place: &KnownRecord) -> Option<Content> {
+        let entry = raftpb::Entry::decode(self.record(disk, place)?.data?).ok()?;
+        Some(content_of(entry.r#type, entry.term, &entry.data.unwrap_or_default()))
+    }
+
+    /// `read` makes the row of the frame, as [`wal_row`] does.
+    fn row(
+        &self,
+        disk: &Disk,
+        place: &KnownRecord,
+        read: fn(u64, u64, &Bytes, u32) -> WalRow,
+    ) -> Option<WalRow> {
+        let segment = &self.segments[place.segment];
+        let frame = self.frame(disk, place)?;
+        let synced = disk.is_durable(segment.file, place.range());
+        let mut row = read(segment.name.sequence, place.offset, &frame, place.chain);
+        // Checksums are chained, so an intact record can fail its check because of the one before it.
+        let first = self.first_damaged.map(|number| &self.places[number]);
+        if first.is_some_and(|first| (first.segment, first.offset) == (place.segment, place.offset))
+        {
+            let is_last = place.segment + 1 == self.segments.len();
+            row.is_torn = is_last && framed(place.offset, &frame).has_zero_sector();
+            mark_damage(&mut row.piece, row.is_torn, decode(&frame).is_some());
+        }
+        Some(WalRow { synced, ..row })
+    }
+}
+
+/// Marks a damaged record. etcd truncates a torn record, and exits on any other damage.
+fn mark_damage(piece: &mut Piece, is_torn: bool, is_readable: bool) {
+    let (kind, damage) = if is_torn {
+        ("torn", say!("Torn record: a sector is all zeros, so the checksum fails."))
+    } else if is_readable {
+        ("damaged", say!("Damaged record: its checksum is wrong."))
+    } else {
+        ("damaged", say!("Damaged record: not readable."))
+    };
+    (piece.kind, piece.damage) = (kind.to_owned(), Some(damage));
+}
+
+/// How a record is drawn.
+pub fn tick_kind(record: &walpb::Record) -> TickKind {
+    match RecordKind::from_number(record.r#type) {
+        Some(RecordKind::Entry) => TickKind::Entry,
+        Some(RecordKind::State) => TickKind::State,
+        Some(RecordKind::Metadata | RecordKind::Crc | RecordKind::Snapshot) | None => {
+            TickKind::Other
+        }
+    }
+}
+
+/// The snapshot that a record refers to. The empty snapshot record at the start of the log is ignored.
+pub fn named_snapshot(record: &walpb::Record) -> Option<SnapName> {
+    let is_mark = record.r#type == i64::from(RecordKind::Snapshot.number());
+    let mark = walpb::Snapshot::decode(record.data.clone().filter(|_| is_mark)?).ok()?;
+    (mark.index > 0).then_some(SnapName { term: mark.term, index: mark.index })
+}
+
+/// Builds a row from a record's frame. `chain` is the checksum of the preceding records, or 0 for the first record. Any
+/// bytes produce a row, and unreadable parts are marked.
+fn wal_row(segment: u64, offset: u64, frame: &Bytes, chain: u32) -> WalRow {
+    let mut row = wal_row_without_fields(segment, offset, frame, chain);
+    row.piece.fields = record_fields(&framed(offset, frame), Some(row.crc_ok));
+    row
+}
+
+fn framed(offset: u64, frame: &Bytes) -> Frame {
+    let body = frame.slice(FRAME_HEADER.min(frame.len())..);
+    Frame { offset, record: body.slice(..record_bytes(frame)), body }
+}
+
+/// Like `wal_row`, for a caller that labels the bytes itself.
+pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u32) -> WalRow {
+    let record = decode(frame);
+    let description =
+        record.as_ref().map_or_else(RecordDescription::unreadable, RecordDescription::of);
+    let shown = usize::try_from(ROW_BYTES_MAX).unwrap_or(usize::MAX).min(frame.len());
+    WalRow {
+        segment,
+        index: description.index,
+        term: description.term,
+        is_header: false,
+        crc: record.as_ref().map_or(0, |record| record.crc),
+        crc_ok: record.is_some_and(|record| is_chained(&record, chain)),
+        synced: true,
+        is_torn: false,
+        piece: Piece {
+            offset,
+            length: frame.len() as u64,
+            kind: description.kind,
+            summary: description.summary,
+            bytes: frame[..shown].to_vec(),
+            ..Piece::default()
+        },
+    }
+}
+
+const FRAME_HEADER: usize = 8;
+
+impl KnownRecord {
+    fn range(&self) -> Range<u64> {
+        self.offset..self.offset + self.length
+    }
+}
+
+/// The record length in a frame's header, limited to the bytes available.
+fn record_bytes(frame: &[u8]) -> usize {
+    let Some(header) = frame.first_chunk::<FRAME_HEADER>() else { return 0 };
+    let stated = u64::from_le_bytes(*header) & ((1 << 56) - 1);
+    usize::try_from(stated).unwrap_or(usize::MAX).min(frame.len() - FRAME_HEADER)
+}
+
+fn decode(frame: &[u8]) -> Option<walpb::Record> {
+    let record = frame.get(FRAME_HEADER..FRAME_HEADER + record_bytes(frame))?;
+    walpb::Record::decode(record).ok()
+}
+
+fn is_chained(record: &walpb::Record, chain: u32) -> bool {
+    if record.r#type == i64::from(RecordKind::Crc.number()) {
+        return chain == 0 || record.crc == chain;
+    }
+    crc32c_append(chain, record.data.as_deref().unwrap_or_default()) == record.crc
+}
+
+fn damage(segment: &Segment, offset: u64, error: FrameError) -> DamageView {
+    let why = match error {
+        FrameError::UnexpectedEof => say!("the WAL ends inside this record"),
+        FrameError::TooLarge { length } => say!("the record claims {length} bytes"),
+    };
+    DamageView { file: segment.name.to_string(), offset, why }
+}
+
+/// The description of a record.
+struct RecordDescription {
+    kind: String,
+    index: Option<u64>,
+    term: Option<u64>,
+    summary: Phrase,
+}
+
+impl RecordDescription {
+    fn unreadable() -> RecordDescription {
+        RecordDescription {
+            kind: "?".into(),
+            index: None,
+            term: None,
+            summary: say!("not readable"),
+        }
+    }
+
+    fn of(record: &walpb::Record) -> RecordDescription {
+        let data = record.data.clone().unwrap_or_default();
+        let kind = RecordKind::from_number(record.r#type);
+        let description = match kind {
+            Some(RecordKind::Entry) => RecordDescription::of_entry(data),
+            Some(RecordKind::State) => RecordDescription::of_state(data),
+            Some(RecordKind::Snapshot) => RecordDescription::of_snapshot(data),
+            Some(RecordKind::Metadata) => RecordDescription::of_metadata(data),
+            Some(RecordKind::Crc) => {
+                Some(RecordDescription::new(None, None, say!("running checksum")))
+            }
+            None => None,
+        };
+        let kind =
+            kind.map_or_else(|| format!("type {}", record.r#type), |kind| kind.as_str().into());
+        RecordDescription { kind, ..description.unwrap_or_else(RecordDescription::unreadable) }
+    }
+
+    fn new(index: Option<u64>, term: Option<u64>, summary: Phrase) -> RecordDescription {
+        RecordDescription { kind: String::new(), index, term, summary }
+    }
+
+    fn of_entry(data: Bytes) -> Option<RecordDescription> {
+        let entry = raftpb::Entry::decode(data).ok()?;
+        let (index, term) = (entry.index, entry.term);
+        let summary = logged(entry.r#type, entry.data.as_ref()).1;
+        Some(RecordDescription::new(Some(index), Some(term), summary))
+    }
+
+    fn of_state(data: Bytes) -> Option<RecordDescription> {
+        let raftpb::HardState { term, vote, commit } = raftpb::HardState::decode(data).ok()?;
+        let summary = match vote {
+            0 => say!("term {term}, no vote, commit {commit}"),
+            _ => say!("term {term}, vote {vote:x}, commit {commit}"),
+        };
+        Some(RecordDescription::new(None, Some(term), summary))
+    }
+
+    fn of_snapshot(data: Bytes) -> Option<RecordDescription> {
+        let mark = walpb::Snapshot::decode(data).ok()?;
+        let summary = say!("snapshot at index {} (term {})", mark.index, mark.term);
+        Some(RecordDescription::new(Some(mark.index), Some(mark.term), summary))
+    }
+
+    fn of_metadata(data: Bytes) -> Option<RecordDescription> {
+        let metadata = etcd::proto::etcdserverpb::Metadata::decode(data).ok()?;
+        let summary = say!("member {:x} of {:x}", metadata.node_id, metadata.cluster_id);
+        Some(RecordDescription::new(None, None, summary))
+    }
+}

@@ -1,0 +1,86 @@
+//! Sorts the entries in a WAL into tiles, by whether they would survive a power cut.
+
+use disk::Disk;
+use sim::view::{DiskLog, Tile, TileState};
+
+use super::{Cache, KnownRecord, Log, wal_row_without_fields};
+use crate::viewer::etcd::storage::label;
+use crate::viewer::readers::{Row, Subject, fate};
+
+impl Cache {
+    /// Describes the WAL on one of a server's disks.
+    pub(in super::super) fn disk_log(&mut self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
+        let snapshot = Some(self.outline(subject.node, disk).sentinel.0).filter(|index| *index > 0);
+        let log = self.logs.get_or_default(subject.node);
+        let (synced, unsynced) = log.split(disk);
+        let synced = log.tiles(disk, synced, subject.selected, &|_| TileState::Plain);
+        let unsynced = log.tiles(disk, unsynced, subject.selected, &|_| TileState::Unsynced);
+        let last = unsynced.last().or(synced.last()).map_or(0, |tile| tile.last);
+        let damaged = log.damaged(disk).map(|(_, state)| Tile::one(last + 1, None, state));
+        let files = log.segments.len() as u64;
+        DiskLog { synced, unsynced, damaged, files, snapshot, ..DiskLog::default() }
+    }
+}
+
+/// Returns what a power cut did to the unsynced entries.
+pub(in super::super) fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
+    let (mut written, mut left) = (Log::default(), Log::default());
+    written.follow(before);
+    left.follow(after);
+    let damaged = left.damaged(after).map(|(start, _)| start);
+    written.tiles(before, written.split(before).1, None, &|place| {
+        let start = written.start(place);
+        let found = left.intact().binary_search_by_key(&start, |place| left.start(place));
+        fate(found.is_ok(), damaged == Some(start))
+    })
+}
+
+impl Log {
+    /// Returns the records before the first damaged one.
+    fn intact(&self) -> &[KnownRecord] {
+        &self.places[..self.first_damaged.unwrap_or(self.places.len())]
+    }
+
+    /// Returns a record's segment and offset.
+    fn start(&self, place: &KnownRecord) -> (u64, u64) {
+        (self.segments[place.segment].name.sequence, place.offset)
+    }
+
+    /// Splits the intact records after the last synced one.
+    fn split(&self, disk: &Disk) -> (&[KnownRecord], &[KnownRecord]) {
+        let is_synced =
+            |place: &KnownRecord| disk.is_durable(self.segments[place.segment].file, place.range());
+        self.intact().split_at(self.intact().iter().rposition(is_synced).map_or(0, |last| last + 1))
+    }
+
+    /// Sorts the entries of these records into tiles, without those that a later record overwrites.
+    fn tiles(
+        &self,
+        disk: &Disk,
+        records: &[KnownRecord],
+        selected: Option<u64>,
+        state: &dyn Fn(&KnownRecord) -> TileState,
+    ) -> Vec<Tile> {
+        let (mut row, mut next) = (Row::selecting(selected), u64::MAX);
+        for place in records.iter().rev() {
+            if (1..next).contains(&place.index) {
+                row.prepend(place.index, state(place), || label(self.content(disk, place)?));
+                next = place.index;
+            }
+        }
+        row.tiles()
+    }
+
+    /// Returns the segment and offset of the first damaged record, and the kind of damage.
+    fn damaged(&self, disk: &Disk) -> Option<((u64, u64), TileState)> {
+        let state = |is_torn| if is_torn { TileState::Torn } else { TileState::Corrupt };
+        if let Some(place) = self.first_damaged.map(|number| &self.places[number]) {
+            let row = self.row(disk, place, wal_row_without_fields)?;
+            return Some(((row.segment, place.offset), state(row.is_torn)));
+        }
+        let damage = self.damage.as_ref()?;
+        let segment =
+            self.segments.iter().find(|segment| segment.name.to_string() == damage.file)?;
+        Some(((segment.name.sequence, damage.offset), state(self.is_cut_short)))
+    }
+}

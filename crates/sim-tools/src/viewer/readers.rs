@@ -1,0 +1,134 @@
+//! What the engines share to describe where a server keeps its data. They read only its memory and its disk.
+
+use disk::Disk;
+use sim::activity::{Level, Levels};
+use sim::base::Node;
+use sim::engine::Server;
+use sim::view::{Gauge, Label, Stage, StorageView, Tile, TileState};
+
+use crate::viewer::engine::{Caches, Outline};
+
+/// The most labels in a row, which is as many as a wide screen shows.
+pub(crate) const LABELS: usize = 8;
+/// The number of newest entries in which a row looks for commands.
+const SEARCHED: usize = 256;
+/// A row with this many tiles puts all older entries into one tile, whatever their states.
+const TILES: usize = 3 * LABELS;
+
+/// The key of the writes that only prepare a task. ZooKeeper's has a leading `/`. Underscores follow if the user has it.
+pub(crate) const FILLER_KEY: &str = "filler";
+
+pub(crate) fn is_filler(key: &[u8]) -> bool {
+    let rest = key.strip_prefix(b"/").unwrap_or(key).strip_prefix(FILLER_KEY.as_bytes());
+    rest.is_some_and(|rest| rest.iter().all(|byte| *byte == b'_'))
+}
+
+/// An engine's functions that read a server's storage.
+pub(crate) struct Readers {
+    /// Builds the view. The caller adds what only the run knows.
+    pub(crate) view: fn(&mut Caches, &Subject<'_>) -> StorageView,
+    /// Outlines at least the end of a log, with the contents of its newest entries.
+    pub(crate) log_end: Outline,
+    /// Compares a disk before and after a power cut, and returns the fates of the unsynced entries.
+    pub(crate) fates: fn(&Disk, &Disk) -> Vec<Tile>,
+    /// Returns the key that changed last, if possible not a [filler](is_filler).
+    pub(crate) newest_key: fn(&Server) -> Option<Vec<u8>>,
+}
+
+/// The server whose storage an engine describes.
+pub(crate) struct Subject<'a> {
+    pub(crate) node: Node,
+    /// The process, once its startup is complete.
+    pub(crate) server: Option<&'a Server>,
+    pub(crate) disk: &'a Disk,
+    /// The number of startups, and whether the machine has power. If either changes, so may written bytes.
+    pub(crate) power: (u32, bool),
+    /// An entry that gets a label however old it is.
+    pub(crate) selected: Option<u64>,
+    pub(crate) now_ns: u64,
+    /// The earlier sizes.
+    pub(crate) levels: Levels,
+    /// If the process has just started: the stage to show, and the disk before the startup. The engine holds back what
+    /// later stages do.
+    pub(crate) startup: Option<(Stage, &'a Disk)>,
+}
+
+impl Subject<'_> {
+    pub(crate) fn stage(&self) -> Option<Stage> {
+        self.startup.map(|(stage, _)| stage)
+    }
+
+    /// Returns the gauge of a place that has this size now.
+    pub(crate) fn gauge(&self, mut level: Level, size: u64) -> Gauge {
+        level.set(self.now_ns, size);
+        // A stage is smaller than the state after it, although nothing was removed.
+        Gauge { before: level.gauge.before.filter(|_| self.startup.is_none()), ..level.gauge }
+    }
+}
+
+/// Sorts entries or rows into tiles, from the newest to the oldest.
+#[derive(Default)]
+pub(crate) struct Row {
+    selected: Option<u64>,
+    tiles: Vec<Tile>,
+    added: usize,
+    labels: usize,
+}
+
+impl Row {
+    /// Creates a row that also labels this position.
+    pub(crate) fn selecting(selected: Option<u64>) -> Row {
+        Row { selected, ..Row::default() }
+    }
+
+    /// Adds the next older index, zxid or revision. `read` is called only for the newest few.
+    pub(crate) fn prepend(
+        &mut self,
+        position: u64,
+        state: TileState,
+        read: impl FnOnce() -> Option<Label>,
+    ) {
+        let is_new = self.labels < LABELS && self.added < SEARCHED;
+        let is_read = is_new || self.selected == Some(position) || state == TileState::Torn;
+        let tile = Tile::one(position, is_read.then(read).flatten(), state);
+        self.added += 1;
+        self.labels += usize::from(tile.label.is_some());
+        let is_full = self.tiles.len() >= TILES;
+        match self.tiles.last_mut().filter(|run| run.label.is_none() && tile.label.is_none()) {
+            Some(run) if run.state == state || is_full => run.join(&tile),
+            _ => self.tiles.push(tile),
+        }
+    }
+
+    /// Returns the tiles, oldest first.
+    pub(crate) fn tiles(mut self) -> Vec<Tile> {
+        self.tiles.reverse();
+        self.tiles
+    }
+}
+
+/// Returns the state of an entry in memory, in a log that is synced up to `synced`.
+pub(crate) fn state_in_memory(position: u64, synced: u64) -> TileState {
+    if position > synced { TileState::Unsynced } else { TileState::Plain }
+}
+
+/// Returns what a power cut did to an unsynced record.
+pub(crate) fn fate(is_readable: bool, is_damaged: bool) -> TileState {
+    match (is_readable, is_damaged) {
+        (true, _) => TileState::Kept,
+        (false, true) => TileState::Torn,
+        (false, false) => TileState::Lost,
+    }
+}
+
+/// Returns the items with the highest positions, in ascending order.
+pub(crate) fn newest<T>(items: impl Iterator<Item = (u64, T)>) -> Vec<(u64, T)> {
+    let mut kept: Vec<(u64, T)> = Vec::new();
+    for item in items {
+        kept.insert(kept.partition_point(|(position, _)| *position <= item.0), item);
+        if kept.len() > LABELS {
+            kept.remove(0);
+        }
+    }
+    kept
+}

@@ -1,0 +1,485 @@
+//! Builds the views of a ZooKeeper server's transactions and log files. [`state`] has the in-memory state, and
+//! [`ensemble`] has the ensemble-wide tables.
+
+mod ensemble;
+mod recovery;
+mod sessions;
+mod state;
+mod storage;
+mod summary;
+mod tails;
+mod votes;
+
+use ::zookeeper::server::View;
+use ::zookeeper::txnlog::{EndKind, HEADER_BYTES, LogFile, Record, Records};
+use ::zookeeper::{FileKind, Zxid};
+use bytes::Bytes;
+use disk::{Disk, FileId};
+use files::DataFile;
+use files::report::{Field, Piece};
+use ordered::Map;
+use phrase::{Phrase, say};
+use sim::base::Node;
+use sim::check::zookeeper::TxnOutcome;
+use sim::engine;
+use sim::engine::zookeeper::layout::LOG_DIR;
+use sim::machine::Machine;
+use sim::view::{
+    DamageView, EntryState, EntryView, Inside, Query, QueueView, SegmentView, Stage,
+    TransactionsView, WalRow, WalView, ZookeeperView,
+};
+
+use crate::viewer::engine::{Caches, ClusterState, Views};
+
+pub(super) static VIEWS: Views = Views {
+    refine_summary: summary::member,
+    inside,
+    storage: storage::READERS,
+    stages: &[Stage::Load, Stage::Replay],
+    log: None,
+};
+
+/// A placeholder for a file's header.
+const NO_HEADER: [u8; 16] = [0; 16];
+
+/// Longest part of a record that a row shows.
+const ROW_BYTES_MAX: u64 = 4_096;
+
+/// Returns a transaction's progress.
+type StateOf<'a> = &'a dyn Fn(Zxid) -> EntryState;
+
+/// The record positions of each server.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cache {
+    logs: Map<Node, Log>,
+    recovery: recovery::Cache,
+    snapshot: storage::Cache,
+}
+
+/// The record positions in one server's log. Only data appended since the last frame is scanned.
+#[derive(Clone, Debug, Default)]
+struct Log {
+    files: Vec<KnownFile>,
+    /// All records: file headers, transactions, damage, and the transactions after damage.
+    places: Vec<TxnPosition>,
+    /// The transactions that a server reads.
+    transactions: Vec<TxnPosition>,
+    /// Where a server stops reading a file although more was written to it, and why; in file order.
+    stops: Vec<(TxnPosition, EndKind)>,
+    /// The disk's corruption count, and the machine's boot count and power state. If one changes, scanned bytes may
+    /// have changed too.
+    faults: (u32, u32, bool),
+}
+
+/// A log file.
+#[derive(Clone, Debug)]
+struct KnownFile {
+    name: String,
+    first: Zxid,
+    file: FileId,
+    /// The offset of the file's next record.
+    end: u64,
+}
+
+/// A record's position.
+#[derive(Clone, Copy, Debug)]
+struct TxnPosition {
+    part: usize,
+    offset: u64,
+    length: u64,
+    /// None for a file's header, and for damage.
+    zxid: Option<Zxid>,
+}
+
+impl TxnPosition {
+    fn start(&self) -> (usize, u64) {
+        (self.part, self.offset)
+    }
+}
+
+/// Builds a server's current view. A server that is not running has only the log on its disk.
+pub(super) fn inside(
+    caches: &mut Caches,
+    cluster: &ClusterState<'_>,
+    machine: &Machine,
+    query: &Query,
+) -> (WalView, Inside) {
+    let has_sheets = query.has_logs && cluster.machines.len() > 1;
+    let ensemble = if has_sheets {
+        ensemble::sheets(&mut caches.zookeeper, cluster, machine)
+    } else {
+        Vec::new()
+    };
+    let log = caches.zookeeper.logs.get_or_default(machine.node());
+    log.follow(machine);
+    let server = machine.server().map(engine::Server::zookeeper);
+    let view = server.map(|server| server.server().view());
+    let database = view.and_then(View::database);
+    let applied = database.map_or(Zxid::ZERO, |database| database.last_processed);
+    let state = |zxid: Zxid| match cluster.checks.zookeeper().txn_outcome(zxid) {
+        Some(TxnOutcome::Open | TxnOutcome::Discarded(_)) => EntryState::Uncommitted,
+        _ if zxid <= applied => EntryState::Applied,
+        Some(TxnOutcome::Committed | TxnOutcome::Lost(_)) => EntryState::Committed,
+        None => EntryState::Appended,
+    };
+    let inside = ZookeeperView {
+        queue: view.map(|view| log.queue(&machine.disk, view)).unwrap_or_default(),
+        recovery: recovery::view(&mut caches.zookeeper.recovery, machine, query),
+        transactions: log.transactions(&machine.disk, query, &state),
+        tree: view.map(|view| state::tree(view, query)).unwrap_or_default(),
+        sessions: sessions::view(cluster),
+        snapshots: view.map(|view| state::snapshots(&machine.disk, view, log)).unwrap_or_default(),
+        ensemble,
+    };
+    (log.records(&machine.disk, query), Inside::Zookeeper(inside))
+}
+
+fn number(zxid: Zxid) -> u64 {
+    zxid.0.cast_unsigned()
+}
+
+impl Log {
+    /// Reads what was appended since the last call, or everything again if the disk may have changed otherwise.
+    fn follow(&mut self, machine: &Machine) {
+        self.follow_disk(&machine.disk, (machine.boots(), machine.has_power()));
+    }
+
+    fn follow_disk(&mut self, disk: &Disk, (boots, has_power): (u32, bool)) {
+        let (found, faults) = (parts(disk), (disk.corruptions(), boots, has_power));
+        let is_same = self.faults == faults
+            && self.files.len() <= found.len()
+            && self.files.iter().zip(&found).all(|(known, found)| {
+                known.file == found.file
+                    && known.name == found.name
+                    && known.end <= disk.data_end(found.file)
+            });
+        if !is_same || !self.has_last_transaction(disk) {
+            *self = Log { faults, ..Log::default() };
+        }
+        self.read(disk, found);
+    }
+
+    /// Whether the last known transaction is still there. Going back in time can remove it and leave its page.
+    fn has_last_transaction(&self, disk: &Disk) -> bool {
+        let read = |record: &Record<'_>| {
+            (record.what.as_ref().ok().map(|logged| logged.header.zxid), record.length)
+        };
+        self.transactions
+            .last()
+            .is_none_or(|last| self.record(disk, last, read) == Some((last.zxid, last.length)))
+    }
+
+    fn read(&mut self, disk: &Disk, found: Vec<KnownFile>) {
+        for (at, part) in found.into_iter().enumerate() {
+            if at == self.files.len() {
+                self.files.push(part);
+            }
+            if at + 1 >= self.files.len() {
+                self.read_on(disk, at);
+            }
+        }
+    }
+
+    fn read_on(&mut self, disk: &Disk, part: usize) {
+        let KnownFile { file, end, .. } = &mut self.files[part];
+        let written = disk.data_end(*file);
+        if *end == 0 && written >= HEADER_BYTES {
+            *end = HEADER_BYTES;
+            self.places.push(TxnPosition { part, offset: 0, length: HEADER_BYTES, zxid: None });
+        }
+        // Damage at the end of a file may be a record that was being written, so it is read again.
+        let is_open = |place: &TxnPosition| place.start() >= (part, *end);
+        self.places.pop_if(|place| is_open(place));
+        self.stops.pop_if(|(place, _)| is_open(place));
+        let (start, log) = self.files[part].rest(disk);
+        let mut records = Records::from(&log, HEADER_BYTES).peekable();
+        while let Some(Record { offset, length, what, .. }) = records.next() {
+            let offset = start + offset - HEADER_BYTES;
+            let is_closed = what.is_ok() || records.peek().is_some();
+            // Without a length of its own, the last damage would include all preallocated zeros.
+            let is_measured = is_closed || what.as_ref().is_err_and(|kind| kind.length().is_some());
+            let length =
+                if is_measured { length } else { length.min(written.saturating_sub(offset)) };
+            let zxid = what.as_ref().ok().map(|logged| logged.header.zxid);
+            self.push(TxnPosition { part, offset, length, zxid }, what.err());
+            if is_closed {
+                self.files[part].end = offset + length;
+            }
+        }
+    }
+
+    fn push(&mut self, place: TxnPosition, damage: Option<EndKind>) {
+        self.places.push(place);
+        if self.stops.last().is_some_and(|(stop, _)| stop.part == place.part) {
+            return;
+        }
+        match damage {
+            Some(kind) => self.stops.push((place, kind)),
+            None => self.transactions.push(place),
+        }
+    }
+
+    fn record<T>(
+        &self,
+        disk: &Disk,
+        place: &TxnPosition,
+        read: impl FnOnce(&Record<'_>) -> T,
+    ) -> Option<T> {
+        let part = &self.files[place.part];
+        let bytes = disk.read_range(part.file, place.offset..place.offset + place.length).ok()?;
+        let log = part.log(&bytes, place.length);
+        // A reader finds no record in bytes that are all zeros.
+        let zeros = || Record {
+            log: &log,
+            offset: HEADER_BYTES,
+            length: place.length,
+            what: Err(EndKind::Zeros),
+            is_reached: true,
+        };
+        Some(read(&Records::from(&log, HEADER_BYTES).next().unwrap_or_else(zeros)))
+    }
+
+    /// Counts the transactions waiting for the disk. A standalone server applies a transaction once it is on disk.
+    fn queue(&self, disk: &Disk, view: View<'_>) -> QueueView {
+        let newest = self.transactions.iter().rev();
+        let Some(peer) = view.peer() else {
+            let Some(applied) = view.database().map(|database| database.last_processed) else {
+                return QueueView::default();
+            };
+            let written = newest.take_while(|place| place.zxid > Some(applied)).count() as u64;
+            let queued = number(view.last_prepared()).saturating_sub(number(applied) + written);
+            return QueueView { queued, written };
+        };
+        let is_durable = |place: &TxnPosition| {
+            disk.is_durable(self.files[place.part].file, place.offset..place.offset + place.length)
+        };
+        let last = self.transactions.last().and_then(|place| place.zxid);
+        let queued = peer.uncommitted().filter(|one| Some(one.header.zxid) > last).count() as u64;
+        QueueView { queued, written: newest.take_while(|place| !is_durable(place)).count() as u64 }
+    }
+
+    fn entry(&self, disk: &Disk, place: &TxnPosition, state_of: StateOf<'_>) -> Option<EntryView> {
+        let zxid = place.zxid?;
+        let state = state_of(zxid);
+        self.record(disk, place, |record| {
+            let (kind, summary) = describe(record);
+            let (index, term) = (number(zxid), zxid.epoch().cast_unsigned());
+            EntryView {
+                index,
+                term,
+                kind: kind.into(),
+                summary,
+                content: storage::content(record),
+                bytes: record.length,
+                state,
+            }
+        })
+    }
+
+    fn transactions(&self, disk: &Disk, query: &Query, state_of: StateOf<'_>) -> TransactionsView {
+        let zxid =
+            |place: Option<&TxnPosition>| place.and_then(|place| place.zxid).map_or(0, number);
+        let (oldest, newest) = (zxid(self.transactions.first()), zxid(self.transactions.last()));
+        let total = self.transactions.len() as u64;
+        let shown = query.log.of(total);
+        let at = |number: u64| {
+            usize::try_from(number).unwrap_or(usize::MAX).min(self.transactions.len())
+        };
+        let picked = query.entry.unwrap_or(newest);
+        let picked =
+            self.transactions.iter().rposition(|place| place.zxid.map(number) == Some(picked));
+        let entry = |place| self.entry(disk, place, state_of);
+        TransactionsView {
+            oldest,
+            newest,
+            rows: self.transactions[at(shown.start)..at(shown.end)]
+                .iter()
+                .filter_map(entry)
+                .collect(),
+            first: shown.start,
+            total,
+            shown: picked.and_then(|at| Some((at as u64, entry(&self.transactions[at])?))),
+        }
+    }
+
+    fn records(&self, disk: &Disk, query: &Query) -> WalView {
+        let total = self.places.len() as u64;
+        let shown = query.wal.of(total);
+        let at = |number: u64| usize::try_from(number).unwrap_or(usize::MAX).min(self.places.len());
+        let light = |place| {
+            let mut row = self.row(disk, place)?;
+            (row.piece.bytes, row.piece.fields) = (Vec::new(), Vec::new());
+            Some(row)
+        };
+        let segments = self.files.iter().map(|part| SegmentView {
+            name: part.name.clone(),
+            seq: number(part.first),
+            first_index: number(part.first),
+            bytes: disk.len(part.file),
+            used_bytes: part.end,
+            ..SegmentView::default()
+        });
+        let of_entry = || self.number_of(query.entry?).filter(|_| query.record.is_none());
+        let picked = of_entry().or_else(|| self.number(query.record));
+        WalView {
+            segments: segments.collect(),
+            rows: self.places[at(shown.start)..at(shown.end)].iter().filter_map(light).collect(),
+            first: shown.start,
+            total,
+            record: picked.and_then(|at| Some((at as u64, self.row(disk, &self.places[at])?))),
+            damage: self.stops.first().map(|stop| self.damage(stop)),
+            ..WalView::default()
+        }
+    }
+
+    fn damage(&self, (place, kind): &(TxnPosition, EndKind)) -> DamageView {
+        DamageView {
+            file: self.files[place.part].name.clone(),
+            offset: place.offset,
+            why: why(kind),
+        }
+    }
+
+    /// The number of a transaction's record, or of the damage in its place.
+    fn number_of(&self, zxid: u64) -> Option<usize> {
+        let is_before = |place: &TxnPosition| place.zxid.is_some_and(|found| number(found) < zxid);
+        let before =
+            self.transactions.iter().rfind(|place| is_before(place)).map(TxnPosition::start);
+        let is_it = |place: &TxnPosition| place.offset > 0 && Some(place.start()) > before;
+        let found = self.places.iter().position(is_it)?;
+        self.places[found].zxid.is_none_or(|found| number(found) == zxid).then_some(found)
+    }
+
+    /// The number of the record that contains this file offset, or of the newest record.
+    fn number(&self, byte: Option<(u64, u64)>) -> Option<usize> {
+        let begins = |place: &TxnPosition| (number(self.files[place.part].first), place.offset);
+        let up_to = |byte| self.places.partition_point(|place| begins(place) <= byte).max(1);
+        byte.map_or(self.places.len(), up_to).min(self.places.len()).checked_sub(1)
+    }
+
+    fn row(&self, disk: &Disk, place: &TxnPosition) -> Option<WalRow> {
+        let part = &self.files[place.part];
+        let range = place.offset..place.offset + place.length;
+        let shown = place.offset..range.end.min(place.offset + ROW_BYTES_MAX);
+        let bytes = disk.read_range(part.file, shown).ok()?;
+        if place.offset == 0 {
+            let (segment, synced) = (number(part.first), disk.is_durable(part.file, range));
+            return Some(WalRow {
+                segment,
+                synced,
+                is_header: true,
+                piece: header(bytes),
+                ..WalRow::default()
+            });
+        }
+        let crc = bytes.get(4..8).and_then(|crc| crc.try_into().ok()).map_or(0, u32::from_be_bytes);
+        self.record(disk, place, |record| {
+            let (kind, summary) = describe(record);
+            // The record was read as if it were the first one of its file.
+            let place_of = |at: u64| at - HEADER_BYTES + place.offset;
+            let fields = record.fields().into_iter().map(|field| Field {
+                start: place_of(field.start),
+                end: place_of(field.end),
+                ..field
+            });
+            let is_after_stop = |(stop, _): &(TxnPosition, _)| {
+                stop.part == place.part && stop.offset < place.offset
+            };
+            let damage = match record.what {
+                Err(_) => Some(summary.clone()),
+                Ok(_) if self.stops.iter().any(is_after_stop) => {
+                    Some(say!("A server stops reading before this record: {summary}"))
+                }
+                Ok(_) => None,
+            };
+            WalRow {
+                segment: number(part.first),
+                index: place.zxid.map(number),
+                term: place.zxid.map(|zxid| zxid.epoch().cast_unsigned()),
+                crc,
+                crc_ok: record.what.is_ok(),
+                is_header: false,
+                is_torn: record.what.as_ref().is_err_and(is_torn),
+                synced: disk.is_durable(part.file, range),
+                piece: Piece {
+                    offset: place.offset,
+                    length: place.length,
+                    kind,
+                    summary,
+                    damage,
+                    bytes,
+                    fields: fields.collect(),
+                    ..Piece::default()
+                },
+            }
+        })
+    }
+}
+
+impl KnownFile {
+    /// Wraps bytes from any part of the file as a separate file, after a placeholder header.
+    fn log(&self, bytes: &[u8], length: u64) -> LogFile {
+        let bytes = Bytes::from([&NO_HEADER, bytes].concat());
+        let file = DataFile::new(self.name.as_str(), bytes, HEADER_BYTES + length);
+        LogFile { zxid: self.first, file }
+    }
+
+    /// Reads the data after the known records. Also returns its start offset.
+    fn rest(&self, disk: &Disk) -> (u64, LogFile) {
+        let start = self.end.max(HEADER_BYTES);
+        let end = disk.data_end(self.file).max(start);
+        let bytes = disk.read_range(self.file, start..end).unwrap_or_default();
+        let length = disk.len(self.file).saturating_sub(start);
+        (start, self.log(&bytes, length))
+    }
+}
+
+/// The log's files on a disk, in the order of their transactions.
+fn parts(disk: &Disk) -> Vec<KnownFile> {
+    let entries = disk.list(LOG_DIR).unwrap_or_default();
+    let mut parts: Vec<KnownFile> = entries
+        .iter()
+        .filter_map(|entry| {
+            let first = FileKind::Log.zxid(&entry.name)?;
+            let file = disk.open(&format!("{LOG_DIR}/{}", entry.name)).ok()?;
+            Some(KnownFile { name: entry.name.clone(), first, file, end: 0 })
+        })
+        .collect();
+    ordered::sort_by_key(&mut parts, |part| part.first);
+    parts
+}
+
+/// Names the fields of a `FileHeader`.
+fn header(bytes: Vec<u8>) -> Piece {
+    let number = |name, from: u8, to: u8| {
+        let digits = &bytes[from.into()..to.into()];
+        let value = digits.iter().fold(0, |value, byte| value << 8 | u64::from(*byte));
+        Field::new(name, from.into()..to.into()).number(Some(value))
+    };
+    let magic = Field { ok: Some(bytes.starts_with(b"ZKLG")), ..Field::new("magic", 0..4) };
+    let fields = vec![magic.text_of(&bytes[..4]), number("version", 4, 8), number("dbid", 8, 16)];
+    let (kind, summary) = ("header".to_owned(), say!("FileHeader: no checksum covers it"));
+    Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
+}
+
+fn is_torn(kind: &EndKind) -> bool {
+    matches!(kind, EndKind::Cut { .. } | EndKind::Partial { .. })
+}
+
+/// Returns a record's transaction type and a summary.
+fn describe(record: &Record<'_>) -> (String, Phrase) {
+    match &record.what {
+        Ok(logged) => (logged.txn.name().to_owned(), logged.txn.to_string().into()),
+        Err(kind @ EndKind::Zeros) => ("length 0".to_owned(), why(kind)),
+        Err(kind) if is_torn(kind) => ("torn".to_owned(), why(kind)),
+        Err(kind) => ("damaged".to_owned(), why(kind)),
+    }
+}
+
+/// Describes damage. Zeros are damage only if something was written after them.
+fn why(kind: &EndKind) -> Phrase {
+    if *kind == EndKind::Zeros {
+        return say!("a server treats length 0 as the end of the file, but more data follows");
+    }
+    say!("{kind}")
+}

@@ -1,0 +1,71 @@
+//! Builds the views of a server's data tree and snapshots.
+
+use ::zookeeper::server::View;
+use ::zookeeper::tree::Node as Znode;
+use ::zookeeper::{FileKind, Owner, Zxid};
+use disk::Disk;
+use files::report::excerpt;
+use phrase::say;
+use sim::view::{Query, SnapshotView, SnapshotsView, TreeView, ZnodeView};
+
+use super::{LOG_DIR, Log, number};
+
+/// Builds the requested znodes in tree order.
+pub(super) fn tree(view: View<'_>, query: &Query) -> TreeView {
+    let Some(database) = view.database() else { return TreeView::default() };
+    let total = database.tree.len() as u64;
+    let (first, rows) = (u64::from(query.keys.first), u64::from(query.keys.rows));
+    // If deletions left the window past the end, show the last znodes.
+    let first = if first < total { first } else { total.saturating_sub(rows) };
+    let skipped = usize::try_from(first).unwrap_or(usize::MAX);
+    let shown = usize::try_from(rows).unwrap_or(usize::MAX);
+    let walk = database.tree.walk().skip(skipped).take(shown);
+    let nodes = walk.map(|(path, node)| znode(path, node)).collect();
+    TreeView { zxid: number(database.last_processed), nodes, first, total }
+}
+
+fn znode(path: &str, node: &Znode) -> ZnodeView {
+    let stat = node.client_stat();
+    ZnodeView {
+        path: if path.is_empty() { "/".to_owned() } else { path.to_owned() },
+        data: excerpt(node.data.as_deref().unwrap_or_default()),
+        czxid: number(stat.czxid),
+        mzxid: number(stat.mzxid),
+        pzxid: number(stat.pzxid),
+        ctime: stat.ctime,
+        mtime: stat.mtime,
+        version: stat.version,
+        cversion: stat.cversion,
+        aversion: stat.aversion,
+        ephemeral_owner: stat.ephemeral_owner,
+        bytes: stat.data_length,
+        children: stat.num_children,
+        ends: match node.stat.owner() {
+            Owner::Container => Some(say!("container: deleted after its last child")),
+            Owner::Ttl(ms) => Some(say!("expires after {ms} ms without a change")),
+            Owner::Nobody | Owner::Session(_) => None,
+        },
+    }
+}
+
+/// Lists the snapshots on disk and the snapshot being written, whose file gets its name only at the end.
+pub(super) fn snapshots(disk: &Disk, view: View<'_>, log: &Log) -> SnapshotsView {
+    let under_way = view.snapshot();
+    let is_under_way = |zxid: Zxid| under_way.is_some_and(|one| one.zxid == zxid);
+    let entries = disk.list(LOG_DIR).unwrap_or_default();
+    let done = entries.iter().filter_map(|entry| {
+        let zxid = FileKind::Snapshot.zxid(&entry.name).filter(|zxid| !is_under_way(*zxid))?;
+        Some(SnapshotView { zxid: number(zxid), bytes: entry.len, is_under_way: false })
+    });
+    let next = under_way.map(|one| SnapshotView {
+        zxid: number(one.zxid),
+        bytes: one.bytes,
+        is_under_way: true,
+    });
+    let mut files: Vec<SnapshotView> = done.chain(next).collect();
+    ordered::sort_by_key(&mut files, |one| one.zxid);
+    // The server's own counter starts again at each startup, so the log is counted.
+    let newest = files.last().map(|one| one.zxid);
+    let since = log.transactions.iter().rev().take_while(|place| place.zxid.map(number) > newest);
+    SnapshotsView { since: since.count() as u64, files, count: view.config().snapshot_count }
+}

@@ -1,0 +1,255 @@
+//! Describes where a ZooKeeper server keeps its data: transactions in memory and in log files, and the tree in memory and
+//! in a snapshot file.
+
+use ::zookeeper::Zxid;
+use ::zookeeper::jute::LENGTH_MAX;
+use ::zookeeper::server::View;
+use ::zookeeper::snapshot::SnapshotFile;
+use ::zookeeper::tree::{Node as Znode, Tree};
+use ::zookeeper::txn::Txn;
+use ::zookeeper::txnlog::EndKind;
+use bytes::Bytes;
+use disk::{DirEntry, Disk};
+use files::DataFile;
+use sim::check::Checks;
+use sim::engine::Server;
+use sim::engine::zookeeper::layout::LAYOUT;
+use sim::engine::zookeeper::sizes::{OWN_NODES, snapshot_bytes, snapshots};
+use sim::engine::zookeeper::wording;
+use sim::machine::Machine;
+use sim::view::{
+    Content, DiskLog, Gauge, Label, LogView, MemoryLog, NodeSample, Stage, StateView, StorageView,
+    Tile, TileState, TreeSample, Trees,
+};
+
+use super::{Log, Record, TxnPosition, is_torn, number, parts};
+use crate::viewer::engine::Caches;
+use crate::viewer::readers::{
+    LABELS, Readers, Row, Subject, fate, is_filler, newest, state_in_memory,
+};
+
+pub(crate) const READERS: Readers = Readers { view, log_end, fates, newest_key };
+
+/// A snapshot ends with its checksum and a separator, so these bytes identify it.
+const SEAL_BYTES: u64 = 16;
+
+/// The newest readable snapshot, and the state of the files in which it was found.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cache {
+    files: (Vec<(Zxid, Vec<u8>)>, u32),
+    newest: Option<(Zxid, TreeSample)>,
+}
+
+fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
+    let stage = subject.stage();
+    // A standalone server ends its startup with a new snapshot, which would hide the one that it loaded.
+    let disk = subject.startup.map_or(subject.disk, |(_, before)| before);
+    let (zxid, snapshot) = caches.zookeeper.snapshot.newest(disk).unzip();
+    let log = caches.zookeeper.logs.get_or_default(subject.node);
+    log.follow_disk(disk, subject.power);
+    let wal = DiskLog { snapshot: zxid.map(number), ..log.on_disk(subject, disk) };
+    let server = subject.server.map(|server| server.zookeeper().server().view());
+    let server = server.filter(|_| stage != Some(Stage::Load));
+    let memory = match stage {
+        Some(Stage::Load) => snapshot.clone(),
+        _ => server.and_then(View::database).map(|database| sample(&database.tree)),
+    };
+    StorageView {
+        log: server.and_then(|server| memory_log(subject, server, &wal)),
+        wal,
+        state: StateView::Trees(trees(subject, disk, memory, snapshot)),
+        transfer: None,
+        changes: Vec::new(),
+        stages: Vec::new(),
+        stage,
+    }
+}
+
+fn trees(
+    subject: &Subject<'_>,
+    disk: &Disk,
+    memory: Option<TreeSample>,
+    snapshot: Option<TreeSample>,
+) -> Trees {
+    let nodes = memory.as_ref().map_or(0, |tree| tree.nodes.len() as u64 + tree.others);
+    Trees {
+        memory,
+        nodes: subject.gauge(subject.levels.state, nodes),
+        snapshot,
+        files: snapshots(disk).len() as u64,
+        bytes: subject.gauge(subject.levels.state_files, snapshot_bytes(disk)),
+    }
+}
+
+fn newest_key(server: &Server) -> Option<Vec<u8>> {
+    let tree = &server.zookeeper().server().view().database()?.tree;
+    let nodes = tree.nodes().filter(|(path, _)| !OWN_NODES.contains(path));
+    nodes
+        .max_by_key(|(path, node)| (!is_filler(path.as_bytes()), node.stat.mzxid))
+        .map(|(path, _)| path.into())
+}
+
+/// Returns the label of a transaction's tile. Sessions and failed requests stay in the runs.
+fn label(txn: &Txn) -> Option<Label> {
+    (txn.path().is_some() || matches!(txn, Txn::Multi(_))).then(|| wording::label(txn))
+}
+
+pub(super) fn content(record: &Record<'_>) -> Content {
+    // The names of the session transactions are too long for a tile.
+    Content::Command(match record.what.as_ref().map(|logged| &logged.txn) {
+        Ok(Txn::CreateSession { .. }) => Label::Other("session".to_owned()),
+        Ok(Txn::CloseSession { .. }) => Label::Other("close".to_owned()),
+        Ok(txn) => wording::label(txn),
+        Err(_) => Label::Other("?".to_owned()),
+    })
+}
+
+/// Outlines the newest transactions in the log files. A zxid takes the place of an index, and the snapshot's is the sentinel.
+fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -> LogView {
+    let (disk, log) = (&machine.disk, caches.zookeeper.logs.get_or_default(machine.node()));
+    log.follow_disk(disk, (machine.boots(), machine.has_power()));
+    let newest = &log.transactions[log.transactions.len().saturating_sub(LABELS)..];
+    let zxid = |place: &TxnPosition| place.zxid.map(number);
+    let snapshot = snapshots(disk).last().map_or(0, |(zxid, _)| number(*zxid));
+    LogView {
+        sentinel: (snapshot, 0),
+        terms: Vec::from_iter(newest.last().and_then(zxid).map(|last| (last.max(snapshot), 0))),
+        stable: log.split(disk).0.last().and_then(zxid).unwrap_or(0),
+        committed: machine
+            .server()
+            .filter(|server| server.is_serving())
+            .map_or(0, |server| server.status().commit),
+        contents: newest
+            .iter()
+            .filter_map(|place| Some((zxid(place)?, log.record(disk, place, content)?)))
+            .collect(),
+        ..LogView::default()
+    }
+}
+
+/// Lists the transactions in memory: those that wait to be applied and, in an ensemble, the last applied ones.
+fn memory_log(subject: &Subject<'_>, server: View<'_>, wal: &DiskLog) -> Option<MemoryLog> {
+    let applied = number(server.database()?.last_processed);
+    let synced = wal.synced.last().map_or(0, |tile| tile.last).max(wal.snapshot.unwrap_or(0));
+    let mut row = Row::selecting(subject.selected);
+    if let Some(peer) = server.peer() {
+        for logged in peer.recent().chain(peer.uncommitted()).rev() {
+            let zxid = number(logged.header.zxid);
+            row.prepend(zxid, state_in_memory(zxid, synced), || label(&logged.txn));
+        }
+    } else {
+        for zxid in (applied + 1..=number(server.last_prepared())).rev() {
+            let read = || label(&server.pending_transaction(Zxid(zxid.cast_signed()))?.txn);
+            row.prepend(zxid, state_in_memory(zxid, synced), read);
+        }
+    }
+    let entries = row.tiles();
+    let size = entries.iter().map(|tile| tile.count).sum();
+    // Transactions leave these queues all the time, which is no removal to point out.
+    let gauge = Gauge { before: None, ..subject.gauge(subject.levels.log, size) };
+    Some(MemoryLog { sentinel: None, entries, committed: None, applied: Some(applied), gauge })
+}
+
+fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
+    let (mut written, mut left) = (Log::default(), Log::default());
+    written.read(before, parts(before));
+    left.read(after, parts(after));
+    written.tiles(before, written.split(before).1, None, &|place| {
+        let start = written.start(place);
+        let found = left.transactions.binary_search_by_key(&start, |place| left.start(place));
+        fate(found.is_ok(), left.stops.iter().any(|(stop, _)| left.start(stop) == start))
+    })
+}
+
+impl Log {
+    fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
+        let (synced, unsynced) = self.split(disk);
+        DiskLog {
+            synced: self.tiles(disk, synced, subject.selected, &|_| TileState::Plain),
+            unsynced: self.tiles(disk, unsynced, subject.selected, &|_| TileState::Unsynced),
+            damaged: self.damaged_end(),
+            files: self.files.len() as u64,
+            gauge: subject.gauge(subject.levels.log_files, LAYOUT.log_sizes(disk).sum()),
+            ..DiskLog::default()
+        }
+    }
+
+    /// Returns a record's file and offset.
+    fn start(&self, place: &TxnPosition) -> (Zxid, u64) {
+        (self.files[place.part].first, place.offset)
+    }
+
+    /// Splits the transactions after the last synced one.
+    fn split(&self, disk: &Disk) -> (&[TxnPosition], &[TxnPosition]) {
+        let is_synced = |place: &TxnPosition| {
+            disk.is_durable(self.files[place.part].file, place.offset..place.offset + place.length)
+        };
+        self.transactions
+            .split_at(self.transactions.iter().rposition(is_synced).map_or(0, |last| last + 1))
+    }
+
+    fn tiles(
+        &self,
+        disk: &Disk,
+        places: &[TxnPosition],
+        selected: Option<u64>,
+        state: &dyn Fn(&TxnPosition) -> TileState,
+    ) -> Vec<Tile> {
+        let mut row = Row::selecting(selected);
+        for place in places.iter().rev() {
+            let read =
+                || self.record(disk, place, |record| label(&record.what.as_ref().ok()?.txn))?;
+            row.prepend(place.zxid.map_or(0, number), state(place), read);
+        }
+        row.tiles()
+    }
+
+    /// Returns the damage after the last transaction. A server skips the damaged end of an earlier file.
+    fn damaged_end(&self) -> Option<Tile> {
+        let (last, (stop, kind)) = (self.transactions.last(), self.stops.last()?);
+        let state = if is_torn(kind) || *kind == EndKind::Zeros {
+            TileState::Torn
+        } else {
+            TileState::Corrupt
+        };
+        let zxid = last.and_then(|last| last.zxid).map_or(0, number) + 1;
+        last.is_none_or(|last| last.start() < stop.start()).then(|| Tile::one(zxid, None, state))
+    }
+}
+
+impl Cache {
+    /// Returns the snapshot that a startup would load. The files are read again only after they have changed.
+    fn newest(&mut self, disk: &Disk) -> Option<(Zxid, TreeSample)> {
+        let snapshots = snapshots(disk);
+        let read = |entry: &DirEntry, from: u64| {
+            disk.read_range(entry.file, from..entry.len).unwrap_or_default()
+        };
+        let seals = snapshots
+            .iter()
+            .map(|(zxid, entry)| (*zxid, read(entry, entry.len.saturating_sub(SEAL_BYTES))));
+        let files = (seals.collect(), disk.corruptions());
+        if self.files != files {
+            let newest = snapshots.iter().rev().find_map(|(zxid, entry)| {
+                let file =
+                    DataFile::new(entry.name.as_str(), Bytes::from(read(entry, 0)), entry.len);
+                Some((*zxid, sample(&SnapshotFile::of(&file)?.read(LENGTH_MAX).ok()?.tree)))
+            });
+            *self = Cache { files, newest };
+        }
+        self.newest.clone()
+    }
+}
+
+/// Picks the nodes that changed last.
+fn sample(tree: &Tree) -> TreeSample {
+    let all = (0..).zip(tree.walk()).filter(|(_, (path, _))| !OWN_NODES.contains(path));
+    let changed =
+        all.map(|(position, (path, node))| (number(node.stat.mzxid), (position, path, node)));
+    let sample = |(zxid, (position, path, node)): (u64, (u64, &str, &Znode))| {
+        let label = Label::put(path.as_bytes(), node.data.as_deref().unwrap_or_default());
+        NodeSample { label, position, zxid }
+    };
+    let nodes: Vec<NodeSample> = newest(changed).into_iter().map(sample).collect();
+    let others = tree.len().saturating_sub(OWN_NODES.len() + nodes.len()) as u64;
+    TreeSample { nodes, others }
+}
