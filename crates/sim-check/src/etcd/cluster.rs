@@ -37,7 +37,7 @@ impl Cluster {
         let (node, boots) = (machine.node(), machine.boots());
         let (start, its) = (say!("boot {boots} of {node}"), vec![Target::Node(node)]);
         self.facts.past.push(now_ns, start, its, None);
-        self.facts.shadows.of_mut(node).booted(boots, machine.member_id());
+        self.facts.shadows.booted(machine);
         self.every.disturbed();
     }
 
@@ -84,18 +84,18 @@ impl Cluster {
         let of = |nodes: &[Node]| nodes.iter().map(|node| self.facts.shadows.of(*node)).collect();
         let (shadows, without_pre_vote): (Vec<&Shadow>, Vec<&Shadow>) =
             (of(quorum), of(without_pre_vote));
-        let is_one = |id: u64| shadows.iter().any(|shadow| shadow.member_id == id);
-        let follows_another = |shadow: &&Shadow| shadow.now.lead != 0 && !is_one(shadow.now.lead);
-        let is_led_from_outside = |shadow: &&Shadow| {
-            let leader = self.facts.shadows.of_member(shadow.now.lead);
-            follows_another(shadow) && leader.is_some_and(|leader| leader.now.leads())
+        let mut leads: Vec<u64> = shadows.iter().map(|shadow| shadow.now.lead).collect();
+        leads.dedup();
+        let is_another = |id: &u64| *id != 0 && shadows.iter().all(|one| one.member_id != *id);
+        let leads_from_outside = |id: &u64| {
+            is_another(id) && self.facts.shadows.of_member(*id).is_some_and(|one| one.now.leads())
         };
         let log_end = |shadow: &Shadow| (shadow.now.last_term, shadow.now.last_index);
         let newest = without_pre_vote.iter().map(|shadow| log_end(shadow)).max();
         let is_led = shadows.iter().any(|shadow| shadow.now.leads());
         let all_could_win = without_pre_vote.iter().all(|shadow| Some(log_end(shadow)) == newest);
-        !shadows.iter().all(follows_another)
-            && !shadows.iter().any(is_led_from_outside)
+        !leads.iter().all(is_another)
+            && !leads.iter().any(leads_from_outside)
             && (is_led || all_could_win)
     }
 

@@ -23,7 +23,8 @@ pub(crate) struct WalPosition {
 pub(crate) fn hard_state(disk: &Disk) -> Option<(HardState, WalPosition)> {
     let mut disk = disk.clone();
     disk.crash(&mut |_| false);
-    let last = [segments(&disk).pop_back()?];
+    disk.clear_faults();
+    let last = [names(&disk).rev().find_map(|name| segment(&disk, name))?];
     let mut decoder = Decoder::new(&last);
     let mut results = None;
     while let Ok(Some(record)) = decoder.next_record() {
@@ -49,9 +50,12 @@ pub(super) fn newest_snapshot(disk: &Disk) -> Option<u64> {
 pub(crate) fn segments(disk: &Disk) -> VecDeque<Segment> {
     let mut disk = disk.clone();
     disk.clear_faults();
+    names(&disk).filter_map(|name| segment(&disk, name)).collect()
+}
+
+fn names(disk: &Disk) -> impl DoubleEndedIterator<Item = SegmentName> {
     let entries = disk.list(LOG_DIR).unwrap_or_default();
-    let names = entries.iter().filter_map(|entry| SegmentName::parse(&entry.name));
-    names.filter_map(|name| segment(&disk, name)).collect()
+    entries.into_iter().filter_map(|entry| SegmentName::parse(&entry.name))
 }
 
 fn segment(disk: &Disk, name: SegmentName) -> Option<Segment> {

@@ -3,12 +3,13 @@
 //! The copy survives restarts, so a recovered log can be compared with the log before the power loss. Durability is
 //! read from the disk, never from the server.
 
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use disk::{Disk, FileId};
 use etcd::server::{Phase, ServerEvent as EtcdEvent, View};
-use ordered::SharedList;
+use ordered::{Set, SharedList};
 use phrase::{Phrase, say};
 use sim_core::base::{Node, Role};
 use sim_core::engine::ServerEvent;
@@ -240,7 +241,7 @@ impl Shadow {
     }
 
     /// Handles a startup. A machine that rejoins under a new member ID starts with empty state.
-    pub(crate) fn booted(&mut self, boots: u32, member_id: u64) {
+    fn booted(&mut self, boots: u32, member_id: u64) {
         if self.member_id != member_id {
             *self = Shadow::new(self.node, member_id);
         }
@@ -290,6 +291,8 @@ impl Shadow {
 #[derive(Clone, Debug)]
 pub(crate) struct Shadows {
     all: Vec<Shadow>,
+    /// The member ID of each machine. Quorum checks look up every member after every tick.
+    members: Set<(u64, Node)>,
     /// Entries up to this index are committed but cannot be compared. They precede the snapshots that the run was
     /// resumed from, or have been dropped since.
     pub(crate) unseen: u64,
@@ -315,11 +318,22 @@ impl Shadows {
         };
         let committed = Log::after(unseen);
         let all = machines.iter().map(shadow).collect();
-        Shadows { all, unseen, first_kept: None, committed, marks: SharedList::new() }
+        let members =
+            machines.iter().map(|machine| (machine.member_id(), machine.node())).collect();
+        Shadows { all, members, unseen, first_kept: None, committed, marks: SharedList::new() }
     }
 
     pub(crate) fn add(&mut self, machine: &Machine) {
         self.all.push(Shadow::new(machine.node(), machine.member_id()));
+        self.members.insert((machine.member_id(), machine.node()));
+    }
+
+    /// Handles a startup, which may change the machine's member ID.
+    pub(crate) fn booted(&mut self, machine: &Machine) {
+        let (node, member_id) = (machine.node(), machine.member_id());
+        self.members.remove(&(self.of(node).member_id, node));
+        self.members.insert((member_id, node));
+        self.of_mut(node).booted(machine.boots(), member_id);
     }
 
     /// The last index that is at least `far` below the commit index, and is durable on every server that ever ran.
@@ -363,8 +377,9 @@ impl Shadows {
 
     /// A member's directory can move. The machine that ran it last counts.
     pub(crate) fn of_member(&self, id: u64) -> Option<&Shadow> {
-        let machines = self.all.iter().rev().filter(|shadow| shadow.member_id == id);
-        machines.max_by_key(|shadow| (shadow.is_up, shadow.clock_ns))
+        let machines = self.members.range((id, Node(0))..).take_while(|(member, _)| *member == id);
+        let machines = machines.map(|(_, node)| self.of(*node));
+        machines.max_by_key(|shadow| (shadow.is_up, shadow.clock_ns, Reverse(shadow.node)))
     }
 
     /// Updates a server's copy after a step, using the events that it reported.
