@@ -156,7 +156,7 @@ impl Disk {
             }
             Some(left) => *left -= 1,
         }
-        if !self.power.watches.is_empty() {
+        if self.power.watches.iter().any(|watch| watch.operation == operation) {
             self.observe(operation, subject);
         }
         if self.recording.is_some() {

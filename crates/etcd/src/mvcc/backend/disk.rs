@@ -243,10 +243,13 @@ impl DiskBackend {
     fn follow(&mut self, before: u64) {
         let is_commit = !matches!(self.work, Some(Work::Compact(_)));
         if is_commit && self.db.file().meta().transaction > before {
-            let batch = std::mem::take(&mut self.buffers);
+            let changed = self.buffers.each_ref().map(|buffer| !buffer.is_empty());
+            for buffer in self.buffers.iter_mut().filter(|buffer| !buffer.is_empty()) {
+                *buffer = Buffer::default();
+            }
             self.pending = 0;
             // The other buckets have not moved.
-            self.find_trees(|bucket| !batch[slot(bucket)].is_empty());
+            self.find_trees(|bucket| changed[slot(bucket)]);
         }
     }
 
