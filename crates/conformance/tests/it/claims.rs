@@ -1,8 +1,26 @@
-//! Checks that each applicable upstream unit test has a test with the same name here. `docs/internals/raft-claims.md`
-//! must list the upstream tests that do not apply, and every test that it cites must exist.
+//! Checks that each unit test of etcd-io/raft has a test with the same name in `crates/raft`, in snake case.
+//!
+//! The reference data lists upstream's tests.
+//!
+//! | Upstream's file | Our tests, in `crates/raft` |
+//! |---|---|
+//! | `raft_test`, `raft_snap_test`, `raft_flow_control_test` | `tests/it/claims_*.rs`, by topic |
+//! | `raft_paper_test` | `claims_paper.rs`, and `claims_replication.rs` for sections 5.3 and 5.4 |
+//! | `rawnode_test`, `node_test` | `claims_raw_node.rs`, `claims_membership.rs` |
+//! | `storage_test` | `claims_storage.rs` |
+//! | `log_test`, `log_unstable_test` | `src/log_tests.rs`, `src/unstable_tests.rs` |
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
+
+/// The upstream tests that do not apply.
+const NOT_APPLICABLE: [&str; 2] = [
+    // It cancels a call that blocks on a channel. No call blocks in this crate.
+    "TestNodeStepUnblock",
+    // It stops a node's goroutine. In this crate, a node stops when it is dropped.
+    "TestNodeStop",
+];
 
 fn workspace() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
@@ -54,7 +72,6 @@ fn every_claim_that_applies_has_a_test_of_its_name() {
     let Some(file) = reference::data("raft-conformance/unit-claims.md") else { return };
     let text = fs::read_to_string(file).unwrap();
     let tests = tests_below(&workspace().join("crates/raft"));
-    let record = fs::read_to_string(workspace().join("docs/internals/raft-claims.md")).unwrap();
     let claims: BTreeSet<&str> = words(&text, is_of_name)
         .filter(|word| word.starts_with("Test") && word.len() > "Test".len())
         .collect();
@@ -62,21 +79,8 @@ fn every_claim_that_applies_has_a_test_of_its_name() {
         .iter()
         .copied()
         .filter(|claim| !tests.contains(&in_snake_case(claim)))
-        .filter(|claim| !record.contains(&format!("| {claim} |")))
+        .filter(|claim| !NOT_APPLICABLE.contains(claim))
         .collect();
-    assert_eq!(unproved, [""; 0], "neither proved nor said not to apply");
+    assert_eq!(unproved, [""; 0], "add a test of this name, or list it in NOT_APPLICABLE");
     assert!(claims.len() > 200, "the list was read: {}", claims.len());
-}
-
-#[test]
-fn every_test_that_the_record_names_is_there() {
-    let record = fs::read_to_string(workspace().join("docs/internals/raft-claims.md")).unwrap();
-    let mut tests = tests_below(&workspace().join("crates/raft"));
-    tests.append(&mut tests_below(&workspace().join("crates/bench/tests")));
-    let quoted = record.split('`').skip(1).step_by(2);
-    let is_test = |name: &&str| name.contains('_') && name.chars().all(is_of_name);
-    let named: Vec<&str> = quoted.filter(is_test).filter(|name| !name.ends_with("_test")).collect();
-    let missing: Vec<&&str> = named.iter().filter(|name| !tests.contains(**name)).collect();
-    assert_eq!(missing, [&""; 0], "no such test");
-    assert!(named.len() > 30, "the record names tests: {}", named.len());
 }

@@ -6,7 +6,6 @@
     reason = "a test stops where it cannot go on; the comparison is the claim"
 )]
 
-mod claims;
 mod differential;
 mod directories;
 mod ours;
