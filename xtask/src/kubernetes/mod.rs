@@ -3,6 +3,9 @@
 //! Each DIR is a folder `k8s.io` with `api` and `apimachinery`, and the newest release comes first. Field numbers and
 //! types come from each `generated.proto`. JSON names and the rules for empty values come from the struct tags in the Go
 //! sources. `crates/kubernetes/src/decode/schema.rs` describes the format of the table.
+//!
+//! To get the folders, unpack Debian's `golang-k8s-api-dev` and `golang-k8s-apimachinery-dev` of each release. For 1.20,
+//! take `staging/src` of the source package `kubernetes`.
 
 mod go;
 mod proto;

@@ -1,9 +1,20 @@
 //! Finds the rows that the WAL entry of their revision does not write.
 //!
-//! Such a row is damaged only if intact rows confirm the numbering on both sides of the entry. The end of a WAL that
-//! reaches the consistent index confirms it too. The WAL's put replaces the row only if both have the same key and length,
-//! or differ in one bit of the key, and no other entry nearby can have written the row. In any other case the row is only
-//! suspect, because the matching may be wrong.
+//! Such a row is damaged, and the WAL's put replaces it, only if all of these hold:
+//!
+//! - Intact rows confirm the numbering before and after the entry. The end of a WAL that reaches the consistent index
+//!   confirms it too.
+//! - An unconditional put or [`SURE`] matches precede the entry, because a failed transaction may repeat a put from
+//!   before the WAL.
+//! - The database has applied the entry's term. After a WAL was truncated, etcd skips the first entries of its next term.
+//!   In a later term, [`SURE`] earlier matches prove this, or one match if only a single bit differs.
+//! - The key and the length of the value are equal, or only one bit of the key differs.
+//! - No other entry nearby can have written the stored value, or counting allows no other numbering.
+//! - A row that no repeated write explains confirms the consistent index. Otherwise only a flipped bit counts, and only if
+//!   no entry has the stored value.
+//! - The WAL has one term, or clients do not repeat the stored value.
+//!
+//! In any other case the row is only suspect, because the matching may be wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

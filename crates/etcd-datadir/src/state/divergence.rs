@@ -5,9 +5,16 @@
 //! single bit.
 //!
 //! In the first term, every difference is damage. In a later term, matching rows prove little, because clients repeat
-//! their writes. A valid row that differs is then damaged only if the difference looks like damage, and either both
-//! histories end at the same revision or no client would write such a value. Otherwise one differing value of the same
-//! length is doubtful, and a second one indicates divergence.
+//! their writes. A valid row that differs is then damaged only if enough earlier rows of its term match:
+//!
+//! | Difference | Matches if both histories end at the same revision | Otherwise |
+//! |---|---|---|
+//! | A run of zeros, an old page inside a value, or one bit that gives neither a repeated value nor another number | 1 | [`SURE`] |
+//! | One run of bytes | [`SURE`] | Never damage |
+//! | A repeated value, several other bits in a number, or another version after a compaction | [`SURE_IF_PLAUSIBLE`] | Never damage |
+//!
+//! Of the rows that are not damaged, one differing value of the same length is doubtful, and a second one indicates
+//! divergence.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;

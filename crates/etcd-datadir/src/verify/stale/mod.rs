@@ -7,7 +7,8 @@
 //!
 //! A healthy file can fail the first test too, because a commit that a crash interrupts does overwrite the older tree.
 //! An earlier tree therefore replaces the current tree only if it has no damage and agrees with the WAL, and if its
-//! replay reproduces every later row in the file. See [`Tree::is_consistent`].
+//! replay reproduces every later row in the file. See [`Tree::is_consistent`]. The candidates are the tree of the other
+//! meta page, and the newest [`FREED_ROOTS_TRIED`] root pages in free pages.
 //!
 //! If several commits have lost writes, no tree may be intact. [`realign`] then compares the rows with the WAL.
 
