@@ -1,4 +1,7 @@
 //! Runs the network and Kubernetes fuzz targets on reproducible random mutations of their seeds.
+//!
+//! Every request that a network target accepts must be recordable, and must not stop a server or violate an invariant. In
+//! the `kubernetes` target, the fast structure check must find the same protobuf damage as the decoder.
 
 use quorarium_fuzz::{run, seeds};
 use rand_chacha::ChaCha8Rng;

@@ -1,4 +1,12 @@
 //! Compares what the CLI reads from a snapshot with the responses of a real kube-apiserver that wrote the snapshot.
+//!
+//! The tests create objects of more than 40 kinds, and check that:
+//!
+//! - Our JSON for every object equals the API server's response, except for [`DIFFERENT_WHEN_READ`].
+//! - `kubectl apply` recreates every deleted object from the output of `objects --for-apply`, also from the WAL.
+//! - With kube-controller-manager, a deleted namespace works after the guide's recovery, from the WAL and from a backup:
+//!   nothing is rejected, the claim binds, and no finished Job runs again.
+//! - `verify` names a damaged object that makes a list request fail.
 
 mod advice;
 mod cluster;

@@ -1,5 +1,30 @@
-//! Replays each recording of a real ensemble with this crate's servers. The messages between servers, the client
-//! responses and the final files must match. `docs/internals/recordings.md` lists the allowed differences.
+//! Replays each recording of a real ensemble with this crate's servers. `docs/internals/recordings.md` lists the
+//! recordings.
+//!
+//! # What must match
+//!
+//! - **Packets between leader and learner**, in order on each connection: type, zxid, epochs and configuration. For a
+//!   transaction, also its type, session, cxid, path, version and error.
+//! - **Votes**: each server's vote for itself, its vote for the winner, and its response to a joining server. The test
+//!   compares state, leader, zxid, round, epoch and configuration version.
+//! - **Client results**, in order: each response's result and zxid, watch events and session timeouts.
+//! - **Final directories**: both epochs, the last zxid, and the snapshot and log file names.
+//!
+//! # What may differ
+//!
+//! | Difference | Reason |
+//! |---|---|
+//! | Timing and `PING`s | The recorded JVMs ran on a busy machine. |
+//! | Who connects first, and how connections end | This depends on startup order and TCP. |
+//! | Repeated, losing and early votes; election rounds | These depend on arrival order. |
+//! | Interleaving of `PROPOSAL` with `COMMIT`, and `ACK` with `REQUEST` | Different threads send them. Each type keeps its order. |
+//! | Packets to a server that was just killed | Simulated servers detect the closed socket at once. |
+//! | Disk state at `NEWLEADER` | 3.8.0 acknowledges before a `DIFF` is durable. Simulated servers sync first, like 3.9.4. |
+//! | The log after a `SNAP` | 3.8.0 leaves a gap in its open file. Simulated servers start a new file. |
+//! | File names with `snapCount=100` | Snapshots start at random points. |
+//! | Session IDs and digests | They depend on the clock. Sessions are matched by server and order. |
+//! | Node data | The recordings contain only its length. |
+//! | Path order in `closeSession` | Real servers use a hash set. |
 
 mod ensemble;
 mod network;
