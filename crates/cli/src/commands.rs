@@ -63,7 +63,7 @@ pub(crate) enum Command {
     ///
     /// Waits for the command to finish and prints its result.
     ///
-    /// Does not mask the values in a result, including Kubernetes Secrets.
+    /// Does not mask secrets; see "Secrets and passwords" in the CLI reference.
     #[command(after_long_help = example("quorarium do crash leader"))]
     Do(do_command::Arguments),
     /// Summarize the scene reports of a test job.
@@ -78,7 +78,7 @@ pub(crate) enum Command {
     /// pass, or 10 seconds in an exercise. No command reads or changes a real file or server. With an exercise, checks the
     /// repair at the end of the input.
     ///
-    /// Does not mask the values that a command prints, including Kubernetes Secrets.
+    /// Does not mask secrets; see "Secrets and passwords" in the CLI reference.
     #[command(after_long_help = example("quorarium shell --exercise no-leader"))]
     Shell(shell::Arguments),
     /// Run a scenario and check its expectations and invariants.
@@ -99,14 +99,14 @@ pub(crate) enum Command {
     ///
     /// Prints each failing seed, then a summary. Reproduce a failing seed with `quorarium run --seed`.
     ///
-    /// Does not mask the passwords and values in the scenario: the link of each violation contains the whole scenario.
+    /// Does not mask secrets; see "Secrets and passwords" in the CLI reference.
     #[command(after_long_help = example("quorarium hunt www/scenarios/chaos.scn --seeds 1..101"))]
     Hunt(hunt::Arguments),
     /// Reduce a failing scenario to a smaller one that violates the same invariant.
     ///
     /// Prints the smaller scenario, with its link in a final comment.
     ///
-    /// Does not mask the passwords and values in the scenario: the smaller scenario and its link can contain them.
+    /// Does not mask secrets; see "Secrets and passwords" in the CLI reference.
     #[command(after_long_help = example("quorarium shrink failing.scn --seed 17 --out small.scn"))]
     Shrink(shrink::Arguments),
     /// List the bugs that --bug can inject.
@@ -123,7 +123,7 @@ pub(crate) enum Command {
     Link(link::Arguments),
     /// Print the scenario that a link contains.
     ///
-    /// Does not mask the passwords and values in the scenario.
+    /// Does not mask secrets; see "Secrets and passwords" in the CLI reference.
     #[command(after_long_help = example("quorarium open \"$LINK\" > shared.scn"))]
     Open(open::Arguments),
     /// Summarize the contents of a data directory or snapshot file.
