@@ -5,6 +5,10 @@
 //!
 //! The test here is cheap enough for every command: an entry up to the consistent index must have written the
 //! database's newest revision. `verify` and `repair` also compare all revisions.
+//!
+//! The test accepts a database that lists the member if the WAL may have been cut and continued. With an incomplete WAL,
+//! it accepts a database that is ahead of the WAL, or whose last revision is a deletion, is compacted or matches an
+//! applied put. It also accepts the database if puts may have been rejected.
 
 use phrase::{Phrase, Text, text};
 use prost::Message as _;

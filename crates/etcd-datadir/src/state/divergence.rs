@@ -13,8 +13,7 @@
 //! | One run of bytes | [`SURE`] | Never damage |
 //! | A repeated value, several other bits in a number, or another version after a compaction | [`SURE_IF_PLAUSIBLE`] | Never damage |
 //!
-//! Of the rows that are not damaged, one differing value of the same length is doubtful, and a second one indicates
-//! divergence.
+//! Any other differing value of the same length is doubtful, and a second such value indicates divergence.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
