@@ -64,12 +64,13 @@ impl Site {
         Ok(site)
     }
 
-    /// Returns the file at `path`. The empty path means `index.html`.
+    /// Returns the file at `path`. A folder's path, which is empty or ends in a slash, means its `index.html`.
     pub(super) fn file(&self, path: &str) -> Option<Served<'_>> {
-        let path = if path.is_empty() { INDEX } else { path };
-        let bytes = self.files.get(path)?;
+        let index = if path.is_empty() || path.ends_with('/') { INDEX } else { "" };
+        let path = format!("{path}{index}");
+        let bytes = self.files.get(&path)?;
         // Every file except the HTML pages has a content hash in its name, so it can be cached forever.
-        let content_type = content_type(path);
+        let content_type = content_type(&path);
         let is_document = content_type.starts_with("text/html");
         let caching = if is_document { "no-cache" } else { "max-age=31536000, immutable" };
         Some(Served { bytes, content_type, caching })
@@ -96,6 +97,8 @@ fn content_type(path: &str) -> &'static str {
         Some("css") => "text/css; charset=utf-8",
         Some("wasm") => "application/wasm",
         Some("svg") => "image/svg+xml",
+        Some("png") => "image/png",
+        Some("gif") => "image/gif",
         _ => "application/octet-stream",
     }
 }
@@ -128,6 +131,16 @@ mod tests {
         let code = site.file("a-12.wasm").unwrap();
         assert_eq!((code.bytes, code.content_type), (&b"code"[..], "application/wasm"));
         assert_eq!(site.file("quorarium/index.html"), None);
+    }
+
+    #[test]
+    fn lab_serves_the_index_page_of_a_folder() {
+        let archive = archive(&[("q/docs/index.html", "manual"), ("q/index.html", PAGE)]);
+        let site = Site::unpack("site.tar", &archive).unwrap();
+        let page = site.file("docs/").unwrap();
+        assert_eq!((page.bytes, page.caching), (&b"manual"[..], "no-cache"));
+        // Without the slash, the page's relative links would break.
+        assert_eq!((site.file("docs"), site.file("other/")), (None, None));
     }
 
     #[test]
