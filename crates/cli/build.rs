@@ -27,7 +27,8 @@ fn main() {
 }
 
 fn build_site(folder: &Path, out: &Path) {
-    for source in ["crates", "docs", "index.html", "www"] {
+    let in_manual = ["docs", "examples", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"];
+    for source in ["crates", "index.html", "www"].into_iter().chain(in_manual) {
         println!("cargo::rerun-if-changed={ROOT}/{source}");
     }
     let mut cargo = Command::new(env::var_os("CARGO").expect("cargo names itself"));

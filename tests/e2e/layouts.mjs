@@ -66,7 +66,7 @@ async function still(context, address) {
 
 async function manual({ page }, context) {
   const [docs] = await Promise.all([context.waitForEvent("page"), page.locator(".top > a", { hasText: "Documentation" }).click()]);
-  await link(docs, "Read a Kubernetes snapshot").click();
+  await link(docs.locator("main"), "Read a Kubernetes snapshot").click();
   await link(docs, "CLI reference").first().click();
   await docs.locator("main #verify").waitFor();
   await link(page, "Recover a deleted object").click();

@@ -45,6 +45,7 @@ usage: cargo xtask COMMAND
   dist [site] [--url ADDRESS]
                         build the site into dist/, and its archive, the CLI and its wheel into target/dist/;
                         `site` skips the CLI, and --url enables link previews
+  manual [SITE]         rebuild only the manual of a built site; the default SITE is dist
   words [TAG]           update the translation files; a new TAG such as de-DE adds a language
   proto                 generate the code for etcd's messages from crates/etcd/proto
   conformance DIR       run upstream's data-driven raft cases from DIR
@@ -80,6 +81,7 @@ fn run() -> Result<ExitCode, Failure> {
         "install" => install::run(&rest),
         "site-archive" => install::run_for_build_script(&rest),
         "finish-site" => site::finish(),
+        "manual" => manual::run(&rest),
         "words" => words::run(&rest),
         "kubernetes-schema" => kubernetes::run(&rest),
         "proto" => proto::run(),

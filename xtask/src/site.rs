@@ -34,8 +34,10 @@ impl Build {
     /// Returns the tools that the build runs.
     pub(crate) fn tools(self) -> &'static [Tool] {
         match self {
-            Build::Quick => &[Tool::WasmTarget, Tool::WasmBindgen, Tool::Trunk],
-            Build::Release => &[Tool::WasmTarget, Tool::WasmBindgen, Tool::Trunk, Tool::WasmOpt],
+            Build::Quick => &[Tool::WasmTarget, Tool::WasmBindgen, Tool::Trunk, Tool::MdBook],
+            Build::Release => {
+                &[Tool::WasmTarget, Tool::WasmBindgen, Tool::Trunk, Tool::MdBook, Tool::WasmOpt]
+            }
         }
     }
 

@@ -6,6 +6,7 @@
 
 mod browser;
 mod etcd;
+mod mdbook;
 mod release;
 
 use std::env::consts::EXE_SUFFIX;
@@ -14,6 +15,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 pub(crate) use browser::{Browser, firefox, webkit_driver};
+pub(crate) use mdbook::{download_mdbook, mdbook};
 
 use crate::{Failure, process};
 
@@ -56,6 +58,7 @@ pub(crate) enum Tool {
     WasmTarget,
     WasmBindgen,
     Trunk,
+    MdBook,
     Node,
     WasmOpt,
     NpmPackages,
@@ -131,6 +134,7 @@ impl Tool {
             Tool::WasmTarget => "the Rust target wasm32-unknown-unknown".to_owned(),
             Tool::WasmBindgen => format!("wasm-bindgen {WASM_BINDGEN}"),
             Tool::Trunk => format!("Trunk {TRUNK}"),
+            Tool::MdBook => format!("mdBook {}", mdbook::VERSION),
             Tool::Node => format!("Node.js {NODE_MAJOR_MIN} or later"),
             Tool::WasmOpt => format!("wasm-opt {BINARYEN}"),
             Tool::NpmPackages => "npm packages for the browser tests".to_owned(),
@@ -162,7 +166,7 @@ impl Tool {
             | Tool::Maturin
             | Tool::NewerEtcd => "seconds",
             Tool::Gungraun => "about 3 minutes, compiled",
-            Tool::WasmBindgen => "seconds; 2 minutes if it must be compiled",
+            Tool::WasmBindgen | Tool::MdBook => "seconds; 2 minutes if it must be compiled",
             Tool::Trunk => "seconds; 3 minutes if it must be compiled",
             Tool::Node
             | Tool::Chromium
@@ -195,6 +199,7 @@ impl Tool {
             }
             Tool::Trunk => process::output_of("trunk", &["--version"])
                 .is_some_and(|version| version.starts_with(TRUNK_LINE)),
+            Tool::MdBook => mdbook().is_some(),
             Tool::Node => process::output_of("node", &["--version"])
                 .and_then(|version| version.trim_start_matches('v').split('.').next()?.parse().ok())
                 .is_some_and(|major: u32| major >= NODE_MAJOR_MIN && on_path(NPM).is_some()),
@@ -251,6 +256,7 @@ impl Tool {
             }
             Tool::WasmBindgen => self.install_wasm_bindgen(),
             Tool::Trunk => self.install_trunk(),
+            Tool::MdBook => mdbook::install(),
             Tool::Gungraun => {
                 cargo_install(&["gungraun-runner", "--version", GUNGRAUN, "--locked"], &[])
             }
@@ -347,6 +353,7 @@ impl Tool {
             Tool::Gungraun => {
                 format!("cargo install gungraun-runner --version {GUNGRAUN} --locked")
             }
+            Tool::MdBook => mdbook::by_hand(),
             Tool::ChineseFont => "apt-get install fonts-noto-cjk".to_owned(),
             Tool::Node if cfg!(target_os = "macos") => "brew install node".to_owned(),
             Tool::Node if on_path("apt-get").is_none() => {

@@ -34,6 +34,18 @@ pub(super) fn wasm_bindgen(version: &str) -> Option<String> {
     Some(format!("{releases}/{version}/wasm-bindgen-{version}-{ARCH}-{target}.tar.gz"))
 }
 
+/// Returns the URL of mdBook's release for this platform.
+pub(super) fn mdbook(version: &str) -> Option<String> {
+    let (target, archive) = match (ARCH, OS) {
+        ("x86_64" | "aarch64", "linux") => ("unknown-linux-musl", "tar.gz"),
+        ("x86_64" | "aarch64", "macos") => ("apple-darwin", "tar.gz"),
+        ("x86_64", "windows") => ("pc-windows-msvc", "zip"),
+        _ => return None,
+    };
+    let releases = "https://github.com/rust-lang/mdBook/releases/download";
+    Some(format!("{releases}/v{version}/mdbook-v{version}-{ARCH}-{target}.{archive}"))
+}
+
 fn wanted() -> String {
     std::env::var("QUORARIUM_TOOLS").unwrap_or_default()
 }
