@@ -158,7 +158,7 @@ async function framed({ page }, context) {
   check(frame.includes('height="680"'), frame);
   const host = await context.newPage();
   await host.setViewportSize({ width: 700, height: 720 });
-  await host.goto(new URL("docs/", page.url()).href);
+  await host.goto(new URL("nothing", page.url()).href);
   await host.setContent(`<body style="margin: 0">${frame}`);
   const inside = host.frameLocator("iframe");
   await says(inside, "appends the entry");

@@ -39,7 +39,7 @@ export async function serve(directory, change = (_, body) => body) {
   const server = createServer(async (request, response) => {
     const path = normalize(decodeURIComponent(new URL(request.url, "http://localhost").pathname));
     try {
-      const file = join(directory, path === "/" ? "index.html" : path);
+      const file = join(directory, path, path.endsWith("/") ? "index.html" : "");
       const body = await readFile(file);
       response.writeHead(200, { "content-type": contentType(file) });
       response.end(change(file, body));

@@ -26,6 +26,7 @@ import { releases } from "./releases.mjs";
 import { requests } from "./requests.mjs";
 import { keeping } from "./keeping.mjs";
 import { looks } from "./looks.mjs";
+import { manual } from "./manual.mjs";
 import { messages } from "./messages.mjs";
 import { moments } from "./moments.mjs";
 import { sharing } from "./sharing.mjs";
@@ -50,7 +51,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [browsers, stories, randomUsers, arrival, course, tryIt, exercises, play, crashTest, looks, languages, layouts, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [browsers, stories, randomUsers, arrival, course, tryIt, exercises, play, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);
