@@ -17,6 +17,8 @@ use crate::{Failure, bench, process, tools};
 const NUMBERS: &str = "crates/bench/instructions.txt";
 /// The growth, in percent, above which the check fails.
 const TOLERANCE: f64 = 5.0;
+/// The features of the benchmark crate for each build that is counted.
+pub(crate) const BUILDS: [&str; 2] = ["instructions,raft", "instructions,sim"];
 
 /// Counts instructions, then checks or records the counts.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
@@ -32,7 +34,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     if process::output_of("valgrind", &["--version"]).is_none() || !cfg!(target_arch = "x86_64") {
         return skipped("valgrind on x86_64");
     }
-    let counts = count()?;
+    let mut counts = BTreeMap::new();
+    for features in BUILDS {
+        counts.extend(count(features)?);
+    }
     if record {
         std::fs::write(NUMBERS, lines(&counts))?;
         println!("wrote {NUMBERS}; commit it with your change");
@@ -58,12 +63,12 @@ fn skipped(missing: &str) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the instruction count of each case, by name.
-fn count() -> Result<BTreeMap<String, f64>, Failure> {
+/// Returns the instruction count of each case of a build, by name.
+fn count(features: &str) -> Result<BTreeMap<String, f64>, Failure> {
     tools::ensure(&[Tool::Gungraun])?;
     let output = Command::new("cargo")
         .args(["bench", "--quiet", "--bench", "instructions"])
-        .args(bench::only("instructions"))
+        .args(bench::only(features))
         .args(["--", "--output-format=json"])
         .stderr(Stdio::inherit())
         .output()?;

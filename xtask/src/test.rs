@@ -13,7 +13,7 @@ use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
 use crate::tools::{self, Browser, Missing, Tool};
-use crate::{Failure, bench, dist, download_size, process, proto};
+use crate::{Failure, bench, dist, download_size, instructions, process, proto};
 
 /// Where the site under test is built. `dist/` belongs to the user.
 pub(crate) const SITE_UNDER_TEST: &str = "target/page-under-test";
@@ -228,9 +228,12 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
     let mut rustdoc = Command::new("cargo");
     rustdoc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-D warnings");
     // `cargo xtask lint` leaves this benchmark out, because it needs dependencies of its own.
-    let mut clippy = Command::new("cargo");
-    clippy.args(["clippy", "--no-deps", "--bench=instructions"]).args(bench::only("instructions"));
-    clippy.args(["--", "-Dwarnings"]);
+    let [raft_clippy, sim_clippy] = instructions::BUILDS.map(|features| {
+        let mut clippy = Command::new("cargo");
+        clippy.args(["clippy", "--no-deps", "--bench=instructions"]).args(bench::only(features));
+        clippy.args(["--", "-Dwarnings"]);
+        clippy
+    });
     // The generator is outside the workspace, so nothing else in a tier builds it.
     let mut generator = Command::new("cargo");
     generator.arg("clippy").args(proto::GENERATOR).args(["--", "-Dwarnings"]);
@@ -238,7 +241,8 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
     instructions.args(["xtask", "bench", "--check-instructions"]);
     for (name, mut command) in [
         ("rustdoc", rustdoc),
-        ("clippy, benchmark", clippy),
+        ("clippy, Raft benchmark", raft_clippy),
+        ("clippy, simulator benchmark", sim_clippy),
         ("clippy, generator", generator),
         ("instruction counts", instructions),
     ] {

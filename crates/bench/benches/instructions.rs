@@ -1,4 +1,5 @@
-//! Counts the instructions of the main Raft benchmarks with gungraun.
+//! Counts the instructions of the main benchmarks with gungraun: the simulator's with the feature `sim`, and
+//! otherwise Raft's. One build cannot have both, because the simulator enables Raft's injected bugs.
 //!
 //! `cargo xtask bench --check-instructions` runs this benchmark and compares the counts with the committed baseline.
 //! Only the timed blocks are counted, not their setup.
@@ -6,12 +7,13 @@
 #![allow(missing_docs, reason = "the macros write items without")]
 
 use bench::shared::measure::Effort;
-use bench::{Selection, raft};
+use bench::{Area, Selection};
 use gungraun::{
     Callgrind, EntryPoint, LibraryBenchmarkConfig, library_benchmark, library_benchmark_group, main,
 };
 
 /// Enough blocks for a stable instruction count.
+#[cfg(not(feature = "sim"))]
 const BLOCKS: usize = 16;
 
 fn measured_blocks() -> LibraryBenchmarkConfig {
@@ -23,6 +25,20 @@ fn measured_blocks() -> LibraryBenchmarkConfig {
     config
 }
 
+fn measure(area: &Area, name: &str, blocks: usize) {
+    let effort = Effort { budget_ms: 0.0, blocks: Some(blocks) };
+    let selection = Selection { filter: name.to_owned(), effort };
+    (area.run)(&selection, &mut |found| println!("operations {}", found.operations));
+}
+
+#[cfg(feature = "sim")]
+#[library_benchmark]
+#[bench::chaos("chaos/run-of-60s", 1)]
+fn case(name: &str, blocks: usize) {
+    measure(&bench::sim::AREA, name, blocks);
+}
+
+#[cfg(not(feature = "sim"))]
 #[library_benchmark]
 #[bench::propose_3_nodes("propose/256B/3-nodes", BLOCKS)]
 #[bench::propose_5_nodes("propose/256B/5-nodes", BLOCKS)]
@@ -36,9 +52,7 @@ fn measured_blocks() -> LibraryBenchmarkConfig {
 #[bench::log_append("log/append/own-payloads", BLOCKS)]
 #[bench::log_compact("log/compact/1k-of-1M", BLOCKS)]
 fn case(name: &str, blocks: usize) {
-    let effort = Effort { budget_ms: 0.0, blocks: Some(blocks) };
-    let selection = Selection { filter: name.to_owned(), effort };
-    (raft::AREA.run)(&selection, &mut |found| println!("operations {}", found.operations));
+    measure(&bench::raft::AREA, name, blocks);
 }
 
 library_benchmark_group!(name = core, benchmarks = case);
