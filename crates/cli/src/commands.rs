@@ -9,9 +9,9 @@
 use clap::{Parser, Subcommand};
 
 use crate::{
-    bugs, completions, crash_test, diff, do_command, export, get, hashkv, history, hunt, inspect,
-    lab, link, log, objects, open, repair, reports, run, serve, shell, shrink, stand_in, tree,
-    verify,
+    bugs, completions, crash_test, diff, do_command, export, get, hashkv, help, history, hunt,
+    inspect, lab, link, log, objects, open, repair, reports, run, serve, shell, shrink, stand_in,
+    tree, verify,
 };
 
 /// The exit codes, as shown in the help and the manual page.
@@ -20,9 +20,9 @@ pub(crate) const EXIT_CODES: &str = "0 on success; 1 if the command found a prob
 
 /// Simulate etcd and ZooKeeper clusters, and inspect and repair real data directories.
 #[derive(Debug, Parser)]
-#[command(name = "quorarium", version, max_term_width = 100)]
+#[command(name = "quorarium", version, max_term_width = 100, help_template = help::template())]
 #[command(after_help = format!(
-    "Run `quorarium help COMMAND` for options and an example.\n\nExit code: {EXIT_CODES}"
+    "Run `quorarium help COMMAND` for options and an example, or `quorarium help scenario` for the\ncommands of scenario files.\n\nExit code: {EXIT_CODES}"
 ))]
 pub(crate) struct Options {
     #[command(subcommand)]
@@ -34,7 +34,7 @@ fn example(line: &str) -> String {
     format!("Example:\n  {line}")
 }
 
-/// The commands, in the order that the help lists them.
+/// The commands, in the order of the reference page. The module `help` groups them.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Serve the web app on this machine.

@@ -19,6 +19,7 @@ mod export;
 mod failure;
 mod get;
 mod hashkv;
+mod help;
 mod history;
 mod host_file;
 mod hunt;

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use sim::link::{Link, LinkError};
 use sim::scenario::{LINES_MAX, Scenario, TEXT_BYTES_MAX, decode_text};
 
 use crate::failure::Failure;
@@ -26,7 +27,10 @@ pub(crate) fn read_scenario_or_challenge(path: &Path) -> Result<Scenario, Failur
     let limit = 2 * TEXT_BYTES_MAX + 2;
     let read = || {
         let mut bytes = Vec::new();
-        File::open(path)?.take(limit as u64 + 1).read_to_end(&mut bytes)?;
+        File::open(path)
+            .map_err(|error| with_remedy(path, error))?
+            .take(limit as u64 + 1)
+            .read_to_end(&mut bytes)?;
         if bytes.len() > limit {
             return Err(io::Error::other(format!(
                 "a scenario is limited to {TEXT_BYTES_MAX} bytes; only `run` and `lab` read a longer recording, from a \
@@ -47,6 +51,20 @@ pub(crate) fn read_scenario_or_challenge(path: &Path) -> Result<Scenario, Failur
         ));
     }
     Ok(scenario)
+}
+
+/// Says what to do if a missing file is really a link, or a name from the web app's address.
+fn with_remedy(path: &Path, error: io::Error) -> io::Error {
+    let text = path.to_string_lossy();
+    let is_name = path.extension().is_none() && !text.starts_with(['/', '.']);
+    let remedy = if !matches!(Link::decode(&text), Err(LinkError::NotALink)) {
+        "this is a link, which only `run` accepts; save its scenario with `quorarium open LINK > FILE.scn`"
+    } else if is_name && error.kind() == io::ErrorKind::NotFound {
+        "no such file; for a scenario of the web app, pass its file in www/scenarios, or its link from Share"
+    } else {
+        return error;
+    };
+    io::Error::new(error.kind(), remedy)
 }
 
 /// Release 0.4.0 also recorded the action that exceeded a limit, followed by `end`. Returns such a recording without

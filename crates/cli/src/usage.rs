@@ -7,11 +7,22 @@ use clap::error::ErrorKind;
 
 use crate::commands::Options;
 use crate::failure::Failure;
+use crate::help;
 use crate::output::{log, print_raw};
 
 /// Prints help or the version to standard output. A usage error becomes a one-line failure that suggests the closest
 /// match and points to the help of `command`.
 pub(crate) fn report(error: &clap::Error, command: Option<&str>) -> Result<ExitCode, Failure> {
+    let words: Vec<String> =
+        std::env::args_os().map(|word| word.to_string_lossy().into()).collect();
+    if let [_, first, topic @ ..] = &words[..]
+        && first == "help"
+        && error.kind() == ErrorKind::InvalidSubcommand
+        && let Some(text) = help::of_scenario(topic)
+    {
+        print_raw(text.as_bytes())?;
+        return Ok(ExitCode::SUCCESS);
+    }
     let message = error.to_string();
     if !error.use_stderr() {
         print_raw(message.as_bytes())?;

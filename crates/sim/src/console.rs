@@ -254,7 +254,8 @@ fn overview(spec: &ClusterSpec) -> Phrase {
     all
 }
 
-fn about(verb: &Verb) -> Phrase {
+/// Describes a command, with its syntax and an example.
+pub fn about(verb: &Verb) -> Phrase {
     let mut all = say!("{}\n  {}\n  for example: {}", verb.usage, verb.help, verb.example);
     if verb.usage.contains("POINT") {
         let names: Vec<&str> = POINTS.iter().map(|point| point.name).collect();

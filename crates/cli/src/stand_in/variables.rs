@@ -77,21 +77,7 @@ pub(crate) fn control_port() -> Result<Option<u16>, String> {
 }
 
 pub(super) fn version() -> Result<Option<Version>, String> {
-    Ok(parsed("QUORARIUM_ETCD_VERSION")?.map(|Release(version)| version))
-}
-
-/// A release as build scripts name it: `3.5.30`, `v3.5.30`, or `3.5` for its newest patch.
-struct Release(Version);
-
-impl FromStr for Release {
-    type Err = <Version as FromStr>::Err;
-
-    fn from_str(text: &str) -> Result<Release, Self::Err> {
-        let text = text.strip_prefix('v').unwrap_or(text);
-        let newest =
-            text.strip_prefix("3.").and_then(|minor| Version::last_of(minor.parse().ok()?));
-        newest.map_or_else(|| text.parse(), Ok).map(Release)
-    }
+    parsed("QUORARIUM_ETCD_VERSION")
 }
 
 fn path(name: &str) -> Option<PathBuf> {

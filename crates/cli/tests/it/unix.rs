@@ -170,15 +170,40 @@ fn a_transcript_shortens_binary_values_and_keeps_text() {
     assert!(printed.len() < 5_000, "{printed}");
 }
 
+/// Returns the commands that `--help` lists.
+pub(crate) fn commands_in(help: &str) -> impl Iterator<Item = &str> {
+    let names = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    names.filter(|name| name.starts_with(char::is_alphabetic))
+}
+
+#[test]
+fn help_explains_the_commands_of_scenarios() {
+    assert!(text(&quorarium(&["help", "crash"])).starts_with("crash "));
+    assert!(text(&quorarium(&["help", "disk", "full"])).starts_with("disk full "));
+    assert!(text(&quorarium(&["help", "scenario"])).contains("\n  crash "));
+    assert!(text(&quorarium(&["help", "get"])).contains("Usage: quorarium get"));
+    assert!(refusal(&quorarium(&["help", "nothing"])).contains("'nothing'"));
+}
+
+#[test]
+fn missing_scenario_files_that_are_names_or_links_get_a_remedy() {
+    for (words, remedy) in [
+        (["run", "compaction"], "www/scenarios"),
+        (["hunt", "http://127.0.0.1:8080/#s1=abc"], "quorarium open LINK"),
+        (["run", "missing.scn"], "No such file"),
+    ] {
+        let error = refusal(&quorarium(&words));
+        assert!(error.contains(remedy), "{error}");
+    }
+}
+
 #[test]
 fn help_the_manual_and_completions_cover_every_command() {
     let help = text(&quorarium(&["help"]));
     let alone = quorarium(&[]);
     assert_eq!((alone.status.code(), text(&alone)), (Some(2), help.clone()));
-    let listed =
-        help.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
-    let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-    let names: Vec<&str> = names.filter(|name| !["", "help"].contains(name)).collect();
+    assert!(help.lines().all(|line| line.chars().count() <= 100), "{help}");
+    let names: Vec<&str> = commands_in(&help).collect();
     assert!(names.len() >= 20, "{help}");
     let (manual, fish) = (text(&quorarium(&["man"])), text(&quorarium(&["completions", "fish"])));
     assert!(manual.contains(r"\-\-record") && fish.contains("-l record"));

@@ -101,13 +101,16 @@ pub struct UnknownVersion {
     pub text: String,
 }
 
-/// Parses a simulated release.
+/// Parses a simulated release: `3.5.30`, `v3.5.30`, or `3.5` for its newest patch.
 impl FromStr for Version {
     type Err = UnknownVersion;
 
     fn from_str(text: &str) -> Result<Self, UnknownVersion> {
         let simulated = || {
-            let (minor, patch) = text.strip_prefix("3.")?.split_once('.')?;
+            let rest = text.strip_prefix('v').unwrap_or(text).strip_prefix("3.")?;
+            let Some((minor, patch)) = rest.split_once('.') else {
+                return Version::last_of(rest.parse().ok()?);
+            };
             let version = Version::new(minor.parse().ok()?, patch.parse().ok()?);
             (version <= Version::last_of(version.minor)?).then_some(version)
         };
@@ -128,9 +131,16 @@ mod tests {
     }
 
     #[test]
+    fn versions_without_a_patch_mean_the_newest_patch() {
+        for text in ["3.6", "v3.6", "v3.6.14"] {
+            assert_eq!(text.parse(), Ok(Version::new(6, 14)), "{text}");
+        }
+    }
+
+    #[test]
     fn an_unknown_version_is_an_error_that_lists_the_known_versions() {
         for text in [
-            "3.3.27", "3.4.46", "3.5.34", "3.6.15", "3.7.2", "3.8.0", "3.6", "4.5.0", "3.5.1.1", "",
+            "3.3.27", "3.4.46", "3.5.34", "3.6.15", "3.7.2", "3.8.0", "3.8", "4.5.0", "3.5.1.1", "",
         ] {
             let error = text.parse::<Version>().unwrap_err().to_string();
             for (minor, last) in (FIRST_MINOR..=Version::NEWEST.minor).zip(LAST_PATCHES) {

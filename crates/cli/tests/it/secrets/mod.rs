@@ -95,9 +95,7 @@ const ON_SERVERS: [&str; 4] = ["serve", "do", "etcd", "lab"];
 #[test]
 fn secrets_coverage_includes_every_command() {
     let help = String::from_utf8(quorarium(&["--help"]).stdout).unwrap();
-    let listed = help.split_once("Commands:\n").unwrap().1.split_once("\n\n").unwrap().0;
-    let names = listed.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-    let commands: BTreeSet<&str> = names.filter(|name| !matches!(*name, "" | "help")).collect();
+    let commands: BTreeSet<&str> = crate::unix::commands_in(&help).collect();
     let cases = [ON_ETCD, ON_ZOOKEEPER, ON_SCENARIO].concat();
     let name = |case: &Case| case.1.split(' ').next().unwrap();
     assert_eq!(commands, cases.iter().map(name).chain(ON_SERVERS).collect());
