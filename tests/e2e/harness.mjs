@@ -1,7 +1,7 @@
 // The end-to-end test harness: a static server, a browser with an optional persistent profile, and a simulated user.
 
 import { createServer } from "node:http";
-import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
+import { access, mkdtemp, readFile, readdir, rm } from "node:fs/promises";
 import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join, normalize } from "node:path";
@@ -36,6 +36,7 @@ export const contentType = (file) => TYPES[extname(file)] ?? "application/octet-
 
 /** Serves a directory on loopback; gives its address. `change` may replace the content of a file. */
 export async function serve(directory, change = (_, body) => body) {
+  await access(directory);
   const server = createServer(async (request, response) => {
     const path = normalize(decodeURIComponent(new URL(request.url, "http://localhost").pathname));
     try {

@@ -1,4 +1,5 @@
-//! `conformance DIR` runs the data-driven tests in a directory. It exits with code 1 if any test failed or none ran.
+//! `conformance DIR` runs the data-driven tests in a directory. It exits with code 1 if any test failed or none ran, and
+//! with code 2 if the directory is missing.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -9,8 +10,8 @@ fn main() -> ExitCode {
         return ExitCode::from(2);
     };
     let Some(report) = conformance::run_dir(Path::new(&folder)) else {
-        println!("SKIPPED: {folder} is missing");
-        return ExitCode::SUCCESS;
+        eprintln!("conformance: {folder} is not a directory");
+        return ExitCode::from(2);
     };
     println!("{report}");
     ExitCode::from(u8::from(!report.is_success()))
