@@ -3,7 +3,7 @@ description: Installs a release of Quorarium, and links it as etcd
 
 inputs:
   version:
-    description: The release's tag, such as v0.6.0. The default is the tag of this action.
+    description: The release's tag, such as v0.6.0. The default is the version of this action.
     required: false
 
 outputs:
@@ -17,7 +17,5 @@ runs:
     - id: install
       shell: bash
       env:
-        GH_REPO: ${{ github.action_repository }}
-        GH_TOKEN: ${{ github.token }}
-        TAG: ${{ inputs.version || github.action_ref }}
+        TAG: ${{ inputs.version }}
       run: bash "$GITHUB_ACTION_PATH/.github/install-release.sh"

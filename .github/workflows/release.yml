@@ -1,10 +1,14 @@
 # Creates a release for a pushed vVERSION tag. It attaches the site archive, and the CLI with the web app built in for
 # Linux, macOS and Windows, both as an archive and as a Python wheel.
+#
+# A manual run builds the same files and publishes nothing. Start one before you push a tag: a failure on one system stops
+# the release for all.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -27,7 +31,7 @@ jobs:
         id: version
         run: |
           version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+          if [ "$GITHUB_EVENT_NAME" = push ] && [ "$GITHUB_REF_NAME" != "v$version" ]; then
             echo "::error file=Cargo.toml::the tag is $GITHUB_REF_NAME, but the version is $version"
             exit 1
           fi
@@ -45,6 +49,7 @@ jobs:
   command:
     needs: site
     strategy:
+      fail-fast: false
       matrix:
         include:
           # Building on Debian 12 lets the CLI run on systems with an older C library than the runner's.
@@ -106,6 +111,7 @@ jobs:
 
   publish:
     needs: [site, command]
+    if: github.event_name == 'push'
     runs-on: ubuntu-latest
     permissions:
       contents: write

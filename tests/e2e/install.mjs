@@ -32,21 +32,24 @@ function fromWheel(folder) {
   return join(folder, "bin/quorarium");
 }
 
-/** Runs the action's script. A mock of `gh` copies a release from a folder. */
+/** Runs the action's script. A folder stands in for GitHub, and the script must find the release from its own folder. */
 function fromAction(folder) {
   const [RUNNER_ARCH, system] = process.arch === "x64" ? ["X64", "linux-x86_64"] : ["ARM64", "linux-arm64"];
-  const [release, name] = [join(folder, "release"), `quorarium-1.2.3-${system}`];
-  mkdirSync(release);
+  const [release, name] = [join(folder, "owner/quorarium/releases/download/v1.2.3"), `quorarium-1.2.3-${system}`];
+  const GITHUB_ACTION_PATH = join(folder, "_actions/owner/quorarium/some/branch");
+  for (const path of [release, GITHUB_ACTION_PATH]) mkdirSync(path, { recursive: true });
+  writeFileSync(join(GITHUB_ACTION_PATH, "Cargo.toml"), readFileSync("Cargo.toml", "utf8").replace(/^version = .*/m, 'version = "1.2.3"'));
   cpSync(join(built, "quorarium"), join(folder, name, "quorarium"));
-  run(release, ["sh", "-c", `tar -czf ${name}.tar.gz -C .. ${name} && shasum -a 256 *.gz > SHA256SUMS`]);
-  writeFileSync(join(folder, "gh"), `#!/bin/sh\ncp "${release}/$5" "${release}/$7" .\n`, { mode: 0o755 });
+  run(release, ["sh", "-c", `tar -czf ${name}.tar.gz -C "${folder}" ${name} && shasum -a 256 *.gz > SHA256SUMS`]);
   const files = Object.fromEntries(["GITHUB_PATH", "GITHUB_OUTPUT", "GITHUB_ENV"].map((file) => [file, join(folder, file)]));
-  const variables = { ...files, PATH: `${folder}:${process.env.PATH}`, RUNNER_OS: "Linux", RUNNER_ARCH, RUNNER_TEMP: folder, TAG: "v1.2.3" };
-  const install = () => run(folder, ["bash", join(checkout, ".github/install-release.sh")], variables);
+  const github = { ...files, GITHUB_ACTION_PATH, GITHUB_REPOSITORY: "someone/else", GITHUB_SERVER_URL: pathToFileURL(folder).href };
+  const variables = { ...github, RUNNER_OS: "Linux", RUNNER_ARCH, RUNNER_TEMP: folder };
+  const install = (TAG = "") => run(folder, ["bash", join(checkout, ".github/install-release.sh")], { ...variables, TAG });
   install();
   const bin = readFileSync(files.GITHUB_PATH, "utf8").trim();
   same(readFileSync(files.GITHUB_ENV, "utf8"), `TEST_ASSET_ETCD=${bin}/etcd\n`, "envtest's variable");
   check(run(folder, [join(bin, "etcd"), "--version"]).startsWith("etcd Version: 3."), "the link is the stand-in");
+  check(failure(() => install("v9.9.9"))?.stdout.includes("::error::cannot download"), "the input selects the release");
   writeFileSync(join(release, `${name}.tar.gz`), "damaged");
   check(failure(install)?.stdout.includes("FAILED"), "a damaged archive is refused");
   return join(bin, "quorarium");
