@@ -3,6 +3,8 @@
 //! Each command installs any missing tools ([`tools`]) and then runs them. This crate does not depend on the other
 //! workspace crates.
 
+#[cfg(test)]
+mod architecture;
 mod bench;
 mod compare;
 mod dist;

@@ -2,6 +2,9 @@
 //!
 //! Syntax that the shell lacks is parsed as far as needed to find its end, and then makes the whole command an error.
 //! `brush-parser` covers all of bash, but a short line can make it backtrack for minutes or overflow the stack.
+//!
+//! The shell has its own parser, because brush-parser 0.4 cannot be bounded. Its time nearly doubles with each open
+//! parenthesis, and nested substitutions overflow the stack.
 
 use crate::syntax::{
     Body, Command, List, Part, Pipeline, Redirection, SIGNS, Word, is_name, is_of_name,

@@ -1,4 +1,4 @@
-//! Invariant checking, shared by all engines. Invariants are checked after every event.
+//! Checks the invariants of a simulated cluster after every event. `sim` re-exports this crate as `sim::check`.
 //!
 //! ```text
 //! world ─→ Checker  one per engine: observes server steps, syncs, power cuts, requests and responses,
@@ -6,8 +6,8 @@
 //!   CheckResults    violations, and how often each invariant was exercised
 //! ```
 //!
-//! This module has the [results](CheckResults) and the [linearizability checker](linearizability). The table of
-//! [invariants](INVARIANTS) is in a lower layer.
+//! Each engine has a module with its checks. The rest is shared: the [results](CheckResults) and the
+//! [linearizability checker](linearizability). The table of [invariants](INVARIANTS) is in a lower layer.
 //!
 //! An invariant that was never exercised is *unknown*; it does not hold. An invariant is also unknown, with a reason,
 //! if its check exceeds a bound, as with a history that is too long to search.

@@ -3,6 +3,8 @@
 //! Each session has its own database and lock. Session 1 uses the database `quorarium`, where releases up to 0.4 stored
 //! their only session. Session N uses `quorarium-N`. The database [`LIST`] stores the sessions' names and last use. A
 //! missing entry is recreated when its session is opened.
+//!
+//! Opening another session deletes nothing, and the previous session closes only after the next one has opened.
 
 pub use web_protocol::Entry;
 

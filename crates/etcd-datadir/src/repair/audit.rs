@@ -4,6 +4,8 @@
 //! The evidence is the rows in all leaf pages of every database file, whichever meta page leads to them, and the WAL's
 //! requests. A key is *behind* if the result lacks it or has an older value, and no deletion is known. The evidence is
 //! weak for a compacted row, whose deletion may be older than the WAL, and for a request that may have failed.
+//!
+//! A wrong diagnosis therefore leads to named keys or a refusal, and not to a silent loss.
 
 use std::collections::BTreeMap;
 

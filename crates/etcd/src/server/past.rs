@@ -57,12 +57,7 @@ pub fn write_past(
     written
         .and_then(|_| wal.save(disk, entries, Some(&state)))
         .map_err(|error| save_failed(&error))?;
-    while !wal.is_idle() {
-        for ticket in disk.take_issued() {
-            disk.complete(ticket);
-            wal.on_synced(disk, ticket).map_err(|error| save_failed(&error))?;
-        }
-    }
+    wal.wait(disk).map_err(|error| save_failed(&error))?;
     // Simulate a power loss in which all unsynced writes reach the disk.
     disk.crash(&mut |_| true);
     Ok(())

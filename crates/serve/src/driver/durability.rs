@@ -7,6 +7,8 @@
 //!
 //! A new base replaces the old one after a membership change, after a fault has replaced the cluster's history, and when
 //! the WAL has grown long. A base must contain exactly the applied entries, so it waits until no write is in progress.
+//!
+//! Mirroring a simulated disk instead would not work for several servers, and would copy injected damage as it happens.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

@@ -5,6 +5,8 @@
 //! It is a thread because tokio's timers count whole milliseconds, and simulated latencies are shorter.
 //!
 //! After a panic, the recording is ended and the simulation is dropped.
+//!
+//! To save a wake-up, an event may run up to 1 ms early.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};

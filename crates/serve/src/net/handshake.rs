@@ -1,4 +1,6 @@
 //! Starts an etcd connection: detects TLS by the first bytes, and runs the handshake.
+//!
+//! TLS ends here. Only a certificate's Common Name reaches the simulator, and only while authentication is enabled.
 
 use std::pin::{Pin, pin};
 use std::sync::Arc;

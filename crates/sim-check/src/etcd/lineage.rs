@@ -2,6 +2,8 @@
 //!
 //! A run without an operator has one history. A start begins a new one if it is forced, or if its data directory is
 //! restored, an older copy or empty and no running server shares that history.
+//!
+//! Each history has its own checks. A write is lost if it comes after the fork.
 
 use std::ops::RangeInclusive;
 

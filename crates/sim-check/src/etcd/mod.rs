@@ -9,7 +9,7 @@
 //! ```
 //!
 //! The facts are updated first. Then each check runs with its own state, and never reads another check. To add a check,
-//! add a file and a line in the table below, and list its invariants in the table in `promise`.
+//! add a file and a line in the table below, and list its invariants in `sim-view/src/invariant/table.rs`.
 
 #![allow(
     clippy::wildcard_enum_match_arm,

@@ -12,7 +12,7 @@
 //! history that exceeds the bounds is *unknown*, never *ok*.
 //!
 //! ```
-//! use sim::check::linearizability::{Bounds, Branch, Operation, Verdict, decide};
+//! use sim_check::linearizability::{Bounds, Branch, Operation, Verdict, decide};
 //!
 //! let put = Operation::new(1, 0, Some(2), Branch::write(7, 1));
 //! let stale = Operation::new(2, 3, Some(4), Branch::read(7, 0));

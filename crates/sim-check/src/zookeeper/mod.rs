@@ -7,7 +7,7 @@
 //! | `standalone` | W1, Z1, Z2 and Z4 on a standalone server |
 //! | `ensemble` | the ensemble invariants |
 //! | `faults` | `fatal` |
-//! | `database` | Z2; also compares databases |
+//! | `database` | Z2 |
 //! | `clients`, `order`, `watch` | Z3: a client's requests keep their order. Z5: a watch event precedes the data |
 //! | `external`, `call` | Z3 and Z5 for external clients |
 //! | `expiry` | Z9: a session expires once its client is gone |

@@ -33,7 +33,7 @@ pub struct Engine {
     /// Whether the servers form an ensemble. Ensemble members use ordered connections that fail as a whole, have exact
     /// timers, and let sessions move between them. Otherwise each message is delivered independently.
     pub(crate) has_connections: bool,
-    /// Whether an operator can work on the servers' [host](sim::host), and read their logs.
+    /// Whether an operator can work on the servers' host, and read their logs.
     pub has_host: bool,
     /// The default tick interval.
     pub(crate) tick_ns: u64,

@@ -2,18 +2,15 @@
 //!
 //! A fault kind consists of a payload, which is the parsed command, and a [`Kind`]. The `Kind` has the name, the verb,
 //! whether a correct cluster survives the fault, and how a plan (`chaos`) draws it. To add a kind, add a file, a row
-//! in the table below, and its effect in `world/faults.rs`. Append the row at the end, because the row's position
-//! enters fingerprints, and links contain fingerprints. The field in parentheses after a module holds the target
-//! servers.
+//! in the table below, and its effect in `sim/src/world/faults.rs`. Append the row at the end, because the row's
+//! position enters fingerprints, and links contain fingerprints. The field in parentheses after a module holds the
+//! target servers.
 //!
-//! The world tracks by name which faults were injected ([`World::faults_drawn`]) and which took effect
-//! ([`World::faults_fired`]). That distinguishes a run that passed from a run in which nothing happened. Injection is
+//! The world tracks by name which faults were injected (`World::faults_drawn`) and which took effect
+//! (`World::faults_fired`). That distinguishes a run that passed from a run in which nothing happened. Injection is
 //! known from the command. The effect often comes much later, so a new kind must mark itself as fired where it acts: in
-//! `world/` for immediate effects, in `network/` for effects on messages, and in `machine/`
-//! for faults that a server or its disk runs into.
-//!
-//! [`World::faults_drawn`]: sim::World::faults_drawn
-//! [`World::faults_fired`]: sim::World::faults_fired
+//! `sim/src/world` for immediate effects, in `sim/src/network` for effects on messages, and in `machine/` for faults
+//! that a server or its disk runs into.
 
 mod argument;
 mod disk;

@@ -1,4 +1,4 @@
-//! The lines that turn a scenario into a challenge. [`sim_tools::challenge`] plays them.
+//! The lines that turn a scenario into a challenge. `sim_tools::challenge` plays them.
 //!
 //! ```text
 //! setup 'campaign n1' 'crash n3'

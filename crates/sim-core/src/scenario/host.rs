@@ -7,7 +7,7 @@
 //! start n3 --election-timeout=2000
 //! ```
 //!
-//! [`sim::host`] describes the files.
+//! `sim::host` describes the files.
 
 use std::fmt;
 

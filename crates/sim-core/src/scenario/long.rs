@@ -1,7 +1,7 @@
 //! Reads a recording that exceeds the limits of a [`Scenario`], one line at a time.
 //!
 //! The caller gets each action and need not keep it. All other lines form the outline, an ordinary scenario with the
-//! usual limits. [`World::run_long`](sim::World::run_long) takes both. Only the CLI uses this module, so its errors are not
+//! usual limits. `World::run_long` takes both. Only the CLI uses this module, so its errors are not
 //! translated.
 
 use super::error::{ParseError, Problem};

@@ -6,6 +6,8 @@
 //!
 //! Goals are checked after every event from the end of the setup. They are met in order, and stay met. Dead ends are
 //! checked after every move.
+//!
+//! The author states the dead ends, because a search over all moves would take too long for a turn.
 
 mod election;
 mod losses;

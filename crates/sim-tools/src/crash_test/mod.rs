@@ -18,6 +18,9 @@
 //!
 //! [`CrashTest::advance`] makes one run, so the caller can show progress and stop at any time. A run starts from a copy
 //! of the world just before its crash point. The subject's own world never changes.
+//!
+//! The invariants would report a skipped fsync at once, but a user notices only its effects. Their checks are off after
+//! the cut, which also makes the runs faster.
 
 mod cluster;
 mod control;

@@ -1,4 +1,7 @@
 //! Runs a long recording without holding its actions in memory.
+//!
+//! Beyond the limits of a scenario, a served world forgets each action once it is written. `run` reads such a file
+//! twice: once to check it, and once to schedule one action at a time.
 
 use super::World;
 use crate::queue::Scheduled;

@@ -2,6 +2,8 @@
 //!
 //! A name is a server (`n2`), a numbered thing (`term 3`, `entry 9`), the client, a write (`color=red`) or a value that is
 //! the name of a color. Everything else stays text. The picture marks its objects with the same [`Reference::id`].
+//!
+//! Names are found by their form, so translations need no markup.
 
 use sim_view::{Color, Node};
 

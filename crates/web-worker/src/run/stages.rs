@@ -1,6 +1,10 @@
 //! Plays an action stage by stage at the speed *Auto*, goes to a stage, and cuts the power there.
 //!
 //! The clock stands still during a stage.
+//!
+//! One event can have several stages. The earlier ones take parts of the view from before the event. A power cut always
+//! comes after the whole event. *Undo* starts a branch, so it deletes nothing. The stages of an action that was
+//! interrupted are found again from its recorded line.
 
 use sim::view::{Picture, Query, View};
 use sim_tools::stages::Stage;

@@ -6,6 +6,8 @@
 //! the plain directory, and reports the stray files ([`report`]).
 //!
 //! Copies of a snapshot need no such care: each is a valid starting point for its zxid.
+//!
+//! Only the startup verdict of `verify` uses the files as they are.
 
 mod merge;
 mod report;

@@ -11,6 +11,9 @@
 //! meta page, and the newest [`FREED_ROOTS_TRIED`] root pages in free pages.
 //!
 //! If several commits have lost writes, no tree may be intact. [`realign`] then compares the rows with the WAL.
+//!
+//! An intact commit comes before salvage: `repair` reads the file from that tree's root, and then sees an ordinary
+//! directory.
 
 mod compaction;
 mod last_rows;

@@ -10,6 +10,10 @@
 //!
 //! The facts are updated for a whole step before any check runs. The step's changes are in its [`StepChanges`] and in the
 //! server's [`Shadow`](shadow::Shadow).
+//!
+//! The model keeps the history of keys by revision, and of leases, alarms and users by log index, so a server that lags
+//! is compared with the state that it should have. Its memory is bounded unless a server stays down: it forgets an
+//! entry that all servers have once 50,000 newer entries are committed.
 
 mod access;
 pub(super) mod configurations;

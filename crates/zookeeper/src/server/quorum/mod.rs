@@ -27,6 +27,9 @@
 //! Not implemented: groups and weights, observer masters, local sessions, read-only mode and sync throttling.
 //!
 //! Source: release-3.8, `QuorumPeer.java`.
+//!
+//! A member is a standalone server with Zab between its parts: database, log, connections and watches are the same
+//! code.
 
 mod broadcast;
 mod campaign;
