@@ -209,16 +209,3 @@ fn go_after(cursor: &mut Cursor<'_>, after: Option<&[u8]>) -> Option<Item> {
         found => found,
     }
 }
-
-/// Removes the temporary files of interrupted defragmentations and returns their names.
-pub fn remove_leftovers(disk: &mut Disk, directory: &str) -> Result<Vec<String>, DiskError> {
-    let mut removed = Vec::new();
-    let prefix = directory.trim_end_matches('/');
-    for entry in disk.list(directory)? {
-        if entry.name.starts_with("db.tmp") {
-            disk.remove(&format!("{prefix}/{}", entry.name))?;
-            removed.push(entry.name);
-        }
-    }
-    Ok(removed)
-}

@@ -90,7 +90,7 @@ pub use build::{Build, BuildError};
 pub use check::{Check, PROBLEMS_MAX, Statistics};
 pub use commit::{Commit, Progress};
 pub use compact::directory_of;
-pub use compact::{Compact, CompactProgress, ITEMS_PER_TX, remove_leftovers};
+pub use compact::{Compact, CompactProgress, ITEMS_PER_TX};
 pub use cursor::{Cursor, Item};
 pub use db::{Db, DbError, DbOptions};
 pub use fault::{Fault, OpenError, Problem};

@@ -37,9 +37,6 @@ use self::host::Host;
 use self::processes::Processes;
 use self::texts::Texts;
 
-/// The cluster of a session without a scenario: three members and a spare machine.
-pub const USUAL_CLUSTER: &str = "cluster etcd nodes=4 members=3 seed=1 version=3.5.30";
-
 /// Advances a world for the terminal.
 pub trait Driver {
     /// Returns the world.

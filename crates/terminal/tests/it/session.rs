@@ -3,7 +3,10 @@
 use regex_lite::Regex;
 use sim::scenario::{MILLISECOND_NS, SECOND_NS};
 use sim::{Scenario, World};
-use terminal::{Output, Stream, Terminal, USUAL_CLUSTER};
+use terminal::{Output, Stream, Terminal};
+
+/// Three members and a spare machine.
+const USUAL_CLUSTER: &str = "cluster etcd nodes=4 members=3 seed=1 version=3.5.30";
 
 pub(crate) struct Session {
     pub(crate) world: World,

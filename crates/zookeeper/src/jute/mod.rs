@@ -4,7 +4,6 @@
 //! |---|---|
 //! | byte, boolean | 1 |
 //! | int, long | 4, 8; big-endian, two's complement |
-//! | float, double | 4, 8; IEEE 754 |
 //! | ustring | int length, then UTF-8; -1 is null |
 //! | buffer | int length, then the bytes; -1 is null |
 //! | vector | int count, then the elements; -1 is null |

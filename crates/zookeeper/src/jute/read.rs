@@ -61,16 +61,6 @@ impl<R: Read> Reader<R> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// A float.
-    pub fn float(&mut self) -> Result<f32, Error> {
-        self.array().map(f32::from_be_bytes)
-    }
-
-    /// A double.
-    pub fn double(&mut self) -> Result<f64, Error> {
-        self.array().map(f64::from_be_bytes)
-    }
-
     /// A buffer, or null.
     pub fn buffer(&mut self) -> Result<Option<Bytes>, Error> {
         Ok(self.bytes()?.map(Bytes::from))
@@ -146,7 +136,7 @@ mod tests {
     #[test]
     fn every_primitive_comes_back() {
         let mut writer = Writer::default();
-        writer.byte(7).bool(true).int(-2).long(i64::MIN).float(0.5).double(-0.25);
+        writer.byte(7).bool(true).int(-2).long(i64::MIN);
         writer.string("/ä").buffer(Some(b"x")).buffer(None).buffer(Some(b""));
         let bytes = writer.into_bytes();
         let mut reader = reader(&bytes);
@@ -154,8 +144,6 @@ mod tests {
         assert_eq!(reader.bool(), Ok(true));
         assert_eq!(reader.int(), Ok(-2));
         assert_eq!(reader.long(), Ok(i64::MIN));
-        assert_eq!(reader.float(), Ok(0.5));
-        assert_eq!(reader.double(), Ok(-0.25));
         assert_eq!(reader.string().as_deref(), Ok("/ä"));
         assert_eq!(reader.buffer(), Ok(Some(Bytes::from_static(b"x"))));
         assert_eq!(reader.buffer(), Ok(None));

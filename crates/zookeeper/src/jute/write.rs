@@ -45,16 +45,6 @@ impl Writer {
         self.raw(&value.to_be_bytes())
     }
 
-    /// A float.
-    pub fn float(&mut self, value: f32) -> &mut Writer {
-        self.raw(&value.to_be_bytes())
-    }
-
-    /// A double.
-    pub fn double(&mut self, value: f64) -> &mut Writer {
-        self.raw(&value.to_be_bytes())
-    }
-
     /// A string.
     pub fn string(&mut self, text: &str) -> &mut Writer {
         self.buffer(Some(&text::encode(text)))

@@ -137,11 +137,6 @@ impl<'a> View<'a> {
         self.running()?.log.file()
     }
 
-    /// Transactions since the last snapshot began.
-    pub fn since_snapshot(self) -> u64 {
-        self.running().map_or(0, |running| running.snapshot_rule.transactions)
-    }
-
     /// The snapshot that is being written.
     pub fn snapshot(self) -> Option<SnapshotProgress> {
         let saving = self.running()?.saving.as_ref()?;
