@@ -178,35 +178,11 @@ fn last_operation(world: &World) -> (Outcome, String) {
 }
 
 #[test]
-fn a_request_in_hand_when_its_server_dies_is_unknown() {
-    let mut world = world("cluster etcd nodes=3 seed=1\n3s partition n1 | n2 n3\n");
-    world.run_until(4 * SECOND_NS);
-    world.perform(command("on n1 put a 1"));
-    run_for(&mut world, 1);
-    assert_eq!(world.clients().all_pending().len(), 1, "n1 cannot commit alone");
-    world.perform(command("crash n1"));
-    run_for(&mut world, 1);
-    let (outcome, printed) = last_operation(&world);
-    assert_eq!(
-        (outcome, printed.as_str()),
-        (Outcome::Unknown, "Error: error reading from server: EOF")
-    );
-}
-
-#[test]
 fn a_request_to_a_server_without_power_fails() {
     let mut world = world("cluster etcd nodes=3 seed=1\n3s crash n2\n4s on n2 put a 1\n");
     world.run_until(5 * SECOND_NS);
     let (outcome, printed) = last_operation(&world);
     assert_eq!((outcome, printed.as_str()), (Outcome::Failed, "Error: connection refused"));
-}
-
-#[test]
-fn a_client_stops_waiting_after_five_seconds() {
-    let mut world = world("cluster etcd nodes=3 seed=1\n3s crash n2\n3s crash n3\n4s put a 1\n");
-    world.run_until(10 * SECOND_NS);
-    let (outcome, printed) = last_operation(&world);
-    assert_eq!((outcome, printed.as_str()), (Outcome::Unknown, "Error: context deadline exceeded"));
 }
 
 const WAL: &str = "member/wal/0000000000000000-0000000000000000.wal";

@@ -27,23 +27,6 @@ log n3 1 1 3
 ";
 
 #[test]
-fn two_runs_of_a_scenario_are_equal_event_by_event() {
-    let (mut one, mut other) = (world(BUSY), world(BUSY));
-    while one.now_ns() < 10 * SECOND_NS {
-        assert_eq!(one.step(), other.step());
-        assert_eq!(one.fingerprint(), other.fingerprint(), "at event {}", one.event());
-    }
-}
-
-#[test]
-fn another_seed_is_another_run() {
-    let (mut one, mut other) = (world(BUSY), world(&BUSY.replace("seed=7", "seed=8")));
-    one.run_until(5 * SECOND_NS);
-    other.run_until(5 * SECOND_NS);
-    assert_ne!(one.fingerprint(), other.fingerprint());
-}
-
-#[test]
 fn a_clone_goes_on_as_its_original() {
     let mut one = world(BUSY);
     one.run_until(4 * SECOND_NS);

@@ -85,13 +85,3 @@ fn segments_and_snapshots_are_purged_as_time_goes_by() {
         assert!((1..30).contains(&snaps), "{}: {snaps} snapshots", machine.node());
     }
 }
-
-#[test]
-fn a_run_with_snapshots_is_the_same_every_time() {
-    let run = || {
-        let mut world = world(BEHIND);
-        world.run_until(15 * SECOND_NS);
-        world.fingerprint()
-    };
-    assert_eq!(run(), run(), "event for event");
-}

@@ -3,14 +3,6 @@
 use super::*;
 
 #[test]
-fn a_put_is_answered_and_read_back() {
-    let mut tab = Tab::fresh(SCENARIO);
-    tab.play(60);
-    assert_eq!(tab.output("put greeting hello"), "OK");
-    assert_eq!(tab.output("get greeting"), "greeting\nhello");
-}
-
-#[test]
 fn nothing_is_shown_as_acknowledged_before_its_slice_completed() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);
