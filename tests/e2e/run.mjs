@@ -11,6 +11,7 @@ import { session } from "./session.mjs";
 import { survival } from "./survival.mjs";
 import { course } from "./course.mjs";
 import { tryIt } from "./try-it.mjs";
+import { tutorial } from "./tutorial.mjs";
 import { crashTest } from "./crash-test.mjs";
 import { exercises } from "./exercises.mjs";
 import { damage } from "./damage.mjs";
@@ -51,7 +52,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [browsers, stories, randomUsers, arrival, course, tryIt, exercises, play, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [browsers, tutorial, stories, randomUsers, arrival, course, tryIt, exercises, play, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

@@ -104,7 +104,7 @@ fn the_source_files_that_the_architecture_names_exist() {
 
 #[cfg(unix)]
 #[test]
-fn the_commands_in_the_tutorial_and_the_guides_print_what_the_pages_show() {
+fn the_commands_in_the_guides_print_what_the_pages_show() {
     let (mut wrong, mut tested) = (Vec::new(), BTreeSet::new());
     for path in pages() {
         let name = path.file_name().unwrap().to_str().unwrap();
@@ -128,7 +128,7 @@ fn the_commands_in_the_tutorial_and_the_guides_print_what_the_pages_show() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert!(tested.contains("tutorial.md"), "{tested:?}");
+    assert!(tested.contains("repair-etcd.md"), "{tested:?}");
 }
 
 /// Returns standard output and standard error together.

@@ -1,0 +1,145 @@
+// Follows docs/tutorial.md and the links of docs/storage.md, so that the pages cannot drift from the web app.
+//
+// The tutorial is its own script. In a numbered step, each phrase of `ACTIONS` is performed, and each "quotation" must
+// then appear on the screen.
+
+import { readFileSync } from "node:fs";
+import { PATIENCE_MS, Visitor, check, same, until } from "./harness.mjs";
+import { visit } from "./session.mjs";
+
+/** The address that the docs give for the web app. */
+const DOCUMENTED = "http://127.0.0.1:8080/";
+
+const read = (name) => readFileSync(new URL(`../../docs/${name}`, import.meta.url), "utf8");
+const button = (page, name) => page.getByRole("button", { name, exact: true }).first();
+/** A tile wraps between its key and its value, so white space does not count. */
+const squeezed = (text) => text.replaceAll(/\s/g, "");
+
+function shows(page, text) {
+  return until(`"${text}" on the screen`, async () => squeezed(await page.locator("body").innerText()).includes(squeezed(text)));
+}
+
+/** Starts an action of the workbench, and waits until its last stage has played. */
+export async function played(page, start) {
+  const stages = page.locator(".play-stages");
+  const before = await stages.getAttribute("data-action");
+  await start();
+  await until("the action to begin", async () => (await stages.getAttribute("data-action")) !== before);
+  await page.locator(".play-stages[data-over=true]").waitFor({ timeout: PATIENCE_MS });
+}
+
+/** The buttons that start no action in the cluster. */
+const WITHOUT_STAGES = ["Test every crash point", "Close", "Share"];
+
+/** Each phrase, and what a reader does for it. */
+const ACTIONS = [
+  [/Open <(.+?)>/g, async ({ page }, url, address) => {
+    await page.goto(url.replace(DOCUMENTED, address));
+    await page.locator("[data-layout=workbench] .node.leader").waitFor();
+  }],
+  [/click \*(.+?)\*/gi, ({ page }, name) => {
+    const click = () => button(page, name).click();
+    return WITHOUT_STAGES.includes(name) ? click() : played(page, click);
+  }],
+  [/click the stage \*(.+?)\*/gi, (visitor, name) => visitor.stage(name)],
+  [/type `(.+?)`/gi, async ({ page }, command) => {
+    await page.locator("#prompt").fill(command);
+    await played(page, () => page.locator("#prompt").press("Enter"));
+  }],
+  [/Clear the box \*(.+?)\*/g, async ({ page }, name) => {
+    await page.getByRole("checkbox", { name }).first().click();
+    await page.locator(".crash-test[data-done=true] td.failed").first().waitFor({ timeout: PATIENCE_MS });
+  }],
+  [/Reload the page/g, async ({ page }) => {
+    await page.reload();
+    await page.locator(".node.leader").waitFor();
+  }],
+  [/Open the link in a new tab/g, async (visitor) => {
+    const link = await visitor.page.getByLabel("Link", { exact: true }).inputValue();
+    const other = await Visitor.arrive(visitor.page.context(), link);
+    visitor.page = other.page;
+    await button(other.page, "Play").waitFor();
+    same(other.noise, [], "errors in the new tab");
+  }],
+  [/"(.+?)"/g, ({ page }, text) => shows(page, text)],
+];
+
+/** Performs the tutorial's steps, and calls `atImage` with the file name of each image between them. */
+export async function followTutorial(visitor, address, atImage = () => {}) {
+  const parts = [...read("tutorial.md").matchAll(/^\d+\. (.+(?:\n {3}.+)*)|^!\[.*\]\(images\/(.+)\)$/gm)];
+  check(parts.length > 10, "the tutorial has numbered steps");
+  for (const [, lines, image] of parts) {
+    if (image) {
+      await atImage(image);
+      continue;
+    }
+    const step = lines.replaceAll(/\s+/g, " ");
+    const phrases = ACTIONS.flatMap(([phrase, act]) => [...step.matchAll(phrase)].map((match) => ({ match, act })));
+    check(phrases.length > 0, `a step has no known action: ${step}`);
+    const unused = step.match(/\*.+?\*/g)?.filter((name) => !phrases.some(({ match }) => match[0].endsWith(name)));
+    same(unused ?? [], [], `controls that no known action uses in "${step}"`);
+    for (const { match, act } of phrases.sort((one, other) => one.match.index - other.match.index)) {
+      await act(visitor, match[1], address).catch((cause) => {
+        throw new Error(`${match[0]} in the step: ${step}\n${cause.message}`, { cause });
+      });
+    }
+  }
+}
+
+/** The links of docs/storage.md, in order, each with a part of the sentence at its step. */
+const MOMENTS = {
+  "a-write/2": "adds it to the Raft log in memory",
+  "power-cut/5": "The sentinel marks that place",
+  "a-write/4": "A power cut could still lose it",
+  "log-matching/8": "replaces everything after entry 9",
+  "a-write/8": "waits in memory, in a batch",
+  "power-cut/8": "only pet=dog is applied again",
+  "snapshot-and-tail/3": "saves a snapshot. It has no keys",
+  "far-behind/5": "sends its whole database",
+  "snapshot-and-tail/4": "drops old entries from memory",
+  "snapshot-and-tail/5": "deletes its oldest WAL files",
+  "compaction/5": "their rows are deleted",
+  "compaction/6": "shrinks the file",
+  "compaction/2": "called a tombstone",
+  "power-cut/4": "Its snapshot, a small file",
+  "power-cut/6": "cuts off the torn record and replays the WAL",
+  "power-cut/7": "rebuilds the key index",
+  "zookeeper-torn-tail/2": "is appended but not synced yet",
+  "zookeeper-fuzzy-snapshot/2": "It is fuzzy",
+  "zookeeper-files/3": "replays only the two later transactions",
+  "empty-entry/4": "That also commits all earlier entries",
+  "figure-8/11": "overwrites entry 9",
+  "read-index/5": "replies with a number, not with data",
+  "pre-vote/10": "its term stays",
+  "empty-disk/4": "to commit entry 9, but n3’s log is empty",
+  "ensemble-four/4": "four survive only one failure",
+};
+
+/** Loads the page anew at a step of a story, as a click in another document does. */
+export async function openStep(page, address, fragment) {
+  await page.goto("about:blank");
+  await page.goto(`${address}#${fragment}`);
+  await page.locator("[data-arrived=true]").waitFor();
+}
+
+export const tutorial = [
+  {
+    claim: "tutorial: every step works as written, and shows what the page quotes",
+    test: (place) => visit({ address: `${place.address}#course` }, (visitor) => followTutorial(visitor, place.address)),
+  },
+  {
+    claim: "storage page: every link opens the moment that the page describes",
+    test: (place) =>
+      visit(place, async ({ page }) => {
+        const fragments = read("storage.md").split(`(${DOCUMENTED}#`).slice(1).map((rest) => rest.split(")")[0]);
+        same(fragments, Object.keys(MOMENTS), "the page's links");
+        const wrong = [];
+        for (const fragment of fragments) {
+          await openStep(page, place.address, fragment);
+          const sentence = await page.locator(".say h2").textContent();
+          if (!sentence.includes(MOMENTS[fragment])) wrong.push(`#${fragment}: ${sentence}`);
+        }
+        same(wrong, [], "links to another moment");
+      }),
+  },
+];
