@@ -115,7 +115,7 @@ const MOMENTS = {
   "ensemble-four/4": "four survive only one failure",
 };
 
-/** Loads the page anew at a step of a story, as a click in another document does. */
+/** Loads the page at a step of a story, as a click in another document does. */
 export async function openStep(page, address, fragment) {
   await page.goto("about:blank");
   await page.goto(`${address}#${fragment}`);
