@@ -193,8 +193,7 @@ impl Disk {
     ) -> Option<FileId> {
         let rest = path.strip_prefix('/')?;
         let rest = rest.strip_suffix('/').unwrap_or(rest);
-        // For short names, comparing each character is faster than a substring search.
-        let mut names = rest.split(['/']).filter(|_| !rest.is_empty());
+        let mut names = rest.split('/').filter(|_| !rest.is_empty());
         // No entry is named "", "." or "..", so paths with such components also fail here.
         names.try_fold(ROOT, |at, name| match self.inodes[&at].as_ref() {
             Inode::Directory(directory) => next(directory, name),

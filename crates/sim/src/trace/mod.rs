@@ -203,10 +203,7 @@ impl Flavor for Bytes {
 
     fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
         match bytes {
-            // Most numbers are this short, and a call to `memcpy` would cost more than the copy.
             [byte] => self.0.push(*byte),
-            [first, second] => self.0.extend([*first, *second]),
-            [first, second, third] => self.0.extend([*first, *second, *third]),
             _ => self.0.extend_from_slice(bytes),
         }
         Ok(())
