@@ -8,7 +8,7 @@
 //! and lose later writes. Source: etcd release-3.4, `mvcc/backend/backend.go` (`defrag`, `defragdb`).
 
 use bytes::Bytes;
-use disk::{Disk, DiskError, Ticket};
+use disk::{Disk, Ticket};
 
 use super::commit::{Commit, Progress};
 use super::db::{Db, DbError};

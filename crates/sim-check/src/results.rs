@@ -30,6 +30,12 @@ pub struct CheckResults {
     pub(crate) now_ns: u64,
 }
 
+impl Default for CheckResults {
+    fn default() -> CheckResults {
+        CheckResults::new()
+    }
+}
+
 impl CheckResults {
     /// Creates results in which no invariant has been exercised.
     pub fn new() -> CheckResults {

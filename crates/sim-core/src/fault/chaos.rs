@@ -183,6 +183,7 @@ fn faults(value: &Word, context: Context) -> Result<Choice, Problem> {
 
 impl Chaos {
     /// Returns this command marked as already expanded.
+    #[must_use]
     pub fn drawn(&self) -> Chaos {
         Chaos { is_drawn: true, ..self.clone() }
     }

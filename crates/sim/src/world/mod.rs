@@ -62,7 +62,6 @@ use crate::trace::{Record, Trace, TraceEvent};
 use crate::trails::Trails;
 
 /// The servers, network and clients, and their pending events.
-#[derive(Clone)]
 pub struct World {
     spec: Arc<ClusterSpec>,
     /// The number of initial members.
@@ -105,6 +104,43 @@ pub struct World {
     narration: Narration,
     /// The initial scenario's untimed expectations.
     tail: Arc<[Line]>,
+}
+
+/// A derived `clone` is inline, so each crate that copies a world would compile the copying of all its parts again.
+impl Clone for World {
+    fn clone(&self) -> World {
+        World {
+            spec: Arc::clone(&self.spec),
+            founders: self.founders,
+            now_ns: self.now_ns,
+            event: self.event,
+            queue: self.queue.clone(),
+            machines: self.machines.clone(),
+            host: self.host.clone(),
+            logs: self.logs.clone(),
+            network: self.network.clone(),
+            clients: self.clients.clone(),
+            drawn: self.drawn.clone(),
+            fired: self.fired.clone(),
+            judgements: self.judgements.clone(),
+            open: self.open.clone(),
+            trace: self.trace.clone(),
+            trails: self.trails.clone(),
+            activity: self.activity.clone(),
+            checks: self.checks.clone(),
+            bugs: self.bugs.clone(),
+            skipped_syncs: self.skipped_syncs.clone(),
+            next_action: self.next_action,
+            deliveries: self.deliveries.clone(),
+            keeps_deliveries: self.keeps_deliveries,
+            given: self.given.clone(),
+            recorded: self.recorded.clone(),
+            forgotten: self.forgotten,
+            heading: Arc::clone(&self.heading),
+            narration: self.narration.clone(),
+            tail: Arc::clone(&self.tail),
+        }
+    }
 }
 
 /// The sender and origin of a request.
@@ -340,6 +376,7 @@ impl World {
     }
 
     /// Returns a copy for a timeline to replay from.
+    #[must_use]
     pub fn checkpoint(&self) -> World {
         let mut copy = self.clone();
         copy.trace.shorten();
@@ -347,6 +384,7 @@ impl World {
     }
 
     /// Returns a copy for many short runs. It keeps recent records, and nothing that only the pictures need.
+    #[must_use]
     pub fn for_trials(&self) -> World {
         let mut copy = World { logs: None, activity: None, given: None, ..self.checkpoint() };
         copy.trace.forget();

@@ -70,6 +70,7 @@ impl ServerFlags {
     }
 
     /// Returns the flags for a later `restart`, which does not force a new cluster again.
+    #[must_use]
     pub fn for_restart(&self) -> ServerFlags {
         let mut arguments = self.arguments();
         arguments.retain(|argument| !argument.starts_with("--force-new-cluster="));
