@@ -94,6 +94,16 @@ fn the_address_of_a_story_keeps_its_step_until_the_run_is_there() {
 }
 
 #[test]
+fn story_address_after_the_last_step_opens_the_last_step() {
+    let page = visit("#split/99").after(PageEvent::Loading(Origin::Story("split".into()), 99));
+    let page = at_step(opened(page, Opening::Scenario).after(PageEvent::Loaded), 0);
+    let last = page.narration().unwrap().of;
+    let page = at_step(page, last);
+    assert!(page.story.has_arrived());
+    assert_eq!(place(&page), (Layout::Story, Some(format!("#split/{last}"))));
+}
+
+#[test]
 fn story_that_is_loading_shows_nothing_of_the_previous_run() {
     let finished = at_step(visit("#split"), 4);
     let page = finished.after(PageEvent::Loading(Origin::Story("next".into()), 4));

@@ -128,6 +128,8 @@ impl Page {
             }
             return;
         };
+        // An address can name a step after the last. The worker then stops at the last step.
+        self.story.step = self.story.step.min(narration.of);
         let before = self.story.reached.replace(narration.number);
         if before == Some(narration.number) {
             return;
