@@ -32,7 +32,7 @@ function fromWheel(folder) {
   return join(folder, "bin/quorarium");
 }
 
-/** Runs the action's script. A folder stands in for GitHub, and the script must find the release from its own folder. */
+/** Runs the action's script. A folder replaces GitHub, and the script must find the release from its own folder. */
 function fromAction(folder) {
   const [RUNNER_ARCH, system] = process.arch === "x64" ? ["X64", "linux-x86_64"] : ["ARM64", "linux-arm64"];
   const [release, name] = [join(folder, "owner/quorarium/releases/download/v1.2.3"), `quorarium-1.2.3-${system}`];
