@@ -189,7 +189,7 @@ fn help_explains_the_commands_of_scenarios() {
 fn missing_scenario_files_that_are_names_or_links_get_a_remedy() {
     for (words, remedy) in [
         (["run", "compaction"], "www/scenarios"),
-        (["hunt", "http://127.0.0.1:8080/#s1=abc"], "quorarium open LINK"),
+        (["crash-test", "http://127.0.0.1:8080/#s1=abc"], "quorarium open LINK"),
         (["run", "missing.scn"], "No such file"),
     ] {
         let error = refusal(&quorarium(&words));
