@@ -50,7 +50,7 @@ mod tests {
     use sim::world::World;
     use sim_core::base::SECOND_NS;
     use sim_core::engine::etcd::process::fatal;
-    use sim_core::machine::KILLED;
+    use sim_core::machine::{Effects, KILLED};
     use sim_core::scenario::ClusterSpec;
 
     use super::*;
@@ -60,7 +60,12 @@ mod tests {
     /// The world's own checks are from another build of this crate.
     fn checks_of(world: &World) -> Checks {
         let mut checks = Checks::new(world.machines());
-        world.machines().iter().for_each(|machine| checks.booted(machine));
+        for machine in world.machines() {
+            checks.booted(machine);
+            checks.after_step(machine, &Effects::default());
+        }
+        // They have not seen the earlier fsyncs, so they doubt the committed entries.
+        *checks.results_mut() = CheckResults::new();
         checks
     }
 

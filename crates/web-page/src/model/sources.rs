@@ -124,9 +124,8 @@ mod tests {
     fn keys() -> Vec<(String, String)> {
         let crates = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace");
         let mut keys = Vec::new();
-        for file in
-            ["web-page/src", "sim/src"].iter().flat_map(|folder| files_in(&crates.join(folder)))
-        {
+        let folders = ["web-page/src", "sim/src", "sim-core/src", "sim-tools/src"];
+        for file in folders.iter().flat_map(|folder| files_in(&crates.join(folder))) {
             let text = std::fs::read_to_string(&file).expect("it is text");
             let place = file.strip_prefix(crates).expect("it was found there").display();
             let is_name = |name: &str| {
