@@ -15,7 +15,7 @@
 //! viewer       builds views of a world
 //! ```
 //!
-//! `viewer`, `stages` and `crash_test` each have a submodule per engine. The tests are in `sim/tests`.
+//! `viewer`, `stages` and `crash_test` each have a submodule per engine. The integration tests are in `sim/tests`.
 
 pub mod challenge;
 pub mod crash_test;

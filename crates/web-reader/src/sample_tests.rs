@@ -45,7 +45,7 @@ const SCENARIOS: [(&str, &str); 2] = [
     ),
 ];
 
-/// `cargo test -p quorarium-app --lib samples -- --ignored` writes them again.
+/// `cargo test -p quorarium-web-reader --lib samples -- --ignored` writes them again.
 #[test]
 #[ignore = "writes a file into the repository"]
 fn the_samples_are_written() {

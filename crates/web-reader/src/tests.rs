@@ -398,7 +398,7 @@ fn of_several_directories_one_can_be_chosen() {
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/e2e/fixtures");
 
 /// Generates the end-to-end test fixtures: an intact directory, and a directory with a flipped bit in its log. Run
-/// `cargo test -p quorarium-app --lib fixtures -- --ignored` to regenerate them.
+/// `cargo test -p quorarium-web-reader --lib fixtures -- --ignored` to regenerate them.
 #[test]
 #[ignore = "writes files into the repository"]
 fn the_fixtures_of_the_page_are_written() {
