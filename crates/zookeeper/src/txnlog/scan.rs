@@ -92,7 +92,7 @@ fn end_of_last(file: &DataFile, is_it: fn(u8) -> bool) -> Option<u64> {
 const SECTOR_BYTES: u64 = 512;
 
 /// Returns the offset and length of the first run of zeros in `from..to` that fills a sector. Examines at most
-/// [`WINDOW_BYTES`].
+/// `WINDOW_BYTES`.
 pub fn zeros(file: &DataFile, from: u64, to: u64) -> Option<(u64, u64)> {
     let bytes = file.range(from, WINDOW_BYTES.min(to.min(file.len()).checked_sub(from)?)).ok()?;
     let mut at = 0;
