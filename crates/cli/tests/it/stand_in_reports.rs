@@ -14,7 +14,8 @@ use crate::stand_in::{Etcd, FLAGS, command, folder, outcome, try_post};
 use crate::stand_in_flags::PREFACE;
 
 fn start(folder: &Path, scene: &str) -> Etcd {
-    let mut command = command(folder, &format!("{FLAGS} QUORARIUM_RECORD=runs/ QUORARIUM_NODES=1"));
+    let variables = "QUORARIUM_RECORD=runs/ QUORARIUM_NODES=1 QUORARIUM_CONTROL=0";
+    let mut command = command(folder, &format!("{FLAGS} {variables}"));
     Etcd::spawn(command.env("QUORARIUM_SCENE", scene))
 }
 
@@ -38,6 +39,12 @@ fn wait_for(folder: &Path, wanted: &str) {
         assert!(Instant::now() < deadline, "{}", reports(folder).1);
         std::thread::sleep(Duration::from_millis(20));
     }
+}
+
+fn wait_for_fault(etcd: &Etcd, folder: &Path) {
+    wait_for(folder, "fault from");
+    // The report is written before the port falls silent. A command is answered only after both.
+    etcd.inject("clients");
 }
 
 #[test]
@@ -86,7 +93,7 @@ fn reports_and_the_replay_name_a_request_that_a_stall_has_held() {
     let (open_before, idle) =
         (TcpStream::connect(etcd.address()).unwrap(), TcpStream::connect(etcd.address()).unwrap());
     etcd.put("a");
-    wait_for(&folder, "fault from");
+    wait_for_fault(&etcd, &folder);
     let binary = json!({ "key": "YTE=", "value": "azhzAP8=" });
     std::thread::scope(|scope| {
         scope.spawn(|| try_post(open_before, "kv/put", &binary).unwrap());
@@ -150,7 +157,7 @@ fn reports_name_a_request_whose_handshake_or_message_a_stall_has_held() {
     let mut grpc = connect(&etcd, &[PREFACE, &headers].concat());
     let mut new = connect(&etcd, b"");
     etcd.put("a");
-    wait_for(&folder, "fault from");
+    wait_for_fault(&etcd, &folder);
     gateway.write_all(br#"{"key":"YTE="}"#).unwrap();
     grpc.write_all(&message).unwrap();
     new.write_all(PREFACE).unwrap();
@@ -210,7 +217,7 @@ fn reports_count_a_client_that_gives_up_during_a_stall() {
     let folder = folder("reports-stall");
     let mut etcd = start(&folder, "stall key=a for=2s");
     etcd.put("a");
-    wait_for(&folder, "fault from");
+    wait_for_fault(&etcd, &folder);
     drop(TcpStream::connect(etcd.address()).unwrap());
     wait_for(&folder, "Z connect: failed (the client gave up");
     wait_for(&folder, "Z to 2");
