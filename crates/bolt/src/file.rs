@@ -172,7 +172,12 @@ impl File {
 
     /// Visits the pairs in all leaf pages, including unreachable pages.
     pub fn each_strewn(&self, take: &mut dyn FnMut(&[u8], &[u8])) {
-        salvage::strewn(self, take);
+        salvage::strewn(self, u32::MAX, take);
+    }
+
+    /// Like [`File::each_strewn`], but skips leaves with overflow pages, of which a disk may have written only some.
+    pub fn each_strewn_without_overflow(&self, take: &mut dyn FnMut(&[u8], &[u8])) {
+        salvage::strewn(self, 0, take);
     }
 
     /// Checks all pages and returns the problems and statistics.

@@ -58,7 +58,8 @@ pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
 
 /// Visits the pairs of every leaf page in file order, including unreachable and free pages, which hold older data,
 /// and elements that a header does not count. Reads at most twice the file size, so it terminates on any input.
-pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
+/// Leaves with more than `overflow_max` overflow pages are skipped.
+pub(super) fn strewn(file: &File, overflow_max: u32, take: &mut dyn FnMut(&[u8], &[u8])) {
     let page_bytes = u64::from(file.meta().page_bytes);
     let mut left = file.len().saturating_mul(2);
     for id in 2..file.meta().high_water.min(file.len() / page_bytes) {
@@ -67,7 +68,7 @@ pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
             return;
         };
         left = rest;
-        if page.kind == PageKind::Leaf {
+        if page.kind == PageKind::Leaf && page.overflow <= overflow_max {
             let page = page.recounted().unwrap_or(page);
             for index in 0..page.len() {
                 if let Ok((key, value, false)) = page.lent(index) {

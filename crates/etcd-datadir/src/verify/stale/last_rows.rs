@@ -5,6 +5,7 @@
 
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
+use std::iter::once;
 
 use bytes::Bytes;
 
@@ -33,10 +34,13 @@ pub(super) fn fit(
     let last = store.revision();
     let floor = (last - count).max(store.compact_revision());
     let mut possible = BTreeSet::from([last]);
-    for request in requests(applied).rev() {
+    let mut backward = requests(applied).rev();
+    while let Some(request) = backward.next() {
         match possible.first() {
             None => return false,
-            Some(first) if *first <= floor => return true,
+            Some(first) if *first <= floor => {
+                return fit_compacted(store, once(request).chain(backward), possible, last - count);
+            }
             Some(_) => {}
         }
         possible = request.revisions_before(store, &possible);
@@ -45,6 +49,28 @@ pub(super) fn fit(
     // have failed, the rows after it can have matched any earlier request, and prove nothing.
     let is_ahead = |at| requests(later).any(|request| request.may_have_written(store, at));
     possible.first().is_some_and(|&first| (first < last && !may_refuse) || !is_ahead(first))
+}
+
+/// Continues [`fit`] down to `floor`, with the rows that the compaction has kept. Without them, a store that was
+/// compacted at its last revision would fit any entry.
+fn fit_compacted(
+    store: &Store<FileBackend>,
+    requests: impl Iterator<Item = Request>,
+    mut possible: BTreeSet<i64>,
+    floor: i64,
+) -> bool {
+    for request in requests {
+        // Dropping a revision could drop the true one, because most of them have no row to contradict.
+        if possible.len() > POSSIBLE_MAX || possible.first().is_none_or(|it| *it <= floor.max(1)) {
+            break;
+        }
+        let may_fail = request.may_refuse || !request.writes.always_puts();
+        let unchanged = possible.iter().copied().filter(|_| may_fail);
+        let written =
+            possible.iter().filter(|at| request.explains(&rows_at(store.backend(), **at)));
+        possible = unchanged.chain(written.map(|at| at - 1)).collect();
+    }
+    !possible.is_empty()
 }
 
 /// Counts the revisions from `last` down that `requests`, newest first, may have written, up to `count`. Returns `None` if
@@ -115,6 +141,14 @@ impl Request {
     }
 
     pub(super) fn may_have_written(&self, store: &Store<FileBackend>, revision: i64) -> bool {
+        let rows = rows_at(store.backend(), revision);
+        !rows.is_empty()
+            && self.explains(&rows)
+            && self.guard_holds(store, revision - 1) != Some(false)
+    }
+
+    /// Whether the request can write a revision that has these `rows`, and perhaps others.
+    fn explains(&self, rows: &[(Bytes, Bytes)]) -> bool {
         let is_own = |(name, row): &(Bytes, Bytes)| {
             let (Some(at), Some(row)) = (Revision::from_bytes(name), Row::read(row)) else {
                 return false;
@@ -126,9 +160,6 @@ impl Request {
                 .puts()
                 .any(|put| put.key == row.key && (put.ignore_value || put.value == row.value))
         };
-        let rows = rows_at(store.backend(), revision);
-        !rows.is_empty()
-            && rows.iter().all(is_own)
-            && self.guard_holds(store, revision - 1) != Some(false)
+        (self.is_revocation || !self.writes.all().is_empty()) && rows.iter().all(is_own)
     }
 }

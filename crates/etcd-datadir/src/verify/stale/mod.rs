@@ -26,6 +26,7 @@ use std::cmp::Reverse;
 use files::report::{DamageAt, DamageKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
+use self::realign::is_displaced;
 pub(crate) use self::realign::{Realigned, is_ahead, realigned};
 use self::tree::Tree;
 use crate::read::leaves::{each_row, has_foreign_root, revision_of};
@@ -96,7 +97,10 @@ fn is_misaligned(directory: &DataDir, file: &BackendFile) -> bool {
     let Some(tree) = file.store(Rules::CURRENT).ok().filter(is_own) else { return false };
     let is_found = match realigned(directory, file, &tree) {
         Some(right) => right.store.revision() != tree.revision(),
-        None => is_ahead(directory, &tree, tree.consistent_index()),
+        None => {
+            let index = tree.consistent_index();
+            is_ahead(directory, &tree, index) || is_displaced(directory, &tree, index)
+        }
     };
     is_found && members::is_listed(directory)
 }

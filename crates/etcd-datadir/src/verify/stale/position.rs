@@ -34,6 +34,8 @@ pub(super) enum Position {
     Ahead(Vec<i64>),
     /// This applied entry wrote it.
     Applied(u64),
+    /// The entry at the index cannot have left it, and several other entries fit. The first of them is applied.
+    Repeated,
 }
 
 /// A WAL whose last applied entries do not explain a store's last rows.
@@ -94,7 +96,10 @@ impl<'a> Misfit<'a> {
         let applied = requests.partition_point(|request| request.index <= self.index);
         let writers = best_writers(store, &requests, &revisions)?;
         if writers[0] < applied {
-            return (writers.len() == 1).then(|| Position::Applied(requests[writers[0]].index));
+            return match writers[..] {
+                [writer] => Some(Position::Applied(requests[writer].index)),
+                _ => self.explained.is_none().then_some(Position::Repeated),
+            };
         }
         let mut cuts = BTreeSet::new();
         for (at, request) in requests.iter().enumerate().skip(applied).rev() {

@@ -48,14 +48,24 @@ pub(crate) fn realigned(
 
 /// Whether entries after `index` have written the last rows of a store.
 pub(crate) fn is_ahead(directory: &DataDir, store: &Store<FileBackend>, index: u64) -> bool {
-    Misfit::of(directory, store, index).is_some_and(|misfit| {
-        let run = uncompacted(store).rev().take_while(|at| has_revision(store, *at));
-        let (Some(first), last) = (run.last(), store.revision()) else { return false };
-        // Damaged or estimated rows can come before the last rows.
-        let starts = [first, first.max(last - SURE_IF_DISTINCT + 1)];
-        let position = starts.into_iter().find_map(|first| misfit.position(store, first..=last));
-        matches!(position, Some(Position::Ahead(_)))
-    })
+    positions(directory, store, index)
+        .iter()
+        .find(|it| **it != Position::Repeated)
+        .is_some_and(|it| matches!(it, Position::Ahead(_)))
+}
+
+/// Whether the last rows of a store contradict entry `index`, and repeated writes hide which entry they belong to.
+pub(super) fn is_displaced(directory: &DataDir, store: &Store<FileBackend>, index: u64) -> bool {
+    positions(directory, store, index).contains(&Position::Repeated)
+}
+
+/// Places the last row by all rows that lead up to it, and then by a few: damaged or estimated rows can come before those.
+fn positions(directory: &DataDir, store: &Store<FileBackend>, index: u64) -> Vec<Position> {
+    let Some(misfit) = Misfit::of(directory, store, index) else { return Vec::new() };
+    let run = uncompacted(store).rev().take_while(|at| has_revision(store, *at));
+    let (Some(first), last) = (run.last(), store.revision()) else { return Vec::new() };
+    let starts = [first, first.max(last - SURE_IF_DISTINCT + 1)];
+    starts.into_iter().filter_map(|first| misfit.position(store, first..=last)).collect()
 }
 
 struct Search<'a> {
@@ -82,6 +92,7 @@ impl Search<'_> {
             Position::Applied(entry) => {
                 self.can_repeat(entry).then(|| from(last - 1, entry - 1))?
             }
+            Position::Repeated => None,
             Position::Ahead(cuts) if cuts.len() > CUTS_TRIED => None,
             Position::Ahead(cuts) => {
                 let mut proven = cuts.into_iter().filter_map(|revision| from(revision, index));

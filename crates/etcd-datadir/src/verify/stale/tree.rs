@@ -138,25 +138,33 @@ impl<'a> Tree<'a> {
     /// not reproduce every later row.
     pub(super) fn last_reproducing_entry(&self) -> Option<u64> {
         *self.reproducing.get_or_init(|| {
-            let (state, mut last) = (OnceCell::new(), Some(0));
+            let (state, mut last, mut torn) = (OnceCell::new(), Some(0), BTreeSet::new());
             self.each_later_row(&mut |name, row| {
                 let state = state.get_or_init(|| self.replay(self.log.last()?.index));
-                let entry = state.as_ref().and_then(|state| self.writer(state, name, row));
-                last = last.zip(entry).map(|(last, entry)| entry.max(last));
+                let writer = state.as_ref().and_then(|state| self.writer(state, name, row));
+                torn.extend(writer.filter(|(_, is_torn)| *is_torn).map(|_| digest(row)));
+                last = last.zip(writer).map(|(last, (entry, _))| entry.max(last));
             });
-            last
+            last.filter(|_| torn.is_empty() || !self.has_in_single_page(&torn))
         })
     }
 
-    /// The entry with which a replay writes a row.
-    fn writer(&self, state: &State, name: &[u8], row: &[u8]) -> Option<u64> {
+    /// Whether a leaf without overflow pages has one of these `rows`. Such a row is not torn.
+    fn has_in_single_page(&self, rows: &BTreeSet<u128>) -> bool {
+        let (file, mut found) = (self.file.file(), false);
+        file.each_strewn_without_overflow(&mut |_, row| found |= rows.contains(&digest(row)));
+        found
+    }
+
+    /// The entry with which a replay writes a row, and whether the row must be torn for that.
+    fn writer(&self, state: &State, name: &[u8], row: &[u8]) -> Option<(u64, bool)> {
         let (written, index) =
             (state.store().backend().get(Bucket::Key, name)?, state.entry_of(main_of(name))?);
         // A value can run into an overflow page with old contents. Only a new term can begin another history.
         let term = |index| until(self.log, index).last().map(|entry| entry.term);
         let outline = |row| Row::read(row).map(|row| (row.key, row.version, row.value.len()));
         let is_torn = || outline(&written) == outline(row) && term(index) == term(self.index);
-        (written == row || is_torn()).then_some(index)
+        (written == row || is_torn()).then_some((index, written != row))
     }
 
     /// The last revision that only pages outside the tree have, if the tree claims to have applied their entries. A

@@ -160,6 +160,26 @@ fn generated_lost_writes_a_tree_that_ends_before_its_compaction_is_not_intact() 
     assert_undone(&[900_067, 900_147, 901_481], several_commits);
 }
 
+/// Repeated values make a wrong tree fit its last entries. Only a row in a free page, or a compacted row, contradicts it.
+#[test]
+fn generated_lost_writes_a_tree_that_fits_only_repeated_values_is_not_intact() {
+    assert_undone(&[732_150, 732_151, 732_155, 732_158], several_commits);
+    assert_reported(731_003);
+}
+
+#[test]
+fn generated_lost_writes_rows_behind_the_index_are_reported_if_several_entries_fit_them() {
+    assert_reported(742_649);
+}
+
+/// Requires a finding, and a result that is exact or names its losses.
+fn assert_reported(seed: u64) {
+    let (truth, files) = case(seed, several_commits);
+    let served = directory(truth.files.clone()).verify(None).revision().unwrap();
+    assert!(!directory(files.clone()).verify(None).is_clean(), "seed {seed}");
+    assert_eq!(check(&truth, served, Loss::SeveralCommits, files), Ok(()), "seed {seed}");
+}
+
 #[test]
 fn generated_lost_writes_rows_ahead_of_a_gap_are_refused_with_advice() {
     let (_, files) = case(900_310, several_commits);
