@@ -23,6 +23,7 @@ defaults:
 
 env:
   CARGO_INCREMENTAL: 0
+  CARGO_PROFILE_DEV_CODEGEN_UNITS: 2
   CARGO_TERM_COLOR: always
   DEBIAN_FRONTEND: noninteractive
   TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'long' || 'short' }}

@@ -1,5 +1,5 @@
 //! `cargo xtask lint`: checks the formatting, the scripts and workflows, and runs clippy. rustdoc is part of the long
-//! tier of tests.
+//! tier of tests. `--no-clippy` is for `.ci/run`, which compiles the tests with clippy.
 
 use std::process::ExitCode;
 
@@ -19,7 +19,12 @@ const WASM: &[&str] = &[
 ];
 
 /// Runs every check, and stops at the first that fails.
-pub(crate) fn run() -> Result<ExitCode, Failure> {
+pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
+    let has_clippy = match arguments {
+        [] => true,
+        [option] if option == "--no-clippy" => false,
+        _ => return Err("usage: cargo xtask lint [--no-clippy]".into()),
+    };
     tools::ensure(&[Tool::WasmTarget, Tool::Node, Tool::NpmPackages])?;
     let mut times = Times::default();
     let is_formatted = times.step("format", |_| fmt::run(&["--check".to_owned()]))?;
@@ -29,8 +34,10 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
     times.step("scripts and workflows", |_| {
         process::run(tools::NPM, &["run", "--silent", "lint"])
     })?;
-    times.step("clippy", |_| clippy(NATIVE))?;
-    times.step("clippy, wasm", |_| clippy(WASM))?;
+    if has_clippy {
+        times.step("clippy", |_| clippy(NATIVE))?;
+        times.step("clippy, wasm", |_| clippy(WASM))?;
+    }
     println!("\n{times}");
     Ok(ExitCode::SUCCESS)
 }

@@ -42,7 +42,7 @@ usage: cargo xtask COMMAND
                         or install; `page WORD…` runs the browser tests whose name contains a WORD
   install [CARGO ARGS]  install the CLI with the web app built in
   setup [--long]        install the tools for `serve` and for the short or long test tier
-  lint                  check formatting, scripts and workflows, and run clippy
+  lint [--no-clippy]    check formatting, scripts and workflows, and run clippy
   fmt [--check]         format every Rust file; --check only reports differences
   dist [site] [--url ADDRESS]
                         build the site into dist/, and its archive, the CLI and its wheel into target/dist/;
@@ -78,7 +78,7 @@ fn run() -> Result<ExitCode, Failure> {
         "serve" => serve::run(&rest),
         "test" => test::run(&rest),
         "fmt" => fmt::run(&rest),
-        "lint" => lint::run(),
+        "lint" => lint::run(&rest),
         "dist" => dist::run(&rest),
         "install" => install::run(&rest),
         "site-archive" => install::run_for_build_script(&rest),
