@@ -102,11 +102,15 @@ impl Lab {
             .path_and_query()
             .map_or("", |asked| asked.as_str().trim_start_matches('/'));
         if is_for_localhost(request) {
-            return text(307)
-                .header(header::LOCATION, format!("{}{asked}", self.address))
-                .body(Full::default());
+            return self.redirect(asked);
         }
-        let Some(file) = self.site.file(request.uri().path().trim_start_matches('/')) else {
+        let path = request.uri().path().trim_start_matches('/');
+        let Some(file) = self.site.file(path) else {
+            // A folder's page has relative links, which need the slash.
+            let folder = format!("{path}/");
+            if self.site.file(&folder).is_some() {
+                return self.redirect(&folder);
+            }
             return text(404).body("Not Found".into());
         };
         let mut response = Response::builder()
@@ -121,6 +125,10 @@ impl Lab {
             response = response.header(header::X_FRAME_OPTIONS, "DENY");
         }
         response.body(file.bytes.to_vec().into())
+    }
+
+    fn redirect(&self, path: &str) -> Answer {
+        text(307).header(header::LOCATION, format!("{}{path}", self.address)).body(Full::default())
     }
 }
 

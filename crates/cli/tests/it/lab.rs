@@ -27,7 +27,9 @@ impl Lab {
         let mut header = tar::Header::new_gnu();
         header.set_size(PAGE.len() as u64);
         header.set_mode(0o644);
-        archive.append_data(&mut header, "quorarium/index.html", PAGE.as_bytes()).unwrap();
+        for page in ["quorarium/index.html", "quorarium/docs/index.html"] {
+            archive.append_data(&mut header, page, PAGE.as_bytes()).unwrap();
+        }
         archive.finish().unwrap();
         let mut process = Command::new(env!("CARGO_BIN_EXE_quorarium"))
             .args(["lab", "--port", "0", "--site"])
@@ -73,6 +75,14 @@ fn the_page_is_served_on_loopback_with_its_own_policy() {
     assert!(answer.ends_with(PAGE), "{answer}");
     assert!(lab.ask("GET /../secret", &lab.address).starts_with("HTTP/1.1 404 "));
     assert!(lab.ask("POST /", &lab.address).starts_with("HTTP/1.1 405 "));
+}
+
+#[test]
+fn lab_adds_the_slash_to_the_address_of_a_folder() {
+    let lab = Lab::start("lab-folder");
+    let answer = lab.ask("GET /docs", &lab.address);
+    assert!(answer.contains(&format!("Location: http://{}/docs/\r\n", lab.address)), "{answer}");
+    assert!(lab.ask("GET /doc", &lab.address).starts_with("HTTP/1.1 404 "));
 }
 
 #[test]
