@@ -53,8 +53,8 @@ async function journey(page) {
   const copied = await page.evaluate(() => navigator.clipboard.readText());
   same(copied.trim(), (await example.locator("code").innerText()).trim(), "the clipboard");
 
-  await link(page, OPEN).first().click();
-  await page.getByText("A write survives the loss of the leader").first().waitFor();
+  const [app] = await Promise.all([page.context().waitForEvent("page"), link(page, OPEN).first().click()]);
+  await app.getByText("A write survives the loss of the leader").first().waitFor();
 }
 
 /** Returns the manual's pages as a map from URL to HTML. */

@@ -49,6 +49,9 @@ fn edited(page: &str, path: &str) -> Result<String, Failure> {
     let page = replaced(page, BUTTONS, &to_app)?;
     let page = replaced(&page, &frame, &format!(r#"<a href="{root}README.html">Contents</a>"#))?;
     let page = replaced(&page, r#"<div style="clear: both">"#, r#"<div class="clear">"#)?;
+    // The reader keeps the page. Going back to it would cut the power of the cluster in the web app.
+    let page =
+        page.replace(&format!("<a href=\"{app}#"), &format!("<a target=\"_blank\" href=\"{app}#"));
     // Only some pages have a next page, or a table with aligned columns.
     let page = page.replace(r#"rel="next prefetch""#, r#"rel="next""#);
     Ok(page.replace(r#" style="text-align: "#, r#" class="align-"#))

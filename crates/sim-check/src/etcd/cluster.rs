@@ -85,6 +85,7 @@ impl Cluster {
         let (shadows, without_pre_vote): (Vec<&Shadow>, Vec<&Shadow>) =
             (of(quorum), of(without_pre_vote));
         let mut leads: Vec<u64> = shadows.iter().map(|shadow| shadow.now.lead).collect();
+        // Each lookup of a leader passes all servers, so large clusters need this.
         leads.dedup();
         let is_another = |id: &u64| *id != 0 && shadows.iter().all(|one| one.member_id != *id);
         let leads_from_outside = |id: &u64| {

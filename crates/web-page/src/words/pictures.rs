@@ -256,8 +256,7 @@ pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<Stri
     let room = &history.room;
     let mut said = vec![
         said!(
-            "`treeIndex` has a `keyIndex` for each of the {} keys. It groups the key's revisions into `generations`, each from a creation to a tombstone (✕). The values are in the database, keyed by revision.",
-            count(store.total)
+            "`treeIndex` has a `keyIndex` for each key. It groups the key's revisions into `generations`, each from a creation to a tombstone (✕). The values are in the database, keyed by revision."
         ),
         readable,
         said!(

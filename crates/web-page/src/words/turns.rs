@@ -13,7 +13,7 @@ pub(crate) const LOOP_EXPLAINED: [Text; 8] = [
         "raft does no I/O. It returns a `Ready` with the pending work, `raftNode.start` does the work, and `Advance` requests the next `Ready`. This panel shows the newest `Ready` and the last ones that saved or applied something."
     ),
     text!(
-        "Entries reach the apply queue in the first `Ready` after the commit index passes them: `raftNode.start` sends `CommittedEntries` to `applyc`, normally before `WAL.Save`. From 3.4.21 and 3.5.5 until 3.6, it saves first if the same `Ready` has to save any of those entries (`shouldWaitWALSync`). The simulated servers always apply first, as 3.4.20 does; they only commit entries that a majority has on disk."
+        "Entries reach the apply queue in the first `Ready` after the commit index passes them: `raftNode.start` sends `CommittedEntries` to `applyc`, normally before `WAL.Save`. In 3.4 from 3.4.21, and in 3.5 from 3.5.5, it saves first if the same `Ready` has to save any of those entries (`shouldWaitWALSync`). The simulated servers always apply first, as 3.4.20 does; they only commit entries that a majority has on disk."
     ),
     text!(
         "A leader sends its messages while it saves. A follower saves first, because its response confirms that the entries or the vote are on disk. A change of only the commit index needs no fsync (`MustSync`)."

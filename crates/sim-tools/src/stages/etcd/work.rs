@@ -127,9 +127,8 @@ impl Work for Awaited {
 }
 
 fn in_database(node: Node, index: u64) -> StageView {
-    let sentence = say!(
-        "{node} saves its batch in the database. A restart no longer needs the WAL for this write."
-    );
+    let sentence =
+        say!("{node} saves its batch in the database. A restart does not apply this write again.");
     let branch = say!("the rows and consistent index {index} are one transaction");
     StageView::inside(node, text!("stage" => "In the database"), sentence).calling(
         "batchTx.commit",
