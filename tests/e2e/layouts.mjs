@@ -231,7 +231,7 @@ export const layouts = [
   { claim: "Welcome loses its quorum with a second crash, and gets it back", test: (place) => visit(place, quorum) },
   { claim: "Welcome's headline and picture need no WebAssembly", test: ({ address }) => inWindow((context) => still(context, address)) },
   { claim: "Welcome leads to the documentation and to the Kubernetes sample", test: (place) => visit(place, manual) },
-  { claim: "stories, the gallery and Welcome have addresses that survive a reload and Back", journey: true, test: (place) => visit(place, (visitor, context) => addresses(visitor, context, place.address)) },
+  { claim: "stories, the gallery and Welcome have addresses that survive a reload and Back", test: (place) => visit(place, (visitor, context) => addresses(visitor, context, place.address)) },
   { claim: "the workbench draws two sides, and has the actions of the selected server below them", journey: true, test: (place) => visit(place, workbench, LAPTOP) },
   { claim: "a shared link restores time, server, tab and console", test: (place) => visit(place, restored) },
   { claim: "the last entry point leads to the violation and to both searches", test: (place) => visit(place, bugStory) },

@@ -58,7 +58,7 @@ async function diagram(visitor) {
 }
 
 export const messages = [
-  { claim: "Messages keeps an election visible, and a click goes to a vote", journey: true, test: (place) => visit(place, diagram) },
+  { claim: "Messages keeps an election visible, and a click goes to a vote", test: (place) => visit(place, diagram) },
   ...onEveryScreen("Messages fits the screen and breaks no accessibility rule", async (visitor, screen) => {
     await visitor.call("load", FAILOVER);
     await visitor.goTo(4_400);

@@ -45,7 +45,7 @@ async function findRequests(context, address) {
 }
 
 export const requests = [
-  { claim: "requests: a recording's requests are listed and filtered, and a click goes to their moment", journey: true, test: ({ address }) => inWindow((context) => findRequests(context, address)) },
+  { claim: "requests: a recording's requests are listed and filtered, and a click goes to their moment", test: ({ address }) => inWindow((context) => findRequests(context, address)) },
   ...onEveryScreen("requests: the list fits the screen and breaks no accessibility rule", async (visitor, screen) => {
     await openRequests(visitor);
     await visitor.page.locator(".requests li").nth(3).waitFor();

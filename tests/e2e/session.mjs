@@ -140,7 +140,6 @@ export const session = [
   },
   {
     claim: "a server that is cut off is let in again",
-    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         await visitor.hurry();

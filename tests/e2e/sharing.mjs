@@ -158,7 +158,6 @@ export const sharing = [
   },
   {
     claim: "a broken promise has its fewest steps and the moment that decided it",
-    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;

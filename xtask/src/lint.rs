@@ -1,5 +1,5 @@
 //! `cargo xtask lint`: checks the formatting, the scripts and workflows, and runs clippy. rustdoc is part of the long
-//! tier of tests. `--no-clippy` is for `.ci/run`, which compiles the tests with clippy.
+//! tier of tests. `--no-clippy` is for `.ci/run`, which compiles everything with clippy.
 
 use std::process::ExitCode;
 

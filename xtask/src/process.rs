@@ -34,6 +34,7 @@ pub(crate) fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
 /// succeeded.
 pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<bool, Failure> {
     let program = command.get_program().to_string_lossy().into_owned();
+    forget_package(command);
     let mut child = command
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -62,7 +63,19 @@ pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<
 fn command(program: &str) -> Command {
     let mut command = Command::new(program);
     adapt_no_color(&mut command, std::env::var_os("NO_COLOR").as_deref());
+    forget_package(&mut command);
     command
+}
+
+/// `cargo xtask` describes this package in the environment. ring's build script watches those variables, so ring and its
+/// dependents would be rebuilt whenever the user alternates between xtask and plain Cargo.
+fn forget_package(command: &mut Command) {
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            command.env_remove(&name);
+        }
+    }
 }
 
 /// By convention, any text in `NO_COLOR` turns colors off. Trunk fails unless it is `true` or `false`.

@@ -157,7 +157,8 @@ impl Plan {
 fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     let test = ["test", "--workspace", "--no-fail-fast"];
     let mut build = Command::new("cargo");
-    if !report.step("build native tests", build.args(test).args(["--tests", "--no-run"]))? {
+    build.args(test).args(["--tests", "--examples", "--no-run"]);
+    if !report.step("build native tests", &mut build)? {
         return Ok(());
     }
     let mut cargo = Command::new("cargo");

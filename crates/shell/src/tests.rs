@@ -289,6 +289,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn damaged_lines_never_panic() {
     for (line, _) in AS_IN_BASH {
         for (at, letter) in line.char_indices() {

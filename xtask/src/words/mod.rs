@@ -204,6 +204,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "long tier: slow"]
     fn a_new_language_lacks_every_text_and_its_one_file_has_them_all() {
         let (messages, language) = (english::messages().unwrap(), Language::new("de-DE").unwrap());
         let (rows, problems) = language.compiled(&messages);

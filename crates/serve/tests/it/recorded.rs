@@ -232,6 +232,7 @@ fn recorded_directed_calls_get_the_real_responses() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn recorded_random_calls_get_the_real_responses() {
     replay("random.jsonl.gz", 150);
 }

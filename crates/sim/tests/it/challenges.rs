@@ -102,6 +102,7 @@ fn solved(scenario: &Scenario, is_fixed: bool) -> Attempt {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn challenge_verdicts_depend_on_the_outcome() {
     let mut wrong = Vec::new();
     for (name, other, near_miss) in CASES {

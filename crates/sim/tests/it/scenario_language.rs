@@ -167,6 +167,7 @@ fn too_much_text_is_refused_before_it_is_read() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn one_endless_line_is_read_in_no_time() {
     let words = "é ".repeat(LINE_BYTES_MAX / 3 - 20);
     let error = refused(&format!("put {words}"));

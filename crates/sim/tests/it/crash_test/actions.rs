@@ -94,6 +94,7 @@ fn sweep_among_other_writes_finds_nothing() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn each_fsync_has_an_action_that_fails_without_it() {
     for (name, action, nodes, failure) in [
         ("wal", "write", 1, "is gone"),
