@@ -16,7 +16,7 @@ pub(crate) use password::BYTES_MAX as PASSWORD_BYTES_MAX;
 pub use password::ClearText;
 pub use ranges::Ranges;
 pub use rights::Checks;
-pub use store::{AuthStore, Changed, is_enabled, is_valid_range};
+pub use store::{AuthStore, Changed, is_enabled, is_valid_range, sort_permissions};
 pub(crate) use tokens::{COMMON_NAME, Tokens};
 
 use crate::request::RequestError;

@@ -241,8 +241,7 @@ impl<B: Backend> AuthStore<'_, B> {
             }
             _ => {
                 permissions.push(new);
-                // Go's sort is not stable, and the order decides which permission a later grant replaces.
-                order::sort(permissions, &|one, other| one.key < other.key);
+                sort_permissions(permissions);
             }
         }
         Ok(self.set_role(&role))
@@ -282,6 +281,11 @@ impl<B: Backend> AuthStore<'_, B> {
     fn set(&mut self, bucket: Bucket, name: &[u8], value: Vec<u8>) {
         self.0.backend_mut().put(bucket, name, value.into());
     }
+}
+
+/// Sorts by key as etcd does. Go's sort is not stable, and the order decides which permission a later grant replaces.
+pub fn sort_permissions(permissions: &mut [Permission]) {
+    order::sort(permissions, &|one, other| one.key < other.key);
 }
 
 /// Whether a permission has a key and a range that is not empty.

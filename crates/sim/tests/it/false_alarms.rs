@@ -1,5 +1,7 @@
 //! Regression tests for correct behavior that a check once reported as a violation.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use sim::World;
 use sim::check::{Invariant, State};
 use sim::scenario::Node;
@@ -39,6 +41,23 @@ fn transactions_that_only_read_hold() {
     let text = format!("cluster etcd\n1s put a 1\n1.5s put b 1\n{lines}3s end\n");
     let world = assert_holds(&text, &[Invariant::Replay, Invariant::Linearizable, Invariant::M3]);
     assert_eq!(world.operations().acknowledged, 10);
+}
+
+/// Go's sort is stable only up to 12 elements.
+#[test]
+fn permissions_with_the_same_first_key_may_change_their_order() {
+    let ranges = (b'w'..=b'z').flat_map(|end| (b'a'..=b'd').rev().map(move |key| (key, end)));
+    // Each grants the role r read access to a range.
+    let grant = |((key, end), second)| {
+        let request = STANDARD.encode([10, 1, b'r', 18, 6, 18, 1, key, 26, 1, end]);
+        format!("{second}s client 1 on n1 call Auth/RoleGrantPermission {request}\n")
+    };
+    let grants: Vec<String> = ranges.zip(2..).map(grant).collect();
+    let text = format!(
+        "cluster etcd nodes=1 auth-token=simple\n1s client 1 on n1 call Auth/RoleAdd CgFy\n{}18s end\n",
+        grants.concat()
+    );
+    assert_eq!(assert_holds(&text, &[Invariant::M9]).operations().acknowledged, 17);
 }
 
 #[test]

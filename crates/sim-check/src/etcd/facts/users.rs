@@ -1,10 +1,10 @@
 //! A reference model of etcd's users, roles and permissions. It has no passwords. It shares code with the servers only
-//! for an empty or reversed range, where the shape of etcd's interval tree decides.
+//! for an empty or reversed range, where the shape of etcd's interval tree decides, and for Go's unstable sort.
 //!
 //! Source: etcd release-3.6, `server/auth/store.go`.
 
 use bytes::Bytes;
-use etcd::auth::Ranges;
+use etcd::auth::{Ranges, sort_permissions};
 use etcd::mvcc::{Backend as _, Bucket, DiskBackend, Store};
 use etcd::proto::authpb::{Permission, PermissionType, Role, User};
 use etcd::proto::etcdserverpb::InternalRaftRequest;
@@ -195,7 +195,10 @@ impl Users {
 fn add_permission(all: &mut Vec<Permission>, new: Permission) {
     match all.iter_mut().find(|old| old.key == new.key) {
         Some(old) if old.range_end == new.range_end => *old = new,
-        _ => all.insert(all.iter().filter(|old| old.key <= new.key).count(), new),
+        _ => {
+            all.push(new);
+            sort_permissions(all);
+        }
     }
 }
 
