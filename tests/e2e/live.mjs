@@ -43,12 +43,13 @@ async function followed(context, lab, printed) {
   await page.locator(".logs-row .done").first().waitFor();
   await picture(visitor, "desktop-light", "live");
   await watch.body.cancel();
-  const foreign = await fetch(new URL("do", address), { method: "POST", body: "crash all", headers: { origin: "http://other.example" } });
-  same(foreign.status, 403, "a line of another page");
+  const send = (body, origin) => fetch(new URL("do", address), { method: "POST", body, headers: { origin } });
+  same((await send("crash all", "http://other.example")).status, 403, "a line of another page");
+  // Closing an idle connection is an action too. The crash must be the last action, so that the page has heard of all.
+  await until("the connections to close", async () => (await (await send("clients", new URL(address).origin)).text()).trim() === "");
   await page.locator("#server-n3").click();
   await page.getByRole("button", { name: "Crash", exact: true }).click();
   await visitor.node("n3", "down", ({ up }) => !up);
-  // A connection that closes is an action too, and the page must have heard of the last one.
   await until("the program to be gone", async () => (await page.locator(".guest", { hasText: "client" }).count()) === 0);
   lab.stdin.write("end\n");
   await once(lab, "close");
