@@ -56,6 +56,7 @@ async function followed(context, lab, printed) {
   await page.locator(".notice", { hasText: "disconnected from the live cluster" }).waitFor();
   const [, events, fingerprint] = printed().match(/(\d+) events, fingerprint (\w+)/);
   await visitor.call("seek", Number(events));
+  same((await visitor.state()).event, BigInt(events), "the page's last event");
   same(await visitor.call("fingerprint"), fingerprint, "the page has played the command's run");
 }
 
