@@ -95,10 +95,9 @@ fn is_misaligned(directory: &DataDir, file: &BackendFile) -> bool {
     // A restored database is also ahead of its index, but its other buckets do not belong to this WAL.
     let is_own = |tree: &Store<FileBackend>| tree.consistent_index() > RESTORED_INDEX_MAX;
     let Some(tree) = file.store(Rules::CURRENT).ok().filter(is_own) else { return false };
-    let index = tree.consistent_index();
     let is_found = match realigned(directory, file, &tree) {
         Some(right) => right.store.revision() != tree.revision(),
-        None => is_ahead(directory, &tree, index) || is_displaced(directory, &tree, index),
+        None => is_displaced(directory, &tree, tree.consistent_index()),
     };
     is_found && members::is_listed(directory)
 }

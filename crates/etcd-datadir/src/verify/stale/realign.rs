@@ -48,15 +48,18 @@ pub(crate) fn realigned(
 
 /// Whether entries after `index` have written the last rows of a store.
 pub(crate) fn is_ahead(directory: &DataDir, store: &Store<FileBackend>, index: u64) -> bool {
-    positions(directory, store, index)
-        .iter()
-        .find(|it| **it != Position::Repeated)
-        .is_some_and(|it| matches!(it, Position::Ahead(_)))
+    is_first_ahead(&positions(directory, store, index))
 }
 
-/// Whether the last rows of a store contradict entry `index`, and repeated writes hide which entry they belong to.
+/// Whether the last rows of a store are ahead of entry `index`, or contradict it and fit several other entries.
 pub(super) fn is_displaced(directory: &DataDir, store: &Store<FileBackend>, index: u64) -> bool {
-    positions(directory, store, index).contains(&Position::Repeated)
+    let positions = positions(directory, store, index);
+    is_first_ahead(&positions) || positions.contains(&Position::Repeated)
+}
+
+/// The first position that names a side of the index decides.
+fn is_first_ahead(positions: &[Position]) -> bool {
+    matches!(positions.iter().find(|it| **it != Position::Repeated), Some(Position::Ahead(_)))
 }
 
 /// Places the last row by all rows that lead up to it, and then by a few: damaged or estimated rows can come before those.
