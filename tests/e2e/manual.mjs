@@ -24,9 +24,9 @@ async function underSubpath({ directory }, test) {
 function read(address, test) {
   const browse = async (context) => {
     const [page, problems] = [await context.newPage(), []];
-    page.on("pageerror", (error) => problems.push(String(error)));
-    page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
-    page.on("request", (request) => request.url().startsWith(address) || problems.push(request.url()));
+    context.on("weberror", (error) => problems.push(String(error.error())));
+    context.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+    context.on("request", (request) => request.url().startsWith(address) || problems.push(request.url()));
     await page.goto(`${address}docs/`);
     await test(page);
     same(problems, [], "errors and foreign requests");
