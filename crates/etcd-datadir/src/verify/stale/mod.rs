@@ -189,6 +189,10 @@ fn compare(directory: &DataDir, previous: &Tree<'_>, current: &Tree<'_>) -> Opti
     if current.index < previous.index && current.index <= RESTORED_INDEX_MAX {
         return None;
     }
+    // A server deletes only entries that its database has. A tree that ends before the WAL therefore has an old root.
+    if current.index < previous.index && !current.reaches(previous.index) {
+        return instead_of(previous, &current.file).map(Stale::LastCommit);
+    }
     let index = previous.index.max(current.index);
     let (expected, actual) = (previous.rows_after(index)?, current.rows_after(index)?);
     let has_old_leases = current.has_other_leases(&expected, &actual, index);

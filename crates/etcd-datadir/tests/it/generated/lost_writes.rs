@@ -160,6 +160,12 @@ fn generated_lost_writes_a_tree_that_ends_before_its_compaction_is_not_intact() 
     assert_undone(&[900_067, 900_147, 901_481], several_commits);
 }
 
+/// The member had just received a snapshot, so its WAL begins after the index in the old root page.
+#[test]
+fn generated_lost_writes_a_root_from_before_the_wal_gives_way_to_the_previous_commit() {
+    assert_undone(&[744_122, 744_125, 744_126], any_loss);
+}
+
 /// Repeated values make a wrong tree fit its last entries. Only a row in a free page, or a compacted row, contradicts it.
 #[test]
 fn generated_lost_writes_a_tree_that_fits_only_repeated_values_is_not_intact() {
