@@ -246,7 +246,7 @@ fn vote_refused(
     } else {
         (
             say!(
-                "{node} refuses {candidate}: it already supports another server in term {}.",
+                "{node} refuses {candidate}: in term {}, it has already voted or has a leader.",
                 own.term()
             ),
             say!("canVote is false: reject"),

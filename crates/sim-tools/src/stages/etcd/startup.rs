@@ -134,7 +134,7 @@ impl Found {
             )
         } else if last > saved {
             say!(
-                "The database has entries up to {saved}. {node} cannot apply entry {last} until it knows that it is committed."
+                "The database has entries up to {saved}. {node} has entry {last} too, but waits for a leader to confirm its commit."
             )
         } else {
             say!(
