@@ -55,6 +55,21 @@ async function wholeJourney(visitor) {
   check(!/crash|skip-sync/.test(text), `the user's cluster has only the user's actions: ${text}`);
 }
 
+async function closeReturnsToServer(visitor) {
+  const { page } = visitor;
+  await testWrite(visitor);
+  const writer = await visitor.leader();
+  const other = ["n1", "n2"].find((name) => name !== writer);
+  await page.locator(".crash-test .disks button", { hasText: other }).click();
+  await page.getByRole("heading", { name: `Inside ${other}` }).waitFor();
+  await click(page, "Watch this recovery");
+  await click(page, "Back to the crash test");
+  await filled(page);
+  await page.locator(".crash-test .disks button", { hasText: other }).click();
+  await click(page, "Close");
+  await page.getByRole("heading", { name: `Inside ${writer}` }).waitFor();
+}
+
 async function threeServers(visitor, context) {
   const { page } = visitor;
   await testWrite(visitor);
@@ -116,5 +131,9 @@ const onScreens = (claim, hash, test) =>
 export const crashTest = [
   ...onScreens("a skipped fsync loses a write, and its recovery plays", "#workbench", wholeJourney),
   ...onScreens("a link opens the same cell of three servers", "#workbench", threeServers),
+  {
+    claim: "crash test: Close returns to the server that was shown before",
+    test: ({ address }) => visit({ address: `${address}#workbench` }, closeReturnsToServer),
+  },
   ...onScreens("the lesson ends in the grid", "#why-fsync/7", lesson),
 ];

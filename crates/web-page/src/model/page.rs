@@ -81,6 +81,8 @@ pub(crate) struct Page {
     pub(crate) selected: Option<Node>,
     /// The server to select when the saved cluster has opened.
     pub(crate) selected_before_reload: Option<Node>,
+    /// The server to select when the crash test closes.
+    selected_before_test: Option<Node>,
     /// Servers that the next partition cuts off from the others.
     pub(crate) marked: Set<Node>,
     /// Messages in flight.
@@ -143,6 +145,7 @@ impl Default for Page {
             missing: None,
             selected: None,
             selected_before_reload: None,
+            selected_before_test: None,
             marked: Set::new(),
             messages: Vec::new(),
             picked: None,

@@ -77,6 +77,8 @@ impl Page {
             self.said_event = 0;
             // The search results belong to the previous run.
             self.search = None;
+            // A recovery leads back to its crash test.
+            self.selected_before_test.take_if(|_| !self.navigation.is_recovery());
             self.navigation.follow_recovery();
             self.navigate_to(&opening);
             if matches!(opening, Opening::Recovered(_)) {
@@ -106,6 +108,7 @@ impl Page {
         self.selected = self.selected.filter(|node| scene.node(*node).is_some()).or(scene.leader);
         self.follow_stage(&scene);
         self.follow_undo(&scene);
+        self.follow_test(&scene);
         self.follow_cell(&scene);
         self.say(&scene);
         self.learn_names(&scene);
@@ -148,6 +151,17 @@ impl Page {
         if let Some((_, Some(node))) = scene.action.undone
             && is_new
             && scene.node(node).is_some()
+        {
+            self.select(node);
+        }
+    }
+
+    /// Returns to the server that was shown before the crash test, whose cells select other servers.
+    fn follow_test(&mut self, scene: &ViewModel) {
+        if scene.crash_test.is_some() {
+            self.selected_before_test = self.selected_before_test.or(self.selected);
+        } else if let Some(node) =
+            self.selected_before_test.take_if(|_| !self.navigation.is_recovery())
         {
             self.select(node);
         }
