@@ -57,6 +57,15 @@ async function journey(page) {
   await app.getByText("A write survives the loss of the leader").first().waitFor();
 }
 
+async function sidebarOnPhone(page) {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.goto(new URL("tutorial.html", page.url()).href);
+  await page.locator("#mdbook-sidebar-toggle").click();
+  await link(page.getByRole("navigation", { name: "Table of contents" }), "Crash").click();
+  await page.waitForURL("**/docs/tutorial.html#crash");
+  await until("the section to fill the screen", async () => (await page.locator("h2#crash").boundingBox()).x < 40);
+}
+
 /** Returns the manual's pages as a map from URL to HTML. */
 async function pages({ directory }, address) {
   const files = await readdir(join(directory, "docs"), { recursive: true });
@@ -115,5 +124,6 @@ export const manual = [
     journey: true,
     test: (place) => linksLeadSomewhere(place, `${place.address}subpath/`),
   },
+  { claim: "manual: on a phone, a link to a section closes the sidebar", test: ({ address }) => read(address, sidebarOnPhone) },
   { claim: "manual: every example plays in the web app", test: examplesPlay },
 ];

@@ -24,9 +24,10 @@ use book::Book;
 /// The manual's folder, in the repository and in the site.
 const FOLDER: &str = "docs";
 /// The files of mdBook's root folder, each with its source in the repository.
-const SETTINGS: [(&str, &str); 6] = [
+const SETTINGS: [(&str, &str); 7] = [
     ("book.toml", "www/manual/book.toml"),
     ("manual.css", "www/manual/manual.css"),
+    ("manual.js", "www/manual/manual.js"),
     ("tokens.css", "www/css/tokens.css"),
     ("theme/favicon.svg", "www/icon.svg"),
     ("theme/fonts/fonts.css", "www/manual/fonts.css"),
