@@ -256,7 +256,10 @@ pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<Stri
     let room = &history.room;
     let mut said = vec![
         said!(
-            "`treeIndex` has a `keyIndex` for each key. It groups the key's revisions into `generations`, each from a creation to a tombstone (✕). The values are in the database, keyed by revision."
+            "Each write gets the next revision number. A key keeps its earlier values until a compaction removes them."
+        ),
+        said!(
+            "An index in memory (`treeIndex`) lists each key's revisions (`keyIndex`). It groups them into `generations`, each from a creation to a deletion, which is called a tombstone (✕). The values are in the database, keyed by revision."
         ),
         readable,
         said!(
@@ -380,7 +383,11 @@ pub(crate) fn explain_directory(records: u64, snapshots: Option<&[SnapshotMark]>
         ),
     };
     vec![
-        sentences(&[said!("The WAL has {records} records, appended by `WAL.Save`."), ticks]),
+        sentences(&[
+            said!("The WAL has {records} records, appended by `WAL.Save`."),
+            ticks,
+            said!("A HardState has the server's term, its vote and the commit index."),
+        ]),
         said!(
             "Records are never changed. To overwrite a conflicting entry, a follower appends a new entry with the same index. At startup, the new entry replaces the old entry and all entries after it."
         ),
@@ -431,6 +438,9 @@ pub(crate) fn explain_recovery(after: &RebuiltLog) -> Vec<String> {
         said!("No snapshot is loaded, so `ReadAll` returns all entries.")
     };
     let again = match after.consistent_index {
+        Some(_) if after.commit == 0 => {
+            said!("No entry is known to be committed, so none is applied again.")
+        }
         Some(applied) => sentences(&[
             said!("The entries up to the commit index {} are applied again.", after.commit),
             if applied < after.commit {
@@ -513,6 +523,8 @@ mod tests {
             said(Some(130)).contains("entries up to 130 (`consistentIndex`), so only later ones")
         );
         assert!(said(Some(140)).contains("so none of them changes it"));
+        let first_start = RebuiltLog { consistent_index: Some(0), ..RebuiltLog::default() };
+        assert!(explain_recovery(&first_start).join(" ").contains("none is applied again"));
     }
 
     #[test]

@@ -59,6 +59,11 @@ pub(crate) fn step(number: u32) -> String {
     said!("Step {number}")
 }
 
+/// Stands in for the sentences of the steps that a jump passes.
+pub(crate) fn running_to(number: u32) -> String {
+    said!("Running to step {number}…")
+}
+
 /// Reports whether the user's answer is right.
 pub(crate) fn judged(is_right: bool, right: &str) -> String {
     if is_right {

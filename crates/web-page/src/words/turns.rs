@@ -8,12 +8,12 @@ pub(crate) const NEXT_TURN: Text = text!("Next Ready");
 pub(crate) const NEXT_TURN_TITLE: Text = text!("Run until this server takes or finishes a Ready");
 pub(crate) const MEMBER_COLUMNS: [Text; 5] =
     [text!("member"), text!("role"), Text::of("Match"), Text::of("Next"), Text::of("State")];
-pub(crate) const LOOP_EXPLAINED: [Text; 8] = [
+pub(crate) const LOOP_EXPLAINED: [Text; 9] = [
     text!(
         "raft does no I/O. It returns a `Ready` with the pending work, `raftNode.start` does the work, and `Advance` requests the next `Ready`. This panel shows the newest `Ready` and the last ones that saved or applied something."
     ),
     text!(
-        "Entries reach the apply queue in the first `Ready` after the commit index passes them: `raftNode.start` sends `CommittedEntries` to `applyc`, normally before `WAL.Save`. In 3.4 from 3.4.21, and in 3.5 from 3.5.5, it saves first if the same `Ready` has to save any of those entries (`shouldWaitWALSync`). The simulated servers always apply first, as 3.4.20 does; they only commit entries that a majority has on disk."
+        "Entries reach the apply queue in the first `Ready` after the commit index passes them: `raftNode.start` sends `CommittedEntries` to `applyc`, normally before `WAL.Save`."
     ),
     text!(
         "A leader sends its messages while it saves. A follower saves first, because its response confirms that the entries or the vote are on disk. A change of only the commit index needs no fsync (`MustSync`)."
@@ -32,6 +32,9 @@ pub(crate) const LOOP_EXPLAINED: [Text; 8] = [
     ),
     text!(
         "raftexample has the same loop. `httpKVAPI` passes a PUT to `kvstore.Propose`, which sends it on `proposeC`. Committed entries come back on `commitC`."
+    ),
+    text!(
+        "A `Ready` can commit entries that it also has to save. etcd then saves first (`shouldWaitWALSync`), in 3.4 from 3.4.21 and in 3.5 from 3.5.5. The simulated servers always apply first, as 3.4.20 does. That is safe, because they only commit entries that a majority has on disk."
     ),
 ];
 pub(crate) const SAVES_FIRST: Text = text!(

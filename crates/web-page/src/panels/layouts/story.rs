@@ -144,7 +144,8 @@ fn steps(actions: &Actions, story: &Story, narration: &NarrationView) -> Html {
 /// Draws what to watch during an animation: the `meanwhile` text, or else the next step's own.
 fn on_the_way(page: &Page, scene: &ViewModel, narration: &NarrationView) -> Html {
     let text = match narration {
-        _ if narration.number + 1 != page.story.step => String::new(),
+        _ if narration.number + 1 < page.story.step => words::running_to(page.story.step),
+        _ if narration.number + 1 > page.story.step => String::new(),
         NarrationView { meanwhile, upcoming, .. } if meanwhile.is_empty() => {
             words::story(upcoming).replace('*', "")
         }
