@@ -70,6 +70,17 @@ async function closeReturnsToServer(visitor) {
   await page.getByRole("heading", { name: `Inside ${writer}` }).waitFor();
 }
 
+async function opensInViewOnPhone(visitor) {
+  const { page } = visitor;
+  await click(page, "Write");
+  await page.locator(".play-stages[data-over=true]").waitFor();
+  await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+  await click(page, "Test every crash point");
+  await filled(page);
+  const [bar, heading] = await Promise.all([".play-stages", ".crash-test h2"].map((part) => page.locator(part).boundingBox()));
+  check(heading.y >= bar.y + bar.height, `the grid begins at ${heading.y}, behind the sentence or above it`);
+}
+
 async function threeServers(visitor, context) {
   const { page } = visitor;
   await testWrite(visitor);
@@ -134,6 +145,10 @@ export const crashTest = [
   {
     claim: "crash test: Close returns to the server that was shown before",
     test: ({ address }) => visit({ address: `${address}#workbench` }, closeReturnsToServer),
+  },
+  {
+    claim: "crash test: on a phone, the grid opens in view",
+    test: ({ address }) => visit({ address: `${address}#workbench` }, opensInViewOnPhone, { viewport: SCREENS.phone }),
   },
   ...onScreens("the lesson ends in the grid", "#why-fsync/7", lesson),
 ];

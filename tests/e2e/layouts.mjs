@@ -168,6 +168,19 @@ async function workbench(visitor) {
   await page.locator(".drawer").waitFor({ state: "detached" });
 }
 
+async function menusFit({ page }) {
+  await page.locator(".node.leader").waitFor();
+  await page.locator(".server-body .inside").waitFor();
+  const openers = await page.locator("[popovertarget]:visible").all();
+  check(openers.length > 5, `only ${openers.length} menus`);
+  for (const opener of openers) {
+    await opener.click();
+    const { x, width } = await page.locator(":popover-open").boundingBox();
+    check(x >= 0 && x + width <= page.viewportSize().width, `${await opener.getAttribute("popovertarget")} begins at ${x}, and is ${width} wide`);
+    await page.keyboard.press("Escape");
+  }
+}
+
 async function restored(visitor) {
   const { page } = visitor;
   await visitor.hurry();
@@ -233,6 +246,7 @@ export const layouts = [
   { claim: "Welcome leads to the documentation and to the Kubernetes sample", test: (place) => visit(place, manual) },
   { claim: "stories, the gallery and Welcome have addresses that survive a reload and Back", test: (place) => visit(place, (visitor, context) => addresses(visitor, context, place.address)) },
   { claim: "the workbench draws two sides, and has the actions of the selected server below them", journey: true, test: (place) => visit(place, workbench, LAPTOP) },
+  { claim: "menus: each menu of the workbench fits a phone", test: (place) => at(place, "#workbench", menusFit, { viewport: { width: 390, height: 844 } }) },
   { claim: "a shared link restores time, server, tab and console", test: (place) => visit(place, restored) },
   { claim: "the last entry point leads to the violation and to both searches", test: (place) => visit(place, bugStory) },
   { claim: "a violation pauses the workbench and opens the invariants", test: (place) => at(place, "#workbench", violation) },

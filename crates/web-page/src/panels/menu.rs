@@ -2,7 +2,7 @@
 
 use phrase::Text;
 use wasm_bindgen::JsCast;
-use web_sys::Element;
+use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -11,8 +11,8 @@ use crate::actions::{Actions, browser};
 use super::tabs::go_along;
 use super::text::within;
 
-/// Pixels that a menu needs beside its button.
-const WIDTH: f64 = 260.0;
+/// Pixels between a menu and the edge of the window.
+const MARGIN: f64 = 8.0;
 
 /// Draws a menu. `id` is unique in the document, and `name` is what a screen reader calls a button without words.
 pub(crate) fn menu(
@@ -52,10 +52,11 @@ fn place(id: &str, event: &MouseEvent) {
         f64::from(window.client_height()),
     );
     let length = |is_used: bool, pixels: f64| {
-        if is_used { format!("{:.0}px", pixels.max(8.0)) } else { "auto".to_owned() }
+        if is_used { format!("{:.0}px", pixels.max(MARGIN)) } else { "auto".to_owned() }
     };
-    let (is_below, is_left) = (at.top() < height / 2.0, at.left() + WIDTH < width);
-    let right = (width - at.right()).min(width - WIDTH);
+    let needed = width_of(&menu) + MARGIN;
+    let (is_below, is_left) = (at.top() < height / 2.0, at.left() + needed < width);
+    let right = (width - at.right()).min(width - needed);
     let sides = [
         length(is_below, at.bottom() + 4.0),
         length(!is_left, right),
@@ -63,6 +64,14 @@ fn place(id: &str, event: &MouseEvent) {
         length(is_left, at.left()),
     ];
     browser::set_style(&menu, "inset", &sides.join(" "));
+}
+
+/// Measures a menu that is still closed.
+fn width_of(menu: &HtmlElement) -> f64 {
+    browser::set_style(menu, "display", "block");
+    let width = menu.get_bounding_client_rect().width();
+    browser::set_style(menu, "display", "");
+    width
 }
 
 /// Draws an item. Without a callback it is disabled.

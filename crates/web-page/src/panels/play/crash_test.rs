@@ -67,6 +67,12 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
     let (actions, grid) = (use_actions(), &test.grid);
     let (single, has_finding) =
         (grid.single_server(), *is_story && (test.is_chosen || !grid.skipped.is_empty()));
+    // On a phone, the user may have scrolled down to the server, past the place where the grid opens.
+    use_effect_with(*is_story, |is_story| {
+        if let Some(page) = browser::document().document_element().filter(|_| !is_story) {
+            page.set_scroll_top(0);
+        }
+    });
     // Cells grow as they are filled in.
     let selected_cell = test.selected.filter(|_| grid.failed_runs > 0 || test.is_chosen);
     use_effect_with((selected_cell, grid.conclusion.is_some()), |(selected, _)| {
