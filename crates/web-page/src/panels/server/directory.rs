@@ -100,7 +100,8 @@ fn segment(
     let engine = marks.iter().filter(|mark| mark.segment == segment.seq);
     let marks = engine.map(|mark| format!("M{} 0V24", x(mark.offset))).collect::<Vec<_>>().concat();
     let chosen = chosen.filter(|record| record.segment == segment.seq);
-    let chosen = chosen.map(|record| format!("M{} 1V23", x(record.piece.offset)));
+    // The marker leaves a gap for the tick, whose color shows whether the record is synced.
+    let chosen = chosen.map(|record| format!("M{} 0V4m0 16v4", x(record.piece.offset)));
     let kinds =
         [(TickKind::Entry, "entries"), (TickKind::State, "state"), (TickKind::Other, "other")];
     let synced = kinds.map(|(kind, class)| self::path(class, &path(true, kind))).concat();
