@@ -59,7 +59,7 @@ pub(crate) fn step(number: u32) -> String {
     said!("Step {number}")
 }
 
-/// Stands in for the sentences of the steps that a jump passes.
+/// Replaces the sentences of the steps that a jump passes.
 pub(crate) fn running_to(number: u32) -> String {
     said!("Running to step {number}…")
 }
