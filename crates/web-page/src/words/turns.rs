@@ -34,7 +34,7 @@ pub(crate) const LOOP_EXPLAINED: [Text; 9] = [
         "raftexample has the same loop. `httpKVAPI` passes a PUT to `kvstore.Propose`, which sends it on `proposeC`. Committed entries come back on `commitC`."
     ),
     text!(
-        "A `Ready` can commit entries that it also has to save. etcd then saves first (`shouldWaitWALSync`), in 3.4 from 3.4.21 and in 3.5 from 3.5.5. The simulated servers always apply first, as 3.4.20 does. That is safe, because they only commit entries that a majority has on disk."
+        "A `Ready` can commit entries that it also has to save. A real server then saves first (`shouldWaitWALSync`), in 3.4 from 3.4.21 and in 3.5 from 3.5.5. The simulated servers always apply first, as 3.4.20 does. That is safe, because they only commit entries that a majority has on disk."
     ),
 ];
 pub(crate) const SAVES_FIRST: Text = text!(

@@ -134,7 +134,7 @@ impl Found {
             )
         } else if last > saved {
             say!(
-                "The database has entries up to {saved}. {node} has entry {last} too, but waits for a leader to confirm its commit."
+                "The database has entries up to {saved}. {node} waits for a leader to confirm that entry {last} is committed."
             )
         } else {
             say!(

@@ -202,7 +202,7 @@ fn recorded(node: Node, index: u64, before: u64, sentinel: u64) -> StageView {
 
 fn log_compacted(node: Node, to: u64) -> StageView {
     let sentence = say!(
-        "{node} drops the entries up to {to} from memory. If a follower still needs them, it can only send a snapshot."
+        "{node} drops the entries up to {to} from memory. A follower that needs them would get a snapshot."
     );
     StageView::inside(node, text!("stage" => "Log compacted"), sentence).calling(
         "MemoryStorage.Compact",
