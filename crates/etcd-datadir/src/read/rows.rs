@@ -36,6 +36,20 @@ pub(crate) fn mark(backend: &FileBackend, name: &[u8]) -> i64 {
     backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value))
 }
 
+/// A copy whose compaction markers are both at `revision`, or absent if that is 0.
+pub(crate) fn with_marks(backend: &FileBackend, revision: i64) -> FileBackend {
+    let mut backend = backend.clone();
+    for name in [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION] {
+        if revision == 0 {
+            backend.delete(Bucket::Meta, name);
+        } else {
+            let value = Bytes::copy_from_slice(&Revision::new(revision, 0).to_bytes());
+            backend.put(Bucket::Meta, name, value);
+        }
+    }
+    backend
+}
+
 /// The keys and values of the rows with a main revision.
 pub(crate) fn rows_at(backend: &FileBackend, revision: i64) -> Vec<(Bytes, Bytes)> {
     let [from, to] = [revision, revision + 1].map(|main| Revision::new(main, 0).to_bytes());

@@ -2,11 +2,9 @@
 //!
 //! In a valid store, a compaction is scheduled before it finishes, and never beyond the last revision.
 
-use bytes::Bytes;
-
 use crate::read::backend::contents::REVISIONS_OF_META;
-use crate::read::rows::main_of;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+use crate::read::rows::{main_of, with_marks};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
 
 /// Returns the backend with both markers set to the revision that was actually compacted. A compaction beyond the last
 /// revision counts only if a WAL entry `is_requested` it; the last revisions are then lost.
@@ -14,28 +12,19 @@ pub(super) fn agreed(
     store: &Store<FileBackend>,
     is_requested: &dyn Fn(i64) -> bool,
 ) -> FileBackend {
-    let mut backend = store.backend().clone();
+    let backend = store.backend();
     let [began, completed] = REVISIONS_OF_META
         .map(|name| backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value)));
     // A scheduled compaction has removed nothing yet. Trust the finished marker unless all its revisions still exist.
     let is_all_there = || {
-        let revisions = revisions(&backend);
+        let revisions = revisions(backend);
         let end = revisions.last().map_or(0, |last| completed.min(*last));
         let between = revisions.iter().filter(|revision| (began + 1..=end).contains(revision));
         i64::try_from(between.count()) == Ok(end - began)
     };
-    let is_beyond_rows = is_requested(began) && revisions(&backend).last() < Some(&began);
+    let is_beyond_rows = is_requested(began) && revisions(backend).last() < Some(&began);
     let is_began = is_beyond_rows || (began < completed && is_all_there());
-    let right = if is_began { began } else { completed };
-    for name in REVISIONS_OF_META {
-        if right == 0 {
-            backend.delete(Bucket::Meta, name);
-        } else {
-            let value = Bytes::copy_from_slice(&Revision::new(right, 0).to_bytes());
-            backend.put(Bucket::Meta, name, value);
-        }
-    }
-    backend
+    with_marks(backend, if is_began { began } else { completed })
 }
 
 /// The distinct main revisions of a backend, ascending.

@@ -14,8 +14,9 @@ use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
 use crate::matching::mismatch::Mismatches;
 use crate::matching::{Applied, Matching};
 use crate::read::backend::contents::REVISIONS_OF_META;
+use crate::read::leaves::bounds;
 use crate::read::request::{compacts_at, v3_request};
-use crate::read::rows::{compacted, excerpt, main_of, scheduled};
+use crate::read::rows::{compacted, excerpt, interrupted, main_of, scheduled};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::read::writes::{may_have_refused, named};
@@ -35,11 +36,12 @@ impl Sources<'_> {
     pub(super) fn as_it_is(&self, store: Store<FileBackend>) -> Base {
         let applied = store.consistent_index();
         let mut base = Base::new(store, applied);
+        let is_unfinished = interrupted(base.store.backend()).is_some();
         if self.damage.iter().any(is_of_compaction) {
             self.correct_compaction_marks(&mut base);
         }
-        let (mut base, covered) =
-            self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
+        let (base, covered) = self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
+        let mut base = if is_unfinished { self.with_missing_last_rows(base) } else { base };
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
         let renamed = misnamed_rows::settle(base.store.backend_mut());
         let invalid_meta = leave_out_invalid_meta(&mut base, &self.damage);
@@ -112,6 +114,18 @@ impl Sources<'_> {
             path: self.path.clone(),
             held: LostData::Revisions(2, Some(last)),
             wrong: say!("their pages may be cut off the tree"),
+        }))
+    }
+
+    /// Reports the revisions between the last row and the compact revision. They are lost, unless the marker of the
+    /// finished compaction was the damage.
+    fn with_missing_last_rows(&self, base: Base) -> Base {
+        let backend = base.store.backend();
+        let (last, end) = (bounds(backend).map_or(1, |(_, last)| last), compacted(backend));
+        base.without((last < end).then(|| Loss {
+            path: self.path.clone(),
+            held: LostData::Revisions(last + 1, Some(end)),
+            wrong: say!("the database has no such rows, but a compaction may have removed them"),
         }))
     }
 

@@ -311,6 +311,13 @@ impl Sources<'_> {
     /// Whether the tree has a page with old contents, and so may lack rows that other pages have.
     fn is_stale(&self) -> bool {
         self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage)
+            || self.predates_compaction()
+    }
+
+    /// Whether the rows end before a compaction. If that is unfinished, `verify` reports only its marker.
+    fn predates_compaction(&self) -> bool {
+        let store = self.store.as_ref().filter(|_| !self.damage.is_empty());
+        store.is_some_and(|store| verify::stale::predates_compaction(self.directory, store))
     }
 
     /// Whether the database has a different history than the WAL.

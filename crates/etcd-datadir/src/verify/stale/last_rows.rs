@@ -64,7 +64,7 @@ fn fit_compacted(
         if possible.len() > POSSIBLE_MAX || possible.first().is_none_or(|it| *it <= floor.max(1)) {
             break;
         }
-        let may_fail = request.may_refuse || !request.writes.always_puts();
+        let may_fail = !request.always_puts();
         let unchanged = possible.iter().copied().filter(|_| may_fail);
         let written =
             possible.iter().filter(|at| request.explains(&rows_at(store.backend(), **at)));
@@ -122,6 +122,15 @@ impl Request {
         let unchanged = after.clone().filter(|at| !self.must_write(store, *at));
         let written = after.filter(|at| self.may_have_written(store, *at));
         unchanged.chain(written.map(|at| at - 1)).collect()
+    }
+
+    /// Whether the request puts a key in any store.
+    pub(super) fn always_puts(&self) -> bool {
+        !self.may_refuse && self.writes.always_puts()
+    }
+
+    pub(super) fn may_delete(&self) -> bool {
+        self.is_revocation || self.writes.all().iter().any(|write| write.put().is_none())
     }
 
     /// Whether the request's guard holds at `revision`, if it has one.

@@ -27,7 +27,7 @@ use files::report::{DamageAt, DamageKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use self::realign::is_displaced;
-pub(crate) use self::realign::{Realigned, is_ahead, realigned};
+pub(crate) use self::realign::{Realigned, is_ahead, predates_compaction, realigned};
 use self::tree::Tree;
 use crate::read::leaves::{each_row, has_foreign_root, revision_of};
 use crate::read::members;
@@ -95,10 +95,11 @@ fn is_misaligned(directory: &DataDir, file: &BackendFile) -> bool {
     // A restored database is also ahead of its index, but its other buckets do not belong to this WAL.
     let is_own = |tree: &Store<FileBackend>| tree.consistent_index() > RESTORED_INDEX_MAX;
     let Some(tree) = file.store(Rules::CURRENT).ok().filter(is_own) else { return false };
-    let is_found = match realigned(directory, file, &tree) {
-        Some(right) => right.store.revision() != tree.revision(),
-        None => is_displaced(directory, &tree, tree.consistent_index()),
-    };
+    let is_found = predates_compaction(directory, &tree)
+        || match realigned(directory, file, &tree) {
+            Some(right) => right.store.revision() != tree.revision(),
+            None => is_displaced(directory, &tree, tree.consistent_index()),
+        };
     is_found && members::is_listed(directory)
 }
 
@@ -108,10 +109,9 @@ pub(crate) fn has_only_skipped_entries(directory: &DataDir) -> bool {
     let file = directory.backend().ok().filter(|_| directory.stale() == Some(Stale::Misaligned));
     file.and_then(|file| Tree::open(directory, file)).is_some_and(|tree| {
         tree.last_reproducing_entry() == Some(0)
-            && tree
-                .file
-                .store(Rules::CURRENT)
-                .is_ok_and(|store| !is_ahead(directory, &store, tree.index))
+            && tree.file.store(Rules::CURRENT).is_ok_and(|store| {
+                !is_ahead(directory, &store, tree.index) && !predates_compaction(directory, &store)
+            })
     })
 }
 

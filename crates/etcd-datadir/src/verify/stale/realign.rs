@@ -9,6 +9,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 
+use super::compaction::{before_compaction, ends_before_compaction};
 use super::position::{Misfit, Position, SURE_IF_DISTINCT};
 use crate::read::leaves::{each_row, revision_of};
 use crate::read::request::v3_request;
@@ -42,8 +43,17 @@ pub(crate) fn realigned(
 ) -> Option<Realigned> {
     let misfit = Misfit::of(directory, tree, tree.consistent_index())?;
     let is_complete = whole_history::check(directory, Some(misfit.log.first()?.index)).is_ok();
-    let search = Search { misfit, all: with_detached_rows(file, tree)? };
+    let earlier = misfit.predates_compaction(tree).then(|| before_compaction(tree)).flatten();
+    let all = with_detached_rows(file, earlier.as_ref().unwrap_or(tree))?;
+    let search = Search { misfit, all, compacted: compacted(tree.backend()) };
     is_complete.then(|| search.with_complete_log()).flatten().or_else(|| search.with_own_rows())
+}
+
+/// Whether a store lacks the writes from its last row up to its compact revision.
+pub(crate) fn predates_compaction(directory: &DataDir, store: &Store<FileBackend>) -> bool {
+    ends_before_compaction(store)
+        && Misfit::of(directory, store, store.consistent_index())
+            .is_some_and(|misfit| misfit.predates_compaction(store))
 }
 
 /// Whether entries after `index` have written the last rows of a store.
@@ -75,14 +85,14 @@ struct Search<'a> {
     misfit: Misfit<'a>,
     /// The tree, with the uncompacted rows of all other pages.
     all: Store<FileBackend>,
+    /// The compact revision in the root page.
+    compacted: i64,
 }
 
 impl Search<'_> {
     fn with_complete_log(&self) -> Option<Realigned> {
         let empty = Store::restore(self.all.backend().emptied(), self.all.rules()).ok()?;
         let made = self.replay(empty, self.misfit.index)?;
-        // A truncated WAL can lack a compaction, and with it the deletions before it.
-        (made.store().compact_revision().max(0) >= compacted(self.all.backend())).then_some(())?;
         Some(Realigned { is_from_the_first: true, ..self.proven(made)? })
     }
 
@@ -132,6 +142,8 @@ impl Search<'_> {
     /// Accepts a replay up to the consistent index, if it leads to every row. The other buckets stay as the tree has them.
     fn proven(&self, made: State) -> Option<Realigned> {
         let (witness, at_index) = (self.all.backend().clone(), made.store().revision());
+        // A truncated WAL can lack a compaction, and with it the deletions before it.
+        (made.store().compact_revision().max(0) >= self.compacted).then_some(())?;
         self.has_rows(&made, 0..=at_index).then_some(())?;
         let backend = with_other_buckets(made.compacted().store().backend(), &witness);
         let store = self.store(backend, self.misfit.index)?;

@@ -17,7 +17,7 @@ use crate::machine::directory;
 type Keys = BTreeMap<Bytes, KeyValue>;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Loss {
+pub(super) enum Loss {
     /// The meta page was not written either. Every crash can leave this, and it is no damage.
     Interrupted,
     OneCommit,
@@ -62,7 +62,12 @@ fn damaged(truth: &Truth, loss: Loss, random: &mut Random) -> Option<Vec<DataFil
     is_possible.then_some(files)
 }
 
-fn check(truth: &Truth, served: i64, loss: Loss, files: Vec<DataFile>) -> Result<(), String> {
+pub(super) fn check(
+    truth: &Truth,
+    served: i64,
+    loss: Loss,
+    files: Vec<DataFile>,
+) -> Result<(), String> {
     super::keep(&files);
     let input = directory(files);
     let found = input.verify(None);
@@ -158,6 +163,11 @@ fn generated_lost_writes_rows_behind_the_index_are_completed() {
 #[test]
 fn generated_lost_writes_a_tree_that_ends_before_its_compaction_is_not_intact() {
     assert_undone(&[900_067, 900_147, 901_481], several_commits);
+}
+
+#[test]
+fn generated_lost_writes_rows_that_end_before_an_unfinished_compaction_are_completed() {
+    assert_undone(&[770_358], several_commits);
 }
 
 /// The member had just received a snapshot, so its WAL begins after the index in the old root page.

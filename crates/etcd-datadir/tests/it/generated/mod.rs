@@ -7,6 +7,7 @@ mod damage;
 mod history;
 mod lost_pages;
 mod lost_writes;
+mod old_rows;
 mod rules;
 
 use std::fs;

@@ -1,0 +1,91 @@
+//! A root page that records a compaction, over the rows of a commit that ended before the compact revision. No gap shows
+//! the missing rows, and no other page has them.
+
+use std::collections::BTreeSet;
+
+use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
+use etcd_datadir::DataFile;
+
+use super::history::{Requests, Truth};
+use super::lost_writes::{Loss, check};
+use super::rules::main_of;
+use crate::fixtures::DB;
+use crate::machine::directory;
+
+fn backend(db: &DataFile) -> FileBackend {
+    FileBackend::new(bolt::File::of(db).unwrap()).unwrap()
+}
+
+fn has_a_key_twice(backend: &FileBackend) -> bool {
+    let rows = backend.bucket(Bucket::Key);
+    let keys: BTreeSet<&[u8]> = rows.iter().map(|(_, row)| Row::read(row).unwrap().key).collect();
+    keys.len() < rows.len()
+}
+
+/// Returns `None` if the `old` rows reach the last compact revision.
+fn with_old_rows(truth: &Truth, old: &FileBackend, is_finished: bool) -> Option<Vec<DataFile>> {
+    let mut files = truth.files.clone();
+    let db = files.iter_mut().find(|file| file.path == DB).unwrap();
+    let mut new = backend(db);
+    let scheduled = new.get(Bucket::Meta, SCHEDULED_COMPACT_REVISION)?;
+    let is_same = old.get(Bucket::Meta, SCHEDULED_COMPACT_REVISION).as_ref() == Some(&scheduled);
+    let (last, _) = old.bucket(Bucket::Key).pop()?;
+    if is_same || main_of(&last) >= main_of(&scheduled) {
+        return None;
+    }
+    let before = old.get(Bucket::Meta, FINISHED_COMPACT_REVISION);
+    match if is_finished { Some(scheduled) } else { before } {
+        Some(mark) => new.put(Bucket::Meta, FINISHED_COMPACT_REVISION, mark),
+        None => new.delete(Bucket::Meta, FINISHED_COMPACT_REVISION),
+    }
+    let mut bytes = Vec::new();
+    let mut build = bolt::Build::begin(&mut bytes);
+    for bucket in Bucket::ALL {
+        build.bucket(bucket.name().as_bytes()).unwrap();
+        for (key, value) in if bucket == Bucket::Key { old } else { &new }.bucket(bucket) {
+            build.put(&key, &value).unwrap();
+        }
+    }
+    let len = build.finish().unwrap();
+    *db = DataFile::new(DB, bytes, len);
+    Some(files)
+}
+
+/// The damaged directories of a history, each with its description.
+fn cases(truth: &Truth) -> Vec<(String, Vec<DataFile>)> {
+    let mut cases = Vec::new();
+    for (number, old) in truth.databases.iter().map(backend).enumerate() {
+        // Otherwise the result can look like an intact store. docs/reference/data-directories.md lists this limit.
+        let can_finish = has_a_key_twice(&old) || truth.plan.requests == Requests::Puts;
+        for is_finished in [false, true].into_iter().filter(|it| !it || can_finish) {
+            let name = format!("database {number}, finished: {is_finished}");
+            cases.extend(with_old_rows(truth, &old, is_finished).map(|files| (name, files)));
+        }
+    }
+    cases
+}
+
+#[test]
+fn generated_rows_that_end_before_a_compaction_are_completed_or_reported() {
+    let (mut failures, mut exact, mut inexact) = (Vec::new(), 0, 0);
+    let seeds = reference::range("SEEDS", 0..reference::by_tier(200, 4000));
+    for history in
+        seeds.start / super::CASES_PER_HISTORY..seeds.end.div_ceil(super::CASES_PER_HISTORY)
+    {
+        let truth = Truth::new(history);
+        let served = directory(truth.files.clone()).verify(None).revision().unwrap();
+        for (name, files) in cases(&truth) {
+            assert!(!directory(files.clone()).verify(None).is_clean(), "history {history}, {name}");
+            if check(&truth, served, Loss::OneCommit, files.clone()).is_ok() {
+                exact += 1;
+                continue;
+            }
+            inexact += 1;
+            let failure = check(&truth, served, Loss::SeveralCommits, files).err();
+            failures.extend(failure.map(|it| format!("history {history}, {name}: {it}")));
+        }
+    }
+    assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
+    assert!(exact > inexact, "{exact} results are exact, and {inexact} only report their losses");
+}
