@@ -44,7 +44,7 @@ impl Cluster {
         self.machines.iter_mut().filter_map(|machine| machine.server.as_mut())
     }
 
-    /// Lets one tick pass. If a disk loses power meanwhile, all do.
+    /// Lets one tick pass. If a disk loses power meanwhile, all do, and the failed disk operation is no error.
     fn tick(&mut self) -> Result<(), Failure> {
         let result = self.run_servers();
         if !self.machines.iter().any(|machine| machine.disk.tripped()) {
@@ -96,7 +96,8 @@ impl Cluster {
         machine.and_then(|machine| machine.server.as_mut()).expect("each tick starts all servers")
     }
 
-    /// Proposes a write until a server has applied it. From then on, the write must never be lost.
+    /// Proposes a write until a server has applied it. From then on, the write must never be lost. A retry can
+    /// apply it twice. Its value spans several sectors, so that a power loss can tear it.
     fn put(&mut self, key: &str) -> Result<(), Failure> {
         for _ in 0..100 {
             let leads =

@@ -63,6 +63,7 @@ impl Server {
         storage.set_hard_state(replay.hard_state);
         storage.append(replay.entries)?;
         let config = Config { applied: index, pre_vote: true, ..Config::new(id) };
+        // The ID seeds the random timeouts, so that they differ between the servers.
         let node = RawNode::new(config, storage, ElectionTimeouts::new(id))?;
         Ok(Server { node, wal, keys, applied: index, snapshot_index: index, events })
     }
@@ -77,6 +78,7 @@ impl Server {
             }
             self.wal.save(disk, &ready.entries, ready.hard_state.as_ref())?;
             self.wal.wait(disk)?;
+            // Raft reads the hard state only at a start, which takes it from the WAL.
             self.node.storage_mut().append(&ready.entries)?;
             messages.extend(ready.messages);
             ready.committed_entries.iter().for_each(|entry| self.apply(entry));
@@ -112,6 +114,7 @@ impl Server {
         self.node.storage_mut().compact(index - CATCH_UP_ENTRIES)?;
         self.events.push(format!("takes snapshot {index}, and compacts its log"));
 
+        // A start from this snapshot reads only the segments that the WAL still holds.
         self.wal.release_to(index);
         for file in disk.list(WAL_DIR)? {
             if SegmentName::parse(&file.name).is_some_and(|name| name < self.wal.first_held()) {
@@ -141,7 +144,7 @@ fn options() -> WalOptions {
 
 /// Loads the newest snapshot that the WAL names, and reads the WAL from there.
 fn read(disk: &mut Disk) -> Result<(Wal, Snapshot, Replay), WalError> {
-    // Opening the WAL syncs its parent, and so also this name.
+    // Opening the WAL syncs `/`, which makes this directory durable too.
     disk.create_dir_all(SNAP_DIR)?;
     let marks = Wal::snapshots(disk, WAL_DIR)?;
     let newest = snap::load_newest(disk, SNAP_DIR, &marks)?.snapshot;
