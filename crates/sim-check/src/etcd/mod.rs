@@ -8,8 +8,9 @@
 //!   CheckResults    violations, and how often each invariant was exercised
 //! ```
 //!
-//! The facts are updated first. Then each check runs with its own state, and never reads another check. To add a check,
-//! add a file and a line in the table below, and list its invariants in `sim-view/src/invariant/table.rs`.
+//! The facts are updated first. Then each check runs with its own state, and never reads another check. A new
+//! invariant goes into its group's file, this module's list, and `sim-view/src/invariant/table.rs`. A new group also needs
+//! a line in the table below.
 
 #![allow(
     clippy::wildcard_enum_match_arm,

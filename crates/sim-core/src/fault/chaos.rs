@@ -67,7 +67,7 @@ pub enum Choice {
     Partial,
 }
 
-/// A random fault plan.
+/// Faults that a plan draws only if it names them. A new default fault would change the runs of earlier releases.
 const ONLY_NAMED: [&str; 2] = ["stop", "crash during replication"];
 
 /// Faults that TCP connections rule out. Plans for an ensemble never draw them.

@@ -1,10 +1,17 @@
 //! Fault injection: every command that breaks or repairs a world. Each kind has its own file; disk faults share one.
 //!
 //! A fault kind consists of a payload, which is the parsed command, and a [`Kind`]. The `Kind` has the name, the verb,
-//! whether a correct cluster survives the fault, and how a plan (`chaos`) draws it. To add a kind, add a file, a row
-//! in the table below, and its effect in `sim/src/world/faults.rs`. Append the row at the end, because the row's
-//! position enters fingerprints, and links contain fingerprints. The field in parentheses after a module holds the
-//! target servers.
+//! whether a correct cluster survives the fault, and how a plan (`chaos`) draws it. To add a kind:
+//!
+//! 1. Add a file, or a row in `disk.rs`.
+//! 2. Append a row to the table below. Its position enters fingerprints, and links contain fingerprints. The field in
+//!    parentheses after a module holds the target servers.
+//! 3. Add its effect in `sim/src/world/faults.rs`.
+//! 4. If a plan can draw it, add it to `ONLY_NAMED` in `chaos.rs`. If a value turns it off, add it to [`Fault::breaks`].
+//! 5. A disk fault that makes operations fail also belongs in `Machine::has_sound_disk`. The disk's faults are saved in the
+//!    head; see `sim/src/head.rs`.
+//! 6. A fault on messages needs an effect in `rule/` and a name in `heal_one.rs`. In `sim/src/network`, `flights.rs` applies
+//!    the effect for etcd, and `connections.rs` for ZooKeeper. If TCP rules the fault out, use `refuse_on_connections`.
 //!
 //! The world tracks by name which faults were injected (`World::faults_drawn`) and which took effect
 //! (`World::faults_fired`). That distinguishes a run that passed from a run in which nothing happened. Injection is

@@ -1,6 +1,7 @@
 //! The table of invariants, with their IDs, names and descriptions.
 //!
-//! To add an invariant, add a row here and a check in the engine's file for that group.
+//! To add an invariant, add a row here, a check in the engine's file for that group, and its ID to the engine's list in
+//! `sim-check`.
 
 use phrase::{Text, text};
 use serde::{Deserialize, Serialize};

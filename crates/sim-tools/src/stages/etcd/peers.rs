@@ -1,4 +1,5 @@
-//! The stages between servers: elections, catching up, and changes of the members.
+//! Offers a stage for each event of a running server: elections, catching up, changes of the members, and the work on
+//! its files that `work.rs` describes.
 
 use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent, View};
 use phrase::{Phrase, say, text};
