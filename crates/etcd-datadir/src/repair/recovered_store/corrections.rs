@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use phrase::{Phrase, say};
+use phrase::{Phrase, Say as _, say};
 use prost::Message as _;
 
 use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
@@ -36,12 +36,11 @@ impl Sources<'_> {
     pub(super) fn as_it_is(&self, store: Store<FileBackend>) -> Base {
         let applied = store.consistent_index();
         let mut base = Base::new(store, applied);
-        let is_unfinished = interrupted(base.store.backend()).is_some();
         if self.damage.iter().any(is_of_compaction) {
             self.correct_compaction_marks(&mut base);
         }
-        let (base, covered) = self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
-        let mut base = if is_unfinished { self.with_missing_last_rows(base) } else { base };
+        let (mut base, covered) =
+            self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
         let renamed = misnamed_rows::settle(base.store.backend_mut());
         let invalid_meta = leave_out_invalid_meta(&mut base, &self.damage);
@@ -100,9 +99,18 @@ impl Sources<'_> {
 
     fn correct_compaction_marks(&self, base: &mut Base) {
         let is_requested = |revision| compacts_at(self.entries.values(), revision);
+        let is_unfinished = interrupted(base.store.backend()).is_some();
         base.replace(compaction_marks::agreed(&base.store, &is_requested));
         let revision = base.store.compact_revision().max(0);
         base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
+        // These rows are lost, unless the finished marker was the damage and they ended with a tombstone.
+        let last = bounds(base.store.backend()).map_or(1, |(_, last)| last);
+        if is_unfinished && last < revision && base.discarded.is_empty() {
+            let wrong =
+                say!("the database has no such rows, but a compaction may have removed them");
+            let held = LostData::Revisions(last + 1, Some(revision));
+            base.discarded.push(Loss { path: self.path.clone(), held, wrong }.say());
+        }
     }
 
     /// Reports the compacted rows of a salvaged store if no loss explains its flaws. No gap shows that they are missing.
@@ -114,18 +122,6 @@ impl Sources<'_> {
             path: self.path.clone(),
             held: LostData::Revisions(2, Some(last)),
             wrong: say!("their pages may be cut off the tree"),
-        }))
-    }
-
-    /// Reports the revisions between the last row and the compact revision. They are lost, unless the marker of the
-    /// finished compaction was the damage.
-    fn with_missing_last_rows(&self, base: Base) -> Base {
-        let backend = base.store.backend();
-        let (last, end) = (bounds(backend).map_or(1, |(_, last)| last), compacted(backend));
-        base.without((last < end).then(|| Loss {
-            path: self.path.clone(),
-            held: LostData::Revisions(last + 1, Some(end)),
-            wrong: say!("the database has no such rows, but a compaction may have removed them"),
         }))
     }
 

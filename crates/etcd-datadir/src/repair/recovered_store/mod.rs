@@ -146,6 +146,8 @@ struct Sources<'a> {
     suspect: Suspects,
     /// The store, if the database opens and has a consistent index.
     store: Option<Store<FileBackend>>,
+    /// Whether the rows end before a compaction. If that is unfinished, `verify` reports only its marker.
+    predates_compaction: bool,
     /// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
     log: Result<u64, Phrase>,
     /// The state replayed from a complete WAL, if the database is damaged.
@@ -204,6 +206,8 @@ impl<'a> Sources<'a> {
             damage
                 .retain(|damage| !matches!(damage.kind, DamageKind::MetaPage | DamageKind::Length));
         }
+        let predates_compaction = !damage.is_empty()
+            && store.as_ref().is_some_and(|it| verify::stale::predates_compaction(directory, it));
         let log = last_from_the_first(directory, entries);
         // The comparison with the WAL is meaningless if a bucket was renamed.
         let is_renamed = damage.iter().any(|damage| damage.kind == DamageKind::Bucket);
@@ -232,6 +236,7 @@ impl<'a> Sources<'a> {
             not_checked,
             suspect,
             store,
+            predates_compaction,
             log,
             complete,
         }
@@ -311,13 +316,7 @@ impl Sources<'_> {
     /// Whether the tree has a page with old contents, and so may lack rows that other pages have.
     fn is_stale(&self) -> bool {
         self.damage.iter().any(|damage| damage.kind == DamageKind::StalePage)
-            || self.predates_compaction()
-    }
-
-    /// Whether the rows end before a compaction. If that is unfinished, `verify` reports only its marker.
-    fn predates_compaction(&self) -> bool {
-        let store = self.store.as_ref().filter(|_| !self.damage.is_empty());
-        store.is_some_and(|store| verify::stale::predates_compaction(self.directory, store))
+            || self.predates_compaction
     }
 
     /// Whether the database has a different history than the WAL.

@@ -19,7 +19,7 @@ impl Sources<'_> {
         gone.iter().all(Loss::is_of_revisions).then_some(())?;
         let Realigned { store, witness, committed, is_from_the_first } =
             stale::realigned(self.directory, file, &tree)?;
-        (store.revision() != tree.revision() || self.predates_compaction()).then_some(())?;
+        (store.revision() != tree.revision() || self.predates_compaction).then_some(())?;
         let compacted = compacted(tree.backend());
         gone.retain(|loss| !is_from_the_first && compacted > 0 && !loss.is_behind(compacted));
         let (path, index, revision) = (&self.path, store.consistent_index(), store.revision());

@@ -1,12 +1,17 @@
 //! Finds leaves that are older than the compaction markers in the root page. No gap shows that compacted rows are missing.
 
-use crate::read::rows::{compacted, interrupted, mark, rows_at, with_marks};
+use super::last_rows::Request;
+use crate::DataDir;
+use crate::read::request::compacts_at;
+use crate::read::rows::{compacted, interrupted, mark, rows_at, scheduled, with_marks};
+use crate::read::wal::{unloaded_log, until};
+use crate::read::writes::may_have_refused;
 use crate::verify::sequence;
 use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
 use etcd::mvcc::{FileBackend, Store};
 
 /// Whether the rows end before the compact revision. In an intact store, a compaction has then removed a last tombstone.
-pub(super) fn ends_before_compaction(store: &Store<FileBackend>) -> bool {
+fn ends_before_compaction(store: &Store<FileBackend>) -> bool {
     let revision = compacted(store.backend());
     revision >= store.revision().max(2) && rows_at(store.backend(), revision).is_empty()
 }
@@ -18,12 +23,37 @@ pub(super) fn lacks_last_row(store: &Store<FileBackend>) -> bool {
         && (interrupted(store.backend()).is_some() || has_superseded_rows(store))
 }
 
+/// Whether the rows are older than the last compaction, and so lack the writes up to its revision.
+pub(crate) fn predates_compaction(directory: &DataDir, store: &Store<FileBackend>) -> bool {
+    let (rows, revision) = (store.backend(), compacted(store.backend()));
+    // A repair that has lost rows sets both markers without a compaction.
+    let is_finished = || {
+        scheduled(rows) == mark(rows, FINISHED_COMPACT_REVISION)
+            && !sequence::has_repair_losses(rows)
+    };
+    // Otherwise a marker may be damaged. etcd 3.4 stores it before the consistent index reaches its entry.
+    let is_requested = || compacts_at(unloaded_log(directory).0, revision);
+    ends_before_compaction(store)
+        && (is_finished() || is_requested())
+        && (has_superseded_rows_until(store, revision) || ends_with_put(directory, store))
+}
+
+/// Whether the applied entries prove that the last revision is a put, which every compaction keeps.
+fn ends_with_put(directory: &DataDir, store: &Store<FileBackend>) -> bool {
+    let ((log, unloaded), index) = (unloaded_log(directory), store.consistent_index());
+    let run = until(log, index).chunk_by(|one, next| one.index + 1 == next.index).next_back();
+    let run = run.filter(|run| run[run.len() - 1].index == index).unwrap_or_default();
+    let may_refuse = may_have_refused(store.backend(), log);
+    let requests = unloaded.load_each(run).filter_map(|entry| Request::of(&entry, may_refuse));
+    requests.rev().take_while(|it| !it.may_delete()).any(|it| it.always_puts())
+}
+
 /// Whether a key has several revisions up to a finished compaction, which keeps at most one.
 pub(super) fn has_superseded_rows(store: &Store<FileBackend>) -> bool {
     has_superseded_rows_until(store, mark(store.backend(), FINISHED_COMPACT_REVISION))
 }
 
-pub(super) fn has_superseded_rows_until(store: &Store<FileBackend>, revision: i64) -> bool {
+fn has_superseded_rows_until(store: &Store<FileBackend>, revision: i64) -> bool {
     store.index().iter().any(|(_, key)| {
         matches!(key.revisions()[..], [first, next, ..] if first.main < next.main && next.main <= revision)
     })

@@ -26,8 +26,9 @@ use std::cmp::Reverse;
 use files::report::{DamageAt, DamageKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
+pub(crate) use self::compaction::predates_compaction;
 use self::realign::is_displaced;
-pub(crate) use self::realign::{Realigned, is_ahead, predates_compaction, realigned};
+pub(crate) use self::realign::{Realigned, is_ahead, realigned};
 use self::tree::Tree;
 use crate::read::leaves::{each_row, has_foreign_root, revision_of};
 use crate::read::members;

@@ -6,14 +6,11 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use super::compaction::{
-    ends_before_compaction, has_superseded_rows, has_superseded_rows_until, lacks_last_row,
-};
+use super::compaction::{has_superseded_rows, lacks_last_row, predates_compaction};
 use super::last_rows::{Request, explained};
 use super::tree::REVISIONS_COMPARED;
 use crate::DataDir;
 use crate::read::request::compacts_at;
-use crate::read::rows::compacted;
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::{unloaded_log, until};
 use crate::read::writes::may_have_refused;
@@ -66,7 +63,7 @@ impl<'a> Misfit<'a> {
         let last = store.revision();
         let count = REVISIONS_COMPARED.min(last - store.compact_revision().max(1));
         let lacks_a_write = || count == 0 && misfit.lacks_a_write(store);
-        if lacks_last_row(store) || lacks_a_write() || misfit.predates_compaction(store) {
+        if lacks_last_row(store) || lacks_a_write() || predates_compaction(directory, store) {
             return Some(misfit);
         }
         let explained = explained(store, misfit.requests(applied).rev(), last, count);
@@ -77,20 +74,6 @@ impl<'a> Misfit<'a> {
 
     fn requests(&self, entries: &[raft::Entry]) -> impl DoubleEndedIterator<Item = Request> {
         self.unloaded.load_each(entries).filter_map(|entry| Request::of(&entry, self.may_refuse))
-    }
-
-    /// Whether the rows are older than a compaction that the WAL requests, and end before its revision.
-    pub(super) fn predates_compaction(&self, store: &Store<FileBackend>) -> bool {
-        let (applied, revision) = (until(self.log, self.index), compacted(store.backend()));
-        // A compaction keeps the last revision unless that is a deletion.
-        let ends_with_put = || {
-            let mut last = self.requests(applied).rev().take_while(|it| !it.may_delete());
-            last.any(|it| it.always_puts())
-        };
-        ends_before_compaction(store)
-            // etcd 3.4 schedules a compaction without raising the consistent index.
-            && compacts_at(self.log, revision)
-            && (has_superseded_rows_until(store, revision) || ends_with_put())
     }
 
     /// Whether an applied entry must have written although the store is empty, or compacted at its last revision.

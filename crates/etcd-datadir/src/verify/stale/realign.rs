@@ -9,10 +9,10 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 
-use super::compaction::{before_compaction, ends_before_compaction};
+use super::compaction::{before_compaction, predates_compaction};
 use super::position::{Misfit, Position, SURE_IF_DISTINCT};
 use crate::read::leaves::{each_row, revision_of};
-use crate::read::request::v3_request;
+use crate::read::request::{compacts_at, v3_request};
 use crate::read::rows::{compacted, main_of, rows_at, with_other_buckets};
 use crate::read::wal::until;
 use crate::read::whole_history;
@@ -43,17 +43,10 @@ pub(crate) fn realigned(
 ) -> Option<Realigned> {
     let misfit = Misfit::of(directory, tree, tree.consistent_index())?;
     let is_complete = whole_history::check(directory, Some(misfit.log.first()?.index)).is_ok();
-    let earlier = misfit.predates_compaction(tree).then(|| before_compaction(tree)).flatten();
+    let earlier = predates_compaction(directory, tree).then(|| before_compaction(tree)).flatten();
     let all = with_detached_rows(file, earlier.as_ref().unwrap_or(tree))?;
     let search = Search { misfit, all, compacted: compacted(tree.backend()) };
     is_complete.then(|| search.with_complete_log()).flatten().or_else(|| search.with_own_rows())
-}
-
-/// Whether a store lacks the writes from its last row up to its compact revision.
-pub(crate) fn predates_compaction(directory: &DataDir, store: &Store<FileBackend>) -> bool {
-    ends_before_compaction(store)
-        && Misfit::of(directory, store, store.consistent_index())
-            .is_some_and(|misfit| misfit.predates_compaction(store))
 }
 
 /// Whether entries after `index` have written the last rows of a store.
@@ -142,8 +135,7 @@ impl Search<'_> {
     /// Accepts a replay up to the consistent index, if it leads to every row. The other buckets stay as the tree has them.
     fn proven(&self, made: State) -> Option<Realigned> {
         let (witness, at_index) = (self.all.backend().clone(), made.store().revision());
-        // A truncated WAL can lack a compaction, and with it the deletions before it.
-        (made.store().compact_revision().max(0) >= self.compacted).then_some(())?;
+        self.has_compaction(made.store()).then_some(())?;
         self.has_rows(&made, 0..=at_index).then_some(())?;
         let backend = with_other_buckets(made.compacted().store().backend(), &witness);
         let store = self.store(backend, self.misfit.index)?;
@@ -155,6 +147,15 @@ impl Search<'_> {
             committed,
             is_from_the_first: false,
         })
+    }
+
+    /// A truncated WAL can lack the root page's compaction, and with it the deletions before it.
+    fn has_compaction(&self, made: &Store<FileBackend>) -> bool {
+        let Misfit { log, index, .. } = self.misfit;
+        // etcd 3.4 schedules a compaction without raising the consistent index.
+        let is_next = || compacts_at(&log[until(log, index).len()..], self.compacted);
+        made.compact_revision().max(0) >= self.compacted
+            || (made.revision() >= self.compacted && is_next())
     }
 
     fn has_rows(&self, made: &State, revisions: RangeInclusive<i64>) -> bool {

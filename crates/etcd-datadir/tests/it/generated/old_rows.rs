@@ -89,3 +89,25 @@ fn generated_rows_that_end_before_a_compaction_are_completed_or_reported() {
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
     assert!(exact > inexact, "{exact} results are exact, and {inexact} only report their losses");
 }
+
+/// Checks one case, with the first recorded database of a history.
+fn check_one(history: u64, is_finished: bool, loss: Loss) -> Result<(), String> {
+    let truth = Truth::new(history);
+    let served = directory(truth.files.clone()).verify(None).revision().unwrap();
+    let files = with_old_rows(&truth, &backend(&truth.databases[0]), is_finished).unwrap();
+    assert!(!directory(files.clone()).verify(None).is_clean());
+    check(&truth, served, loss, files)
+}
+
+/// etcd 3.4 has stored the markers of a compaction whose entry comes after its consistent index.
+#[test]
+fn generated_rows_that_end_before_a_compaction_after_the_index_are_completed() {
+    assert_eq!(check_one(164, true, Loss::OneCommit), Ok(()));
+}
+
+/// Both members have received a snapshot. In the second history, it covers the entry of the compaction.
+#[test]
+fn generated_rows_that_end_before_a_compaction_are_reported_if_the_wal_has_a_hole() {
+    assert_eq!(check_one(79_299, false, Loss::SeveralCommits), Ok(()));
+    assert_eq!(check_one(80_497, true, Loss::SeveralCommits), Ok(()));
+}
