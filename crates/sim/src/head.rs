@@ -27,7 +27,7 @@ use crate::network::{Network, NetworkHead};
 use crate::queue::Scheduled;
 use crate::scenario::{ClusterSpec, FaultNames};
 
-/// The format version. Increase it whenever the encoding of anything in a head changes.
+/// The format version. Increase it whenever the encoding of a head changes, except by an optional trailer.
 pub const FORMAT: u32 = 8;
 /// The maximum size of an encoded head.
 pub const BYTES_MAX: usize = 4 << 20;

@@ -97,7 +97,7 @@ impl Cluster {
     }
 
     /// Proposes a write until a server has applied it. From then on, the write must never be lost. A retry can
-    /// apply it twice. Its value spans several sectors, so that a power loss can tear it.
+    /// apply it twice. The value spans several sectors, so that a power loss can tear it.
     fn put(&mut self, key: &str) -> Result<(), Failure> {
         for _ in 0..100 {
             let leads =

@@ -9,8 +9,7 @@
 //! ```
 //!
 //! The facts are updated first. Then each check runs with its own state, and never reads another check. A new
-//! invariant goes into its group's file, this module's list, and `sim-view/src/invariant/table.rs`. A new group also needs
-//! a line in the table below.
+//! invariant goes into a check's file, that file's row in the table below, and `sim-view/src/invariant/table.rs`.
 
 #![allow(
     clippy::wildcard_enum_match_arm,

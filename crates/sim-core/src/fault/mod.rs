@@ -8,10 +8,11 @@
 //!    parentheses after a module holds the target servers.
 //! 3. Add its effect in `sim/src/world/faults.rs`.
 //! 4. If a plan can draw it, add it to `ONLY_NAMED` in `chaos.rs`. If a value turns it off, add it to [`Fault::breaks`].
-//! 5. A disk fault that makes operations fail also belongs in `Machine::has_sound_disk`. The disk's faults are saved in the
-//!    head; see `sim/src/head.rs`.
-//! 6. A fault on messages needs an effect in `rule/` and a name in `heal_one.rs`. In `sim/src/network`, `flights.rs` applies
-//!    the effect for etcd, and `connections.rs` for ZooKeeper. If TCP rules the fault out, use `refuse_on_connections`.
+//! 5. A disk fault that makes operations fail also belongs in `Machine::has_sound_disk`, and needs an `Excuse` that
+//!    matches the server's exit. A disk's faults are saved, so a new field must go into the trailer in `sim/src/head.rs`.
+//! 6. A fault on messages needs an effect in `rule/` and its name in `heal_one.rs`, both appended. In `sim/src/network`,
+//!    `decide` computes the effect, and both `send` (etcd) and `send_segment` (ZooKeeper) must apply it. If TCP rules the
+//!    fault out, use `refuse_on_connections`, and add it to `OF_SINGLE_MESSAGES` in `chaos.rs`.
 //!
 //! The world tracks by name which faults were injected (`World::faults_drawn`) and which took effect
 //! (`World::faults_fired`). That distinguishes a run that passed from a run in which nothing happened. Injection is

@@ -1,7 +1,6 @@
 //! The table of invariants, with their IDs, names and descriptions.
 //!
-//! To add an invariant, add a row here, a check in the engine's file for that group, and its ID to the engine's list in
-//! `sim-check`.
+//! To add an invariant, add a row here, and a check in the engine's folder in `sim-check`.
 
 use phrase::{Text, text};
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,5 @@
-//! Offers a stage for each event of a running server: elections, catching up, changes of the members, and the work on
-//! its files that `work.rs` describes.
+//! Selects the server events and messages that are stages: elections, catching up, changes of the members, and the
+//! batches of a key compaction.
 
 use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent, View};
 use phrase::{Phrase, say, text};
