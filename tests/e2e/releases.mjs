@@ -1,6 +1,6 @@
 // Tests that sessions and links from earlier releases still open completely. The samples are in `tests/releases`.
 
-import { execFileSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { readFile, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -28,7 +28,7 @@ const TYPED_ENSEMBLE = {
 /**
  * The stored formats: the commit of the release, a browser's databases as that release left them, and the values that
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
- * list of sessions and the console journal. `typed` has the lines of a session's journal.
+ * list of sessions and the console journal, and e675a622 the skipped fsyncs. `typed` has the lines of a session's journal.
  */
 const SAMPLES = [
   {
@@ -63,6 +63,7 @@ const SAMPLES = [
   },
   { release: "e50df9f5", file: "e50df9f5/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
   { release: "7516808a", file: "7516808a/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
+  { release: "e675a622", file: "e675a622/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
 ];
 
 /** Files from `window.quorarium.save()`, with the session that each must still have. */
@@ -71,6 +72,7 @@ const SAVED_FILES = [
   // 721b10d6 added the disk of the terminal's host.
   { file: "721b10d6/host-disk.bin", engine: ETCD, kept: { greeting: "again", after: "move" }, files: ["backup.db", "moved.etcd"] },
   { file: "7516808a/saved-cluster.bin", ...TYPED_ETCD },
+  { file: "e675a622/saved-cluster.bin", ...TYPED_ETCD },
 ];
 
 /** The releases whose `expected.json` has links to recordings, and the number of those links. */
@@ -78,10 +80,15 @@ const LINKS = [
   { release: "20486b24", count: 2, journey: true },
   { release: "e50df9f5", count: 2 },
   { release: "7516808a", count: 1 },
+  // This recording skips an fsync, and so violates an invariant.
+  { release: "e675a622", count: 1, exitCode: 1 },
 ];
 
 /** Links to attempts at challenges and exercises. */
 const ATTEMPTS = [{ file: "7516808a/attempts.json" }];
+
+/** Links that name a panel, a crash test or one of its cells. */
+const SCREENS = [{ file: "e675a622/screens.json" }];
 
 /** The editor's draft in `localStorage`, with the text of one of its steps. */
 const DRAFTS = [{ file: "7516808a/draft.scn", step: 3, says: "Will it work?" }];
@@ -174,7 +181,7 @@ async function fileOpens({ address }, { file, ...stored }) {
   });
 }
 
-async function linksReplay({ address }, release, count) {
+async function linksReplay({ address }, { release, count, exitCode = 0 }) {
   const { links, fingerprints } = JSON.parse(await readFile(join(FOLDER, release, "expected.json")));
   same(Object.keys(links).length, count, `the links of ${release}`);
   for (const name of Object.keys(links)) {
@@ -182,8 +189,9 @@ async function linksReplay({ address }, release, count) {
       const visitor = await Visitor.arrive(context, address + links[name]);
       await visitor.page.locator(".notice", { hasText: "shared run" }).waitFor();
       // The link opens at the start of the run. The CLI knows how many events the run has.
-      const report = execFileSync(CLI, ["run", join(FOLDER, release, name), "--json"]);
-      await visitor.call("seek", JSON.parse(report).events);
+      const report = spawnSync(CLI, ["run", join(FOLDER, release, name), "--json"]);
+      same(report.status, exitCode, `the exit code of ${name}`);
+      await visitor.call("seek", JSON.parse(report.stdout).events);
       same(await visitor.call("fingerprint"), fingerprints[`link of ${name}`], `the fingerprint of ${name}`);
       same(visitor.noise, [], "errors in the browser's console");
     });
@@ -192,7 +200,7 @@ async function linksReplay({ address }, release, count) {
 
 async function allListed() {
   const found = await readdir(FOLDER, { recursive: true });
-  const listed = [...SAMPLES, ...SAVED_FILES, ...ATTEMPTS].map(({ file }) => file);
+  const listed = [...SAMPLES, ...SAVED_FILES, ...ATTEMPTS, ...SCREENS].map(({ file }) => file);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
@@ -246,7 +254,22 @@ async function attemptsOpen({ address }, { file }) {
   }
 }
 
+async function screensOpen({ address }, { file }) {
+  const { panels, crash_test, cell } = JSON.parse(await readFile(join(FOLDER, file)));
+  const shows = (link, find) =>
+    inWindow(async (context) => {
+      const { page, noise } = await Visitor.arrive(context, address + link);
+      await page.locator(".notice", { hasText: "shared run" }).waitFor();
+      await find(page).waitFor({ timeout: 120_000 });
+      same(noise, [], "errors in the browser's console");
+    });
+  for (const [name, link] of Object.entries(panels)) await shows(link, (page) => page.getByRole("tab", { name, selected: true }));
+  await shows(crash_test, (page) => page.locator(".crash-test[data-done=true]", { hasText: "put pet cat" }));
+  await shows(cell.link, (page) => page.locator(".crash-test td button").nth(cell.number).and(page.locator("[aria-pressed=true]")));
+}
+
 export const releases = [
+  ...SCREENS.map((screens) => ({ claim: `the links of an earlier release open their screens: ${screens.file}`, test: (place) => screensOpen(place, screens) })),
   ...DRAFTS.map((draft) => ({ claim: `the draft of an earlier release stays: ${draft.file}`, test: (place) => draftStays(place, draft) })),
   ...ATTEMPTS.map((attempts) => ({
     claim: `the attempts of an earlier release keep their verdicts: ${attempts.file}`,
@@ -263,9 +286,9 @@ export const releases = [
     claim: `a file that an earlier release saved opens whole: ${saved.file}`,
     test: (place) => fileOpens(place, saved),
   })),
-  ...LINKS.map(({ release, count, journey }) => ({
-    claim: `the links of an earlier release replay to their fingerprints: ${release}`,
+  ...LINKS.map(({ journey, ...links }) => ({
+    claim: `the links of an earlier release replay to their fingerprints: ${links.release}`,
     journey,
-    test: (place) => linksReplay(place, release, count),
+    test: (place) => linksReplay(place, links),
   })),
 ];

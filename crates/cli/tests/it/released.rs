@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::directories::{json, quorarium, scratch};
+use crate::directories::{quorarium, scratch};
 
 /// `crates/sim/tests/determinism.rs` checks this table against a run of each scenario.
 const FINGERPRINTS: &str = include_str!("../../../sim/tests/fingerprints.txt");
@@ -22,18 +22,22 @@ const CORRECTED: [(&str, &str); 3] = [
 ];
 
 /// Each release's folder, with the number of its scenarios other than exercises, and its recordings.
-const RELEASES: [(&str, usize, &[&str]); 3] = [
+const RELEASES: [(&str, usize, &[&str]); 4] = [
     ("20486b24", 55, &["etcd-recording.scn", "zookeeper-recording.scn"]),
     ("e50df9f5", 55, &["etcd-recording.scn", "stand-in-recording.scn"]),
     ("7516808a", 76, &["etcd-recording.scn"]),
+    ("e675a622", 81, &["etcd-recording.scn"]),
 ];
 
-/// The releases that have exercises and an `attempts.json`.
-const WITH_COURSE: [&str; 1] = ["7516808a"];
+/// The releases that have exercises.
+const WITH_EXERCISES: [&str; 2] = ["7516808a", "e675a622"];
+
+/// The releases that have an `attempts.json`.
+const WITH_ATTEMPTS: [&str; 1] = ["7516808a"];
 
 /// For each list of keys in `expected.json`, commands that together print all of them. `@` starts a path in the
 /// reference data, `%` a path in `tests/releases`, and `OUT` is a new folder.
-const COMMANDS: [(&str, &[&str]); 19] = [
+const COMMANDS: [(&str, &[&str]); 20] = [
     (
         "inspect etcd",
         &["inspect @corpus/etcd/A1_single.tar.gz", "inspect @corpus/etcd/B1_lowsnap.tar.gz"],
@@ -76,9 +80,11 @@ const COMMANDS: [(&str, &[&str]); 19] = [
             "run %20486b24/etcd-recording.scn",
             "run %e50df9f5/etcd-recording.scn",
             "run %7516808a/etcd-recording.scn",
+            "run %e675a622/etcd-recording.scn",
         ],
     ),
     ("bugs", &["bugs"]),
+    ("crash-test", &["crash-test %e675a622/crash-test.scn"]),
 ];
 
 fn samples() -> PathBuf {
@@ -91,7 +97,11 @@ fn expected(release: &str) -> Value {
 }
 
 fn fingerprint(scenario: &Path) -> Value {
-    json(&quorarium(&["run", scenario.to_str().unwrap(), "--json"]))["fingerprint"].take()
+    let output = quorarium(&["run", scenario.to_str().unwrap(), "--json"]);
+    // A recording that skips an fsync violates an invariant.
+    let skips_sync = fs::read_to_string(scenario).unwrap().contains("skip-sync");
+    assert_eq!(output.status.code(), Some(skips_sync.into()), "{output:?}");
+    serde_json::from_slice::<Value>(&output.stdout).unwrap()["fingerprint"].take()
 }
 
 fn corrected<'a>(name: &str, released: &'a str) -> &'a str {
@@ -136,22 +146,26 @@ fn the_released_scenarios_keep_their_fingerprints() {
 #[test]
 #[ignore = "long tier: slow"]
 fn released_exercises_and_their_attempts_keep_their_fingerprints() {
-    for release in WITH_COURSE {
+    for release in WITH_EXERCISES {
         let exercises = released_scenarios(release, true);
         assert_eq!(exercises.len(), 11, "{release}");
         for (name, released) in exercises {
-            // The earlier text of a rewritten exercise is kept as a test input.
+            // The earlier text of a rewritten exercise is kept as a test input. A release has one of the texts.
             let earlier = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(&name);
-            let file = if earlier.exists() { earlier } else { scenarios().join(&name) };
-            assert_eq!(fingerprint(&file), corrected(&name, &released), "{release}: {name}");
+            let mut texts =
+                [earlier, scenarios().join(&name)].into_iter().filter(|file| file.exists());
+            let expected = corrected(&name, &released);
+            assert!(texts.any(|file| fingerprint(&file) == expected), "{release}: {name}");
         }
+    }
+    for release in WITH_ATTEMPTS {
         assert_attempts_replay(release, "exercise/");
     }
 }
 
 #[test]
 fn released_attempts_at_challenges_keep_their_verdicts() {
-    for release in WITH_COURSE {
+    for release in WITH_ATTEMPTS {
         assert_attempts_replay(release, "challenge/");
     }
 }
