@@ -5,7 +5,8 @@
 //! requests. A key is *behind* if the result lacks it or has an older value, and no deletion is known. The evidence is
 //! weak for a compacted row, whose deletion may be older than the WAL, and for a request that may have failed.
 //!
-//! A wrong diagnosis therefore leads to named keys or a refusal, and not to a silent loss.
+//! This catches many wrong diagnoses, but proves nothing. It cannot find a key that left no trace in the files, and it
+//! can miss a lost deletion or a wrong revision.
 
 use std::collections::BTreeMap;
 

@@ -15,7 +15,9 @@
 //! writes. A database and a WAL with different histories are never merged ([`two_histories`]).
 //!
 //! New files are read back and verified. [`audit`] then compares their keys with the input, and can refuse the result.
-//! All discarded data is listed.
+//!
+//! Where the evidence is ambiguous, a rebuild estimates. The report lists the losses that were found, and can miss others.
+//! A result with losses is still written, so success does not prove that the result is complete.
 
 mod audit;
 mod compaction_marks;

@@ -1,9 +1,12 @@
-//! Implements `verify`, which predicts whether real etcd starts with a directory and finds all damage in it.
+//! Implements `verify`, which predicts whether real etcd starts with a directory and looks for damage in it.
 //!
 //! These are separate questions, because a server can start despite a hole in the WAL or a flipped bit in a page.
 //! [`boot`] follows the startup of a given release and produces the verdict and the server's message. The other modules
 //! check every record against its checksum, every page, and every revision against its predecessors and the WAL. Their
 //! findings are `damage`. Data that startup drops silently is `lost`.
+//!
+//! No finding does not prove that nothing is lost. bbolt's data pages have no checksums, so an old page or a changed value
+//! can look intact if the WAL is incomplete.
 //!
 //! The result depends only on the input bytes. Verification terminates without a panic on any input.
 
