@@ -1,12 +1,18 @@
 // A seeded user who clicks, types, reloads and navigates without waiting for the page.
 //
-// The test fails on an error, on a page that stays without content, and on a lost write or tick. In the saved cluster
-// the user avoids the controls that are meant to destroy or branch it, so every write that got OK must still be there.
+// The worker and IndexedDB are delayed at random. The test fails on an error, on a page that stays without content, and on
+// a lost write or tick.
+//
+// In the first rounds the user clicks anything, except to change a saved cluster that is on the screen. Every write that got
+// OK must then be in the open branch. In the last rounds the user clicks everything, and some branch must have the writes.
 
+import { delayWorkers } from "./delays.mjs";
 import { Dice, Visitor, check, inWindow, moment, same, until } from "./harness.mjs";
+import { session } from "./keeping.mjs";
 
-const USERS = 4;
-const ROUNDS = 5;
+const USERS = Number(process.env.USERS ?? 4);
+const CAREFUL_ROUNDS = 5;
+const RECKLESS_ROUNDS = 2;
 const ACTS = 40;
 
 const PLACES = [
@@ -16,22 +22,29 @@ const PLACES = [
 const LINES = ["get k0", "crash leader", "restart all", "status", "help", "nonsense '", "etcdctl member list", "中文"];
 const KEYS = ["Escape", "ArrowRight", "PageDown", "PageUp"];
 
+const READ = "get k --prefix --keys-only";
+const countKeys = (output) => output.match(/k\d/g)?.length;
+
+const CONTROLS = "a[href], button:enabled, summary, .node, .track";
+/** The result of a click that confirms the deletion of the first cluster, or of a branch. */
+const DELETED = "a confirmed deletion";
+
 /** Clicks the control that `roll` selects, and returns its text. Runs in the page, so the layout cannot change meanwhile. */
-function clickAny(roll) {
-  // On the way to the saved cluster, the workbench briefly shows the previous run, but a click already reaches the next.
-  const isUnsaved = document.querySelector("[data-state=memory]") && !["", "#workbench", "#s1=cut"].includes(location.hash);
-  const isSaved = document.querySelector("[data-layout=workbench]") && !isUnsaved;
-  const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Storage|Logs|WAL|Keys|Open a data directory)/;
-  const isAllowed = (one) => {
-    if (one.matches("[target], [download], .language, [href^=http]") || one.closest("[inert], #cluster-menu")) return false;
-    if (isSaved) return one.matches(".node") || harmless.test(one.textContent);
-    // These would save, delete or download something.
-    return !/Keep|Save|Delete|Download|New cluster|Take/.test(one.textContent);
-  };
-  const all = [...document.querySelectorAll("a[href], button:enabled, summary, .node")].filter((one) => one.checkVisibility() && isAllowed(one));
+function clickAny({ controls, roll, isCareful, DELETED }) {
+  const seesSaved = document.querySelector("[data-layout=workbench] .clock")?.textContent && !document.querySelector("[data-state=memory]");
+  const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Storage|Logs|WAL|Keys|Open|Discard)/;
+  const deletes = (one) => one.matches("[data-doomed=true][aria-label$=' 1'] button:first-child") || (seesSaved && one.matches(".branches-card b + button"));
+  const isSafe = (one) => !deletes(one) && (!seesSaved || one.closest(".node, .top, .sessions-card") || (harmless.test(one.textContent) && !one.matches(".cut")));
+  // The other links leave the web app.
+  const isInApp = (one) => !one.matches("[target], [href^=http]") && !one.closest("[inert]") && one.checkVisibility();
+  const all = [...document.querySelectorAll(controls)].filter((one) => isInApp(one) && (!isCareful || isSafe(one)));
   const chosen = all[roll % all.length];
-  chosen?.dispatchEvent(new MouseEvent("click", { bubbles: true, cancelable: true }));
-  return chosen?.textContent.slice(0, 30);
+  if (!chosen) return "nothing";
+  const text = deletes(chosen) ? DELETED : chosen.textContent.slice(0, 30);
+  const { left, width } = chosen.getBoundingClientRect();
+  const press = { bubbles: true, cancelable: true, buttons: 1, clientX: left + (width * roll) / 1_000 };
+  chosen.dispatchEvent(new PointerEvent(chosen.matches(".track") ? "pointerdown" : "click", press));
+  return text;
 }
 
 /** Enters a line if the page has a prompt. Runs in the page. */
@@ -43,11 +56,13 @@ function enter(line) {
   prompt.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true }));
 }
 
-function act(page, dice, address) {
+function act(page, dice, { address, link, isCareful }) {
   const pick = (all) => all[dice.roll(all.length)];
-  const [place, line, key, roll] = [pick(PLACES), pick(LINES), pick(KEYS), dice.roll(1_000)];
-  const click = () => page.evaluate(clickAny, roll).then((text) => `click ${text}`);
-  const go = () => page.evaluate((hash) => (location.hash = hash), place).then(() => `go to ${place}`);
+  const [place, line, key, roll] = [pick([...PLACES, link, link, link]), pick(LINES), pick(KEYS), dice.roll(1_000)];
+  const click = (controls = CONTROLS) => page.evaluate(clickAny, { controls, roll, isCareful, DELETED }).then((text) => `click ${text}`);
+  // The first item is *Back to my cluster* in an unsaved run.
+  const hurryHome = async () => [await click("[popovertarget=cluster-menu]"), await click("#cluster-menu li:first-child button"), await click(".undo, .track")].join(", ");
+  const go = () => page.evaluate((hash) => (location.hash = hash), place).then(() => `go to ${place.slice(0, 30)}`);
   const travel = (steps) => async () => {
     // The first entry of the history is an empty page.
     const may = await page.evaluate((steps) => (steps < 0 ? navigation.canGoBack : navigation.canGoForward) && (history.go(steps), true), steps);
@@ -56,6 +71,8 @@ function act(page, dice, address) {
   return pick([
     ...Array(9).fill(click),
     ...Array(4).fill(go),
+    hurryHome,
+    hurryHome,
     travel(-1),
     travel(-1),
     travel(1),
@@ -79,37 +96,90 @@ async function goHome(visitor) {
     await page.evaluate((hash) => (location.hash = hash), hash);
     await page.locator(hash === "#workbench" ? "[data-layout=workbench] [data-state=saved]" : "[data-arrived=true]").waitFor({ state: "attached" });
   }
+  await page.keyboard.press("Escape");
+  if (await page.locator("html:not([lang=en])").count()) await page.locator(".end > .language").click();
+  // The user may have made other clusters.
+  const open = (await session(visitor, "Cluster 1")).getByRole("button", { name: "Open" });
+  await ((await open.isEnabled()) ? open.click() : page.keyboard.press("Escape"));
+  await page.locator(".sessions-card").waitFor({ state: "detached" });
+}
+
+/** Adds a write to the saved cluster, and checks that the earlier writes are there. */
+async function writeAndRead(visitor, round) {
+  const { page } = visitor;
   await page.locator("[popovertarget=speed-menu]").click();
   await page.locator("#speed-menu").getByText("×1", { exact: true }).click();
   // The cluster comes back paused if the user has left it so.
   const play = page.locator(".timeline .play");
-  await until("a running cluster", async () => (await play.innerText()).startsWith("Pause") || void (await play.click()));
+  await visitor.type("help");
+  await until("a running cluster", () => play.evaluate((button) => button.textContent.startsWith("Pause") || button.click()));
   await visitor.type("restart all");
   await page.locator(".node.leader").waitFor();
+  same(await visitor.type(`put k${round} v`), "OK", "a write");
+  same(countKeys(await visitor.type(READ)), round + 1, "the writes that got OK");
 }
 
-async function wander(context, address, dice) {
-  const visitor = await Visitor.arrive(context, `${address}#workbench`);
+/** Returns the result of API calls. The reload makes the page forget that a script has called it. */
+async function byScript(visitor, calls) {
+  const result = await calls();
+  await visitor.call("flushed");
+  await visitor.page.reload();
+  return result;
+}
+
+/** Fails unless a branch of the open cluster still leads to an event, and has all writes there. */
+async function findBranch(visitor, { event, fingerprint }) {
+  const rows = visitor.page.locator(".branches-card li");
+  for (let next = 0; ; next += 1) {
+    await visitor.call("seek", event);
+    if ((await visitor.call("fingerprint")) === fingerprint) break;
+    await visitor.choose("cluster", "Branches and comparison…");
+    await rows.first().waitFor();
+    check(next < (await rows.count()), "no branch has the writes that got OK");
+    const open = rows.nth(next).getByRole("button", { name: "Open" });
+    await ((await open.isEnabled()) ? open.click() : visitor.page.keyboard.press("Escape"));
+    // A line waits until the branch is open.
+    await visitor.run("help");
+  }
+  same(countKeys(await visitor.output(READ)), CAREFUL_ROUNDS + 1, "the writes in that branch");
+}
+
+async function wander(context, address, seed) {
+  await delayWorkers(context, seed);
+  const [visitor, dice] = [await Visitor.arrive(context, `${address}#workbench`), new Dice(seed)];
   const { page } = visitor;
   const ticks = () => page.evaluate(() => localStorage.getItem("quorarium-finished")?.split(" ") ?? []);
   const done = [];
-  try {
-    for (let round = 0, before = []; ; round += 1) {
-      await goHome(visitor);
-      same(await visitor.type(`put k${round} v`), "OK", "a write");
-      same((await visitor.type("get k --prefix --keys-only")).match(/k\d/g).length, round + 1, "the writes that got OK");
-      const now = await ticks();
-      check(before.every((tick) => now.includes(tick)), `the ticks ${before} became ${now}`);
-      if (round === ROUNDS) break;
-      before = now;
-      for (let count = 0; count < ACTS; count += 1) {
-        // A reload may interrupt an act.
-        done.push(await act(page, dice, address).catch((error) => (/context was destroyed|navigat|ERR_ABORTED/i.test(error) ? "interrupted" : Promise.reject(error))));
-        await moment([0, 0, 30, 200, 600][dice.roll(5)]);
-      }
-      await settles(page);
-      same(visitor.noise, [], "errors in the browser's console");
+  const round = async (options) => {
+    const before = await ticks();
+    for (let count = 0; count < ACTS; count += 1) {
+      // A reload may interrupt an act.
+      done.push(await act(page, dice, options).catch((error) => (/context was destroyed|navigat|ERR_ABORTED/i.test(error) ? "interrupted" : Promise.reject(error))));
+      await moment([0, 0, 30, 200, 600][dice.roll(5)]);
     }
+    await settles(page);
+    same(visitor.noise, [], "errors in the browser's console");
+    const now = await ticks();
+    check(before.every((tick) => now.includes(tick)), `the ticks ${before} became ${now}`);
+  };
+  try {
+    await goHome(visitor);
+    await writeAndRead(visitor, 0);
+    const link = await byScript(visitor, () => visitor.call("link"));
+    for (let count = 1; count <= CAREFUL_ROUNDS; count += 1) {
+      await round({ address, link, isCareful: true });
+      await goHome(visitor);
+      same(await page.locator(".timeline .branch").count(), 0, "branches that the user has not started");
+      await writeAndRead(visitor, count);
+    }
+    const written = await byScript(visitor, async () => {
+      await visitor.call("pause");
+      return { event: (await visitor.state()).event, fingerprint: await visitor.call("fingerprint") };
+    });
+    for (let count = 0; count < RECKLESS_ROUNDS; count += 1) await round({ address, link, isCareful: false });
+    if (done.includes(`click ${DELETED}`)) return;
+    await goHome(visitor);
+    await findBranch(visitor, written);
   } catch (error) {
     const lines = await page.locator(".transcript .exchange").allInnerTexts().catch(() => []);
     const place = `at ${page.url().slice(0, 80)}, after: ${done.slice(-ACTS).join("; ")}`;
@@ -119,5 +189,5 @@ async function wander(context, address, dice) {
 
 export const randomUsers = Array.from({ length: USERS }, (_, user) => ({
   claim: `random user ${user + 1}: nothing fails, sticks or is lost`,
-  test: ({ address, seed }) => inWindow((context) => wander(context, address, new Dice(seed + 2 * user)), {}, { drawsLess: user % 2 === 0 }),
+  test: ({ address, seed }) => inWindow((context) => wander(context, address, seed + 2 * user), {}, { drawsLess: user % 2 === 0 }),
 }));

@@ -37,6 +37,7 @@ import { play } from "./play.mjs";
 import { sources } from "./sources.mjs";
 import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
+import { usersWork } from "./users-work.mjs";
 import { workbench } from "./workbench.mjs";
 import { zookeeper } from "./zookeeper.mjs";
 import { arrival } from "./arrival.mjs";
@@ -52,7 +53,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [browsers, tutorial, stories, randomUsers, arrival, course, tryIt, exercises, play, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [browsers, tutorial, stories, randomUsers, arrival, usersWork, course, tryIt, exercises, play, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

@@ -52,6 +52,7 @@ pub(crate) fn App(props: &Props) -> Html {
     keyboard::use_keyboard(&actions);
     navigation::use_address(&page, &actions);
     presence::use_presence(&page, &actions);
+    presence::use_question_before_unload(page.has_unsaved_work());
     site::use_course_files(&page);
     browser::use_clipboard(&page, &actions);
     time::use_pause_at_violation(&page, &actions);
@@ -102,7 +103,7 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
                 live::start(&actions);
                 let called = actions.clone();
                 browser::offer_api(
-                    &bridge,
+                    &bridge.for_script(),
                     Rc::new(move || navigation::scripted(&called)),
                     importer(actions.reader()),
                 );

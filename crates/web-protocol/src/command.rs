@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sim_view::{Node, Window};
 
-use crate::{Booted, Caption, Speed};
+use crate::{Booted, Caption, RunId, Speed};
 
 /// Matches a [`Command`] to its [`Event::Reply`](crate::Event::Reply). The UI chooses it.
 pub type RequestId = u32;
@@ -22,7 +22,8 @@ pub enum Command {
     Hello,
     /// Opens Welcome's cluster, in memory.
     Welcome,
-    /// Opens a link, paused and in memory. If it is invalid, [`Command::Enter`] follows.
+    /// Opens a link, paused and in memory. If it is invalid, [`Command::Enter`] follows. If the user has
+    /// changed this link's run in this tab, the changed run opens.
     Visit {
         /// `location.hash` (`#s1=…`).
         link: String,
@@ -66,7 +67,12 @@ pub enum Command {
         line: String,
     },
     /// Carries out a task, stage by stage. The next frame has its stages, or says why it is not possible.
-    Task(sim_view::Task),
+    Task {
+        /// Identifies the reply, which is sent as soon as the task is accepted or refused.
+        id: RequestId,
+        /// The task.
+        task: sim_view::Task,
+    },
     /// Goes to a stage of the last action, counted from 0, and pauses there.
     GoToStage(usize),
     /// Cuts the power at a stage of the last action, and plays on.
@@ -140,6 +146,8 @@ pub enum Command {
     NextMark,
     /// Returns to the latest event.
     Newest,
+    /// Ends a seek or an *Undo* that is still replaying, and returns to where it began.
+    CancelReplay,
     /// Applies an operation to a branch.
     Branch {
         /// Identifies the reply.
@@ -322,6 +330,10 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
     },
+    /// Opens one of the [unsaved runs](crate::Unsaved::left) again.
+    Reopen(RunId),
+    /// Deletes some of the [unsaved runs](crate::Unsaved::left).
+    Discard(Vec<RunId>),
     /// Asks for [`Answer::File`](crate::Answer::File) with the current session.
     Save {
         /// Identifies the reply.
@@ -345,35 +357,6 @@ pub enum Command {
     ContinueInMemory,
     /// Takes the session from the tab that holds it. That tab continues in memory and shows a notice.
     TakeOver,
-}
-
-impl Command {
-    /// Whether the command acts on the open run, or shows another point in its time.
-    pub fn moves_run(&self) -> bool {
-        matches!(
-            self,
-            Command::Console { .. }
-                | Command::Paste { .. }
-                | Command::Perform { .. }
-                | Command::Task(_)
-                | Command::GoToStage(_)
-                | Command::CutPower { .. }
-                | Command::Undo
-                | Command::Play { .. }
-                | Command::PlayToStop
-                | Command::GoToStep { .. }
-                | Command::Predict { .. }
-                | Command::Step { .. }
-                | Command::Seek { .. }
-                | Command::SeekTime { .. }
-                | Command::Find { .. }
-                | Command::NextMark
-                | Command::NextTurn(_)
-                | Command::Newest
-                | Command::Branch { .. }
-                | Command::Beside { other: Some(_), .. }
-        )
-    }
 }
 
 /// A change to the attempt at an exercise.

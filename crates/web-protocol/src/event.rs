@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 use sim_view::Node;
 use sim_view::timeline::Mark;
 
-use crate::{Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, StorageStatus};
+use crate::{
+    Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, RunId, StorageStatus, Unsaved,
+};
 
 /// A message from the worker to the UI.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +19,8 @@ pub enum Event {
     },
     /// The next session's engine. Sent before any other event of that session.
     Engine {
+        /// The ID that commands for this session must name.
+        run: RunId,
         /// As a scenario names it: `etcd`.
         name: String,
         /// Whether the servers form a ZooKeeper ensemble.
@@ -49,6 +53,8 @@ pub enum Event {
         branches: Vec<BranchView>,
         /// The current branch.
         on: u32,
+        /// The branch with the later actions, if an action in the past has just started the current branch.
+        left: Option<u32>,
         /// The current branch's markers, oldest first.
         marks: Vec<Mark>,
         /// The times and lines of the scenario's next commands. Some may have run since.
@@ -59,6 +65,8 @@ pub enum Event {
     Console(Vec<ConsoleLine>),
     /// The storage status. Sent when it changes, and about once a second while the session grows.
     Storage(StorageStatus),
+    /// The user's work that a reload would end. Sent when it changes, and before a change is shown.
+    Unsaved(Unsaved),
     /// The worker panicked and will not recover.
     Panicked {
         /// The panic message.
@@ -92,6 +100,8 @@ pub struct BranchView {
     pub newest_ns: u64,
     /// The number of recorded actions.
     pub actions: usize,
+    /// Whether the store omits the branch, because the branches' disks are too large.
+    pub is_omitted: bool,
     /// A number that changes with the list of requests. It is 0 while the list is empty.
     pub request_changes: u64,
     /// The time of the last action of an external client that has not run yet.
@@ -120,6 +130,11 @@ pub enum Opening {
     Resumed,
     /// The run of a link or a scenario, as it was left. No other run has been open since.
     Continued,
+    /// A run with unsaved changes, as it was left.
+    Changed {
+        /// Whether the link in the address has opened it.
+        is_linked: bool,
+    },
     /// From a link, in memory, paused at the link's point in time.
     Link {
         /// Whether the fingerprint differs from the sender's, which means that another simulator version created the

@@ -25,8 +25,8 @@ pub struct Playback {
     pub is_skipping: bool,
     /// Playing, but only heartbeats travel. Frames are then up to [`Playback::IDLE_FRAME_MS`] apart.
     pub is_idle: bool,
-    /// Paused, but seeking to this event.
-    pub replaying_to: Option<u64>,
+    /// The progress of a seek that takes long enough to notice.
+    pub replay_percent: Option<u8>,
     /// The run's range.
     pub span: Span,
 }

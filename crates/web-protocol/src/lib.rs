@@ -1,7 +1,7 @@
 //! The messages between the page and its workers. [`reader`], [`decoder`] and [`search`] have the messages of those
 //! workers. The crate root has the simulation worker's messages.
 //!
-//! The UI sends a [`Command`] and the worker sends an [`Event`], each as a postcard-encoded `Uint8Array`. A [`Frame`],
+//! The UI sends a [`Command`] in an [`Envelope`], and the worker sends an [`Event`], each as a postcard-encoded `Uint8Array`. A [`Frame`],
 //! the view of the world that panels render, is large, so it is sent as a transferred `ArrayBuffer`. No other message
 //! is an `ArrayBuffer`.
 //!
@@ -9,6 +9,8 @@
 //!
 //! - The UI sends nothing before [`Event::Ready`]. Its first command is [`Command::Tab`].
 //! - A command with an `id` gets exactly one [`Event::Reply`] with that ID. Replies can arrive in any order.
+//! - Each command names the run that the user saw. The worker drops a command for any other run; see [`Envelope`].
+//! - A run's first frame comes before the reply to the command that opened it, unless a failed store withholds it.
 //! - Between [`Command::Leave`] and its [`Event::Left`], frames and events describe a run that the user has left, and
 //!   the UI drops them.
 //! - The effect of a command without an `id` appears in the next frame.
@@ -20,6 +22,7 @@ mod command;
 mod crash_test;
 pub mod decoder;
 pub mod element;
+mod envelope;
 mod event;
 mod frame;
 pub mod quantity;
@@ -36,12 +39,14 @@ pub use command::{
     SessionAct,
 };
 pub use crash_test::{CrashTestAct, CrashTestLink};
+pub use envelope::{Envelope, RunId, Target};
 pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
 pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};
 pub use speed::{Speed, SpeedError};
 pub use storage::{
     Entry, MAGIC, MemoryReason, SessionLocation, StorageStatus, StoredSession, UNPACKED_BYTES_MAX,
+    Unsaved,
 };
 pub use wire::{pack, unpack};
 

@@ -1,14 +1,14 @@
 //! Formats numbers with a stable width, so that the layout does not jump as they change.
 
-/// `2.314 s`, `12 min 02.314 s`: virtual time to the millisecond.
+/// `2.314 s`, `12 min 02.314 s`, `24 h 01 min 40.404 s`: virtual time to the millisecond.
 pub fn time(ns: u64) -> String {
     let milliseconds = ns / 1_000_000;
     let (minutes, rest) = (milliseconds / 60_000, milliseconds % 60_000);
     let (seconds, rest) = (rest / 1000, rest % 1000);
-    if minutes == 0 {
-        format!("{seconds}.{rest:03} s")
-    } else {
-        format!("{minutes} min {seconds:02}.{rest:03} s")
+    match minutes {
+        0 => format!("{seconds}.{rest:03} s"),
+        1..60 => format!("{minutes} min {seconds:02}.{rest:03} s"),
+        _ => format!("{} h {:02} min {seconds:02}.{rest:03} s", minutes / 60, minutes % 60),
     }
 }
 
@@ -48,10 +48,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn virtual_time_shows_milliseconds_and_minutes_only_when_there_are_some() {
+    fn virtual_time_shows_minutes_and_hours_only_when_there_are_some() {
         assert_eq!(time(0), "0.000 s");
         assert_eq!(time(2_314_999_999), "2.314 s");
         assert_eq!(time(722_314_000_000), "12 min 02.314 s");
+        assert_eq!(time(86_500_404_000_000), "24 h 01 min 40.404 s");
     }
 
     #[test]

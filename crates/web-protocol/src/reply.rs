@@ -119,6 +119,9 @@ pub enum Refusal {
         /// The error message.
         message: Phrase,
     },
+    /// The command was for a run that is no longer open.
+    #[say("Another cluster was opening, so the command did not run.")]
+    Stale,
     /// An IndexedDB error.
     #[say("{message}")]
     Storage {
@@ -142,6 +145,7 @@ impl Refusal {
             Refusal::Syntax { .. }
             | Refusal::Link { .. }
             | Refusal::NotPossible { .. }
+            | Refusal::Stale
             | Refusal::Storage { .. } => self.say(),
         }
     }

@@ -3,6 +3,8 @@
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 
+use crate::RunId;
+
 /// The header of a session file.
 pub const MAGIC: &[u8] = b"quorarium session ";
 
@@ -68,7 +70,7 @@ pub enum StorageStatus {
         in_flight: u32,
         /// The virtual time of the last completed write batch, in nanoseconds.
         saved_ns: u64,
-        /// The world waits because the store cannot keep up.
+        /// The world waits, because the store cannot keep up or does not have the cluster yet.
         stalled: bool,
     },
     /// Only in memory.
@@ -119,6 +121,17 @@ impl Say for StorageStatus {
             | Self::Newer { message } => message.clone(),
         }
     }
+}
+
+/// The user's work that only this tab has.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unsaved {
+    /// Whether there is any, in any run or branch.
+    pub exists: bool,
+    /// Whether the open run has changes that are not stored.
+    pub is_open: bool,
+    /// The changed runs that the user has left, oldest first, each with the line of its last change.
+    pub left: Vec<(RunId, String)>,
 }
 
 /// Why a session is only in memory.

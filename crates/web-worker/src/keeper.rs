@@ -40,6 +40,8 @@ pub struct Keeper {
     slices: u64,
     begun_at_ns: u64,
     is_first: bool,
+    /// Whether the world has run before, and the store has nothing of it yet.
+    is_copying: bool,
 }
 
 /// Replies that wait for the next slice.
@@ -85,13 +87,14 @@ impl Keeper {
             slices: 0,
             begun_at_ns: 0,
             is_first: true,
+            is_copying: false,
         }
     }
 
     /// Starts persisting a world from scratch, so the first slice contains all of it. `number` is the last stored
     /// slice.
     pub fn anew(number: u64, world: &World) -> Self {
-        Self { lines_noted: 0, ..Self::new(whole(number, world), world) }
+        Self { lines_noted: 0, is_copying: true, ..Self::new(whole(number, world), world) }
     }
 
     /// Holds a reply until the current world is stored.
@@ -107,7 +110,14 @@ impl Keeper {
     /// Whether the world must wait for the store.
     pub fn is_stalled(&self, real_ns: u64) -> bool {
         let slow = |held: &HeldOutput| real_ns.saturating_sub(held.begun_at_ns) > SLICE_NS_MAX;
-        self.backlog.pages_due() > PAGES_DUE_MAX || self.held.front().is_some_and(slow)
+        self.is_copying
+            || self.backlog.pages_due() > PAGES_DUE_MAX
+            || self.held.front().is_some_and(slow)
+    }
+
+    /// Whether the first slice after [`Keeper::anew`] has yet to complete.
+    pub fn is_copying(&self) -> bool {
+        self.is_copying
     }
 
     /// Returns whether a frame of this world may be shown immediately.
@@ -190,6 +200,7 @@ impl Keeper {
         self.acknowledged_kept = held.acknowledged;
         self.saved_ns = held.now_ns;
         self.slices += 1;
+        self.is_copying = false;
         let flushed = held.flushes.into_iter().map(|id| (id, Ok(Answer::Done)));
         Released { replies: held.replies.into_iter().chain(flushed).collect(), frame: held.frame }
     }
@@ -250,7 +261,7 @@ impl Keeper {
 
 /// Encodes a session as a file.
 pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
-    let (branches, lines) = (run.kept_branches(), run.kept_lines());
+    let (branches, lines) = (run.encode_branches(), run.encode_lines());
     let world = run.world_mut();
     world.settle();
     let mut backlog = whole(0, world);

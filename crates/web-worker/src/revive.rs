@@ -72,7 +72,6 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
         actions_complete: false,
         is_taken_over: head.is_taken_over(),
     };
-    let cluster = head.outline.spec.to_string();
     let disks = stored.disks.iter().enumerate().map(|(index, disk)| {
         import(disk).map_err(|error| ReviveError::Disk { node: Node::at(index), error })
     });
@@ -93,10 +92,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
         return Ok(Revived { run, keeper, recovery });
     }
     let actions = stored.actions.unwrap_or_default();
-    // If the actions no longer parse, the run continues but cannot be shared as a link.
-    if let Ok(scenario) = Scenario::parse(&format!("{cluster}\n{actions}")) {
-        world.remember(scenario.lines);
-    }
+    remember(&mut world, &actions);
     recovery.actions_complete = world.remembers_all();
     let notes = [branches.0.clone(), console.0];
     let actions = actions.into_bytes();
@@ -106,7 +102,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     reload(&mut world);
     let mut run = Run::new(world, true);
     run.journal = journal;
-    let is_read = run.bring_back(&branches.0);
+    let is_read = run.restore_branches(&branches.0);
     note_lost(&mut recovery, text!("the branches beside the run"), branches.1, is_read);
     Ok(Revived { run, keeper, recovery })
 }
@@ -117,8 +113,15 @@ fn note_lost(recovery: &mut Recovery, what: Text, damage: Option<Phrase>, is_rea
     recovery.damaged.extend(why.map(|why| say!("{what}: {why}")));
 }
 
+/// Gives a resumed world its earlier actions. If they no longer parse, the run continues but cannot be shared as a link.
+pub(crate) fn remember(world: &mut World, actions: &str) {
+    if let Ok(scenario) = Scenario::parse(&format!("{}\n{actions}", world.spec().initial())) {
+        world.remember(scenario.lines);
+    }
+}
+
 /// Applies the `reload` action, before the first frame is shown.
-fn reload(world: &mut World) {
+pub(crate) fn reload(world: &mut World) {
     let recorded = world.recorded_count();
     world.perform(Action::Fault(Fault::Reload(sim::fault::Reload)));
     while world.recorded_count() == recorded {

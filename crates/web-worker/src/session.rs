@@ -3,6 +3,11 @@
 //! Its inputs are commands, turns of real time and slice results. Its outputs are events, frames and slices to write.
 //! It does not use the browser, so native tests can run whole sessions.
 
+mod deferred;
+mod unsaved;
+
+use std::collections::VecDeque;
+
 use super::cadence::Cadence;
 use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
@@ -66,6 +71,12 @@ pub struct Session {
     /// Whether the clock stands still, because nobody looks.
     is_resting: bool,
     cadence: Cadence,
+    /// The commands that wait for the end of a seek.
+    deferred: VecDeque<Command>,
+    /// Who has acted in the run.
+    actor: unsaved::Actor,
+    /// The link that has opened the run.
+    pub link: Option<String>,
     outputs: Vec<Output>,
 }
 
@@ -95,6 +106,9 @@ impl Session {
             is_stale: true,
             is_resting: false,
             cadence: Cadence::default(),
+            deferred: VecDeque::new(),
+            actor: unsaved::Actor::Script,
+            link: None,
             outputs: Vec::new(),
         }
     }
@@ -192,6 +206,14 @@ impl Session {
 
     /// Handles a command for this session. Returns the command if it concerns another session.
     pub fn command(&mut self, command: Command) -> Option<Command> {
+        if self.must_defer(&command) {
+            self.deferred.push_back(command);
+            return None;
+        }
+        self.execute(command)
+    }
+
+    fn execute(&mut self, command: Command) -> Option<Command> {
         self.is_stale = true;
         self.cadence.commanded(self.real_ns);
         if command.moves_run() {
@@ -205,11 +227,7 @@ impl Session {
             Command::Follow { id, piece, begins } => self.follow(id, &piece, begins),
             Command::Unfollow => self.unfollow(),
             Command::Forwarded(id, answer) => self.answer(vec![(id, forwarded(answer))]),
-            Command::Perform { id, line } if self.run.forwards(id, &line) => {}
-            Command::Perform { id, line } => {
-                let (reply, _) = self.act(|run| run.perform(id, &line));
-                self.answer(vec![reply]);
-            }
+            Command::Perform { id, line } => self.perform(id, &line),
             Command::Branch { id, branch, act } => self.branch(id, branch, act),
             Command::Play { speed } => self.play_with(|run| run.play(speed)),
             Command::PlayToStop => self.play_with(Run::play_to_stop),
@@ -217,7 +235,10 @@ impl Session {
             Command::GoToStep { number, is_animated } => {
                 self.run.go_to_step(number as usize, is_animated);
             }
-            Command::Task(task) => _ = self.act(|run| run.start(&task)),
+            Command::Task { id, task } => {
+                let (result, _) = self.act(|run| run.start(&task));
+                self.reply((id, result));
+            }
             Command::GoToStage(at) => self.run.go_to_stage(at),
             Command::CutPower { at, hits_all } => self.run.cut_power(at, hits_all),
             Command::CrashTest(act) => self.run.change_crash_test(act),
@@ -243,6 +264,7 @@ impl Session {
             Command::NextMark => self.run.next_mark(),
             Command::NextTurn(node) => self.run.next_turn(node),
             Command::Newest => self.run.return_to_newest(),
+            Command::CancelReplay => self.cancel_replay(text!("the replay was cancelled")),
             Command::Text { id } => {
                 self.reply((id, Ok(Answer::Text(self.run.scenario().to_string()))));
             }
@@ -283,12 +305,21 @@ impl Session {
             | Command::Sessions { .. }
             | Command::Stored { .. }
             | Command::Return { .. }
+            | Command::Reopen(_)
+            | Command::Discard(_)
             | Command::OpenFile { .. }
             | Command::Rehearse { .. }
             | Command::Keep { .. }
             | Command::TakeOver) => return Some(other),
         }
         None
+    }
+
+    fn perform(&mut self, id: RequestId, line: &str) {
+        if !self.run.forwards(id, line) {
+            let (reply, _) = self.act(|run| run.perform(id, line));
+            self.answer(vec![reply]);
+        }
     }
 
     fn play_with(&mut self, play: impl FnOnce(&mut Run)) {
@@ -402,8 +433,8 @@ impl Session {
 
     fn keep_branches(&mut self) {
         if let Persistence::Store(keeper) | Persistence::Halted(keeper, _) = &mut self.keeping {
-            keeper.note(Note::Branches, self.run.kept_branches());
-            keeper.note(Note::Console, self.run.kept_lines());
+            keeper.note(Note::Branches, self.run.encode_branches());
+            keeper.note(Note::Console, self.run.encode_lines());
         }
     }
 
@@ -447,6 +478,7 @@ impl Session {
 
     /// Stops using the store, and sends all withheld output.
     pub fn go_on_in_memory(&mut self, why: MemoryReason) {
+        self.note_lost_store(why);
         let keeping = std::mem::replace(&mut self.keeping, Persistence::Memory(why));
         self.attempt += 1;
         self.is_stale = true;
@@ -460,6 +492,14 @@ impl Session {
         }
     }
 
+    /// Sends the first frame and the storage status at once, because the page can address the run only after them.
+    pub fn introduce(&mut self, real_ns: u64, out_of_time: &mut dyn FnMut() -> bool) {
+        self.turn(real_ns, out_of_time);
+        self.tell_status();
+        // A page that is loading a story chooses its layout by the frame after the reply.
+        self.is_stale = true;
+    }
+
     /// Sends the storage status.
     pub fn tell_status(&mut self) {
         let status = self.status();
@@ -471,7 +511,9 @@ impl Session {
     /// Closes the session, and replies to every request that a script waits for.
     pub fn leave(&mut self) {
         self.unfollow();
-        let replies = self.run.interrupt(text!("another run was opened"));
+        let why = text!("another run was opened");
+        self.cancel_replay(why);
+        let replies = self.run.interrupt(why);
         self.reply_all(replies);
     }
 
@@ -501,6 +543,7 @@ impl Session {
             self.answer(replies);
         }
         self.follow_branch();
+        self.execute_deferred();
         self.keep();
         self.show();
         self.tell_status_in_time();
@@ -529,7 +572,7 @@ impl Session {
         let Persistence::Store(keeper) = &mut self.keeping else { return };
         let changes = self.run.journal.changes();
         if std::mem::replace(&mut self.lines_kept, changes) != changes {
-            keeper.note(Note::Console, self.run.kept_lines());
+            keeper.note(Note::Console, self.run.encode_lines());
         }
         // The first action on the host adds a disk.
         if !keeper.has_disks_of(self.run.world()) {
@@ -600,6 +643,7 @@ impl Session {
                 self.failures = 0;
                 let released = keeper.completed(number);
                 self.release(released);
+                self.tell_status_in_time();
             }
             (Err(error), Persistence::Store(keeper)) => {
                 keeper.failed();

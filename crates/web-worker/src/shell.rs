@@ -1,12 +1,14 @@
 //! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
 //! A tab has at most one session open. `opening` opens sessions, `home` keeps the user's own while the user is
-//! elsewhere, and `stored` manages the list. While a session is opening or closing,
-//! commands are queued in order. [`Session`] makes all decisions, and this module only performs its outputs.
+//! elsewhere, `unsaved` keeps the other runs that the user has changed, and `stored` manages the list. While a session is
+//! opening or closing, commands are queued in order. A command for a run that has closed meanwhile is dropped.
+//! [`Session`] makes all decisions, and this module only performs its outputs.
 
 mod home;
 mod opening;
 mod stored;
+mod unsaved;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -22,7 +24,7 @@ use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 use super::cadence::TURN_MS;
 use super::session::{Output, Session};
 use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, RequestId, Selection};
-use web_protocol::{pack, unpack};
+use web_protocol::{Envelope, RunId, Target, Unsaved, pack, unpack};
 use web_store::database::Database;
 use web_store::lock::{Ask, Lock};
 use web_store::{Slice, StoreError};
@@ -73,7 +75,11 @@ struct Shell {
     session: RefCell<Option<Session>>,
     store: RefCell<Option<Store>>,
     parking: RefCell<home::Parking>,
-    commands: RefCell<VecDeque<Command>>,
+    commands: RefCell<VecDeque<Envelope>>,
+    /// The ID of the session that was opened last.
+    run: Cell<RunId>,
+    /// The last [`Event::Unsaved`].
+    unsaved: RefCell<Unsaved>,
     selection: RefCell<Selection>,
     /// The stored session that this tab returns to, once known.
     home: Cell<Option<u32>>,
@@ -94,6 +100,8 @@ impl Shell {
             store: RefCell::default(),
             parking: RefCell::default(),
             commands: RefCell::default(),
+            run: Cell::default(),
+            unsaved: RefCell::default(),
             selection: RefCell::default(),
             home: Cell::new(None),
             is_embedded: Cell::new(false),
@@ -144,10 +152,39 @@ impl Shell {
 
     fn take_commands(self: &Rc<Self>) {
         while !self.is_changing.get() {
-            let Some(command) = self.commands.borrow_mut().pop_front() else { break };
-            self.obey(command);
+            let Some(envelope) = self.commands.borrow_mut().pop_front() else { break };
+            if let Some(command) = self.admit(envelope) {
+                self.obey(command);
+            }
         }
         self.carry_out();
+    }
+
+    /// Returns the command, unless it is for another run.
+    fn admit(&self, envelope: Envelope) -> Option<Command> {
+        let mut session = self.session.borrow_mut();
+        if envelope.is_stale(session.as_ref().map(|_| self.run.get())) {
+            self.refuse(&envelope.command, Refusal::Stale);
+            return None;
+        }
+        // A frame cannot save, and must not hold up the page around it.
+        let is_user = envelope.target != Target::Open && !self.is_embedded.get();
+        if let Some(session) = session.as_mut().filter(|_| is_user) {
+            session.note_user_command(&envelope.command);
+        }
+        Some(envelope.command)
+    }
+
+    fn refuse(&self, command: &Command, why: Refusal) {
+        if let Some(id) = command.id() {
+            self.reply(id, Err(why));
+        }
+    }
+
+    /// Opens the user's cluster before any queued command. No request waits for the reply.
+    fn return_next(&self) {
+        let command = Command::Return { id: 0 };
+        self.commands.borrow_mut().push_front(Envelope { target: Target::Open, command });
     }
 
     fn obey(self: &Rc<Self>, command: Command) {
@@ -179,103 +216,35 @@ impl Shell {
     /// Handles commands that open another session or operate on a session that is not open.
     #[expect(clippy::wildcard_enum_match_arm, reason = "all others are about a session")]
     async fn change(self: &Rc<Self>, command: Command) {
-        let (id, opening): (_, CommandFuture<'_>) = match command {
-            Command::Hello => (None, Box::pin(self.hello())),
-            Command::Welcome => (None, Box::pin(self.welcome())),
-            Command::Visit { link } => (None, Box::pin(self.visit_or_enter(link))),
-            Command::Enter => (None, Box::pin(self.enter())),
-            Command::Leave => (None, Box::pin(self.leave())),
-            Command::Load { id, text } => (Some(id), Box::pin(self.load(text))),
-            Command::Reset { id } => (Some(id), Box::pin(self.begin(None, true))),
-            Command::Begin { id, cluster } => (Some(id), Box::pin(self.begin(cluster, false))),
-            Command::OpenFile { id, file, boots } => {
-                (Some(id), Box::pin(self.open_file(file, boots)))
+        let id = command.id();
+        let opening: CommandFuture<'_> = match command {
+            Command::Hello => Box::pin(self.hello()),
+            Command::Welcome => Box::pin(self.welcome()),
+            Command::Visit { link } => Box::pin(self.visit_or_enter(link)),
+            Command::Enter => Box::pin(self.enter()),
+            Command::Leave => Box::pin(self.leave()),
+            Command::Load { text, .. } => Box::pin(self.load(text)),
+            Command::Reset { .. } => Box::pin(self.begin(None, true)),
+            Command::Begin { cluster, .. } => Box::pin(self.begin(cluster, false)),
+            Command::OpenFile { file, boots, .. } => Box::pin(self.open_file(file, boots)),
+            Command::Rehearse { backup, .. } => Box::pin(self.rehearse(backup)),
+            Command::Keep { .. } if self.session.borrow().is_some() => Box::pin(self.keep()),
+            Command::Return { .. } => Box::pin(self.come_home(Ask::IfAvailable)),
+            Command::TakeOver => Box::pin(self.come_home(Ask::Steal)),
+            Command::Reopen(run) => Box::pin(self.reopen_changed(run)),
+            Command::Discard(runs) => return self.parking.borrow_mut().changed.discard(&runs),
+            Command::Sessions { .. } => Box::pin(self.list()),
+            Command::Stored { session, act, .. } => Box::pin(self.do_with(session, act)),
+            Command::ContinueInMemory => return self.begin_in_memory(MemoryReason::Chosen),
+            _ => {
+                let message =
+                    say!("no cluster is open: choose what to do in the notice on the page");
+                return self.refuse(&command, Refusal::NotPossible { message });
             }
-            Command::Rehearse { id, backup } => (Some(id), Box::pin(self.rehearse(backup))),
-            Command::Keep { id } => (Some(id), Box::pin(self.keep())),
-            Command::Return { id } => (Some(id), Box::pin(self.come_home(Ask::IfAvailable))),
-            Command::TakeOver => (None, Box::pin(self.come_home(Ask::Steal))),
-            Command::Sessions { id } => (Some(id), Box::pin(self.list())),
-            Command::Stored { id, session, act } => {
-                (Some(id), Box::pin(self.do_with(session, act)))
-            }
-            _ => return self.without_session(&command),
         };
         let result = opening.await;
         if let Some(id) = id {
             self.reply(id, result);
-        }
-    }
-
-    /// Handles a command that needs a session while none is open.
-    fn without_session(self: &Rc<Self>, command: &Command) {
-        match command {
-            Command::ContinueInMemory => self.begin_in_memory(MemoryReason::Chosen),
-            Command::Console { id, .. }
-            | Command::Paste { id, .. }
-            | Command::Perform { id, .. }
-            | Command::Step { id, .. }
-            | Command::Seek { id, .. }
-            | Command::Branch { id, .. }
-            | Command::Find { id, .. }
-            | Command::Marks { id }
-            | Command::Requests { id, .. }
-            | Command::Text { id }
-            | Command::Link { id }
-            | Command::Share { id, .. }
-            | Command::Recovery { id, .. }
-            | Command::Follow { id, .. }
-            | Command::Caption { id, .. }
-            | Command::Beside { id, .. }
-            | Command::Flushed { id }
-            | Command::Save { id }
-            | Command::State { id }
-            | Command::Disk { id, .. }
-            | Command::Trail { id }
-            | Command::Exercise { id, .. }
-            | Command::Fingerprint { id } => {
-                let message =
-                    say!("no cluster is open: choose what to do in the notice on the page");
-                self.reply(*id, Err(Refusal::NotPossible { message }));
-            }
-            Command::Tab { .. }
-            | Command::Hello
-            | Command::Welcome
-            | Command::Visit { .. }
-            | Command::Enter
-            | Command::Leave
-            | Command::Rest(_)
-            | Command::Load { .. }
-            | Command::Reset { .. }
-            | Command::Begin { .. }
-            | Command::Sessions { .. }
-            | Command::Stored { .. }
-            | Command::Return { .. }
-            | Command::OpenFile { .. }
-            | Command::Rehearse { .. }
-            | Command::Keep { .. }
-            | Command::TakeOver
-            | Command::Play { .. }
-            | Command::PlayToStop
-            | Command::GoToStep { .. }
-            | Command::Moves { .. }
-            | Command::StepAtLine { .. }
-            | Command::StoryStep { .. }
-            | Command::Predict { .. }
-            | Command::Task(_)
-            | Command::GoToStage(_)
-            | Command::CutPower { .. }
-            | Command::CrashTest(_)
-            | Command::Undo
-            | Command::AutoSpeed
-            | Command::Pause
-            | Command::SeekTime { .. }
-            | Command::NextMark
-            | Command::Forwarded(..)
-            | Command::Unfollow
-            | Command::NextTurn(_)
-            | Command::Newest
-            | Command::Select(_) => {}
         }
     }
 
@@ -297,15 +266,20 @@ impl Shell {
 
     fn turn(self: &Rc<Self>) {
         let began_ms = self.now_ms();
-        let mut out_of_time = || self.now_ms() - began_ms > PATIENCE_MS;
         if let Some(session) = self.session.borrow_mut().as_mut() {
-            session.turn(nanoseconds(began_ms), &mut out_of_time);
+            session.turn(nanoseconds(began_ms), &mut self.turn_budget());
         }
         self.renew_lifeline();
         if began_ms >= self.list_at_ms.get() {
             self.enlist(None);
         }
         self.flush_outputs();
+    }
+
+    /// Returns a check of whether a turn that begins now is out of time.
+    fn turn_budget(&self) -> impl FnMut() -> bool {
+        let began_ms = self.now_ms();
+        move || self.now_ms() - began_ms > PATIENCE_MS
     }
 
     fn renew_lifeline(&self) {
@@ -350,6 +324,7 @@ impl Shell {
     }
 
     fn flush_outputs(self: &Rc<Self>) {
+        self.report_unsaved();
         for output in self.outputs() {
             match output {
                 Output::Say(event) => self.say(&event),

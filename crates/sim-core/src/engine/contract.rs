@@ -102,6 +102,9 @@ pub trait Request: fmt::Display {
     /// Whether the request changes nothing that another client could see.
     fn is_read(&self) -> bool;
 
+    /// Whether the request only fetches data. Unlike a defragmentation or a watch, it has no use after its response.
+    fn is_query(&self) -> bool;
+
     /// The request's category, which the web app uses to label its request trace.
     fn kind(&self) -> RequestKind {
         RequestKind::of(false, self.is_read())

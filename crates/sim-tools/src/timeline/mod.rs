@@ -12,13 +12,10 @@ mod history;
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 pub use beside::Beside;
 pub use find::Wanted;
 pub use history::{History, MOMENTS_MAX};
 
-use sim::scenario::Scenario;
 use sim::world::World;
 
 pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
@@ -36,19 +33,6 @@ pub struct Branch {
     pub left_at: (u64, u64),
     newest: World,
     history: History,
-}
-
-/// The stored form of a branch. Its scenario fully determines it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeptBranch {
-    /// The name shown to the user.
-    pub name: String,
-    /// The event at which the branch diverged from another branch.
-    pub began: Option<u64>,
-    /// The run as a scenario.
-    pub lines: String,
-    /// The furthest event reached, and its time.
-    pub left_at: (u64, u64),
 }
 
 /// The branches of a run, and the point in time that is shown.
@@ -115,6 +99,11 @@ impl Timeline {
         &self.branches[self.on]
     }
 
+    /// Returns the branch with this ID.
+    pub fn find_branch(&self, id: u32) -> Option<&Branch> {
+        self.branches.iter().find(|branch| branch.id == id)
+    }
+
     // ---- time ----
 
     /// Runs or replays the next event after the displayed world.
@@ -163,6 +152,11 @@ impl Timeline {
         self.earlier = None;
     }
 
+    /// Shows a world that [`Timeline::shown`] has returned for an earlier point of this branch.
+    pub fn look_at(&mut self, earlier: World) {
+        self.earlier = Some(earlier);
+    }
+
     /// Continues replaying the run from before the resume, to rebuild its checkpoints and marks. Returns whether more
     /// remains.
     pub fn recall(&mut self) -> bool {
@@ -205,7 +199,9 @@ impl Timeline {
         self.begin_branch(self.start_of_branch());
     }
 
-    fn start_of_branch(&self) -> World {
+    /// Returns a copy of the displayed world, as an action would find it.
+    #[must_use]
+    pub fn start_of_branch(&self) -> World {
         let mut world = self.shown().clone();
         // A restored run replays the user's actions as scheduled lines. They belong to the branch that is left.
         if world.event() < self.branch().history.resumed() {
@@ -244,29 +240,31 @@ impl Timeline {
         self.branches.push(Branch { id, name, began, left_at, newest, history });
     }
 
-    /// Returns the other branches for saving. Skips branches whose actions are not known from the start.
-    pub fn kept(&self) -> Vec<KeptBranch> {
-        let on = self.branch().id;
-        let others = self.branches.iter().filter(|one| one.id != on && one.newest.remembers_all());
-        let kept = |branch: &Branch| KeptBranch {
-            name: branch.name.clone(),
-            began: branch.began,
-            lines: branch.newest.recorded().to_string(),
-            left_at: branch.reached(),
-        };
-        others.map(kept).collect()
+    /// Adds a saved branch under an ID above all others. Its world may be at its start; see [`Timeline::catch_up`].
+    pub fn restore(
+        &mut self,
+        id: u32,
+        name: String,
+        began: Option<u64>,
+        mut world: World,
+        left_at: (u64, u64),
+    ) {
+        assert!(id >= self.next_id, "branch IDs increase");
+        world.begin_timeline();
+        let history = History::new(&world, left_at.0);
+        self.next_id = id + 1;
+        self.branches.push(Branch { id, name, began, left_at, newest: world, history });
     }
 
-    /// Restores saved branches, skipping those that no longer parse.
-    pub fn bring_back(&mut self, kept: Vec<KeptBranch>) {
-        for KeptBranch { name, began, lines, left_at } in kept {
-            let Ok(scenario) = Scenario::parse(&lines) else { continue };
-            let mut world = World::of_scenario(&scenario);
-            world.begin_timeline();
-            let history = History::new(&world, left_at.0);
-            self.add(name, began, world, history);
-            self.branches.last_mut().expect("it was added").left_at = left_at;
+    /// Replays one event of a restored branch, without showing it. Returns false once it is where it was left.
+    pub fn catch_up(&mut self, id: u32) -> bool {
+        let branch = self.branches.iter_mut().find(|branch| branch.id == id);
+        let Some(Branch { newest, history, left_at, .. }) = branch else { return false };
+        if newest.event() >= left_at.0 || newest.step().is_none() {
+            return false;
         }
+        history.note(newest);
+        true
     }
 
     /// Switches to the latest world of another branch. Returns false if there is no such branch.

@@ -163,6 +163,18 @@ pub struct GivenAction {
     action: Option<Action>,
 }
 
+impl GivenAction {
+    /// Whether the action only fetches data.
+    pub fn is_query(&self) -> bool {
+        matches!(&self.action, Some(Action::Client(request)) if request.command.is_query())
+    }
+
+    /// Returns the action, unless it cancels the scheduled actions.
+    pub fn action(&self) -> Option<&Action> {
+        self.action.as_ref()
+    }
+}
+
 /// A handle to a scheduled action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Performed {

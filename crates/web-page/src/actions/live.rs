@@ -9,6 +9,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{RequestInit, Response};
 
+use crate::bridge::Bridge;
 use crate::model::page::PageEvent;
 use crate::words;
 use web_protocol::{Answer, Command, Refusal};
@@ -23,7 +24,9 @@ pub(crate) fn start(actions: &Actions) {
     if !browser::has_parameter("live=1") {
         return;
     }
-    let actions = actions.clone();
+    // The worker itself tells a follower that another run has opened.
+    let actions =
+        Actions { worker: actions.worker.as_ref().map(Bridge::for_script), ..actions.clone() };
     actions.clone().spawn(async move {
         navigation::scripted(&actions);
         if let Err(why) = follow(&actions).await {

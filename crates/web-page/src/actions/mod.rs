@@ -192,9 +192,22 @@ impl Actions {
 
     /// Starts a task.
     pub(crate) fn start(&self, task: Task) {
+        self.start_or_else(task, || {});
+    }
+
+    /// Starts a task, and calls back if the worker refuses it.
+    pub(crate) fn start_or_else(&self, task: Task, refused: impl FnOnce() + 'static) {
         browser::ask_to_keep();
-        self.send(Command::Task(task));
+        let (actions, reply) = (self.clone(), self.request(|id| Command::Task { id, task }));
         self.dispatch(PageEvent::Acted);
+        self.spawn(async move {
+            let Err(refusal) = reply.await else { return };
+            refused();
+            // The next frame shows why a task is not possible.
+            if refusal == Refusal::Stale {
+                actions.dispatch(PageEvent::Refused(refusal.say()));
+            }
+        });
     }
 
     /// Sends a request, and shows a notice if the worker rejects it.

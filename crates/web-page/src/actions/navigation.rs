@@ -15,7 +15,7 @@ use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::{DRAFT, Scenario, named};
 use crate::words;
-use web_protocol::{Command, Opening};
+use web_protocol::Command;
 
 use super::{Actions, browser, live, scenarios, site, story};
 
@@ -160,8 +160,7 @@ pub(crate) fn scripted(actions: &Actions) {
         actions.dispatch(PageEvent::Scripted);
     }
     let is_opening = layout == Layout::Story || page.navigation.origin == Origin::File;
-    let has_none = page.scene.is_none() && page.opening != Some(Opening::Waiting);
-    if layout == Layout::Welcome || has_none && !is_opening {
+    if layout == Layout::Welcome || page.is_starting() && !is_opening {
         actions.send(Command::Enter);
     }
 }

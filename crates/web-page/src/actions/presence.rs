@@ -1,6 +1,7 @@
-//! Follows whether the user can see the run: a hidden run rests, and a page that is left holds no lock.
+//! Follows whether the user can see the run: a hidden run rests, and a page that is left holds no lock. The browser
+//! asks before it closes a page with unsaved work.
 
-use gloo::events::EventListener;
+use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast as _;
 use web_sys::PageTransitionEvent;
 use yew::prelude::*;
@@ -41,6 +42,23 @@ pub(crate) fn use_presence(page: &Page, actions: &Actions) {
         if sender.page().lacks_run() {
             sender.send(Command::Enter);
         }
+    });
+}
+
+/// A listener can keep a page out of the back/forward cache, so it exists only while there is something to lose.
+#[hook]
+pub(crate) fn use_question_before_unload(asks: bool) {
+    use_effect_with(asks, |asks| {
+        let options = EventListenerOptions::enable_prevent_default();
+        let listener = asks.then(|| {
+            EventListener::new_with_options(
+                &browser::window(),
+                "beforeunload",
+                options,
+                Event::prevent_default,
+            )
+        });
+        move || drop(listener)
     });
 }
 

@@ -400,6 +400,7 @@ impl Inner {
             if let Err(why) = opened {
                 return inner.page.dispatch(PageEvent::Refused(why.say()));
             }
+            let worker = worker.pinned();
             if let Some(line) = command {
                 step_to_leader(&worker).await;
                 inner.page.dispatch(PageEvent::Asked(line.clone()));

@@ -5,20 +5,20 @@ use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 
 use super::program::{Program, WorkerEvent};
-use web_protocol::Command;
+use web_protocol::Envelope;
 
 /// A connection to a worker. Dropping it terminates the worker.
 pub(super) struct Line {
     program: Program,
     listens: Cell<bool>,
-    waiting: RefCell<Vec<Command>>,
+    waiting: RefCell<Vec<Envelope>>,
 }
 
 impl Line {
     /// Starts a worker and queues these commands for it.
     pub(super) fn start(
         program: &str,
-        commands: Vec<Command>,
+        commands: Vec<Envelope>,
         hear: impl Fn(WorkerEvent) + Clone + 'static,
     ) -> Result<Line, JsValue> {
         let program = Program::start(program, "", hear)?;
@@ -26,7 +26,7 @@ impl Line {
     }
 
     /// Sends a command, or queues it if the worker is not ready.
-    pub(super) fn send(&self, command: Command) {
+    pub(super) fn send(&self, command: Envelope) {
         if self.listens.get() {
             self.program.say(&command);
         } else {

@@ -7,6 +7,7 @@
 //! Each frame is a complete view, so only the newest frame is decoded and delivered at each animation frame. Order is
 //! preserved: a message sent after a frame is delivered after that frame.
 //!
+//! Each command names the run that the handler has last been shown, so the worker can drop a click that comes too late.
 //! After [`Bridge::leave`], nothing that belongs to the previous run reaches the handler, and its tasks end.
 
 mod line;
@@ -32,7 +33,9 @@ use wasm_bindgen::prelude::*;
 use web_protocol::{pack, unpack};
 use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
 
-use web_protocol::{Answer, Command, Event, Frame, Refusal, RequestId};
+use web_protocol::{
+    Answer, Command, Envelope, Event, Frame, Opening, Refusal, RequestId, RunId, Target,
+};
 
 /// Spawns a web worker, such as `worker` or `reader`. The document holds the script's file name, which contains a
 /// content hash so that builds are never mixed. `part` becomes the worker's name.
@@ -74,6 +77,8 @@ pub(crate) type ReplyFuture = Pin<Box<dyn Future<Output = Result<Answer, Refusal
 #[derive(Clone)]
 pub(crate) struct Bridge {
     inner: Rc<Inner>,
+    /// The run that this handle's commands are for, unless it is the run on the screen.
+    target: Option<Target>,
 }
 
 impl PartialEq for Bridge {
@@ -88,6 +93,10 @@ struct Inner {
     stopped: Cell<bool>,
     /// How many [`Command::Leave`] have no answer yet.
     leaving: Cell<u32>,
+    /// The run that the worker's messages describe.
+    opened: Cell<Option<RunId>>,
+    /// The run on the screen.
+    shown: Cell<Option<RunId>>,
     tasks: Scope,
     next_id: Cell<RequestId>,
     replies: RefCell<Map<RequestId, oneshot::Sender<Result<Answer, Refusal>>>>,
@@ -117,15 +126,34 @@ impl Bridge {
             line: OnceCell::new(),
             stopped: Cell::new(false),
             leaving: Cell::new(0),
+            opened: Cell::new(None),
+            shown: Cell::new(None),
             tasks: Scope::default(),
             next_id: Cell::new(1),
             replies: RefCell::default(),
             newest: RefCell::default(),
         });
         let tab = Command::Tab { session: tab::session(), is_embedded };
-        let line = inner.connect(std::iter::once(tab).chain(hello).collect())?;
+        let first = std::iter::once(tab).chain(hello);
+        let line = inner.connect(
+            first.map(|command| Envelope { target: Target::Seen(None), command }).collect(),
+        )?;
         inner.line.get_or_init(|| line);
-        Ok(Self { inner })
+        Ok(Self { inner, target: None })
+    }
+
+    /// Returns a handle for a script, whose commands reach whichever run is open.
+    pub(crate) fn for_script(&self) -> Bridge {
+        Bridge { target: Some(Target::Open), ..self.clone() }
+    }
+
+    /// Returns a handle for a long task, whose commands reach only the run that is on the screen now.
+    pub(crate) fn pinned(&self) -> Bridge {
+        Bridge { target: Some(self.target()), ..self.clone() }
+    }
+
+    fn target(&self) -> Target {
+        self.target.unwrap_or(Target::Seen(self.inner.shown.get()))
     }
 
     /// Leaves the open run, or the run that is being opened.
@@ -134,7 +162,8 @@ impl Bridge {
         inner.tasks.end();
         inner.newest.borrow_mut().picture = None;
         inner.leaving.set(inner.leaving.get() + 1);
-        inner.send(Command::Leave);
+        inner.forget_run();
+        self.send(Command::Leave);
     }
 
     /// Runs a task until the user leaves the run, or the worker stops.
@@ -153,13 +182,15 @@ impl Bridge {
 
     /// Sends a command that has no reply.
     pub(crate) fn send(&self, command: Command) {
-        self.inner.send(command);
+        if let Some(line) = self.inner.line.get() {
+            line.send(Envelope { target: self.target(), command });
+        }
     }
 
     /// Sends a request and returns its ID. The handler receives the reply.
     pub(crate) fn ask(&self, command: impl FnOnce(RequestId) -> Command) -> RequestId {
         let id = self.inner.take_id();
-        self.inner.send(command(id));
+        self.send(command(id));
         id
     }
 
@@ -175,7 +206,7 @@ impl Bridge {
             drop(tell);
         } else {
             self.inner.replies.borrow_mut().insert(id, tell);
-            self.inner.send(command);
+            self.send(command);
         }
         Box::pin(async move {
             let stopped = || Refusal::NotPossible { message: say!("the worker has stopped") };
@@ -191,14 +222,13 @@ impl Inner {
         id
     }
 
-    fn send(&self, command: Command) {
-        if let Some(line) = self.line.get() {
-            line.send(command);
-        }
+    fn forget_run(&self) {
+        self.opened.set(None);
+        self.shown.set(None);
     }
 
     /// Starts the worker and queues these commands for it.
-    fn connect(self: &Rc<Self>, commands: Vec<Command>) -> Result<Line, JsValue> {
+    fn connect(self: &Rc<Self>, commands: Vec<Envelope>) -> Result<Line, JsValue> {
         let inner = Rc::clone(self);
         Line::start(SIMULATOR, commands, move |heard| match heard {
             WorkerEvent::Message(event) => inner.hear(&event),
@@ -239,7 +269,7 @@ impl Inner {
                 (self.handler)(WorkerMessage::Event(event));
             }
             Event::Left => self.leaving.set(self.leaving.get() - 1),
-            Event::Named(_) => (self.handler)(WorkerMessage::Event(event)),
+            Event::Named(_) | Event::Unsaved(_) => (self.handler)(WorkerMessage::Event(event)),
             Event::Reply { id, result } => self.reply(id, result),
             Event::Home(session) => tab::remember(session),
             Event::Panicked { .. } => self.stop(WorkerMessage::Event(event)),
@@ -253,9 +283,18 @@ impl Inner {
 
     /// Delivers an event of a run, unless the user has left it.
     fn tell(&self, event: Event) {
-        if self.leaving.get() == 0 {
-            (self.handler)(WorkerMessage::Event(event));
+        if self.leaving.get() > 0 {
+            return;
         }
+        if let Event::Engine { run, .. } = event {
+            self.opened.set(Some(run));
+        } else if let Event::Opened(Opening::Waiting) = event {
+            self.forget_run();
+        } else if let Event::Storage(_) = event {
+            // This follows the first frame. If a failed store withholds that frame, the user acts on its notice.
+            self.shown.set(self.opened.get());
+        }
+        (self.handler)(WorkerMessage::Event(event));
     }
 
     fn reply(&self, id: RequestId, result: Result<Answer, Refusal>) {
@@ -291,6 +330,7 @@ impl Inner {
     fn show(&self) {
         let picture = self.newest.borrow_mut().picture.take();
         if let Some(frame) = picture.as_ref().and_then(draw) {
+            self.shown.set(self.opened.get());
             (self.handler)(WorkerMessage::Frame(Box::new(frame)));
         }
     }

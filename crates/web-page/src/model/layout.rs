@@ -218,7 +218,9 @@ impl Page {
             (_, list) if opening.is_own() && list.is_list() => (list, Origin::User),
             (Opening::Welcome, layout) if navigation.bare.is_some() => (layout, Origin::User),
             (Opening::Welcome, _) => (Layout::Welcome, Origin::User),
-            (Opening::Link { .. }, _) => (Layout::Workbench, Origin::Link),
+            (Opening::Link { .. } | Opening::Changed { is_linked: true }, _) => {
+                (Layout::Workbench, Origin::Link)
+            }
             _ => (Layout::Workbench, Origin::User),
         };
         navigation.bare.get_or_insert(navigation.layout);

@@ -25,4 +25,5 @@ pub(crate) mod storage;
 pub(crate) mod story;
 pub(crate) mod timeline;
 pub(crate) mod trail;
+pub(crate) mod unsaved;
 pub(crate) mod view_model;

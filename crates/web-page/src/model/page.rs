@@ -13,7 +13,7 @@ use std::rc::Rc;
 use ordered::Set;
 use phrase::Phrase;
 use sim_view::{MessageCard, MessageView, Node, NodeView};
-use web_protocol::{MemoryReason, Opening, Selection, StorageStatus, Usage};
+use web_protocol::{MemoryReason, Opening, Selection, StorageStatus, Unsaved, Usage};
 
 pub(crate) use self::event::PageEvent;
 pub(crate) use self::theme::Theme;
@@ -31,6 +31,7 @@ use super::sessions::Sessions;
 use super::sources::Source;
 use super::story::Story;
 use super::timeline::Timeline;
+use super::unsaved::Reminder;
 use super::view_model::{Depth, ViewModel};
 
 /// With more servers, the workbench has no room for their logs below the cluster.
@@ -69,6 +70,9 @@ pub(crate) struct Page {
     pub(crate) search: Option<Rc<RunSearch>>,
     /// Where the session is kept.
     pub(crate) storage: Option<StorageStatus>,
+    /// The user's work that only this tab has.
+    pub(crate) unsaved: Rc<Unsaved>,
+    pub(crate) dismissed: Set<Reminder>,
     /// The list entry of the saved cluster that was opened last.
     pub(crate) entry: Option<web_protocol::Entry>,
     /// How the session opened. Cleared when the user dismisses the notice.
@@ -139,6 +143,8 @@ impl Default for Page {
             timeline: Rc::default(),
             search: None,
             storage: None,
+            unsaved: Rc::default(),
+            dismissed: Set::new(),
             entry: None,
             opening: None,
             refusal: None,
@@ -266,6 +272,7 @@ impl Page {
                 self.card = None;
                 self.refusal = Some(why);
             }
+            PageEvent::Dismiss(reminder) => _ = self.dismissed.insert(reminder),
             PageEvent::RefusalRead => self.refusal = None,
             PageEvent::Go(layout) => self.go(layout),
             PageEvent::Loading(origin, step) => self.load(origin, step),
@@ -335,6 +342,11 @@ impl Page {
     /// Returns why the layout cannot be shown.
     pub(crate) fn why_missing(&self) -> Option<&Phrase> {
         if let Worker::Missing(why) = &self.worker { Some(why) } else { self.missing.as_ref() }
+    }
+
+    /// Returns whether a run is on its way, and has no frame yet.
+    pub(crate) fn is_starting(&self) -> bool {
+        self.scene.is_none() && self.opening != Some(Opening::Waiting)
     }
 
     /// Returns whether a dialog lies over the screen.

@@ -172,6 +172,7 @@ fn a_stopped_engine_keeps_its_last_picture() {
 fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
     let speaks = |page: Page, name: &str| {
         page.after(PageEvent::Worker(Event::Engine {
+            run: web_protocol::RunId(1),
             name: name.to_owned(),
             is_ensemble: false,
             version: None,

@@ -12,6 +12,8 @@ pub(crate) struct Timeline {
     pub(crate) branches: Vec<BranchView>,
     /// The current branch.
     pub(crate) on: u32,
+    /// The branch with the later actions, if an action in the past has just started the current branch.
+    pub(crate) left: Option<u32>,
     /// The current branch's markers, oldest first.
     pub(crate) marks: Vec<Mark>,
     /// The times and lines of the scenario's next commands. Some may have run since.

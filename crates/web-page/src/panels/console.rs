@@ -150,6 +150,9 @@ pub(crate) struct PromptProps {
     /// The line of the last action, which the empty prompt shows.
     #[prop_or_default]
     pub(crate) last_line: Option<String>,
+    /// Whether no run is shown yet. A line then stays at the prompt.
+    #[prop_or_default]
+    pub(crate) is_starting: bool,
 }
 
 #[component]
@@ -172,7 +175,7 @@ pub(crate) fn Prompt(props: &PromptProps) -> Html {
         <div class="ask">
             if !is_terminal { { spoken_to(&actions, *at, &props.servers) } }
             <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={props.last_line.clone().unwrap_or_else(|| hint.to_string())}
-                value={draft.clone()} oninput={typed}
+                aria-disabled={props.is_starting.then_some("true")} value={draft.clone()} oninput={typed}
                 onkeydown={pressed(&actions, props)} onpaste={pasted(&actions, *at)}
                 autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" enterkeyhint="send" />
             { offers(&actions, props) }
@@ -190,6 +193,7 @@ fn pressed(actions: &Actions, props: &PromptProps) -> Callback<KeyboardEvent> {
         let Some(field) = field else { return };
         let typed = field.value();
         let act = match event.key().as_str() {
+            "Enter" if actions.page().is_starting() => true,
             // The command continues on the same line.
             "Enter" if typed.ends_with(" \\") => {
                 fill(&actions, &field, typed.trim_end_matches('\\').to_owned())

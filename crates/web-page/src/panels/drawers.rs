@@ -47,7 +47,7 @@ pub(crate) fn foot(actions: &Actions, page: &Page) -> Html {
     html! {
         <footer class="foot">
             <Prompt transcript={page.console.clone()} verbs={Rc::new([&page.verbs[..], &page.programs].concat())} servers={page.servers.clone()} keys={page.keys.clone()}
-                last_line={page.scene.as_ref().map(|scene| scene.action.line.clone()).filter(|line| !line.is_empty())} />
+                is_starting={page.is_starting()} last_line={page.scene.as_ref().map(|scene| scene.action.line.clone()).filter(|line| !line.is_empty())} />
             if page.drawer != Some(Drawer::Console) && page.console.draft.is_empty() { { last_answer(&page.console, is_playing) } }
             <nav>{ for Drawer::ALL.map(tab) }</nav>
         </footer>

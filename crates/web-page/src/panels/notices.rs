@@ -1,4 +1,4 @@
-//! Lines under the top bar: how the run was opened, trouble with storage, a rejected action.
+//! Lines under the top bar: how the run was opened, trouble with storage, a long replay, a rejected action.
 
 use phrase::Text;
 use yew::prelude::*;
@@ -27,10 +27,12 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
         all.extend(page.opening.as_ref().map(|began| opening(actions, began, layout)));
     }
+    all.extend(super::unsaved::notices(actions, page));
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
         all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(told));
         all.extend(beside::note(actions, scene));
+        all.extend(scene.playback.replay_percent.map(|percent| replay(actions, percent)));
         // A frame has no drawers.
         all.extend(page.is_embedded.then(|| first_violation(actions, page, scene)).flatten());
         if page.warns_of_deletion && matches!(page.storage, Some(StorageStatus::Persistent { .. }))
@@ -44,6 +46,22 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
             .map(|why| notice("broken", why.html(), dismiss(actions, || PageEvent::RefusalRead))),
     );
     around("div", "notices", all)
+}
+
+fn replay(actions: &Actions, percent: u8) -> Html {
+    // A screen reader follows the bar, and need not announce each number.
+    let progress = html! {
+        <label class="replay">
+            { words::REPLAYING.html() }
+            <progress max="100" value={percent.to_string()} />
+            <span aria-hidden="true">{ format!("{percent}%") }</span>
+        </label>
+    };
+    notice(
+        "plain",
+        progress,
+        act(actions, words::CANCEL, false, |actions| actions.send(Command::CancelReplay)),
+    )
 }
 
 fn deletion_warning(actions: &Actions) -> Html {
@@ -82,6 +100,7 @@ fn opening(actions: &Actions, opening: &Opening, layout: Layout) -> Html {
         Opening::Welcome
         | Opening::Fresh
         | Opening::Continued
+        | Opening::Changed { .. }
         | Opening::Resumed
         | Opening::Link { .. }
         | Opening::Scenario
@@ -155,7 +174,7 @@ fn others(actions: &Actions) -> Html {
 }
 
 /// Stores the current run as a session.
-fn keep(actions: &Actions) {
+pub(super) fn keep(actions: &Actions) {
     actions.try_to(|id| Command::Keep { id });
 }
 
@@ -173,6 +192,6 @@ fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'st
     }
 }
 
-pub(super) fn dismiss(actions: &Actions, event: fn() -> PageEvent) -> Html {
+pub(super) fn dismiss(actions: &Actions, event: impl Fn() -> PageEvent + 'static) -> Html {
     html! { <button class="plain dismiss" aria-label={words::DISMISS.spoken()} title={words::DISMISS.spoken()} onclick={actions.changing(event)}>{ Icon::Close.draw() }</button> }
 }

@@ -44,7 +44,7 @@ fn note(playback: Playback) -> Option<String> {
         Playback { stalled: true, .. } => Some(words::STALLED.to_string()),
         Playback { behind: true, .. } => Some(words::BEHIND.to_string()),
         Playback { is_skipping: true, is_auto: false, .. } => Some(words::SKIPPING.to_string()),
-        Playback { replaying_to, .. } => replaying_to.map(words::replaying),
+        Playback { .. } => None,
     }
 }
 

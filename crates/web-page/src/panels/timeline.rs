@@ -11,13 +11,10 @@ use crate::model::timeline::Timeline;
 use crate::words::{self, quantity};
 use web_protocol::{Command, Span};
 
-use super::text::around;
+use super::time_scale::Scale;
 
 /// The number of marker positions. If markers share a position, only the most important is drawn.
 const PLACES: u64 = 160;
-
-/// Labels of the scale, at most.
-const TICKS: u64 = 10;
 
 pub(crate) struct Shown<'a> {
     /// The run and its branches.
@@ -48,10 +45,10 @@ pub(crate) fn track(actions: &Actions, props: &Shown) -> Html {
             aria-valuemin={seconds(first_ns)} aria-valuemax={seconds(newest_ns)} aria-valuenow={seconds(props.now_ns)}
             aria-valuetext={format!("{}, {}", quantity::time(props.now_ns), words::event(props.event))}
             onpointerdown={pointed(actions, first_ns, newest_ns, true)} onpointermove={pointed(actions, first_ns, newest_ns, false)}>
+            <Scale {first_ns} {newest_ns} />
             <svg aria-hidden="true">
                 <rect class="rail" y="50%" width="100%" height="3" />
                 <rect class="been" y="50%" width={now.clone()} height="3" />
-                { scale(first_ns, newest_ns) }
                 { for props.curve.windows(2).map(|pair| stretch(pair, first_ns, newest_ns)) }
                 { for drawn(&props.timeline.marks, first_ns, newest_ns).into_iter().map(|mark| draw(actions, mark, first_ns, newest_ns)) }
                 <g>{ for ahead.map(|(at_ns, line)| planned(*at_ns, line, share(*at_ns, first_ns, newest_ns))) }</g>
@@ -66,22 +63,8 @@ fn planned(at_ns: u64, line: &str, cx: String) -> Html {
     html! { <circle class="planned" {cx} cy="50%" r="4"><title>{ format!("{}{}{line}", quantity::time(at_ns), words::COLON) }</title></circle> }
 }
 
-/// Labels round times: multiples of one, two or five of a power of ten.
-fn scale(first_ns: u64, newest_ns: u64) -> Html {
-    let mut steps = (8..18).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
-    let step =
-        steps.find(|step| (newest_ns - first_ns.min(newest_ns)) / step < TICKS).unwrap_or(u64::MAX);
-    let tick = |count: u64| {
-        let (seconds, tenths) = (count * step / 1_000_000_000, count * step / 100_000_000 % 10);
-        let label =
-            if tenths == 0 { format!("{seconds} s") } else { format!("{seconds}.{tenths} s") };
-        html! { <text class="tick" x={share(count * step, first_ns, newest_ns)} y="50%" dy="17">{ label }</text> }
-    };
-    around("g", "", (first_ns.div_ceil(step)..=newest_ns / step).map(tick).collect())
-}
-
 /// Returns a time's horizontal position between two other times.
-fn share(at_ns: u64, first_ns: u64, newest_ns: u64) -> String {
+pub(super) fn share(at_ns: u64, first_ns: u64, newest_ns: u64) -> String {
     let length = u128::from(newest_ns.saturating_sub(first_ns).max(1));
     let hundredths = u128::from(at_ns.saturating_sub(first_ns)) * 10_000 / length;
     format!("{}.{:02}%", hundredths / 100, hundredths % 100)

@@ -18,7 +18,7 @@ use crate::model::page::{Page, PageEvent, Theme};
 use crate::model::scenarios::DRAFT;
 use crate::model::view_model::ViewModel;
 use crate::words::{self, EngineText};
-use web_protocol::{Other, StorageStatus};
+use web_protocol::{Other, StorageStatus, Unsaved};
 
 use super::glyph::mark;
 use super::menu::{action_button, action_item, dropping, heading, item, menu};
@@ -33,6 +33,7 @@ pub(crate) struct Props {
     /// The saved cluster's name. The first one is "My cluster" until the user names it.
     name: Option<String>,
     storage: Option<StorageStatus>,
+    unsaved: Rc<Unsaved>,
     title: String,
     /// The list that the open story belongs to, and its number in the course.
     place: (Address, Option<String>),
@@ -72,6 +73,7 @@ impl Props {
                 .filter(|it| it.number > 1 || !it.name.is_empty())
                 .map(words::name),
             storage: page.storage.clone(),
+            unsaved: page.unsaved.clone(),
             title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
             place: (story::list(page), lesson_number(page)),
             kind: StoryKind {
@@ -215,10 +217,9 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     if !is_saved {
         items.push(item("", words::KEEP_IT, Some(actions.clicking(sessions::keep))));
     }
-    items.extend([
-        item("", words::MANAGE, Some(actions.clicking(sessions::show))),
-        heading(words::NEW_CLUSTER),
-    ]);
+    items.push(item("", words::MANAGE, Some(actions.clicking(sessions::show))));
+    items.extend(super::unsaved::menu_items(actions, &props.unsaved.left));
+    items.push(heading(words::NEW_CLUSTER));
     items.extend(WELCOMES.iter().map(|one| {
         let begin = actions.clicking(|actions| sessions::begin(actions, one.name.to_owned()));
         item("", EngineText::of(one.engine).cluster(None, one.servers), Some(begin))

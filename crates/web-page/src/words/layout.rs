@@ -6,7 +6,6 @@ use crate::model::layout::Drawer;
 use web_protocol::Speed;
 
 use super::EngineText;
-use super::quantity::count;
 
 pub(crate) const WORKBENCH: Text = text!("Workbench");
 pub(crate) const TO_WORKBENCH: Text = text!("Open in workbench");
@@ -49,10 +48,8 @@ pub(crate) fn speed(speed: Speed) -> String {
     said!("Speed {speed}")
 }
 
-/// Shown beside the clock during a jump.
-pub(crate) fn replaying(event: u64) -> String {
-    said!("replaying to event {}", count(event))
-}
+pub(crate) const REPLAYING: Text = text!("Replaying the run");
+pub(crate) const CANCEL: Text = text!("Cancel");
 
 pub(crate) const PARTITION: Text = text!("Network partition");
 pub(crate) const HEAL_PARTITION: Text = text!("Heal partition");

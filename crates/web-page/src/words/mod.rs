@@ -33,6 +33,7 @@ mod storage;
 mod story;
 mod transactions;
 mod turns;
+pub(crate) mod unsaved;
 mod welcome;
 
 use phrase::{Phrase, Text, text};
@@ -73,6 +74,8 @@ pub(crate) use welcome::*;
 
 pub(crate) const NAME: &str = "Quorarium";
 pub(crate) const STARTING: Text = text!("Starting the cluster…");
+pub(crate) const STARTING_SLOWLY: Text =
+    text!("This is taking longer than usual. Keep waiting, or reload the page.");
 pub(crate) const MOMENT: Text = text!("Simulated time");
 pub(crate) const GO_TO_FIRST: Text = text!("Go to its first append");
 pub(crate) const FIND: Text = text!("Search: revision 12, elected, 4.2 s");
@@ -86,7 +89,7 @@ pub(crate) const RESPONSE_LOST: Text = text!("succeeded, but its response was lo
 pub(crate) const BRANCHES: Text = text!("Branches");
 pub(crate) const BRANCHES_TITLE: Text = text!("All branches of this run");
 pub(crate) const BRANCHES_TEXT: Text =
-    text!("An action at an earlier time starts a branch. The original run is kept.");
+    text!("A change at an earlier time starts a branch. The original run is kept.");
 pub(crate) const BRANCH_NAME: Text = text!("Name of the branch");
 pub(crate) const BRANCH_OPEN: Text = text!("Open");
 pub(crate) const BRANCH_DELETE: Text = text!("Delete");

@@ -1,6 +1,6 @@
 //! UI text for playing by hand. The stages bring their own names and sentences.
 
-use phrase::{Text, text};
+use phrase::{Phrase, Text, text};
 use sim_view::Node;
 
 use crate::model::engine::Consensus;
@@ -115,4 +115,12 @@ pub(crate) fn log_ends_at(last: Option<String>) -> String {
 
 pub(crate) fn undone(line: &str) -> String {
     said!("Undone: {}. This is a new branch; the previous one is kept.", super::shortened(line, 60))
+}
+
+pub(crate) fn past_read(at_ns: u64, result: &Phrase) -> String {
+    let note = said!(
+        "This read ran on a copy of the cluster at {}, and changed nothing.",
+        super::quantity::time(at_ns)
+    );
+    if result.is_empty() { note } else { super::sentences(&[result.spoken(), note]) }
 }

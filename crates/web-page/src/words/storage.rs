@@ -109,6 +109,7 @@ pub(crate) fn opening(opening: &Opening) -> Option<String> {
         Opening::Welcome
         | Opening::Fresh
         | Opening::Continued
+        | Opening::Changed { .. }
         | Opening::Resumed
         | Opening::Scenario
         | Opening::Waiting => None,

@@ -10,7 +10,7 @@ use sim_tools::stages::{Preview, remedies};
 use sim_tools::tasks;
 use sim_tools::tasks::Step;
 use sim_tools::timeline::Timeline;
-use web_protocol::{ConsoleLine, RequestId};
+use web_protocol::{Answer, ConsoleLine, Refusal, RequestId};
 
 use super::Run;
 use super::console::{Ask, printed};
@@ -48,11 +48,14 @@ pub(super) struct Actions {
     pub(super) refusal: Option<Phrase>,
     /// The line that *Undo* has just taken back, and the server that it names.
     pub(super) undone: Option<(String, Option<Node>)>,
+    /// See [`ActionView::past_read`].
+    pub(super) past_read: Option<(u64, Phrase)>,
 }
 
 impl Actions {
     pub(super) fn forget_last(&mut self) {
         (self.last, self.refusal, self.undone) = (None, None, None);
+        self.past_read = None;
     }
 
     pub(super) fn begin(&mut self, preview: Preview, line: String) {
@@ -65,13 +68,18 @@ impl Actions {
 
 impl Run {
     /// Starts a task at the displayed time and plays it, or notes why it is not possible.
-    pub fn start(&mut self, task: &Task) {
+    pub fn start(&mut self, task: &Task) -> Result<Answer, Refusal> {
+        if self.read_key_in_past(task).is_some() {
+            return Ok(Answer::Done);
+        }
         let planned = self.act(|world| tasks::plan(world, task));
         match planned {
             Err(why) => self.actions.refusal = Some(why),
             Ok(steps) if self.live.is_some() => self.forward_steps(&steps),
             Ok(steps) => self.play_steps(steps),
         }
+        let refusal = self.actions.refusal.clone();
+        refusal.map_or(Ok(Answer::Done), |message| Err(Refusal::NotPossible { message }))
     }
 
     /// A followed cluster is ahead of this run, so the events of a plan mean nothing there.
@@ -206,6 +214,7 @@ impl Run {
             number: self.actions.count,
             refusal,
             undone: self.actions.undone.clone().filter(|_| !self.timeline.is_earlier()),
+            past_read: self.actions.past_read.clone().filter(|_| self.timeline.is_earlier()),
             remedies: remedies(world),
             is_over: true,
             ..ActionView::default()

@@ -1,9 +1,14 @@
-//! Branch operations, their stored form, and the timeline data for the UI.
+//! Branch operations, and the timeline data for the UI.
 
+use ordered::Set;
 use phrase::{Say as _, say, text};
-use sim_tools::timeline::{Beside, MAIN, Mark, Timeline};
+use sim::scenario::Action;
+use sim::world::GivenAction;
+use sim_tools::timeline::{Beside, Mark, Timeline, Wanted};
 
 use super::Run;
+use super::mode::Goal;
+use super::undo::user_actions;
 use web_protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};
 
 /// Maximum length of a branch name in characters.
@@ -23,24 +28,42 @@ impl Run {
     /// Applies an operation to a branch.
     pub fn branch_out(&mut self, branch: u32, act: BranchAct) -> Result<Answer, Refusal> {
         let is_done = match act {
-            BranchAct::Open => {
-                let is_there = self.timeline.switch(branch);
-                if is_there {
-                    self.leave_branch();
-                    let (event, _) = self.timeline.branch().reached();
-                    self.travel(None, event);
-                }
-                is_there
-            }
+            BranchAct::Open => self.open_branch(branch),
             BranchAct::Rename(name) => {
                 let name: String = name.trim().chars().take(BRANCH_NAME_MAX).collect();
                 self.told = None;
+                self.has_renamed_branch = true;
                 !name.is_empty() && self.timeline.rename(branch, name)
             }
             BranchAct::Delete => self.timeline.delete(branch),
         };
         let message = || say!("the branch does not exist, or is open");
         if is_done { Ok(Answer::Done) } else { Err(Refusal::NotPossible { message: message() }) }
+    }
+
+    /// A branch from the store is replayed first. The current branch stays open meanwhile, so that neither an action nor
+    /// the store gets a branch that is half replayed.
+    fn open_branch(&mut self, id: u32) -> bool {
+        let Some(branch) = self.timeline.find_branch(id) else { return false };
+        let (event, _) = branch.reached();
+        self.note_departure();
+        self.set_out(Goal { opens: Some(id), ..Goal::at(Wanted::Event(event)) });
+        self.catch_up_branch(id);
+        true
+    }
+
+    /// Replays one event of the branch that is opening, or else switches to it. Returns whether it is done.
+    pub(super) fn catch_up_branch(&mut self, id: u32) -> bool {
+        if self.timeline.catch_up(id) {
+            return false;
+        }
+        self.mode.end_seek();
+        // The user may have deleted the branch meanwhile.
+        if self.timeline.switch(id) {
+            self.leave_branch();
+            self.playhead.move_to(self.shown().now_ns());
+        }
+        true
     }
 
     /// Changes the timeline. If that starts a branch, the branch gets the console's lines so far.
@@ -50,11 +73,38 @@ impl Run {
         if self.branch() != left {
             self.leave_branch();
             self.journal.branched(left, self.branch(), left_ns);
+            self.left_branch = self.has_later_actions(left, left_ns).then_some(left);
         }
         result
     }
 
+    /// Whether another branch has actions after a time that the current branch will not repeat.
+    fn has_later_actions(&self, other: u32, after_ns: u64) -> bool {
+        let Some(other) = self.timeline.find_branch(other) else { return false };
+        let planned: Set<u64> = self.world().planned_actions().map(|(at_ns, _)| at_ns).collect();
+        user_actions(other.newest()).any(|(at_ns, action)| {
+            at_ns > after_ns && !planned.contains(&at_ns) && !matches!(action, Action::Expect(_))
+        })
+    }
+
+    /// Whether any branch was changed since the run opened. A live cluster keeps its own changes.
+    pub fn has_changes(&self) -> bool {
+        self.live.is_none() && (self.has_renamed_branch || self.changes().next().is_some())
+    }
+
+    /// Returns the line of the last change, or else the `cluster` line.
+    pub fn last_change(&self) -> String {
+        let last = self.changes().rev().find_map(GivenAction::action);
+        last.map_or_else(|| self.world().spec().to_string(), ToString::to_string)
+    }
+
+    fn changes(&self) -> impl DoubleEndedIterator<Item = &GivenAction> {
+        let given = self.timeline.branches().iter().flat_map(|branch| branch.newest().given());
+        given.filter(|action| !action.is_query())
+    }
+
     fn leave_branch(&mut self) {
+        self.left_branch = None;
         self.actions.forget_last();
         if let Some(script) = &mut self.script {
             script.skip_to(self.timeline.newest());
@@ -79,36 +129,6 @@ impl Run {
         Ok(Answer::Done)
     }
 
-    /// Encodes the other branches for the store.
-    pub fn kept_branches(&self) -> Vec<u8> {
-        let on = self.timeline.branch();
-        let others = self.timeline.kept();
-        if others.is_empty() && on.began.is_none() && on.name == MAIN {
-            return Vec::new();
-        }
-        postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data")
-    }
-
-    /// Encodes the console transcripts of all branches for the store.
-    pub fn kept_lines(&self) -> Vec<u8> {
-        let on = self.branch();
-        let all = self.timeline.branches().iter();
-        let others = all.filter(|one| one.id != on && one.newest().remembers_all());
-        let ids: Vec<u32> = std::iter::once(on).chain(others.map(|one| one.id)).collect();
-        self.journal.encode(&ids)
-    }
-
-    /// Restores the stored branches, and returns whether they could be decoded.
-    pub fn bring_back(&mut self, branches: &[u8]) -> bool {
-        if branches.is_empty() {
-            return true;
-        }
-        let Ok((name, began, others)) = postcard::from_bytes(branches) else { return false };
-        self.timeline.call(name, began);
-        self.timeline.bring_back(others);
-        true
-    }
-
     /// Returns the timeline data if it has changed.
     pub fn timeline_news(&mut self) -> Option<Event> {
         if !self.has_timeline_news() {
@@ -125,6 +145,7 @@ impl Run {
                 newest,
                 newest_ns,
                 actions: branch.actions(),
+                is_omitted: self.omitted_branches.contains(&branch.id),
                 request_changes: branch.request_changes(),
                 last_request_ns: branch.newest().last_external_ns(),
             }
@@ -132,6 +153,7 @@ impl Run {
         Some(Event::Timeline {
             branches: branches.collect(),
             on: on.id,
+            left: self.left_branch,
             marks: self.marks(),
             planned: self.planned(),
         })

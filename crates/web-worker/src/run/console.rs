@@ -33,6 +33,9 @@ impl Run {
         line: &str,
         drive: bool,
     ) -> Option<Reply> {
+        if let Some(reply) = self.read_line_in_past(id, at, line, drive) {
+            return Some(reply);
+        }
         self.workbench.has_ended = false;
         let prefixed = with_etcdctl(self.world().spec(), line);
         let line = prefixed.as_deref().unwrap_or(line);

@@ -3,11 +3,9 @@ use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
 use sim::scenario::Node;
 use sim::view::{Condition, Query, Role, Trail, View, Window};
-use sim_tools::timeline::Wanted;
 use sim_tools::viewer::{Viewer, card, contents, diagram};
 
 use super::Run;
-use super::mode::Goal;
 use web_protocol::{
     Answer, Caption, Frame, NodeState, Playback, ROWS_MAX, Refusal, Selection, SessionState, Span,
 };
@@ -94,12 +92,6 @@ impl Run {
     pub fn playback(&self, stalled: bool) -> Playback {
         let speed = self.pace().map_or(self.playhead.speed(), |pace| pace.speed(self.shown()));
         let (is_auto, can_undo) = (self.is_auto(), self.undone_ns().is_some());
-        let replaying_to = match self.mode.goal() {
-            Some(&Goal { moment: Wanted::Event(event), .. }) if event > self.world().event() => {
-                Some(event)
-            }
-            _ => None,
-        };
         let span = Span {
             first_ns: self.timeline.branch().first().now_ns(),
             newest: self.world().event(),
@@ -119,7 +111,7 @@ impl Run {
             behind,
             is_skipping,
             is_idle: self.is_idle(),
-            replaying_to,
+            replay_percent: self.replay_percent(),
             span,
         }
     }

@@ -5,6 +5,8 @@
 //! | `mode` | whether the run is paused, playing or seeking |
 //! | `playback` | play, pause, story stops and questions; one turn of the worker |
 //! | `seek` | seeking to another point in time |
+//! | `replay` | the progress of a long seek, and cancelling it |
+//! | `past_read` | reading at an earlier time without a branch |
 //! | `story` | going to a story step, immediately or animated |
 //! | `action` | the user's last action, and the lines of a task |
 //! | `stages` | the speed *Auto*, and a power cut at a stage |
@@ -20,6 +22,7 @@
 //! | `console` | console lines, actions and their pending responses |
 //! | `follow` | mirroring a live cluster |
 //! | `branches` | branches and the side-by-side run |
+//! | `stored_branches` | the stored form of the other branches |
 //! | `frame` | frames and links |
 
 mod action;
@@ -33,12 +36,15 @@ mod follow;
 mod frame;
 mod mode;
 mod pace;
+mod past_read;
 mod playback;
 mod prompt;
+mod replay;
 mod script;
 mod seek;
 mod shell;
 mod stages;
+mod stored_branches;
 mod story;
 #[cfg(test)]
 mod story_tests;
@@ -63,6 +69,7 @@ use self::challenge::Game;
 use self::console::Ask;
 use self::crash_test::OpenTest;
 use self::mode::{Mode, Until};
+use self::replay::Departure;
 use self::script::Script;
 use super::journal::Journal;
 use super::live::Live;
@@ -77,6 +84,11 @@ pub struct Run {
     /// The console's lines.
     pub journal: Journal,
     timeline: Timeline,
+    /// The branch with the later actions, if an action in the past has started the current branch.
+    left_branch: Option<u32>,
+    /// The branches that did not fit into the store.
+    omitted_branches: Vec<u32>,
+    has_renamed_branch: bool,
     /// The run that is shown beside this one.
     beside: Option<Box<Beside>>,
     /// Set while the run mirrors a live cluster.
@@ -92,6 +104,8 @@ pub struct Run {
     crash_test: Option<Box<OpenTest>>,
     playhead: Playhead,
     mode: Mode,
+    /// Where the current seek began.
+    departure: Option<Box<Departure>>,
     /// The playback mode when the user left the latest event.
     at_newest: Option<Until>,
     /// The playback mode to resume after the open question.
@@ -124,6 +138,9 @@ impl Run {
             journal: Journal::default(),
             playhead: Playhead::at(world.now_ns(), Speed::DEFAULT),
             timeline: Timeline::new(world),
+            left_branch: None,
+            omitted_branches: Vec::new(),
+            has_renamed_branch: false,
             beside: None,
             live: None,
             viewer: Viewer::new(),
@@ -134,6 +151,7 @@ impl Run {
             actions: Actions::default(),
             crash_test: None,
             mode: Mode::of(playing.then_some(Until::Question)),
+            departure: None,
             at_newest: None,
             after_question: Until::Stop,
             animation: None,

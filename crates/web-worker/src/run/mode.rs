@@ -46,6 +46,12 @@ pub(super) struct Goal {
     pub(super) turn: Option<(Node, Option<u64>)>,
     /// Whether a branch without the later actions starts at the goal.
     pub(super) is_undo: bool,
+    /// The branch that is replayed instead of the displayed world, and opened on arrival.
+    pub(super) opens: Option<u32>,
+    /// The position at which the replay began, in the unit of `moment`.
+    pub(super) start: u64,
+    /// The number of the worker's turns so far.
+    pub(super) turns: u32,
     /// Set if the user pressed play during the seek.
     pub(super) then: Option<Until>,
 }
@@ -60,6 +66,9 @@ impl Goal {
             is_asked: false,
             turn: None,
             is_undo: false,
+            opens: None,
+            start: 0,
+            turns: 0,
             then: None,
         }
     }

@@ -54,6 +54,7 @@ impl Run {
             self.chose_auto = Some(false);
         }
         if !self.mode.is_playing() {
+            self.actions.past_read = None;
             self.resume_stages();
         }
         self.mode.set(Some(Until::Question));
@@ -114,7 +115,10 @@ impl Run {
             self.pause();
         }
         self.animate(elapsed_ns);
-        if self.mode.goal().is_none() {
+        if let Mode::Seeking(goal) = &mut self.mode {
+            goal.turns += 1;
+        } else {
+            self.departure = None;
             // A user who has gone back is asked again.
             let stops = self.stops();
             self.guesses.retain(|(stop, _)| *stop < stops);
@@ -212,6 +216,9 @@ impl Run {
 
     /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
+        if let Some(branch) = self.mode.goal().and_then(|goal| goal.opens) {
+            return (0..EVENTS_PER_LOOK).any(|_| self.catch_up_branch(branch));
+        }
         let mut finished = false;
         for _ in 0..EVENTS_PER_LOOK {
             let stops = self.shown().stops(self.shown().now_ns());

@@ -33,6 +33,7 @@ impl Run {
 
     /// Pauses and seeks to the point that a query describes. Returns whether it exists.
     pub fn look_for(&mut self, id: Option<RequestId>, wanted: Wanted) -> bool {
+        self.note_departure();
         let Some(moment) = self.timeline.look_for(wanted) else { return false };
         self.set_out(Goal { id, ..Goal::at(moment) });
         true
@@ -45,6 +46,7 @@ impl Run {
             let event = next.event;
             return self.travel(None, event);
         }
+        self.note_departure();
         self.timeline.look_at_newest();
         let moment = Wanted::Time(self.world().now_ns() + QUIET_NS);
         self.set_out(Goal { marked_after: event, is_asked: true, ..Goal::at(moment) });
@@ -52,6 +54,7 @@ impl Run {
 
     /// Pauses and advances until an iteration of a server's loop begins or ends.
     pub fn next_turn(&mut self, node: Node) {
+        self.note_departure();
         let (moment, turn) =
             (Wanted::Time(self.shown().now_ns() + QUIET_NS), Some((node, self.turns(node))));
         self.set_out(Goal { is_asked: true, turn, ..Goal::at(moment) });
@@ -79,7 +82,9 @@ impl Run {
         (is_next && self.is_ahead(goal)).then_some(at_ns)
     }
 
-    fn set_out(&mut self, goal: Goal) {
+    pub(super) fn set_out(&mut self, mut goal: Goal) {
+        (goal.start, _) = self.position(&goal);
+        self.actions.past_read = None;
         self.animation = None;
         self.at_newest = self.mode.until().or(self.at_newest);
         self.give_up_goal();

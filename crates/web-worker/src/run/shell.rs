@@ -12,11 +12,14 @@ use web_protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
 use super::prompt::is_for_shell;
 use super::{Reply, Run};
 
+/// A branch, and the displayed event unless it is the latest.
+type Moment = (u32, Option<u64>);
+
 /// The workbench's terminal between two lines.
 #[derive(Default)]
 pub(super) struct Workbench {
-    /// The terminal, and the branch in which it was last used.
-    terminal: Option<(u32, Terminal)>,
+    /// The terminal, and where it was last used.
+    terminal: Option<(Moment, Terminal)>,
     pub(super) waiting: Option<Waiting>,
     /// Whether the last line has ended its script.
     pub(super) has_ended: bool,
@@ -40,12 +43,8 @@ impl Run {
         drive: bool,
     ) -> Option<Reply> {
         self.actions.forget_last();
-        // The jobs and text files of a terminal belong to the moment at which it was last used.
-        let kept = self.workbench.terminal.take();
-        let kept =
-            kept.filter(|(branch, _)| *branch == self.branch() && !self.timeline.is_earlier());
         let mut terminal =
-            match kept.map_or_else(|| Terminal::in_workbench(self.shown()), |(_, it)| Ok(it)) {
+            match self.terminal().map_or_else(|| Terminal::in_workbench(self.shown()), Ok) {
                 Ok(terminal) => terminal,
                 Err(message) => return Some((id, Err(Refusal::NotPossible { message }))),
             };
@@ -58,6 +57,22 @@ impl Run {
         }
         let output = terminal.run(self, line);
         Some((id, Ok(Answer::Console(self.end_line(terminal, output)))))
+    }
+
+    /// Returns a copy of the terminal. Its variables and text files belong to the moment at which it was last used.
+    pub(super) fn terminal(&self) -> Option<Terminal> {
+        let (moment, terminal) = self.workbench.terminal.as_ref()?;
+        (*moment == self.moment()).then(|| terminal.clone())
+    }
+
+    pub(super) fn set_terminal(&mut self, terminal: Option<Terminal>) {
+        if let Some(terminal) = terminal {
+            self.workbench.terminal = Some((self.moment(), terminal));
+        }
+    }
+
+    fn moment(&self) -> Moment {
+        (self.branch(), self.timeline.is_earlier().then(|| self.shown().event()))
     }
 
     /// As in a real shell, a shell line waits for the one before it. A fault does not.
@@ -105,7 +120,7 @@ impl Run {
             output.warn(say!("The program has ended with its line. To keep one running, use the cluster at #terminal.").as_ref());
         }
         self.playhead.move_to(self.clock_ns());
-        self.workbench.terminal = Some((self.branch(), terminal));
+        self.set_terminal(Some(terminal));
         self.workbench.has_ended = output.ending.is_some();
         let (out, error) = (output.text(Stream::Out), output.text(Stream::Error));
         let ok = output.status == 0;

@@ -46,6 +46,8 @@ impl Run {
         let main = rest.filter(|(_, action)| !is_routine(&action.to_string())).last().or(first);
         let line = main.map(|(_, action)| (action.to_string(), named_server(action)));
         self.branch_off(Timeline::branch_without_future);
+        // *Undo* has its own sentence about the branch that is left.
+        self.left_branch = None;
         self.playhead.move_to(self.shown().now_ns());
         if self.recall_interrupted_action() {
             self.pause();
@@ -94,7 +96,7 @@ fn is_routine(line: &str) -> bool {
 }
 
 /// Lists the recorded actions with their times. A reload of the page is not an action of the user.
-fn user_actions(world: &World) -> impl DoubleEndedIterator<Item = (u64, &Action)> {
+pub(super) fn user_actions(world: &World) -> impl DoubleEndedIterator<Item = (u64, &Action)> {
     world.recorded_lines().iter().filter_map(|line| {
         let Statement::At(at_ns, action) = &line.statement else { return None };
         (!matches!(action, Action::Fault(Fault::Reload(_)))).then_some((*at_ns, action))

@@ -5,9 +5,10 @@
 
 use std::rc::Rc;
 
+use super::unsaved::ChangedRuns;
 use super::{Shell, Store};
 use crate::session::Session;
-use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, StorageStatus};
+use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, StorageStatus};
 use web_store::lock::Ask;
 use web_store::{Records, Writer, registry};
 
@@ -20,10 +21,12 @@ pub(super) struct Parking {
     unsaved: Option<(Parked, Option<Store>)>,
     /// The run of a link or a scenario, until another run opens.
     visited: Option<Parked>,
+    pub(super) changed: ChangedRuns,
 }
 
 pub(super) struct Parked {
-    session: Session,
+    pub(super) id: RunId,
+    pub(super) session: Session,
     was_playing: bool,
 }
 
@@ -49,15 +52,24 @@ impl Parking {
 
     /// Releases the lock of a saved cluster that the user wants as it is stored.
     pub(super) fn release(&mut self, number: u32) {
-        self.unsaved.take_if(|(_, store)| store.as_ref().is_some_and(|it| it.number == number));
+        if matches!(&self.unsaved, Some((_, Some(store))) if store.number == number) {
+            self.forget_unsaved();
+        }
     }
 
     pub(super) fn forget_unsaved(&mut self) {
-        self.unsaved = None;
+        self.changed.keep(self.unsaved.take().map(|(parked, _)| parked));
     }
 
     pub(super) fn forget_visited(&mut self) {
-        self.visited = None;
+        self.changed.keep(self.visited.take());
+    }
+
+    /// Lists the sessions that the workbench can return to.
+    pub(super) fn sessions(&self) -> impl Iterator<Item = &Session> {
+        let stored = self.stored.iter().map(|(_, parked, _)| parked);
+        let unsaved = self.unsaved.iter().map(|(parked, _)| parked);
+        stored.chain(unsaved).chain(&self.visited).map(|parked| &parked.session)
     }
 }
 
@@ -97,8 +109,13 @@ impl Shell {
 
     /// Closes the current session and opens the user's cluster.
     pub(super) async fn come_home(self: &Rc<Self>, ask: Ask) -> Result<Answer, Refusal> {
-        self.close().await;
-        let unsaved = self.parking.borrow_mut().unsaved.take().filter(|_| ask != Ask::Steal);
+        // The notice has said that taking the cluster back discards this copy.
+        if ask == Ask::Steal && self.memory_reason() == Some(MemoryReason::TakenOver) {
+            self.discard();
+        }
+        self.park().await;
+        self.parking.borrow_mut().forget_visited();
+        let unsaved = self.parking.borrow_mut().unsaved.take_if(|_| ask != Ask::Steal);
         if let Some((parked, store)) = unsaved {
             self.store.replace(store);
             self.stage(parked.resume(), Opening::Resumed);
@@ -121,15 +138,26 @@ impl Shell {
         self.session.borrow().as_ref()?.memory_reason()
     }
 
-    /// Closes the session, and keeps it in memory.
-    pub(super) async fn park(self: &Rc<Self>) {
+    /// Stores all changes of the session, and removes it with its store.
+    async fn take_session(self: &Rc<Self>) -> Option<(Parked, Option<Store>)> {
         let was_playing =
             self.session.borrow().as_ref().is_some_and(|it| it.run().playback(false).playing);
         self.come_to_rest().await;
         self.flush_words();
-        let (Some(session), store) = (self.session.take(), self.store.take()) else { return };
-        let (why, is_stored) = (session.memory_reason(), session.is_stored());
-        let parked = Parked { session, was_playing };
+        let store = self.store.take();
+        Some((Parked { id: self.run.get(), session: self.session.take()?, was_playing }, store))
+    }
+
+    /// Closes the session. It stays in memory only if it has unsaved changes.
+    pub(super) async fn close(self: &Rc<Self>) {
+        let parked = self.take_session().await.map(|(parked, _)| parked);
+        self.parking.borrow_mut().changed.keep(parked);
+    }
+
+    /// Closes the session, and keeps it in memory.
+    pub(super) async fn park(self: &Rc<Self>) {
+        let Some((parked, store)) = self.take_session().await else { return };
+        let (why, is_stored) = (parked.session.memory_reason(), parked.session.is_stored());
         match (why, store) {
             (Some(MemoryReason::Welcome), _) => {}
             (Some(MemoryReason::Visiting), _) => self.parking.borrow_mut().visited = Some(parked),

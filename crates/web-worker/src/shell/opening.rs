@@ -7,15 +7,15 @@ use sim::link::{Link, LinkError};
 use sim::scenario::Scenario;
 use sim::world::World;
 
-use super::home::stamp;
-use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
+use super::home::{Parked, stamp};
+use super::{IS_DEAD, Shell, Store, TURN_MS, nanoseconds, pause};
 use crate::keeper::Keeper;
 use crate::revive::{Revived, revive};
 use crate::run::{MOMENT_MAX, Run, programs, syntax, usages};
 use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
-    Answer, Booted, Caption, Command, Event, MemoryReason, Opening, Refusal, StorageStatus,
+    Answer, Booted, Caption, Command, Event, MemoryReason, Opening, Refusal, RunId, StorageStatus,
 };
 use web_store::database::{Database, Durability};
 use web_store::lock::{Ask, Lock, acquire};
@@ -33,15 +33,25 @@ struct LoadedSession {
 }
 
 impl Shell {
-    pub(super) async fn visit_or_enter(self: &Rc<Self>, link: String) -> Result<Answer, Refusal> {
-        match open_link(&link) {
-            Ok((run, link)) => self.visit(run, &link).await,
+    pub(super) async fn visit_or_enter(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
+        self.park().await;
+        match open_link(&text) {
+            Ok((run, link)) => match self.changed_run_of(&text) {
+                Some(parked) => self.stage(parked.resume(), Opening::Changed { is_linked: true }),
+                None => self.visit(run, &link, text).await,
+            },
             Err(error) => {
                 self.say(&Event::Opened(Opening::LinkRefused { message: error.say() }));
                 return self.enter().await;
             }
         }
         Ok(Answer::Done)
+    }
+
+    fn changed_run_of(&self, link: &str) -> Option<Parked> {
+        let mut parking = self.parking.borrow_mut();
+        parking.forget_visited();
+        parking.changed.take(|parked| parked.session.link.as_deref() == Some(link))
     }
 
     /// Opens the default cluster in memory.
@@ -55,7 +65,7 @@ impl Shell {
             let (run, link) =
                 open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.park().await;
-            self.visit(run, &link).await;
+            self.visit(run, &link, text).await;
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
             let run = Run::open(&scenario).map_err(|message| Refusal::NotPossible { message })?;
@@ -103,13 +113,15 @@ impl Shell {
     }
 
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
-    pub(super) async fn visit(self: &Rc<Self>, mut run: Run, link: &Link) {
+    async fn visit(self: &Rc<Self>, mut run: Run, link: &Link, text: String) {
         if link.scenario.challenge.is_none() {
             run.travel(None, link.moment);
         }
         let is_told = run.is_told();
-        self.put(Session::in_memory(run, MemoryReason::Visiting));
-        while self.is_travelling() && !self.is_another_wanted() {
+        let mut session = Session::in_memory(run, MemoryReason::Visiting);
+        session.link = Some(text);
+        self.put(session);
+        while self.is_travelling() && !self.is_interrupted() {
             self.turn();
             pause(0).await;
         }
@@ -147,22 +159,10 @@ impl Shell {
         self.staged(Opening::Link { differs, caption });
     }
 
-    /// Returns whether the user has since requested another session.
-    fn is_another_wanted(&self) -> bool {
-        let leaves = |command: &Command| {
-            matches!(
-                command,
-                Command::Leave
-                    | Command::Load { .. }
-                    | Command::OpenFile { .. }
-                    | Command::Rehearse { .. }
-                    | Command::Return { .. }
-                    | Command::Stored { .. }
-                    | Command::Begin { .. }
-                    | Command::Reset { .. }
-            )
-        };
-        self.commands.borrow().iter().any(leaves)
+    /// Returns whether the user has since cancelled the replay, or requested another session.
+    fn is_interrupted(&self) -> bool {
+        let queue = self.commands.borrow();
+        queue.iter().any(|next| next.command.leaves_run() || next.command == Command::CancelReplay)
     }
 
     fn is_travelling(&self) -> bool {
@@ -293,7 +293,7 @@ impl Shell {
         if let Some(home) = self.home.get().filter(|_| forgets && !is_in_memory) {
             if let Err(refusal) = self.delete(home).await {
                 // Reopen the previous session, or report again why that fails.
-                self.commands.borrow_mut().push_front(Command::Return { id: 0 });
+                self.return_next();
                 return Err(refusal);
             }
             place = Some(home);
@@ -307,7 +307,7 @@ impl Shell {
             Err(status) => {
                 if place.is_some() {
                     // The previous session is gone. Open another session, or report why that fails.
-                    self.commands.borrow_mut().push_front(Command::Return { id: 0 });
+                    self.return_next();
                 }
                 return Err(status.into());
             }
@@ -392,17 +392,11 @@ impl Shell {
         self.carry_out();
     }
 
-    /// Closes the session after storing all its changes.
-    pub(super) async fn close(self: &Rc<Self>) {
-        self.come_to_rest().await;
-        self.discard();
-    }
-
     /// Pauses the session and stores all its changes.
     pub(super) async fn come_to_rest(self: &Rc<Self>) {
         if let Some(session) = self.session.borrow_mut().as_mut() {
-            session.run_mut().pause();
             session.leave();
+            session.run_mut().pause();
         }
         while self.session.borrow().as_ref().is_some_and(|session| !session.is_at_rest()) {
             self.turn();
@@ -433,7 +427,9 @@ impl Shell {
         let version = session.run().world().spec().engine.version();
         let name = engine.name.to_owned();
         let is_ensemble = session.run().world().has_connections();
+        self.run.set(RunId(self.run.get().0 + 1));
         self.say(&Event::Engine {
+            run: self.run.get(),
             name,
             is_ensemble,
             version,
@@ -447,7 +443,7 @@ impl Shell {
         self.say(&Event::Opened(opening));
         if let Some(session) = self.session.borrow_mut().as_mut() {
             session.run_mut().select(&self.selection.borrow());
-            session.tell_status();
+            session.introduce(nanoseconds(self.now_ms()), &mut self.turn_budget());
         }
         self.renew_at_ms.set(0.0);
         self.enlist(None);

@@ -7,7 +7,7 @@ use wasm_bindgen_futures::spawn_local;
 
 use super::Shell;
 use web_protocol::{
-    Answer, Command, Event, Refusal, SessionAct, SessionLocation, StorageStatus, StoredSession,
+    Answer, Event, Refusal, SessionAct, SessionLocation, StorageStatus, StoredSession,
 };
 use web_store::database::{Database, Durability, delete};
 use web_store::file::{self, FileError};
@@ -97,8 +97,7 @@ impl Shell {
             }
             SessionAct::Delete => {
                 if self.number() == Some(number) {
-                    // Open another session next. No request is waiting for this ID.
-                    self.commands.borrow_mut().push_front(Command::Return { id: 0 });
+                    self.return_next();
                 }
                 self.delete(number).await?;
                 Box::new(|entry| *entry = Entry::default())

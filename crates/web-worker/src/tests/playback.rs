@@ -340,7 +340,7 @@ fn the_only_branch_keeps_its_name_over_two_reloads() {
         tab = Tab::reopened(tab.shelf);
         tab.play(20);
     }
-    let kept = tab.session.run().kept_branches();
+    let kept = tab.session.run_mut().encode_branches();
     assert!(kept.windows(4).any(|bytes| bytes == b"mine"), "{kept:?}");
 }
 

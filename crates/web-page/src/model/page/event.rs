@@ -16,6 +16,7 @@ use crate::model::layout::{Drawer, Layout, Origin};
 use crate::model::scenarios::Scenario;
 use crate::model::search::RunSearch;
 use crate::model::sources::Source;
+use crate::model::unsaved::Reminder;
 use crate::model::view_model::ViewFrame;
 
 /// An event that changes the UI state.
@@ -104,6 +105,8 @@ pub(crate) enum PageEvent {
     Refused(Phrase),
     /// The user dismissed the notice about a rejected request.
     RefusalRead,
+    /// The user dismissed a notice about unsaved changes or a branch.
+    Dismiss(Reminder),
     /// Another layout shows the open run.
     Go(Layout),
     /// The user has left the open run for this layout.

@@ -9,7 +9,7 @@ use super::{Page, Worker};
 use crate::model::card::{Card, Share, SharedRun};
 use crate::model::engine::Engine;
 use crate::model::inspected::Inspected;
-use crate::model::layout::{Drawer, Origin};
+use crate::model::layout::{Drawer, Layout, Origin, Recovery};
 use crate::model::timeline::Timeline;
 use crate::model::view_model::{ViewFrame, ViewModel};
 
@@ -17,7 +17,7 @@ impl Page {
     pub(super) fn hear(&mut self, event: Event) {
         match event {
             Event::Ready { .. } => self.worker = Worker::Running,
-            Event::Engine { name, is_ensemble, version, verbs, programs } => {
+            Event::Engine { name, is_ensemble, version, verbs, programs, .. } => {
                 self.programs = Rc::new(programs);
                 self.note_own_screen();
                 self.version = version.map(Rc::from);
@@ -25,12 +25,13 @@ impl Page {
             }
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
-            Event::Timeline { branches, on, marks, planned } => {
-                self.timeline = Rc::new(Timeline { branches, on, marks, planned });
+            Event::Timeline { branches, on, left, marks, planned } => {
+                self.timeline = Rc::new(Timeline { branches, on, left, marks, planned });
             }
             Event::Console(lines) => self.console_mut().heard(lines),
             Event::Named(entry) => self.entry = Some(entry),
-            Event::Storage(status) => self.storage = Some(status),
+            Event::Storage(status) => self.stored(status),
+            Event::Unsaved(unsaved) => self.note_unsaved(unsaved),
             Event::Panicked { message, link } => {
                 self.worker = Worker::Stopped { message: message.to_string(), link }
             }
@@ -38,6 +39,16 @@ impl Page {
             Event::Home(_) | Event::Left => {}
         }
         self.show_halt();
+    }
+
+    /// After *Save a copy*, the address must open the copy, and no longer the link or file that it came from.
+    fn stored(&mut self, status: StorageStatus) {
+        let is_copy = self.visiting() && matches!(status, StorageStatus::Persistent { .. });
+        if is_copy && self.navigation.layout == Layout::Workbench {
+            (self.navigation.origin, self.navigation.recovery) = (Origin::User, Recovery::No);
+            self.opening.take_if(|opening| matches!(opening, Opening::Link { .. }));
+        }
+        self.storage = Some(status);
     }
 
     /// A store that fails stops the clock, and *Play* tries again. The worker may withhold its frames until then.
@@ -72,6 +83,7 @@ impl Page {
             self.navigation.origin = Origin::User;
         } else {
             self.marked.clear();
+            self.dismissed.clear();
             (self.selected, self.picked) = (None, None);
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;

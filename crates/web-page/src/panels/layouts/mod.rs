@@ -8,16 +8,18 @@ mod story;
 mod welcome;
 mod workbench;
 
+use gloo::timers::callback::Timeout;
 use phrase::Phrase;
 use yew::prelude::*;
 
+use crate::actions::language::use_language;
 use crate::actions::{Actions, browser};
 use crate::model::layout::Layout;
 use crate::model::page::{Page, Worker};
 use crate::words;
 
 use super::cluster_view::motion::SharedMotion;
-use super::text::{ToHtml as _, within};
+use super::text::ToHtml as _;
 use super::topbar::{self, TopBar};
 
 /// Draws the page's layout, and returns its name in the style sheets.
@@ -90,9 +92,29 @@ fn starting(page: &Page) -> Html {
     let is_coming = page.worker == Worker::Starting
         || page.navigation.is_loading
         || page.storage.as_ref().and_then(words::storage_notice).is_none();
-    within(
-        "section",
-        "stage",
-        within("p", "empty", if is_coming { words::STARTING.spoken() } else { "" }),
-    )
+    html! { <section class="stage">if is_coming { <Starting /> } else { <p class="empty" /> }</section> }
+}
+
+/// A first visit has its cluster within ten seconds, even on a slow machine.
+const SLOW_START_MS: u32 = 15_000;
+
+/// Says that the cluster is starting. A browser may never start the worker or open IndexedDB, and report no error.
+#[component]
+fn Starting() -> Html {
+    use_language();
+    let is_slow = use_state(|| false);
+    let setter = is_slow.setter();
+    use_effect_with((), move |()| {
+        let timer = Timeout::new(SLOW_START_MS, move || setter.set(true));
+        move || drop(timer)
+    });
+    html! {
+        <p class="empty starting">
+            { words::STARTING.html() }
+            if *is_slow {
+                <span role="alert">{ words::STARTING_SLOWLY.html() }</span>
+                <button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button>
+            }
+        </p>
+    }
 }

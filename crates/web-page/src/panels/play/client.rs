@@ -44,8 +44,15 @@ pub(crate) fn Client(Props { stored }: &Props) -> Html {
         move |event: SubmitEvent| {
             event.prevent_default();
             let value = text(&field);
+            // The next click may come before the reply, and must write another value.
             fill(&field, after(&value));
-            actions.start(Task::Write { key: text(&key), value });
+            let (task, field) =
+                (Task::Write { key: text(&key), value: value.clone() }, field.clone());
+            actions.start_or_else(task, move || {
+                if VALUES.contains(&text(&field).as_str()) {
+                    fill(&field, &value);
+                }
+            });
         }
     };
     let field = |place: &NodeRef, label: phrase::Text| {

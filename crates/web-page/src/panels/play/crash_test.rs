@@ -10,6 +10,7 @@ use super::stages::emphasized;
 use crate::actions::{Actions, browser, crash_test, use_actions};
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
+use crate::panels::focus;
 use crate::panels::menu::{dropping, item, menu};
 use crate::panels::text::{ToHtml as _, button};
 use crate::words::crash_test as words;
@@ -71,7 +72,9 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
     use_effect_with(*is_story, |is_story| {
         if let Some(page) = browser::document().document_element().filter(|_| !is_story) {
             page.set_scroll_top(0);
+            focus::recover(".crash-test h2");
         }
+        || focus::recover(".play-stages .test")
     });
     // Cells grow as they are filled in.
     let selected_cell = test.selected.filter(|_| grid.failed_runs > 0 || test.is_chosen);
@@ -98,7 +101,7 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
     html! {
         <section class="crash-test" aria-label={words::TEST.spoken()} data-done={grid.conclusion.is_some().to_string()}>
             <header>
-                <h2><b>{ words::HEADING.html() }</b>{ " " }<code title={grid.action.clone()}>{ &grid.action }</code></h2>
+                <h2 tabindex="-1"><b>{ words::HEADING.html() }</b>{ " " }<code title={grid.action.clone()}>{ &grid.action }</code></h2>
                 { victims(&actions, grid, servers) }
                 { if *is_story { watch(&actions, test) } else { button("", words::CLOSE, actions.sending(Command::CrashTest(CrashTestAct::Close))) } }
             </header>

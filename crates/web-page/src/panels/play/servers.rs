@@ -6,6 +6,7 @@ use yew::prelude::*;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{use_actions, use_engine};
 use crate::model::engine::Consensus;
+use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::{action_button, action_item, item, menu};
 use crate::panels::text::button;
 use crate::words::{self, play};
@@ -22,7 +23,9 @@ pub(crate) struct Props {
 pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Html {
     let (actions, has_peers) =
         (use_actions(), use_engine().facts.consensus != Consensus::Standalone);
-    let power = if possible.has(Action::Crash) { Action::Crash } else { Action::Restart };
+    let group = use_node_ref();
+    use_kept_focus(&group, ".restart");
+    let is_up = possible.has(Action::Crash);
     let crash_all = actions.clicking(|actions| actions.play_line("crash all".to_owned()));
     let mut more = vec![item(
         "",
@@ -43,9 +46,11 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
         );
     }
     html! {
-        <div class="acts" role="group" aria-label={node.to_string()}>
+        <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1">
             <b>{ node.to_string() }</b>
-            { action_button(&actions, possible, power, "", power.row().word) }
+            // Two buttons, so that a second Enter on *Restart* does not crash the server.
+            if is_up { { action_button(&actions, possible, Action::Crash, "", words::CRASH) } }
+            if !is_up { { action_button(&actions, possible, Action::Restart, "restart", words::RESTART) } }
             if has_peers {
                 { action_button(&actions, possible, Action::Partition, "", if has_marked { words::CUT_OFF } else { words::ISOLATE }) }
                 { button("", play::START_ELECTION, actions.starting(Task::Campaign(node))) }

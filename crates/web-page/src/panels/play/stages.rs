@@ -5,14 +5,14 @@ use std::rc::Rc;
 use phrase::Phrase;
 use sim_view::{ActionView, Call, CrashOptions, Label, Node, Remedy, StageView, Task};
 use web_protocol::Command;
-use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
-use crate::actions::{Actions, browser, crash_test, use_actions, use_engine};
+use crate::actions::{Actions, crash_test, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
 use crate::model::view_model::Part;
+use crate::panels::focus::use_kept_focus;
 use crate::panels::source::use_declarations;
 use crate::panels::text::ToHtml as _;
 use crate::panels::tile::halves;
@@ -53,7 +53,7 @@ impl Props {
 #[component]
 pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
-    use_kept_focus(&next);
+    use_kept_focus(&next, ".strong");
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
     let name = |(own, name): (usize, &Phrase)| {
         html! {
@@ -61,15 +61,18 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
                 title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::GoToStage(own))}>{ name.html() }</button></li>
         }
     };
-    let call = stage.and_then(|stage| stage.call.clone()).filter(|_| action.refusal.is_none());
-    let said = match (&action.refusal, stage) {
-        (Some(why), _) => html! { <span class="broken">{ why.html() }</span> },
-        (None, Some(stage)) => sentence(stage),
-        (None, None) => action
-            .undone
-            .as_ref()
-            .map_or_else(|| play::situation(*situation), |(line, _)| play::undone(line))
-            .into(),
+    let is_about_stage = action.refusal.is_none() && action.past_read.is_none();
+    let call = stage.and_then(|stage| stage.call.clone()).filter(|_| is_about_stage);
+    let said = match &**action {
+        ActionView { refusal: Some(why), .. } => {
+            html! { <span class="broken">{ why.html() }</span> }
+        }
+        ActionView { past_read: Some((at_ns, result)), .. } => {
+            play::past_read(*at_ns, result).into()
+        }
+        ActionView { stage: Some((_, stage)), .. } => sentence(stage),
+        ActionView { undone: Some((line, _)), .. } => play::undone(line).into(),
+        ActionView { .. } => play::situation(*situation).into(),
     };
     let restartable = action.remedies.iter().filter(|(_, remedy)| *remedy == Remedy::Restart);
     let are_several_down = restartable.count() > 1;
@@ -86,7 +89,7 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
             } else {
                 <CallLine {call} />
             }
-            <div class="next" ref={next}>
+            <div class="next" ref={next} tabindex="-1">
                 if are_several_down {
                     <button class={classes!(are_all_down.then_some("strong"))} onclick={actions.starting(Task::RestartAll)}>{ play::RESTART_ALL.html() }</button>
                 }
@@ -109,19 +112,6 @@ fn power_cuts(actions: &Actions, at: usize, node: Node, offers_all: bool) -> Htm
             if offers_all { <button class="cut all" title={play::CUT_ALL_TITLE.spoken()} onclick={cut(true)}>{ play::CRASH_ALL.html() }</button> }
         </>
     }
-}
-
-/// Moves the keyboard focus to the first button of a group when the button that had it disappears.
-#[hook]
-fn use_kept_focus(group: &NodeRef) {
-    let group = group.cast::<Element>();
-    let find = move |selector| group.as_ref()?.query_selector(selector).ok()?;
-    let had_focus = find(":focus").is_some();
-    use_effect(move || {
-        if let Some(button) = find("button").filter(|_| had_focus && find(":focus").is_none()) {
-            browser::focus(&button);
-        }
-    });
 }
 
 /// Draws the stages that a write would have.
@@ -151,17 +141,17 @@ pub(super) fn emphasized(sentence: &Phrase, write: Option<&Label>) -> Html {
     }
 }
 
-/// Draws the buttons that bring back a server.
+/// Draws the buttons that bring back a server. Their keys keep a focused button from turning into *Replace*.
 fn way_back(actions: &Actions, node: Node, remedy: Remedy, is_main: bool) -> Html {
     let class = is_main.then_some("strong");
     match remedy {
         Remedy::Restart => {
-            html! { <button {class} onclick={actions.playing_on("restart", node)}>{ words::restart(node) }</button> }
+            html! { <button key="restart" {class} onclick={actions.playing_on("restart", node)}>{ words::restart(node) }</button> }
         }
         Remedy::Repair => html! {
             <>
-                <button {class} onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
-                <button onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
+                <button key="repair" {class} onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
+                <button key={node.0} onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
             </>
         },
     }

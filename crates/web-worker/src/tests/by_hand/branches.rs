@@ -27,7 +27,7 @@ fn undo_takes_back_all_lines_of_a_task_and_keeps_them_as_a_branch() {
     let mut tab = Tab::by_hand("etcd");
     assert!(!tab.frame().playback.can_undo);
     tab.write("cat");
-    tab.command(Command::Task(Task::CompactLog(tab.leader())));
+    tab.start(Task::CompactLog(tab.leader()));
     tab.watch();
     let all = tab.recorded();
     undo(&mut tab);
@@ -57,7 +57,7 @@ fn undo_after_a_reload_takes_back_the_last_write() {
         play_on(&mut tab);
         tab.assert_replays();
         let mut tab = tab.reloaded();
-        tab.command(Command::Task(Task::Read("pet".to_owned())));
+        tab.start(Task::Read("pet".to_owned()));
         assert_eq!(
             tab.watch().last().unwrap().sentence,
             "The client gets the value cat.",
@@ -113,7 +113,7 @@ fn undo_of_a_power_cut_pauses_at_the_stage_of_the_interrupted_write() {
 fn undo_after_reloads_takes_back_a_whole_task() {
     let mut tab = Tab::by_hand("etcd");
     tab.write("cat");
-    tab.command(Command::Task(Task::CompactLog(tab.leader())));
+    tab.start(Task::CompactLog(tab.leader()));
     tab.watch();
     let all = tab.recorded();
     let mut tab = tab.reloaded();

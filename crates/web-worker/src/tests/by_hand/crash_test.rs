@@ -57,7 +57,7 @@ fn crash_test_fills_its_grid_in_turns_and_ends_with_the_next_action() {
     tab.session.turn(tab.real_ns + TURN_NS, &mut || true);
     assert_eq!(tab.frame().crash_test.map(|test| test.grid.runs), Some(1));
     assert!(tab.session.is_busy());
-    tab.command(Command::Task(Task::Read("pet".into())));
+    tab.start(Task::Read("pet".into()));
     let frame = tab.frame();
     assert!(frame.crash_test.is_none() && !frame.action.can_test, "a read writes nothing");
 }
@@ -121,7 +121,7 @@ fn crash_test_works_after_every_button_that_writes() {
             tab.write("cat");
             tab.frames();
             let mut tab = tab.reloaded();
-            tab.command(Command::Task(task.clone()));
+            tab.start(task.clone());
             assert!(tab.frame().action.can_test, "{preset}: {task:?}");
             let grid = tab.crash_test(&[]).grid;
             let has_row = grid.rows.iter().any(|own| own.operation.starts_with(row));

@@ -3,6 +3,7 @@
 mod branches;
 mod crash_test;
 mod stages;
+mod work;
 
 use sim::view::{Node, Picture, StageView, Task};
 use web_protocol::Selection;
@@ -66,8 +67,12 @@ impl Tab {
         self.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
     }
 
+    fn start(&mut self, task: Task) {
+        self.ask(|id| Command::Task { id, task });
+    }
+
     fn write(&mut self, value: &str) {
-        self.command(Command::Task(Task::Write { key: "pet".to_owned(), value: value.to_owned() }));
+        self.start(Task::Write { key: "pet".to_owned(), value: value.to_owned() });
     }
 
     fn stage_named(&mut self, name: &str) -> usize {

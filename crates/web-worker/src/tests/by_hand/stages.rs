@@ -39,7 +39,7 @@ fn make_move(tab: &mut Tab, line: &str) {
     let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
     let node = rest.strip_prefix('n').and_then(|number| number.parse().ok()).map_or(Node(1), Node);
     match (name, task(name, node)) {
-        (_, Some(task)) => tab.command(Command::Task(task)),
+        (_, Some(task)) => tab.start(task),
         ("Cut", _) => tab.cut_at(rest),
         ("CutAll", _) => {
             let at = tab.stage_named(rest);
@@ -128,7 +128,7 @@ fn stages_of_one_event_do_not_show_each_other() {
     for preset in PRESETS {
         let mut tab = Tab::by_hand(preset);
         // ZooKeeper logs a new session too.
-        tab.command(Command::Task(Task::Read("pet".to_owned())));
+        tab.start(Task::Read("pet".to_owned()));
         tab.write("cat");
         let (written, applied, leader) =
             (tab.stage_named("Written"), tab.stage_named("Applied"), tab.leader());
@@ -152,8 +152,8 @@ fn stages_of_one_event_do_not_show_each_other() {
 #[test]
 fn stages_end_at_once_when_the_next_action_begins() {
     let mut tab = Tab::by_hand("etcd");
-    tab.command(Command::Task(Task::WriteMany("pet".to_owned())));
-    tab.command(Command::Task(Task::CompactLog(tab.leader())));
+    tab.start(Task::WriteMany("pet".to_owned()));
+    tab.start(Task::CompactLog(tab.leader()));
     tab.write("dog");
     tab.type_in("on n3 get pet");
     tab.watch();
@@ -168,7 +168,7 @@ fn stages_end_at_once_when_the_next_action_begins() {
 fn cut_at_every_stage(preset: &str, moves: &str) {
     for at in 0.. {
         let mut tab = Tab::by_hand(preset);
-        tab.command(Command::Task(Task::Write { key: "/cup".to_owned(), value: "tea".to_owned() }));
+        tab.start(Task::Write { key: "/cup".to_owned(), value: "tea".to_owned() });
         moves.split("; ").for_each(|line| make_move(&mut tab, line));
         let action = tab.frame().action;
         assert_eq!(action.refusal, None, "{preset}: {moves}");
@@ -185,7 +185,7 @@ fn cut_at_every_stage(preset: &str, moves: &str) {
         tab.watch().iter().for_each(assert_well_formed);
         tab.type_in("restart all");
         tab.watch().iter().for_each(assert_well_formed);
-        tab.command(Command::Task(Task::Read("/cup".to_owned())));
+        tab.start(Task::Read("/cup".to_owned()));
         assert_eq!(
             tab.watch().last().unwrap().sentence,
             "The client gets the value tea.",

@@ -262,6 +262,19 @@ impl Request for Command {
         RequestKind::of(is_act, self.is_read())
     }
 
+    fn is_query(&self) -> bool {
+        if let Command::Maintenance(command) = self {
+            return matches!(
+                command,
+                Maintenance::Status
+                    | Maintenance::Health
+                    | Maintenance::HashKv { .. }
+                    | Maintenance::AlarmList
+            );
+        }
+        self.kind() == RequestKind::Read && !matches!(self, Command::Watch(_) | Command::Unwatch)
+    }
+
     fn is_read(&self) -> bool {
         match self {
             Command::Get(_)

@@ -339,6 +339,26 @@ impl Request for Command {
         true
     }
 
+    fn is_query(&self) -> bool {
+        if let Ask::Get(look)
+        | Ask::List(look)
+        | Ask::ListAll(look)
+        | Ask::Stat(look)
+        | Ask::Config(look) = &self.ask
+        {
+            return !look.watch;
+        }
+        let changes_session = matches!(
+            self.ask,
+            Ask::AddAuth { .. }
+                | Ask::AddWatch { .. }
+                | Ask::RemoveWatches(_)
+                | Ask::Connect(_)
+                | Ask::Vanish
+        );
+        self.is_read() && !changes_session
+    }
+
     fn is_read(&self) -> bool {
         !self.ask.is_write()
     }

@@ -1,0 +1,44 @@
+//! Keeps the keyboard focus when the element that has it disappears. It never moves to a button that injects a fault.
+
+use gloo::timers::callback::Timeout;
+use web_sys::Element;
+use yew::prelude::*;
+
+use crate::actions::browser;
+
+/// Moves the focus from a removed button of a group to the button `successor`, or else to the group.
+#[hook]
+pub(super) fn use_kept_focus(group: &NodeRef, successor: &'static str) {
+    let group = group
+        .cast::<Element>()
+        .filter(|group| has_visible_focus(group) || find(group, ":focus").is_some());
+    use_effect(move || {
+        if let Some(group) = group.filter(|group| is_lost() || has_visible_focus(group)) {
+            browser::focus(&find(&group, successor).unwrap_or(group));
+        }
+    });
+}
+
+/// Focuses an element after the current render, unless another element has the focus.
+pub(super) fn recover(selector: &'static str) {
+    let focus = move || {
+        browser::find(selector).filter(|_| is_lost()).iter().for_each(|it| browser::focus(it));
+    };
+    Timeout::new(0, focus).forget();
+}
+
+/// A group that holds the focus for a keyboard user passes it on when the successor appears.
+fn has_visible_focus(group: &Element) -> bool {
+    group.matches(":focus-visible").unwrap_or(false)
+}
+
+fn find(group: &Element, selector: &str) -> Option<Element> {
+    group.query_selector(selector).ok()?
+}
+
+/// A frame must not take the focus from the page around it.
+fn is_lost() -> bool {
+    let document = browser::document();
+    let is_ours = !browser::is_embedded() || document.has_focus().unwrap_or(false);
+    is_ours && document.active_element().is_none_or(|active| active.tag_name() == "BODY")
+}

@@ -1,0 +1,103 @@
+//! Tells the user which work is not saved or has left the screen, and offers the way to it.
+
+use web_protocol::{BranchAct, Command, RunId};
+use yew::prelude::*;
+
+use super::menu::{heading, item};
+use super::notices::{dismiss, keep, notice};
+use super::text::button;
+use crate::actions::Actions;
+use crate::model::card::Card;
+use crate::model::layout::Layout;
+use crate::model::page::{Page, PageEvent};
+use crate::model::unsaved::Reminder;
+use crate::words::{self, unsaved};
+
+/// Draws the notices that apply.
+pub(super) fn notices(actions: &Actions, page: &Page) -> Vec<Html> {
+    if page.has_unsaved_commands() {
+        return Vec::from_iter(reminder(
+            actions,
+            page,
+            Reminder::Changes,
+            unsaved::COMMANDS,
+            Html::default(),
+        ));
+    }
+    if page.navigation.layout != Layout::Workbench || page.scene.is_none() {
+        return Vec::new();
+    }
+    [changes, left_runs, left_branch, omitted_branches]
+        .iter()
+        .filter_map(|draw| draw(actions, page))
+        .collect()
+}
+
+/// Draws the part of the cluster menu that lists the runs with unsaved changes.
+pub(super) fn menu_items(actions: &Actions, runs: &[(RunId, String)]) -> Vec<Html> {
+    let items = runs.iter().rev().map(|(run, line)| {
+        item("", unsaved::run(line), Some(actions.sending(Command::Reopen(*run))))
+    });
+    runs.first().map(|_| heading(unsaved::LEFT_RUNS)).into_iter().chain(items).collect()
+}
+
+fn changes(actions: &Actions, page: &Page) -> Option<Html> {
+    // Trouble with storage has its own notice.
+    if !page.unsaved.is_open || words::storage_notice(page.storage.as_ref()?).is_some() {
+        return None;
+    }
+    let save = button("strong", words::KEEP_IT, actions.clicking(keep));
+    reminder(actions, page, Reminder::Changes, unsaved::CHANGES, save)
+}
+
+/// A user who goes from one lesson's task to the next is not reminded of each.
+fn left_runs(actions: &Actions, page: &Page) -> Option<Html> {
+    let runs = &page.unsaved.left;
+    let (last, line) = runs.last().filter(|_| page.story.trial.is_none())?;
+    let [open, discard] = unsaved::open_and_discard(runs.len());
+    let all = runs.iter().map(|(run, _)| *run).collect();
+    let buttons = [
+        button("", open, actions.sending(Command::Reopen(*last))),
+        button("", discard, actions.sending(Command::Discard(all))),
+    ];
+    reminder(
+        actions,
+        page,
+        Reminder::LeftRuns,
+        unsaved::left_runs(runs.len(), line),
+        buttons.into_iter().collect(),
+    )
+}
+
+fn left_branch(actions: &Actions, page: &Page) -> Option<Html> {
+    let branch = page.timeline.left?;
+    let name = &page.timeline.branches.iter().find(|one| one.id == branch)?.name;
+    let onclick = actions.clicking(move |actions| {
+        actions.try_to(|id| Command::Branch { id, branch, act: BranchAct::Open });
+    });
+    let back = html! { <button {onclick}>{ unsaved::back_to(name) }</button> };
+    reminder(actions, page, Reminder::Branch(page.timeline.on), unsaved::branched(name), back)
+}
+
+fn omitted_branches(actions: &Actions, page: &Page) -> Option<Html> {
+    let omitted = page.timeline.branches.iter().filter(|branch| branch.is_omitted);
+    let names: Vec<String> = omitted.map(|branch| words::branch_name(&branch.name)).collect();
+    (!names.is_empty()).then(|| {
+        let list =
+            button("", words::BRANCHES, actions.changing(|| PageEvent::Open(Card::Branches)));
+        notice("undecided", unsaved::omitted(&names), list)
+    })
+}
+
+fn reminder(
+    actions: &Actions,
+    page: &Page,
+    which: Reminder,
+    text: impl Into<Html>,
+    buttons: Html,
+) -> Option<Html> {
+    let close = dismiss(actions, move || PageEvent::Dismiss(which));
+    // The key keeps a focused button of one notice from becoming *Discard* in another.
+    let buttons = html! { <key={format!("{which:?}")}>{ buttons }{ close }</> };
+    (!page.dismissed.contains(&which)).then(|| notice("undecided", text, buttons))
+}

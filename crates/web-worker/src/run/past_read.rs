@@ -1,0 +1,79 @@
+//! Reads at an earlier time on a copy of the world, so that looking at the past starts no branch.
+//!
+//! Only running a shell line shows what it does. So each line runs on the copy first. If it has sent anything other than
+//! queries, the copy is dropped, and the line runs again as an ordinary action.
+
+use phrase::Phrase;
+use sim::scenario::Node;
+use sim::view::Task;
+use sim::world::GivenAction;
+use sim_tools::tasks;
+use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, RequestId};
+
+use super::{Reply, Run};
+
+impl Run {
+    /// Returns the reply to a console line, if the displayed time is in the past and the line only reads.
+    pub(super) fn read_line_in_past(
+        &mut self,
+        id: RequestId,
+        at: Option<Node>,
+        line: &str,
+        drive: bool,
+    ) -> Option<Reply> {
+        let mut copy = self.copy_of_past()?;
+        copy.set_terminal(self.terminal());
+        let reply = copy.console(id, at, line, drive);
+        let answer = self.finish_read(&mut copy, reply)?;
+        self.set_terminal(copy.terminal());
+        self.workbench.has_ended = copy.workbench.has_ended;
+        Some((id, Ok(Answer::Console(answer))))
+    }
+
+    /// Carries out a task, if the displayed time is in the past and the task only reads.
+    pub(super) fn read_key_in_past(&mut self, task: &Task) -> Option<()> {
+        let Task::Read(_) = task else { return None };
+        let mut copy = self.copy_of_past()?;
+        let step = copy.act(|world| tasks::plan(world, task)).ok()?.pop()?;
+        // The plan may wait for an election.
+        copy.world_mut().run_to_event(step.event);
+        let id = self.next_own_id(false);
+        let reply = copy.console(id, None, &step.line, false);
+        let answer = Some(self.finish_read(&mut copy, reply)?);
+        let at_ns = self.shown().now_ns();
+        self.journal
+            .typed(self.branch(), ConsoleLine { id, at: None, line: step.line, at_ns, answer });
+        Some(())
+    }
+
+    fn copy_of_past(&self) -> Option<Run> {
+        (self.timeline.is_earlier() && self.live.is_none()).then(|| Run {
+            playhead: self.playhead,
+            has_stages: self.has_stages,
+            ..Run::new(self.timeline.start_of_branch(), false)
+        })
+    }
+
+    /// Runs the copy to its response, unless it does more than read.
+    fn finish_read(&mut self, copy: &mut Run, reply: Option<Reply>) -> Option<ConsoleAnswer> {
+        if !copy.has_only_read() {
+            return None;
+        }
+        // The rest of a shell line runs after the response, and may write a file.
+        let reply = reply.or_else(|| copy.await_answers().pop()).filter(|_| copy.has_only_read());
+        let (_, Ok(Answer::Console(answer))) = reply? else { return None };
+        self.actions.refusal = None;
+        self.actions.past_read = Some((self.clock_ns(), copy.last_sentence().unwrap_or_default()));
+        // No time has passed in this run, and its console hides a response until its time.
+        Some(ConsoleAnswer { took_ns: 0, ..answer })
+    }
+
+    fn has_only_read(&self) -> bool {
+        let given = self.world().given();
+        !given.is_empty() && given.iter().all(GivenAction::is_query)
+    }
+
+    fn last_sentence(&self) -> Option<Phrase> {
+        Some(self.actions.last.as_ref()?.preview.stages.last()?.view.sentence.clone())
+    }
+}

@@ -1,0 +1,160 @@
+//! The stored form of the branches beside the current branch.
+//!
+//! ```text
+//! postcard(the current branch's name, its first event, [StoredBranch])  postcard([Image])
+//! ```
+//!
+//! A branch is stored as its scenario. If no scenario reproduces it, as in a cluster that was booted from files, its
+//! `lines` are empty and the next image has its disks. Such a branch comes back like the current branch: its servers
+//! restart. The list of images is absent if it is empty.
+
+use disk::{Disk, PageKey};
+use serde::{Deserialize, Serialize};
+use sim::head::Head;
+use sim::scenario::Scenario;
+use sim::world::World;
+use sim_tools::timeline::MAIN;
+
+use super::Run;
+use crate::revive::{reload, remember};
+
+/// The limit for the disks of all images, which are written again whenever the list of branches changes.
+const IMAGE_BYTES_MAX: u64 = 64_000_000;
+
+#[derive(Serialize, Deserialize)]
+struct StoredBranch {
+    name: String,
+    /// The event at which the branch diverged from another branch.
+    began: Option<u64>,
+    lines: String,
+    /// The furthest event reached, and its time.
+    left_at: (u64, u64),
+}
+
+/// A branch's latest world.
+#[derive(Serialize, Deserialize)]
+struct Image {
+    head: Vec<u8>,
+    actions: Vec<String>,
+    disks: Vec<DiskImage>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct DiskImage {
+    metadata: Vec<u8>,
+    pages: Vec<(PageKey, Vec<u8>)>,
+}
+
+impl Run {
+    /// Encodes the other branches, and notes those that do not fit.
+    pub fn encode_branches(&mut self) -> Vec<u8> {
+        self.encode_branches_within(IMAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn encode_branches_within(&mut self, mut free_bytes: u64) -> Vec<u8> {
+        let on = self.timeline.branch();
+        let (mut others, mut images) = (Vec::new(), Vec::new());
+        self.omitted_branches.clear();
+        self.told = None;
+        for branch in self.timeline.branches().iter().filter(|branch| branch.id != on.id) {
+            let lines = scenario_of(branch.newest()).unwrap_or_default();
+            if lines.is_empty() {
+                let bytes: u64 = branch.newest().disks().map(Disk::used_bytes).sum();
+                if bytes > free_bytes {
+                    self.omitted_branches.push(branch.id);
+                    continue;
+                }
+                free_bytes -= bytes;
+                images.push(Image::of(branch.newest().clone()));
+            }
+            let name = branch.name.clone();
+            others.push(StoredBranch {
+                name,
+                began: branch.began,
+                lines,
+                left_at: branch.reached(),
+            });
+        }
+        if others.is_empty() && on.began.is_none() && on.name == MAIN {
+            return Vec::new();
+        }
+        let list = postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data");
+        if images.is_empty() {
+            list
+        } else {
+            postcard::to_extend(&images, list).expect("plain data")
+        }
+    }
+
+    /// Whether the last encoding has left out a branch.
+    pub fn has_omitted_branches(&self) -> bool {
+        !self.omitted_branches.is_empty()
+    }
+
+    /// Encodes the console transcripts of the current branch and of the encoded branches, in their order.
+    pub fn encode_lines(&self) -> Vec<u8> {
+        let on = self.branch();
+        let all = self.timeline.branches().iter().map(|branch| branch.id);
+        let others = all.filter(|id| *id != on && !self.omitted_branches.contains(id));
+        self.journal.encode(&std::iter::once(on).chain(others).collect::<Vec<_>>())
+    }
+
+    /// Restores the stored branches, and returns whether all could be decoded.
+    pub fn restore_branches(&mut self, bytes: &[u8]) -> bool {
+        if bytes.is_empty() {
+            return true;
+        }
+        let decoded = postcard::take_from_bytes::<(_, _, Vec<StoredBranch>)>(bytes);
+        let Ok(((name, began, others), trailer)) = decoded else { return false };
+        self.timeline.call(name, began);
+        let mut images = postcard::from_bytes::<Vec<Image>>(trailer).into_iter().flatten();
+        let mut is_complete = true;
+        // The journal numbers its transcripts in the same way.
+        for (id, StoredBranch { name, began, lines, left_at }) in (1..).zip(others) {
+            let world = if lines.is_empty() {
+                images.next().and_then(Image::into_world)
+            } else {
+                Scenario::parse(&lines).ok().as_ref().map(World::of_scenario)
+            };
+            match world {
+                Some(world) => self.timeline.restore(id, name, began, world, left_at),
+                None => is_complete = false,
+            }
+        }
+        is_complete
+    }
+}
+
+/// Returns the scenario that reproduces a world. A very long run exceeds the limits of the scenario language.
+fn scenario_of(world: &World) -> Option<String> {
+    let lines = world.remembers_all().then(|| world.recorded().to_string())?;
+    Scenario::parse(&lines).is_ok().then_some(lines)
+}
+
+impl Image {
+    fn of(mut world: World) -> Image {
+        world.settle();
+        Image {
+            head: world.head().encode(),
+            actions: world.recorded_lines().iter().map(ToString::to_string).collect(),
+            disks: world.disks().map(DiskImage::of).collect(),
+        }
+    }
+
+    fn into_world(self) -> Option<World> {
+        let disks =
+            self.disks.into_iter().map(|disk| Disk::import(&disk.metadata, disk.pages).ok());
+        let mut world =
+            World::resume(Head::decode(&self.head).ok()?, disks.collect::<Option<_>>()?).ok()?;
+        remember(&mut world, &self.actions.join("\n"));
+        reload(&mut world);
+        Some(world)
+    }
+}
+
+impl DiskImage {
+    fn of(disk: &Disk) -> DiskImage {
+        let pages = disk.pages().into_iter().filter_map(|key| Some((key, disk.export_page(key)?)));
+        DiskImage { metadata: disk.export_metadata(), pages: pages.collect() }
+    }
+}

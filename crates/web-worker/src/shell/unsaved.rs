@@ -1,0 +1,71 @@
+//! Keeps the unsaved runs that the user has changed and then left, until the user discards them or the page closes. The
+//! page lists them, and asks before it closes.
+
+use std::rc::Rc;
+
+use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, Unsaved};
+
+use super::Shell;
+use super::home::Parked;
+use crate::session::Session;
+
+/// The most characters of a run's label. A line can contain a long value.
+const LABEL_CHARS_MAX: usize = 80;
+
+/// The runs with their labels, oldest first.
+#[derive(Default)]
+pub(super) struct ChangedRuns(Vec<(Parked, String)>);
+
+impl ChangedRuns {
+    /// Takes a run that would otherwise end, and keeps it if it has unsaved changes.
+    pub(super) fn keep(&mut self, parked: Option<Parked>) {
+        let Some(mut parked) = parked.filter(|it| it.session.has_unsaved_changes()) else { return };
+        // If this was the user's cluster, another one has taken its place.
+        if parked.session.memory_reason() != Some(MemoryReason::Visiting) {
+            parked.session.go_on_in_memory(MemoryReason::Visiting);
+        }
+        let label = parked.session.run().last_change().chars().take(LABEL_CHARS_MAX).collect();
+        self.0.push((parked, label));
+    }
+
+    /// Removes the newest run that matches.
+    pub(super) fn take(&mut self, is_wanted: impl Fn(&Parked) -> bool) -> Option<Parked> {
+        let at = self.0.iter().rposition(|(parked, _)| is_wanted(parked))?;
+        Some(self.0.remove(at).0)
+    }
+
+    pub(super) fn discard(&mut self, runs: &[RunId]) {
+        self.0.retain(|(parked, _)| !runs.contains(&parked.id));
+    }
+}
+
+impl Shell {
+    /// Opens a changed run. After a double click, it is open already.
+    pub(super) async fn reopen_changed(self: &Rc<Self>, run: RunId) -> Result<Answer, Refusal> {
+        if self.parking.borrow().changed.0.iter().any(|(parked, _)| parked.id == run) {
+            self.park().await;
+        }
+        let parked = self.parking.borrow_mut().changed.take(|parked| parked.id == run);
+        if let Some(parked) = parked {
+            self.stage(parked.resume(), Opening::Changed { is_linked: false });
+        }
+        Ok(Answer::Done)
+    }
+
+    /// Sends the state of the unsaved work, if it has changed.
+    pub(super) fn report_unsaved(&self) {
+        let (open, parking) = (self.session.borrow(), self.parking.borrow());
+        let left: Vec<_> =
+            parking.changed.0.iter().map(|(parked, label)| (parked.id, label.clone())).collect();
+        let unsaved = Unsaved {
+            exists: !left.is_empty()
+                || open.iter().chain(parking.sessions()).any(Session::has_unsaved_work),
+            is_open: open.as_ref().is_some_and(Session::has_unsaved_changes),
+            left,
+        };
+        if *self.unsaved.borrow() != unsaved {
+            self.say(&Event::Unsaved(unsaved.clone()));
+            self.unsaved.replace(unsaved);
+        }
+    }
+}

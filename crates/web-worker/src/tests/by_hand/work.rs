@@ -1,0 +1,229 @@
+//! Reads in the past, long replays, stored branches and unsaved changes: none of them loses a write.
+
+use super::*;
+
+/// Writes `cat` and then `dog`. Returns an event between the two.
+fn write_both(tab: &mut Tab) -> u64 {
+    tab.write("cat");
+    tab.watch();
+    let event = tab.world().event();
+    tab.write("dog");
+    tab.watch();
+    event
+}
+
+fn seek(tab: &mut Tab, event: u64) {
+    let id = tab.ask(|id| Command::Seek { id, event });
+    assert_eq!(tab.answer(id), Ok(Answer::Done));
+}
+
+fn read(tab: &mut Tab) -> String {
+    tab.start(Task::Read("pet".to_owned()));
+    tab.watch();
+    last_output(tab)
+}
+
+fn last_output(tab: &Tab) -> String {
+    let answer = tab.lines.last().unwrap().answer.as_ref().unwrap();
+    answer.output.english().lines().last().unwrap_or_default().to_owned()
+}
+
+/// Takes turns that have time for only a few events, as a long replay does.
+fn crawl(tab: &mut Tab, turns: u32) {
+    for _ in 0..turns {
+        let mut looks = 0..1;
+        tab.real_ns += 300_000_000;
+        tab.session.turn(tab.real_ns, &mut || looks.next().is_none());
+        tab.hear();
+        tab.complete_one();
+    }
+    assert!(tab.session.run().is_travelling(), "the replay is not over");
+}
+
+fn long_run() -> Tab {
+    let mut tab = Tab::by_hand("etcd");
+    seek(&mut tab, 1_000);
+    write_both(&mut tab);
+    tab.reloaded()
+}
+
+/// Returns a cluster that no scenario reproduces, like one that was booted from files.
+fn without_beginning(preset: &str) -> Tab {
+    let mut world = World::of_scenario(&Scenario::parse(welcome(preset).unwrap()).unwrap());
+    sim::console::enter(&mut world, "restart all").unwrap();
+    world.run_until(1);
+    world.forget_recorded();
+    assert!(!world.remembers_all());
+    let keeper = Keeper::anew(0, &world);
+    Tab::of(Session::kept(Run::new(world, true), keeper), MemoryStore::default()).settled()
+}
+
+fn timeline(tab: &mut Tab) -> (Vec<web_protocol::BranchView>, Option<u32>) {
+    tab.session.run_mut().forget_what_was_told();
+    let Some(Event::Timeline { branches, left, .. }) = tab.session.run_mut().timeline_news() else {
+        panic!("news")
+    };
+    (branches, left)
+}
+
+#[test]
+fn past_read_gets_the_old_value_and_leaves_the_run_alone() {
+    for preset in PRESETS {
+        let mut tab = Tab::by_hand(preset);
+        let event = write_both(&mut tab);
+        for _ in 0..2 {
+            seek(&mut tab, event);
+            let fingerprint = tab.session.run().world().fingerprint();
+            tab.start(Task::Read("pet".to_owned()));
+            assert_eq!(tab.frame().action.past_read.unwrap().1, "The client gets the value cat.");
+            assert_eq!(last_output(&tab), "cat", "{preset}");
+            assert_eq!(
+                (tab.world().event(), tab.session.run().world().fingerprint()),
+                (event, fingerprint)
+            );
+            tab = tab.reloaded();
+        }
+        assert_eq!(read(&mut tab), "dog", "{preset}");
+    }
+}
+
+#[test]
+fn past_line_starts_a_branch_only_if_it_does_more_than_read() {
+    let etcd: [&[&str]; 2] = [
+        &[
+            "get pet",
+            "member list",
+            "endpoint status",
+            "etcdctl get pet | wc -l",
+            "etcdctl endpoint status --cluster",
+        ],
+        &["put a 1", "defrag", "watch pet", "crash n1", "etcdctl get pet && etcdctl put a 1"],
+    ];
+    let zookeeper: [&[&str]; 2] =
+        [&["get /pet", "ls /", "stat /pet", "srvr"], &["get -w /pet", "delete /pet"]];
+    for (preset, [reads, changes]) in [("etcd", etcd), ("zookeeper", zookeeper)] {
+        let mut tab = Tab::by_hand(preset);
+        let event = write_both(&mut tab);
+        for line in reads.iter().chain(changes) {
+            tab.ask(|id| Command::Branch { id, branch: 0, act: BranchAct::Open });
+            seek(&mut tab, event);
+            let id = tab.console(line);
+            assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if answer.ok), "{line}");
+            assert_eq!(tab.session.run().branch() != 0, changes.contains(line), "{line}");
+            assert_eq!(timeline(&mut tab).1, changes.contains(line).then_some(0), "{line}");
+        }
+    }
+}
+
+#[test]
+fn past_read_keeps_a_shell_variable_for_the_next_line() {
+    let mut tab = Tab::by_hand("etcd");
+    let event = write_both(&mut tab);
+    seek(&mut tab, event);
+    tab.output("OLD=$(etcdctl get pet --print-value-only)");
+    assert_eq!((tab.output("echo $OLD").trim(), tab.session.run().branch()), ("cat", 0));
+}
+
+#[test]
+fn replay_reports_progress_and_changes_nothing_if_it_is_cancelled() {
+    let mut tab = long_run();
+    let event = tab.world().event();
+    tab.command(Command::Undo);
+    crawl(&mut tab, 1);
+    assert_eq!(tab.frame().playback.replay_percent, None, "a short replay has no notice");
+    crawl(&mut tab, 15);
+    let before = tab.frame().playback.replay_percent.unwrap();
+    crawl(&mut tab, 15);
+    assert!((before + 1..100).contains(&tab.frame().playback.replay_percent.unwrap()));
+    let waiting = tab.console("del pet");
+    tab.command(Command::CancelReplay);
+    assert!(tab.answer(waiting).is_err());
+    assert_eq!((tab.world().event(), tab.frame().playback.playing), (event, true));
+    assert_eq!((read(&mut tab).as_str(), tab.session.run().branch()), ("dog", 0));
+}
+
+#[test]
+fn replay_returns_to_an_earlier_time_if_the_user_leaves() {
+    let mut tab = long_run();
+    seek(&mut tab, 900);
+    tab.command(Command::SeekTime { at_ns: tab.world().now_ns() / 2 });
+    crawl(&mut tab, 2);
+    tab.session.leave();
+    assert_eq!(tab.world().event(), 900);
+}
+
+#[test]
+fn replay_holds_back_an_action_until_it_has_arrived() {
+    let mut tab = long_run();
+    tab.command(Command::Undo);
+    crawl(&mut tab, 2);
+    assert_eq!(tab.output("put a 1"), "OK");
+    assert_eq!(read(&mut tab), "cat");
+}
+
+#[test]
+fn replay_of_a_stored_branch_survives_a_reload_on_its_way() {
+    let mut tab = long_run();
+    tab.command(Command::Undo);
+    tab.play(3);
+    let mut tab = tab.reloaded();
+    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    crawl(&mut tab, 5);
+    let mut tab = Tab::reopened(tab.shelf).settled();
+    assert_eq!(read(&mut tab), "cat");
+    tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    assert_eq!(tab.output("get pet"), "pet\ndog");
+}
+
+#[test]
+fn branch_without_a_scenario_keeps_its_disks_and_its_console() {
+    for preset in PRESETS {
+        let mut tab = without_beginning(preset);
+        write_both(&mut tab);
+        tab.command(Command::Undo);
+        tab.play(3);
+        for (value, lines) in [("dog", 2), ("cat", 1), ("dog", 3)] {
+            tab = tab.reloaded();
+            tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+            assert_eq!(tab.lines.len(), lines, "{preset}");
+            assert_eq!(read(&mut tab), value, "{preset}");
+        }
+    }
+}
+
+#[test]
+fn branch_beyond_the_limit_is_reported_and_a_cut_image_is_noticed() {
+    let mut tab = without_beginning("etcd");
+    write_both(&mut tab);
+    let bytes: u64 = tab.world().disks().map(disk::Disk::used_bytes).sum();
+    for _ in 0..2 {
+        tab.command(Command::Undo);
+        tab.play(3);
+    }
+    assert!(!tab.session.has_unsaved_work());
+    let stored = tab.session.run_mut().encode_branches_within(bytes);
+    let omitted: Vec<bool> = timeline(&mut tab).0.iter().map(|branch| branch.is_omitted).collect();
+    assert_eq!((omitted, tab.session.has_unsaved_work()), (vec![false, true, false], true));
+    let restores = |bytes| Run::new(tab.world().clone(), false).restore_branches(bytes);
+    assert!(restores(&stored) && !restores(&stored[..stored.len() - 1]));
+}
+
+#[test]
+fn unsaved_changes_begin_with_a_write_and_end_when_the_store_has_the_copy() {
+    let run = Run::of_scenario(&Scenario::parse(&format!("{SCENARIO}1s put a 1")).unwrap());
+    let mut tab =
+        Tab::of(Session::in_memory(run, MemoryReason::Visiting), MemoryStore::default()).settled();
+    for (line, is_change) in [("help", false), ("get a", false), ("put b 2", true)] {
+        let command = Command::Console { id: 0, at: None, line: line.to_owned(), drive: false };
+        tab.session.note_user_command(&command);
+        tab.output(line);
+        assert_eq!(tab.session.has_unsaved_changes(), is_change, "{line}");
+    }
+    tab.session.keep_from_now_on(Keeper::anew(0, tab.world()));
+    tab.turn();
+    assert!(tab.session.has_unsaved_changes());
+    assert!(matches!(tab.statuses.last(), Some(StorageStatus::Persistent { stalled: true, .. })));
+    tab.complete_one();
+    assert!(!tab.session.has_unsaved_changes());
+    assert!(matches!(tab.statuses.last(), Some(StorageStatus::Persistent { stalled: false, .. })));
+}

@@ -1,0 +1,278 @@
+// Tests that navigation, reloads and looks at the past lose none of the user's work.
+
+import { whileOpening } from "./delays.mjs";
+import { PATIENCE_MS, Visitor, check, inWindow, same, until } from "./harness.mjs";
+import { accessible } from "./looks.mjs";
+import { visit } from "./session.mjs";
+
+const BOTH = "a\n1\nb\n2";
+
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const notice = (page, hasText) => page.locator(".notice", { hasText });
+const open = (page, hash) => page.evaluate((hash) => (location.hash = hash), hash);
+const isSaved = (page) => page.locator("[data-state=saved]").waitFor({ state: "attached" });
+const at = (hash, test) => ({ address }) => visit({ address: address + hash }, test);
+
+/** Writes two keys to the saved cluster. Returns the event between the writes, and a link to the run. */
+async function writeBoth(visitor) {
+  await visitor.hurry();
+  await visitor.output("put a 1");
+  const { event } = await visitor.state();
+  await until("time to pass", async () => (await visitor.state()).event > event);
+  await visitor.output("put b 2");
+  return { event, link: await visitor.call("link") };
+}
+
+async function openLink(visitor) {
+  const { link } = await writeBoth(visitor);
+  await open(visitor.page, link);
+  await notice(visitor.page, "shared run").waitFor();
+  await visitor.page.locator(".undo:enabled").waitFor();
+}
+
+async function hasBothAfterReload(visitor) {
+  await visitor.call("flushed");
+  await visitor.reload();
+  same(await visitor.output("get a c"), BOTH, "the saved keys");
+  same(await visitor.page.locator(".timeline .branch").count(), 0, "branches");
+}
+
+/** Acts between the request for the saved cluster and its first frame. */
+const onTheWayBack = (leave, act) => async (visitor) => {
+  const { page } = visitor;
+  await openLink(visitor);
+  await whileOpening(page, async () => {
+    await leave(visitor);
+    await act(page);
+  });
+  await isSaved(page);
+  await visitor.hurry();
+  same(await visitor.output("get a c"), BOTH, "the keys after the way back");
+  await hasBothAfterReload(visitor);
+};
+
+const byMenu = (visitor) => visitor.choose("cluster", "Back to my cluster");
+
+async function byHistory({ page }) {
+  await page.goBack();
+  await page.getByText("Starting the cluster…").waitFor();
+}
+
+async function byList(visitor) {
+  await visitor.choose("cluster", "Manage saved clusters…");
+  await button(visitor.page, "Open").click();
+  await visitor.page.keyboard.press("Escape");
+}
+
+async function enter(page, line) {
+  await page.locator("#prompt").focus();
+  await page.keyboard.type(`${line}\n`);
+}
+
+async function earlyLine(page) {
+  await enter(page, "del b");
+  same(await page.locator("#prompt").inputValue(), "del b", "the line at the prompt");
+}
+
+async function bootedBranch(visitor) {
+  const { page } = visitor;
+  await button(page, "Boot as a cluster").first().click();
+  await page.locator(".node.leader").waitFor();
+  await visitor.choose("cluster", "Save a copy");
+  await button(page, "Close").click();
+  same(await visitor.type("put mine 7"), "OK", "a write");
+  await page.locator(".undo").click();
+  await visitor.says("the previous one is kept");
+  await visitor.call("flushed");
+  await visitor.reload();
+  same(await visitor.output("get mine"), "", "the undone write");
+  await visitor.choose("cluster", "Branches and comparison…");
+  await page.locator(".branches-card [data-on=false]").getByRole("button", { name: "Open" }).click();
+  await visitor.hurry();
+  same(await visitor.output("get mine"), "mine\n7", "the write in its branch");
+}
+
+async function watchRecovery({ page }) {
+  await page.locator(".node.leader").waitFor();
+  await button(page, "Write").click();
+  await button(page, "Test every crash point").click();
+  await button(page, "Watch this recovery").click();
+  await button(page, "Back to the crash test").waitFor();
+  // A recovery pauses at its end.
+  await page.locator(".play-stages button.done", { hasText: "Replay WAL" }).waitFor();
+  await button(page, "Play").waitFor({ timeout: PATIENCE_MS });
+}
+
+async function openFile(visitor) {
+  await writeBoth(visitor);
+  await visitor.page.evaluate(async () => window.quorarium.load(await window.quorarium.save()));
+  await visitor.cluster("Unsaved cluster");
+}
+
+/** Whether the page would make the browser ask before it closes. */
+const asks = (page) => page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+
+async function change(visitor) {
+  await visitor.hurry();
+  await visitor.type("member list");
+  same(await asks(visitor.page), false, "a question after a read");
+  same(await visitor.type("put mine 7"), "OK", "a write");
+}
+
+const hasChange = async (visitor, when) => same(await visitor.output("get mine"), "mine\n7", `the change ${when}`);
+
+const offersToSave = (openRun) => async (visitor) => {
+  const { page } = visitor;
+  await openRun(visitor);
+  await change(visitor);
+  const offer = notice(page, "A reload discards them");
+  await offer.waitFor();
+  const question = page.waitForEvent("dialog");
+  await page.evaluate(() => void setTimeout(() => location.reload()));
+  await (await question).dismiss();
+  await hasChange(visitor, "after a refused reload");
+  await button(offer, "Save a copy").click();
+  await isSaved(page);
+  same([await offer.count(), await asks(page)], [0, false], "the notice and the question, once it is saved");
+  await visitor.reload();
+  await hasChange(visitor, "after a reload");
+};
+
+async function courseAndBack(visitor) {
+  const { page } = visitor;
+  await openLink(visitor);
+  await change(visitor);
+  for (const [hash, content] of [["#course", ".chapter"], ["#one-server/1", "[data-arrived=true]"]]) {
+    await open(page, hash);
+    await page.locator(content).first().waitFor();
+    const hasAsked = await asks(page);
+    await page.goBack();
+    await visitor.cluster("Unsaved cluster");
+    await hasChange(visitor, `after ${hash}`);
+    check(hasAsked, `the page would close without a question at ${hash}`);
+  }
+}
+
+async function leftRun(visitor) {
+  const { page } = visitor;
+  await openFile(visitor);
+  await change(visitor);
+  await byMenu(visitor);
+  await notice(page, "put mine 7").waitFor();
+  await accessible(visitor, "the notice about a run that was left");
+  await button(page, "Open that run").click();
+  await hasChange(visitor, "after a look at the saved cluster");
+  await visitor.choose("cluster", "ZooKeeper, 1 server");
+  await visitor.cluster("ZooKeeper");
+  await visitor.choose("cluster", /put mine 7/);
+  await hasChange(visitor, "after a new cluster");
+  await byMenu(visitor);
+  await button(page, "Discard").click();
+  await until("no question", async () => !(await asks(page)));
+}
+
+async function readInPast(visitor) {
+  const { page } = visitor;
+  await visitor.call("seek", (await writeBoth(visitor)).event);
+  await page.getByLabel("Key", { exact: true }).fill("a");
+  await button(page, "Read").click();
+  await visitor.says("The client gets the value 1.");
+  for (const line of ["get a c", "etcdctl get a c"]) same(await visitor.type(line), "a\n1", line);
+  await hasBothAfterReload(visitor);
+}
+
+async function writeInPast(visitor) {
+  await visitor.call("seek", (await writeBoth(visitor)).event);
+  await button(visitor.page, "Write").click();
+  await button(notice(visitor.page, "this is a new branch"), "Back to “main”").click();
+  same(await visitor.output("get a c"), BOTH, "the keys in the first branch");
+}
+
+async function longUndo(visitor) {
+  const { page } = visitor;
+  await visitor.hurry();
+  await visitor.call("seek", 1_000_000);
+  await writeBoth(visitor);
+  await visitor.call("flushed");
+  await visitor.reload();
+  await page.locator(".undo").click();
+  await until("progress", () => page.getByRole("progressbar").evaluate((bar) => bar.value > 0));
+  await button(page, "Cancel").click();
+  await page.getByRole("progressbar").waitFor({ state: "detached" });
+  await hasBothAfterReload(visitor);
+}
+
+async function neverStarts(context, address) {
+  await context.route("**/worker_loader-*", (route) => route.fulfill({ contentType: "text/javascript", body: "" }));
+  const { page } = await Visitor.arrive(context, `${address}#workbench`);
+  await page.getByRole("alert").filter({ hasText: "longer than usual" }).waitFor();
+  await context.unrouteAll();
+  await button(page, "Reload").click();
+  await page.locator(".node.leader").waitFor();
+}
+
+async function keepsFocus(visitor) {
+  const { page } = visitor;
+  const leadsTo = async (control, focused) => {
+    await control.press("Enter");
+    await page.locator(focused).and(page.locator(":focus")).waitFor({ state: "attached" });
+  };
+  await page.locator(".node.leader").waitFor();
+  await button(page, "Write").click();
+  await leadsTo(button(page, "Test every crash point"), ".crash-test h2");
+  await leadsTo(button(page, "Close"), ".play-stages .test");
+  await leadsTo(page.locator(".cut.all"), "button:text('Restart all servers')");
+  await leadsTo(button(page, "Restart all servers"), ".next:has(.cut)");
+  await page.locator(".play-stages[data-over=true]").waitFor();
+  await leadsTo(button(page, "Crash"), ".acts .restart");
+  await leadsTo(page.locator(".acts .restart"), ".acts");
+}
+
+async function refusedValue(visitor) {
+  const { page } = visitor;
+  const [field, long] = [page.getByLabel("Value", { exact: true }), "x".repeat(70_000)];
+  await field.fill(long);
+  await button(page, "Write").click();
+  await visitor.says("Shorten it");
+  check((await field.inputValue()) === long, "the refused value is gone");
+  await field.fill("short");
+  await button(page, "Write").click();
+  await visitor.says("pet=short");
+  same(await field.inputValue(), "cat", "the next value");
+}
+
+async function longRun(visitor) {
+  const { page } = visitor;
+  await visitor.call("load", "cluster etcd nodes=1\n1s crash n1\n86500s restart n1\n");
+  await visitor.call("seek", 2_000);
+  await page.locator(".clock", { hasText: /^24 h 0\d min/ }).waitFor();
+  for (const width of [1100, 980, 390]) {
+    await page.setViewportSize({ width, height: 800 });
+    await until(`separate labels in ${width} pixels`, async () => {
+      const boxes = await page.locator(".track .tick").evaluateAll((all) => all.map((one) => one.getBoundingClientRect().toJSON()));
+      return boxes.length > 1 && boxes.slice(1).every((box, before) => box.left > boxes[before].right);
+    });
+  }
+}
+
+const inWorkbench = (claim, test, more) => ({ claim: `user's work: ${claim}`, test: at("#workbench", test), ...more });
+
+export const usersWork = [
+  inWorkbench("Undo after Back to my cluster does not reach it", onTheWayBack(byMenu, (page) => page.locator(".undo").click()), { journey: true }),
+  inWorkbench("a click on the empty timeline does not rewind it", onTheWayBack(byHistory, (page) => page.locator(".track").click())),
+  inWorkbench("a line does not reach a cluster that opens from the list", onTheWayBack(byList, (page) => enter(page, "del b"))),
+  inWorkbench("a line stays at the prompt until the cluster is shown", onTheWayBack(byHistory, earlyLine)),
+  { claim: "user's work: a branch of a cluster from files survives a reload", test: at("#sample/etcd-healthy", bootedBranch) },
+  inWorkbench("a changed link asks before a reload, and can be saved", offersToSave(openLink)),
+  inWorkbench("a changed recovery asks before a reload, and can be saved", offersToSave(watchRecovery)),
+  inWorkbench("a changed file asks before a reload, and can be saved", offersToSave(openFile)),
+  inWorkbench("Back returns to a link's run with its changes", courseAndBack),
+  inWorkbench("a changed run waits until it is discarded", leftRun),
+  inWorkbench("a read in the past starts no branch", readInPast),
+  inWorkbench("a write in the past offers the way back", writeInPast),
+  inWorkbench("a long Undo shows progress and can be cancelled", longUndo),
+  inWorkbench("a refused value stays in its field", refusedValue),
+  { claim: "slow start: the page says so and offers a reload", test: ({ address }) => inWindow((context) => neverStarts(context, address)) },
+  { claim: "keyboard focus: it is never lost, and never lands on a fault", test: at("#workbench", keepsFocus) },
+  { claim: "long run: the clock has hours, and the timeline's labels fit", test: at("#workbench", longRun) },
+];
