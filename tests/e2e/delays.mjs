@@ -29,14 +29,16 @@ function delayAtRandom(dice) {
   };
 }
 
-/** Delays the commands, locks and transactions of every worker that starts from now on. */
-export function delayWorkers(context, seed) {
+/** Runs the script that `patch` returns at the start of each worker from now on. */
+export function patchWorkers(context, patch) {
   return context.route("**/worker_loader-*", async (route) => {
-    const patch = `(${delayAtRandom})(new (${Dice})(${(seed += 2)}));`;
     const script = await (await fetch(route.request().url())).text();
-    await route.fulfill({ contentType: "text/javascript", body: patch + script });
+    await route.fulfill({ contentType: "text/javascript", body: patch() + script });
   });
 }
+
+/** Delays the workers' commands, locks and transactions. */
+export const delayWorkers = (context, seed) => patchWorkers(context, () => `(${delayAtRandom})(new (${Dice})(${(seed += 2)}));`);
 
 /** Keeps the page's worker from opening a saved cluster while `work` runs. */
 export async function whileOpening(page, work) {

@@ -1,6 +1,6 @@
 // Tests that navigation, reloads and looks at the past lose none of the user's work.
 
-import { whileOpening } from "./delays.mjs";
+import { patchWorkers, whileOpening } from "./delays.mjs";
 import { PATIENCE_MS, Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { accessible } from "./looks.mjs";
 import { visit } from "./session.mjs";
@@ -171,6 +171,29 @@ async function leftRun(visitor) {
   await until("no question", async () => !(await asks(page)));
 }
 
+async function backFromRecovery(visitor) {
+  const { page } = visitor;
+  await openLink(visitor);
+  await change(visitor);
+  await page.locator(".undo").click();
+  await visitor.says("the previous one is kept");
+  for (const name of ["Write", "Test every crash point", "Watch this recovery", "Back to the crash test", "Close"]) await button(page, name).click();
+  await notice(page, "A reload discards them").waitFor();
+  await page.locator(".timeline .branch").waitFor();
+  same(await notice(page, "You left").count(), 0, "other runs with changes");
+}
+
+async function withoutStorage(context, address) {
+  await patchWorkers(context, () => 'Object.defineProperty(self, "indexedDB", { value: undefined });');
+  const visitor = await Visitor.arrive(context, `${address}#workbench`);
+  await notice(visitor.page, "no storage").waitFor();
+  await change(visitor);
+  await openLink(visitor);
+  await visitor.choose("cluster", "ZooKeeper, 1 server");
+  await button(visitor.page, "Open that run").click();
+  await hasChange(visitor, "after a link and a new cluster");
+}
+
 async function readInPast(visitor) {
   const { page } = visitor;
   await visitor.call("seek", (await writeBoth(visitor)).event);
@@ -268,6 +291,8 @@ export const usersWork = [
   inWorkbench("a changed file asks before a reload, and can be saved", offersToSave(openFile)),
   inWorkbench("Back returns to a link's run with its changes", courseAndBack),
   inWorkbench("a changed run waits until it is discarded", leftRun),
+  inWorkbench("a recovery leads back to the changed run, with its branches", backFromRecovery),
+  { claim: "user's work: without storage, a new cluster does not end the changed one", test: ({ address }) => inWindow((context) => withoutStorage(context, address)) },
   inWorkbench("a read in the past starts no branch", readInPast),
   inWorkbench("a write in the past offers the way back", writeInPast),
   inWorkbench("a long Undo shows progress and can be cancelled", longUndo),

@@ -330,6 +330,8 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
     },
+    /// Names the link that stands for this run in the browser's history from now on; see [`Command::Visit`].
+    Relink(String),
     /// Opens one of the [unsaved runs](crate::Unsaved::left) again.
     Reopen(RunId),
     /// Deletes some of the [unsaved runs](crate::Unsaved::left).

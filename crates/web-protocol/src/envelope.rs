@@ -38,7 +38,7 @@ impl Envelope {
 
 impl Command {
     /// Whether the command means the same whichever run is open. A command that is not listed here needs its run.
-    fn is_for_tab(&self) -> bool {
+    pub fn is_for_tab(&self) -> bool {
         self.leaves_run()
             || matches!(
                 self,
@@ -168,6 +168,7 @@ impl Command {
             | Command::NextMark
             | Command::Newest
             | Command::CancelReplay
+            | Command::Relink(_)
             | Command::Select(..)
             | Command::Unfollow
             | Command::Forwarded(..)

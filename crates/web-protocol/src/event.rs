@@ -55,6 +55,8 @@ pub enum Event {
         on: u32,
         /// The branch with the later actions, if an action in the past has just started the current branch.
         left: Option<u32>,
+        /// Whether a store would have no room for the current branch, once another branch starts.
+        is_full: bool,
         /// The current branch's markers, oldest first.
         marks: Vec<Mark>,
         /// The times and lines of the scenario's next commands. Some may have run since.

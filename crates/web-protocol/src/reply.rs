@@ -122,6 +122,9 @@ pub enum Refusal {
     /// The command was for a run that is no longer open.
     #[say("Another cluster was opening, so the command did not run.")]
     Stale,
+    /// The command came during a long replay.
+    #[say("A replay was in progress, so the command did not run.")]
+    Replaying,
     /// An IndexedDB error.
     #[say("{message}")]
     Storage {
@@ -146,6 +149,7 @@ impl Refusal {
             | Refusal::Link { .. }
             | Refusal::NotPossible { .. }
             | Refusal::Stale
+            | Refusal::Replaying
             | Refusal::Storage { .. } => self.say(),
         }
     }

@@ -56,15 +56,16 @@ impl Journal {
     pub fn typed(&mut self, branch: u32, line: ConsoleLine) {
         self.changes += 1;
         let lines = self.branches.get_or_default(branch);
-        let place = lines.partition_point(|other| other.at_ns <= line.at_ns);
-        lines.insert(place, line);
-        let mut bytes = 0;
-        let fit = lines.iter().rev().take(LINES_MAX).take_while(|line| {
+        // Make room first, because a line that is typed in the past can be the oldest.
+        let mut bytes = size(&line);
+        let fit = lines.iter().rev().take(LINES_MAX - 1).take_while(|line| {
             bytes += size(line);
             bytes <= BYTES_MAX
         });
-        let surplus = lines.len() - fit.count().max(1);
+        let surplus = lines.len() - fit.count();
         lines.drain(..surplus);
+        let place = lines.partition_point(|other| other.at_ns <= line.at_ns);
+        lines.insert(place, line);
     }
 
     /// Records a request's response. Requests without a console line are ignored.
@@ -264,6 +265,15 @@ mod tests {
         assert!(branch[1].1.contains("another branch"), "its answer came later: {branch:?}");
         assert_eq!(ids(branch), [1, 2, 4]);
         assert_eq!(ids(shown(&mut journal, 0, None)), [1, 2, 3]);
+    }
+
+    #[test]
+    fn full_journal_keeps_a_new_line_before_all_others() {
+        let mut journal = Journal::default();
+        (10..1_000).for_each(|id| journal.typed(0, line(id, id.into())));
+        journal.typed(0, line(1, 1));
+        assert_eq!(shown(&mut journal, 0, Some(1)), [(1, String::new())]);
+        assert_eq!(shown(&mut journal, 0, None).len(), LINES_MAX);
     }
 
     #[test]

@@ -261,7 +261,7 @@ impl Keeper {
 
 /// Encodes a session as a file.
 pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
-    let (branches, lines) = (run.encode_branches(), run.encode_lines());
+    let (branches, lines) = run.encode_for_file().ok_or(FileError::TooLarge)?;
     let world = run.world_mut();
     world.settle();
     let mut backlog = whole(0, world);

@@ -73,9 +73,8 @@ pub struct Session {
     cadence: Cadence,
     /// The commands that wait for the end of a seek.
     deferred: VecDeque<Command>,
-    /// Who has acted in the run.
-    actor: unsaved::Actor,
-    /// The link that has opened the run.
+    at_risk: unsaved::AtRisk,
+    /// The link that stands for the run in the browser's history.
     pub link: Option<String>,
     outputs: Vec<Output>,
 }
@@ -107,7 +106,7 @@ impl Session {
             is_resting: false,
             cadence: Cadence::default(),
             deferred: VecDeque::new(),
-            actor: unsaved::Actor::Script,
+            at_risk: unsaved::AtRisk::Nothing,
             link: None,
             outputs: Vec::new(),
         }
@@ -207,7 +206,7 @@ impl Session {
     /// Handles a command for this session. Returns the command if it concerns another session.
     pub fn command(&mut self, command: Command) -> Option<Command> {
         if self.must_defer(&command) {
-            self.deferred.push_back(command);
+            self.defer(command);
             return None;
         }
         self.execute(command)
@@ -245,6 +244,7 @@ impl Session {
             Command::Recovery { id, screen } => {
                 self.reply((id, self.run.link_to_recovery(screen).map(Answer::Link)));
             }
+            Command::Relink(link) => self.link = Some(link),
             Command::Undo => self.run.undo(),
             Command::AutoSpeed => self.run.choose_auto(),
             Command::Pause => self.run.pause(),

@@ -101,6 +101,7 @@ fn fingerprint(scenario: &Path) -> Value {
     // A recording that skips an fsync violates an invariant.
     let skips_sync = fs::read_to_string(scenario).unwrap().contains("skip-sync");
     assert_eq!(output.status.code(), Some(skips_sync.into()), "{output:?}");
+    assert!(output.stderr.is_empty(), "{output:?}");
     serde_json::from_slice::<Value>(&output.stdout).unwrap()["fingerprint"].take()
 }
 

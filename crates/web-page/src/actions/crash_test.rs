@@ -43,10 +43,11 @@ async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
     let Answer::Link(text) = actions.request(|id| Command::Recovery { id, screen }).await? else {
         return Ok(());
     };
-    // A saved cluster waits for the user's return. An unsaved run survives only as a link in the history.
+    // A saved cluster waits for the user's return. The way back to an unsaved run is a link in the history.
     if page.in_memory() && page.navigation.layout == Layout::Workbench {
         let screen = page.screen();
         if let Answer::Link(grid) = actions.request(|id| Command::Share { id, screen }).await? {
+            actions.send(Command::Relink(grid.clone()));
             browser::set_address(&Address::Link(grid), false);
         }
     }

@@ -204,7 +204,7 @@ impl Actions {
             let Err(refusal) = reply.await else { return };
             refused();
             // The next frame shows why a task is not possible.
-            if refusal == Refusal::Stale {
+            if !matches!(refusal, Refusal::NotPossible { .. }) {
                 actions.dispatch(PageEvent::Refused(refusal.say()));
             }
         });

@@ -14,6 +14,8 @@ pub(crate) struct Timeline {
     pub(crate) on: u32,
     /// The branch with the later actions, if an action in the past has just started the current branch.
     pub(crate) left: Option<u32>,
+    /// Whether a store would have no room for the current branch, once another branch starts.
+    pub(crate) is_full: bool,
     /// The current branch's markers, oldest first.
     pub(crate) marks: Vec<Mark>,
     /// The times and lines of the scenario's next commands. Some may have run since.

@@ -2,7 +2,7 @@
 
 use web_protocol::{Opening, Unsaved};
 
-use super::layout::Origin;
+use super::layout::{Layout, Origin};
 use super::page::Page;
 
 /// A notice that the user can dismiss until another run opens.
@@ -14,18 +14,24 @@ pub(crate) enum Reminder {
     LeftRuns,
     /// An action in the past has started this branch.
     Branch(u32),
+    /// The store has no room for another branch.
+    Full,
 }
 
 impl Page {
     pub(crate) fn has_unsaved_work(&self) -> bool {
-        self.unsaved.exists || self.has_unsaved_commands()
+        self.unsaved.exists || self.has_unsaved_attempt()
     }
 
-    /// Whether the user has typed in a terminal that no address opens again, such as one with the user's backup.
-    pub(crate) fn has_unsaved_commands(&self) -> bool {
-        self.navigation.origin == Origin::User
+    /// Whether the user has played a challenge or a terminal that comes from a file. The tab keeps only the attempts
+    /// that an address opens again.
+    pub(crate) fn has_unsaved_attempt(&self) -> bool {
+        let has_played = self.exercise().is_some_and(|attempt| !attempt.entries.is_empty())
+            || self.challenge().is_some_and(|attempt| !attempt.moves.is_empty());
+        has_played
             && !self.is_embedded
-            && self.exercise().is_some_and(|attempt| !attempt.entries.is_empty())
+            && self.navigation.layout == Layout::Story
+            && matches!(self.navigation.origin, Origin::User | Origin::File)
     }
 
     /// The notice about changes takes the place of a plain notice about the opening, so that no button moves.

@@ -7,7 +7,6 @@ use super::menu::{heading, item};
 use super::notices::{dismiss, keep, notice};
 use super::text::button;
 use crate::actions::Actions;
-use crate::model::card::Card;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::unsaved::Reminder;
@@ -15,12 +14,12 @@ use crate::words::{self, unsaved};
 
 /// Draws the notices that apply.
 pub(super) fn notices(actions: &Actions, page: &Page) -> Vec<Html> {
-    if page.has_unsaved_commands() {
+    if page.has_unsaved_attempt() {
         return Vec::from_iter(reminder(
             actions,
             page,
             Reminder::Changes,
-            unsaved::COMMANDS,
+            unsaved::ATTEMPT,
             Html::default(),
         ));
     }
@@ -82,11 +81,15 @@ fn left_branch(actions: &Actions, page: &Page) -> Option<Html> {
 fn omitted_branches(actions: &Actions, page: &Page) -> Option<Html> {
     let omitted = page.timeline.branches.iter().filter(|branch| branch.is_omitted);
     let names: Vec<String> = omitted.map(|branch| words::branch_name(&branch.name)).collect();
-    (!names.is_empty()).then(|| {
-        let list =
-            button("", words::BRANCHES, actions.changing(|| PageEvent::Open(Card::Branches)));
-        notice("undecided", unsaved::omitted(&names), list)
-    })
+    if page.in_memory() || names.is_empty() && !page.timeline.is_full {
+        return None;
+    }
+    let save = button("", words::SAVE, actions.clicking(Actions::save));
+    if names.is_empty() {
+        reminder(actions, page, Reminder::Full, unsaved::FULL, save)
+    } else {
+        Some(notice("undecided", unsaved::omitted(&names), save))
+    }
 }
 
 fn reminder(

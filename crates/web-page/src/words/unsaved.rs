@@ -6,8 +6,11 @@ use super::{branch_name, shortened};
 
 pub(crate) const CHANGES: Text =
     text!("Your changes to this run are not saved. A reload discards them.");
-pub(crate) const COMMANDS: Text =
-    text!("This terminal is not saved. It ends when you leave it or reload the page.");
+pub(crate) const ATTEMPT: Text =
+    text!("This attempt is not saved. It ends when you leave it or reload the page.");
+pub(crate) const FULL: Text = text!(
+    "This cluster is too large to save another branch. After Undo or a change in the past, a reload ends the current branch."
+);
 pub(crate) const LEFT_RUNS: Text = text!("Unsaved runs");
 
 /// Names a run by its last change.
@@ -47,7 +50,7 @@ pub(crate) fn back_to(branch: &str) -> String {
 
 pub(crate) fn omitted(branches: &[String]) -> String {
     said!(
-        "There is no room to save these branches: {}. They end when you reload or open another saved cluster.",
+        "There is no room to save these branches: {}. They are in memory only, until the cluster closes or reloads.",
         super::list(branches)
     )
 }

@@ -52,6 +52,11 @@ impl Run {
         true
     }
 
+    /// Returns the branch that is being replayed to open it.
+    pub fn opening_branch(&self) -> Option<u32> {
+        self.mode.goal()?.opens
+    }
+
     /// Replays one event of the branch that is opening, or else switches to it. Returns whether it is done.
     pub(super) fn catch_up_branch(&mut self, id: u32) -> bool {
         if self.timeline.catch_up(id) {
@@ -154,6 +159,7 @@ impl Run {
             branches: branches.collect(),
             on: on.id,
             left: self.left_branch,
+            is_full: self.lacks_room_for_branch(),
             marks: self.marks(),
             planned: self.planned(),
         })

@@ -91,7 +91,8 @@ impl Run {
     /// Returns the playback state.
     pub fn playback(&self, stalled: bool) -> Playback {
         let speed = self.pace().map_or(self.playhead.speed(), |pace| pace.speed(self.shown()));
-        let (is_auto, can_undo) = (self.is_auto(), self.undone_ns().is_some());
+        let (is_auto, can_undo) =
+            (self.is_auto(), self.undone_ns().is_some() && self.replay_percent().is_none());
         let span = Span {
             first_ns: self.timeline.branch().first().now_ns(),
             newest: self.world().event(),

@@ -216,7 +216,7 @@ impl Run {
 
     /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
-        if let Some(branch) = self.mode.goal().and_then(|goal| goal.opens) {
+        if let Some(branch) = self.opening_branch() {
             return (0..EVENTS_PER_LOOK).any(|_| self.catch_up_branch(branch));
         }
         let mut finished = false;

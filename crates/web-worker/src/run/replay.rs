@@ -44,7 +44,7 @@ impl Run {
     }
 
     /// Returns how much of a long seek is done.
-    pub(super) fn replay_percent(&self) -> Option<u8> {
+    pub fn replay_percent(&self) -> Option<u8> {
         let goal = self.mode.goal().filter(|goal| goal.turns >= QUIET_TURNS)?;
         let (position, end) = self.position(goal);
         let done = u128::from(position.saturating_sub(goal.start));

@@ -12,14 +12,13 @@ use web_protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
 use super::prompt::is_for_shell;
 use super::{Reply, Run};
 
-/// A branch, and the displayed event unless it is the latest.
-type Moment = (u32, Option<u64>);
-
 /// The workbench's terminal between two lines.
 #[derive(Default)]
 pub(super) struct Workbench {
-    /// The terminal, and where it was last used.
-    terminal: Option<(Moment, Terminal)>,
+    /// The terminal, and the branch in which it was last used.
+    terminal: Option<(u32, Terminal)>,
+    /// The terminal of an earlier point in time, with its branch and event.
+    past_terminal: Option<((u32, u64), Terminal)>,
     pub(super) waiting: Option<Waiting>,
     /// Whether the last line has ended its script.
     pub(super) has_ended: bool,
@@ -61,18 +60,21 @@ impl Run {
 
     /// Returns a copy of the terminal. Its variables and text files belong to the moment at which it was last used.
     pub(super) fn terminal(&self) -> Option<Terminal> {
-        let (moment, terminal) = self.workbench.terminal.as_ref()?;
-        (*moment == self.moment()).then(|| terminal.clone())
+        if self.timeline.is_earlier() {
+            let (moment, terminal) = self.workbench.past_terminal.as_ref()?;
+            return (*moment == (self.branch(), self.shown().event())).then(|| terminal.clone());
+        }
+        let (branch, terminal) = self.workbench.terminal.as_ref()?;
+        (*branch == self.branch()).then(|| terminal.clone())
     }
 
     pub(super) fn set_terminal(&mut self, terminal: Option<Terminal>) {
-        if let Some(terminal) = terminal {
-            self.workbench.terminal = Some((self.moment(), terminal));
+        if self.timeline.is_earlier() {
+            self.workbench.past_terminal =
+                Some((self.branch(), self.shown().event())).zip(terminal);
+        } else {
+            self.workbench.terminal = Some(self.branch()).zip(terminal);
         }
-    }
-
-    fn moment(&self) -> Moment {
-        (self.branch(), self.timeline.is_earlier().then(|| self.shown().event()))
     }
 
     /// As in a real shell, a shell line waits for the one before it. A fault does not.

@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 use sim::head::Head;
 use sim::scenario::Scenario;
 use sim::world::World;
-use sim_tools::timeline::MAIN;
+use sim_tools::timeline::{Branch, MAIN};
+use web_protocol::UNPACKED_BYTES_MAX;
 
 use super::Run;
 use crate::revive::{reload, remember};
@@ -59,7 +60,7 @@ impl Run {
         for branch in self.timeline.branches().iter().filter(|branch| branch.id != on.id) {
             let lines = scenario_of(branch.newest()).unwrap_or_default();
             if lines.is_empty() {
-                let bytes: u64 = branch.newest().disks().map(Disk::used_bytes).sum();
+                let bytes = disk_bytes(branch.newest());
                 if bytes > free_bytes {
                     self.omitted_branches.push(branch.id);
                     continue;
@@ -84,6 +85,20 @@ impl Run {
         } else {
             postcard::to_extend(&images, list).expect("plain data")
         }
+    }
+
+    /// Encodes all branches and their transcripts for a file, unless they exceed its limit.
+    pub fn encode_for_file(&mut self) -> Option<(Vec<u8>, Vec<u8>)> {
+        let omitted_from_store = std::mem::take(&mut self.omitted_branches);
+        let encoded = (self.encode_branches_within(UNPACKED_BYTES_MAX as u64), self.encode_lines());
+        let omitted = std::mem::replace(&mut self.omitted_branches, omitted_from_store);
+        omitted.is_empty().then_some(encoded)
+    }
+
+    /// Whether the store would omit a branch if another one started now.
+    pub(super) fn lacks_room_for_branch(&self) -> bool {
+        let worlds = self.timeline.branches().iter().map(Branch::newest);
+        worlds.filter(|world| !world.remembers_all()).map(disk_bytes).sum::<u64>() > IMAGE_BYTES_MAX
     }
 
     /// Whether the last encoding has left out a branch.
@@ -123,6 +138,10 @@ impl Run {
         }
         is_complete
     }
+}
+
+fn disk_bytes(world: &World) -> u64 {
+    world.disks().map(Disk::used_bytes).sum()
 }
 
 /// Returns the scenario that reproduces a world. A very long run exceeds the limits of the scenario language.

@@ -1,5 +1,7 @@
 //! Holds back actions while a seek replays the run. On its way, a seek passes times that the user has not chosen, and an
 //! action there would start a branch without the later writes.
+//!
+//! A user does not notice a short wait. During a long replay, the user's actions are refused, so that none piles up unseen.
 
 use phrase::{Say as _, Text};
 use web_protocol::{Command, Refusal};
@@ -11,9 +13,24 @@ impl Session {
         if self.deferred.is_empty() {
             return command.acts() && self.run.is_travelling();
         }
-        // Another seek must not overtake the action. *Play* must, because it makes a failed store try again.
-        let is_play = matches!(command, Command::Play { .. });
-        command.moves_run() && !is_play || matches!(command, Command::Flushed { .. })
+        // Commands keep their order, except those that end the wait. *Play* makes a failed store try again.
+        let overtakes = matches!(
+            command,
+            Command::CancelReplay | Command::ContinueInMemory | Command::Keep { .. }
+        ) || self.is_halted() && matches!(command, Command::Play { .. });
+        !overtakes && !command.is_for_tab()
+    }
+
+    pub(super) fn defer(&mut self, command: Command) {
+        let is_by_user = command.acts() && !matches!(command, Command::Console { drive: true, .. });
+        // These name an action of the branch on the screen.
+        let is_stale = matches!(command, Command::Undo | Command::CutPower { .. })
+            && self.run.opening_branch().is_some();
+        if is_stale || is_by_user && self.run.replay_percent().is_some() {
+            self.reply_all(Vec::from_iter(command.id().map(|id| (id, Err(Refusal::Replaying)))));
+        } else {
+            self.deferred.push_back(command);
+        }
     }
 
     pub(super) fn execute_deferred(&mut self) {

@@ -7,25 +7,31 @@ use web_protocol::{Command, MemoryReason};
 
 use super::{Persistence, Session};
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Actor {
+/// What a session may have that exists nowhere else.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum AtRisk {
     /// At most a script has acted.
-    Script,
-    User,
+    Nothing,
+    /// The run's changes, if the user's commands have made any.
+    Changes,
+    /// The whole cluster, whose store was deleted.
+    Everything,
 }
 
 impl Session {
     /// Notes a command that comes from the user.
     pub fn note_user_command(&mut self, command: &Command) {
         if command.acts() || matches!(command, Command::Branch { .. }) {
-            self.actor = Actor::User;
+            self.at_risk = self.at_risk.max(AtRisk::Changes);
         }
     }
 
     /// The tab that takes a cluster over has the user's changes so far.
     pub(super) fn note_lost_store(&mut self, why: MemoryReason) {
         if why == MemoryReason::TakenOver {
-            self.actor = Actor::Script;
+            self.at_risk = AtRisk::Nothing;
+        } else if why == MemoryReason::Deleted {
+            self.at_risk = AtRisk::Everything;
         }
     }
 
@@ -35,11 +41,16 @@ impl Session {
             Persistence::Memory(why) => *why != MemoryReason::Welcome,
             Persistence::Store(keeper) | Persistence::Halted(keeper, _) => keeper.is_copying(),
         };
-        is_unsaved && self.actor == Actor::User && self.run.has_changes()
+        is_unsaved
+            && match self.at_risk {
+                AtRisk::Nothing => false,
+                AtRisk::Changes => self.run.has_changes(),
+                AtRisk::Everything => true,
+            }
     }
 
     /// Whether a reload would end the user's changes or a branch.
     pub fn has_unsaved_work(&self) -> bool {
-        self.has_unsaved_changes() || self.run.has_omitted_branches()
+        self.has_unsaved_changes() || !self.is_in_memory() && self.run.has_omitted_branches()
     }
 }

@@ -165,7 +165,11 @@ impl Shell {
                 let stamp = own_stamp(&store).await;
                 self.parking.borrow_mut().stored = stamp.map(|it| (store.number, parked, it));
             }
-            (_, store) => self.parking.borrow_mut().unsaved = Some((parked, store)),
+            (_, store) => {
+                let mut parking = self.parking.borrow_mut();
+                parking.forget_unsaved();
+                parking.unsaved = Some((parked, store));
+            }
         }
     }
 }

@@ -313,6 +313,7 @@ impl Shell {
             }
         };
         self.close().await;
+        self.parking.borrow_mut().forget_unsaved();
         if let Some(store) = store {
             self.settle(store);
         }

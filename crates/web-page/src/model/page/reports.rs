@@ -25,8 +25,8 @@ impl Page {
             }
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
-            Event::Timeline { branches, on, left, marks, planned } => {
-                self.timeline = Rc::new(Timeline { branches, on, left, marks, planned });
+            Event::Timeline { branches, on, left, is_full, marks, planned } => {
+                self.timeline = Rc::new(Timeline { branches, on, left, is_full, marks, planned });
             }
             Event::Console(lines) => self.console_mut().heard(lines),
             Event::Named(entry) => self.entry = Some(entry),

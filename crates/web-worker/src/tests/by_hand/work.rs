@@ -116,12 +116,15 @@ fn past_line_starts_a_branch_only_if_it_does_more_than_read() {
 }
 
 #[test]
-fn past_read_keeps_a_shell_variable_for_the_next_line() {
+fn past_read_has_its_own_shell_variables() {
     let mut tab = Tab::by_hand("etcd");
     let event = write_both(&mut tab);
+    tab.output("NOW=1");
     seek(&mut tab, event);
     tab.output("OLD=$(etcdctl get pet --print-value-only)");
     assert_eq!((tab.output("echo $OLD").trim(), tab.session.run().branch()), ("cat", 0));
+    tab.command(Command::Newest);
+    assert_eq!(tab.output("echo $NOW$OLD").trim(), "1");
 }
 
 #[test]
@@ -135,6 +138,8 @@ fn replay_reports_progress_and_changes_nothing_if_it_is_cancelled() {
     let before = tab.frame().playback.replay_percent.unwrap();
     crawl(&mut tab, 15);
     assert!((before + 1..100).contains(&tab.frame().playback.replay_percent.unwrap()));
+    let refused = tab.ask(|id| Command::Task { id, task: Task::Delete("pet".to_owned()) });
+    assert_eq!(tab.answer(refused), Err(Refusal::Replaying));
     let waiting = tab.console("del pet");
     tab.command(Command::CancelReplay);
     assert!(tab.answer(waiting).is_err());
@@ -157,7 +162,10 @@ fn replay_holds_back_an_action_until_it_has_arrived() {
     let mut tab = long_run();
     tab.command(Command::Undo);
     crawl(&mut tab, 2);
-    assert_eq!(tab.output("put a 1"), "OK");
+    let write = tab.console("put a 1");
+    let text = tab.ask(|id| Command::Text { id });
+    assert!(matches!(tab.answer(text), Ok(Answer::Text(text)) if text.contains("put a 1")));
+    assert!(matches!(tab.answer(write), Ok(Answer::Console(answer)) if answer.ok));
     assert_eq!(read(&mut tab), "cat");
 }
 
@@ -172,6 +180,8 @@ fn replay_of_a_stored_branch_survives_a_reload_on_its_way() {
     let mut tab = Tab::reopened(tab.shelf).settled();
     assert_eq!(read(&mut tab), "cat");
     tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+    // The user still sees the other branch.
+    tab.command(Command::Undo);
     assert_eq!(tab.output("get pet"), "pet\ndog");
 }
 
@@ -204,6 +214,8 @@ fn branch_beyond_the_limit_is_reported_and_a_cut_image_is_noticed() {
     let stored = tab.session.run_mut().encode_branches_within(bytes);
     let omitted: Vec<bool> = timeline(&mut tab).0.iter().map(|branch| branch.is_omitted).collect();
     assert_eq!((omitted, tab.session.has_unsaved_work()), (vec![false, true, false], true));
+    let (in_file, _) = tab.session.run_mut().encode_for_file().unwrap();
+    assert!(in_file.len() > stored.len() && tab.session.has_unsaved_work());
     let restores = |bytes| Run::new(tab.world().clone(), false).restore_branches(bytes);
     assert!(restores(&stored) && !restores(&stored[..stored.len() - 1]));
 }
@@ -226,4 +238,13 @@ fn unsaved_changes_begin_with_a_write_and_end_when_the_store_has_the_copy() {
     tab.complete_one();
     assert!(!tab.session.has_unsaved_changes());
     assert!(matches!(tab.statuses.last(), Some(StorageStatus::Persistent { stalled: false, .. })));
+}
+
+#[test]
+fn unsaved_cluster_whose_store_was_deleted_counts_without_a_change() {
+    for (why, is_unsaved) in [(MemoryReason::Deleted, true), (MemoryReason::TakenOver, false)] {
+        let mut tab = Tab::fresh(SCENARIO);
+        tab.session.go_on_in_memory(why);
+        assert_eq!(tab.session.has_unsaved_changes(), is_unsaved, "{why:?}");
+    }
 }
