@@ -1,6 +1,7 @@
 // Tests corrupt browser storage. A corrupt page affects one server, a corrupt head affects the whole session, and full
 // or missing storage is reported to the user.
 
+import { patchWorkers } from "./delays.mjs";
 import { Profile, Visitor, bystander, check, inDatabase, inWindow, same } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
@@ -16,16 +17,6 @@ async function session(context, address) {
   await visitor.reload();
   await visitor.call("flushed");
   await visitor.page.close();
-}
-
-const WORKER = "**/worker_loader-*.js";
-
-/** Runs a line in the worker before it starts. */
-function sabotage(context, line) {
-  return context.route(WORKER, async (route) => {
-    const response = await route.fetch();
-    await route.fulfill({ response, body: line + (await response.text()) });
-  });
 }
 
 export const damage = [
@@ -120,7 +111,7 @@ export const damage = [
     claim: "without IndexedDB the page says so and runs in memory",
     test: ({ address }) =>
       inWindow(async (context) => {
-        await sabotage(context, "Object.defineProperty(self, 'indexedDB', { value: undefined });");
+        await patchWorkers(context, () => "Object.defineProperty(self, 'indexedDB', { value: undefined });");
         const visitor = await Visitor.arrive(context, address);
         await visitor.hurry();
         await visitor.page.locator(".notice", { hasText: "no storage" }).waitFor();
@@ -137,7 +128,7 @@ export const damage = [
     test: ({ address }) =>
       inWindow(async (context) => {
         const refuse = "() => Promise.reject(new DOMException('denied', 'SecurityError'))";
-        await sabotage(context, `Object.getPrototypeOf(navigator.locks).request = ${refuse};`);
+        await patchWorkers(context, () => `Object.getPrototypeOf(navigator.locks).request = ${refuse};`);
         const visitor = await Visitor.arrive(context, address);
         await visitor.hurry();
         same(await visitor.output("put greeting hello"), "OK", "it runs");

@@ -167,7 +167,9 @@ async function leftRun(visitor) {
   await visitor.choose("cluster", /put mine 7/);
   await hasChange(visitor, "after a new cluster");
   await byMenu(visitor);
-  await button(page, "Discard").click();
+  await button(page, "Discard…").dblclick();
+  check(await asks(page), "a double click has discarded the run");
+  await button(page, "Discard permanently").click();
   await until("no question", async () => !(await asks(page)));
 }
 
@@ -207,7 +209,8 @@ async function readInPast(visitor) {
 async function writeInPast(visitor) {
   await visitor.call("seek", (await writeBoth(visitor)).event);
   await button(visitor.page, "Write").click();
-  await button(notice(visitor.page, "this is a new branch"), "Back to “main”").click();
+  await button(notice(visitor.page, "this is a new branch"), "Back to “main”").press("Enter");
+  await visitor.page.locator(".notices:focus").waitFor({ state: "attached" });
   same(await visitor.output("get a c"), BOTH, "the keys in the first branch");
 }
 
@@ -215,13 +218,20 @@ async function longUndo(visitor) {
   const { page } = visitor;
   await visitor.hurry();
   await visitor.call("seek", 1_000_000);
-  await writeBoth(visitor);
+  const { link } = await writeBoth(visitor);
   await visitor.call("flushed");
   await visitor.reload();
   await page.locator(".undo").click();
   await until("progress", () => page.getByRole("progressbar").evaluate((bar) => bar.value > 0));
   await button(page, "Cancel").click();
   await page.getByRole("progressbar").waitFor({ state: "detached" });
+  await open(page, link);
+  await visitor.cluster("Unsaved cluster");
+  await button(page, "Cancel").click();
+  await notice(page, "the replay was cancelled").waitFor();
+  await isSaved(page);
+  await notice(page, "cancelled").getByRole("button").click();
+  await until("the address of the saved cluster", () => !page.url().includes(link));
   await hasBothAfterReload(visitor);
 }
 
@@ -295,7 +305,7 @@ export const usersWork = [
   { claim: "user's work: without storage, a new cluster does not end the changed one", test: ({ address }) => inWindow((context) => withoutStorage(context, address)) },
   inWorkbench("a read in the past starts no branch", readInPast),
   inWorkbench("a write in the past offers the way back", writeInPast),
-  inWorkbench("a long Undo shows progress and can be cancelled", longUndo),
+  inWorkbench("a long Undo or link shows progress and can be cancelled", longUndo),
   inWorkbench("a refused value stays in its field", refusedValue),
   { claim: "slow start: the page says so and offers a reload", test: ({ address }) => inWindow((context) => neverStarts(context, address)) },
   { claim: "keyboard focus: it is never lost, and never lands on a fault", test: at("#workbench", keepsFocus) },

@@ -101,8 +101,8 @@ pub struct ActionView {
     pub refusal: Option<Phrase>,
     /// The line that *Undo* has just taken back, and the server that it names.
     pub undone: Option<(String, Option<Node>)>,
-    /// The time of a read in the past, which ran on a copy of the world, and the sentence of its last stage.
-    pub past_read: Option<(u64, Phrase)>,
+    /// For a read in the past: the nanoseconds that its copy of the world ran through, and its last sentence.
+    pub past_read: Option<(std::ops::Range<u64>, Phrase)>,
     /// The servers that are not running, each with what would bring it back.
     pub remedies: Vec<(Node, Remedy)>,
 }

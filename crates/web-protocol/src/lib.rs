@@ -1,9 +1,9 @@
 //! The messages between the page and its workers. [`reader`], [`decoder`] and [`search`] have the messages of those
 //! workers. The crate root has the simulation worker's messages.
 //!
-//! The UI sends a [`Command`] in an [`Envelope`], and the worker sends an [`Event`], each as a postcard-encoded `Uint8Array`. A [`Frame`],
-//! the view of the world that panels render, is large, so it is sent as a transferred `ArrayBuffer`. No other message
-//! is an `ArrayBuffer`.
+//! The UI sends a [`Command`] in an [`Envelope`], and the worker sends an [`Event`], each as a postcard-encoded
+//! `Uint8Array`. A [`Frame`], the view of the world that panels render, is large, so it is sent as a transferred
+//! `ArrayBuffer`. No other message is an `ArrayBuffer`.
 //!
 //! The ordering rules are:
 //!
@@ -46,7 +46,7 @@ pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};
 pub use speed::{Speed, SpeedError};
 pub use storage::{
     Entry, MAGIC, MemoryReason, SessionLocation, StorageStatus, StoredSession, UNPACKED_BYTES_MAX,
-    Unsaved,
+    Unsaved, UnsavedRun,
 };
 pub use wire::{pack, unpack};
 

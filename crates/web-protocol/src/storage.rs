@@ -130,8 +130,21 @@ pub struct Unsaved {
     pub exists: bool,
     /// Whether the open run has changes that are not stored.
     pub is_open: bool,
-    /// The changed runs that the user has left, oldest first, each with the line of its last change.
-    pub left: Vec<(RunId, String)>,
+    /// The changed runs that the user has left, oldest first.
+    pub left: Vec<UnsavedRun>,
+}
+
+/// A run that the user has changed and left.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnsavedRun {
+    /// The ID that it had while it was open.
+    pub id: RunId,
+    /// The title of its scenario.
+    pub title: Option<String>,
+    /// The line of its last change.
+    pub last_change: Option<String>,
+    /// The virtual time of its latest event.
+    pub newest_ns: u64,
 }
 
 /// Why a session is only in memory.

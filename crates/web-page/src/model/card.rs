@@ -18,6 +18,8 @@ pub(crate) enum Card {
     /// The list of invariants.
     Promises,
     Branches,
+    /// The question before the unsaved runs are discarded.
+    Discard,
     /// The settings of a new cluster.
     NewCluster,
     /// The scenario editor.

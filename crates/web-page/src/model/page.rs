@@ -344,7 +344,7 @@ impl Page {
         if let Worker::Missing(why) = &self.worker { Some(why) } else { self.missing.as_ref() }
     }
 
-    /// Returns whether a run is on its way, and has no frame yet.
+    /// Returns whether a run is opening, and has no frame yet.
     pub(crate) fn is_starting(&self) -> bool {
         self.scene.is_none() && self.opening != Some(Opening::Waiting)
     }

@@ -6,15 +6,19 @@ use yew::prelude::*;
 
 use crate::actions::browser;
 
-/// Moves the focus from a removed button of a group to the button `successor`, or else to the group.
+/// Moves the focus from a removed button of a group to the button `successor`, or else to the group. A mouse user
+/// has no visible focus, and would only see the page scroll.
 #[hook]
-pub(super) fn use_kept_focus(group: &NodeRef, successor: &'static str) {
+pub(super) fn use_kept_focus(group: &NodeRef, successor: Option<&'static str>) {
     let group = group
         .cast::<Element>()
-        .filter(|group| has_visible_focus(group) || find(group, ":focus").is_some());
+        .filter(|group| has_visible_focus(group) || find(group, ":focus-visible").is_some());
     use_effect(move || {
-        if let Some(group) = group.filter(|group| is_lost() || has_visible_focus(group)) {
-            browser::focus(&find(&group, successor).unwrap_or(group));
+        let Some(group) = group else { return };
+        match successor.and_then(|selector| find(&group, selector)) {
+            Some(button) if is_lost() || has_visible_focus(&group) => browser::focus(&button),
+            None if is_lost() => browser::focus(&group),
+            Some(_) | None => {}
         }
     });
 }

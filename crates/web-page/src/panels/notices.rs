@@ -3,6 +3,7 @@
 use phrase::Text;
 use yew::prelude::*;
 
+use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, crash_test, sessions};
 use crate::model::layout::{Layout, Recovery};
 use crate::model::page::{Page, PageEvent};
@@ -12,9 +13,9 @@ use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
 use super::beside;
 use super::cards::invariants::first_violation;
+use super::focus::use_kept_focus;
 use super::glyph::Icon;
 use super::narration::{narration, trial};
-use super::text::around;
 
 /// Draws the notices, one below the other.
 pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
@@ -27,7 +28,6 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
         all.extend(page.opening.as_ref().map(|began| opening(actions, began, layout)));
     }
-    all.extend(super::unsaved::notices(actions, page));
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
         all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(told));
@@ -40,12 +40,27 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
             all.push(deletion_warning(actions));
         }
     }
+    all.extend(super::unsaved::notices(actions, page));
     all.extend(
         page.refusal
             .as_ref()
             .map(|why| notice("broken", why.html(), dismiss(actions, || PageEvent::RefusalRead))),
     );
-    around("div", "notices", all)
+    html! { <List notices={Html::from_iter(all)} /> }
+}
+
+#[derive(Properties, PartialEq)]
+struct ListProps {
+    notices: Html,
+}
+
+/// Takes the focus when a button removes its own notice.
+#[component]
+fn List(props: &ListProps) -> Html {
+    use_language();
+    let list = use_node_ref();
+    use_kept_focus(&list, None);
+    html! { <div class="notices" ref={list} tabindex="-1">{ props.notices.clone() }</div> }
 }
 
 fn replay(actions: &Actions, percent: u8) -> Html {

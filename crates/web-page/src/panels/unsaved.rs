@@ -1,12 +1,13 @@
 //! Tells the user which work is not saved or has left the screen, and offers the way to it.
 
-use web_protocol::{BranchAct, Command, RunId};
+use web_protocol::{BranchAct, Command, UnsavedRun};
 use yew::prelude::*;
 
 use super::menu::{heading, item};
 use super::notices::{dismiss, keep, notice};
-use super::text::button;
+use super::text::{around, button, within};
 use crate::actions::Actions;
+use crate::model::card::Card;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::unsaved::Reminder;
@@ -33,11 +34,30 @@ pub(super) fn notices(actions: &Actions, page: &Page) -> Vec<Html> {
 }
 
 /// Draws the part of the cluster menu that lists the runs with unsaved changes.
-pub(super) fn menu_items(actions: &Actions, runs: &[(RunId, String)]) -> Vec<Html> {
-    let items = runs.iter().rev().map(|(run, line)| {
-        item("", unsaved::run(line), Some(actions.sending(Command::Reopen(*run))))
-    });
+pub(super) fn menu_items(actions: &Actions, runs: &[UnsavedRun]) -> Vec<Html> {
+    let items = runs
+        .iter()
+        .rev()
+        .map(|run| item("", unsaved::run(run), Some(actions.sending(Command::Reopen(run.id)))));
     runs.first().map(|_| heading(unsaved::LEFT_RUNS)).into_iter().chain(items).collect()
+}
+
+/// Draws the dialog that confirms *Discard*. Notices move, so a click on one must not delete anything.
+pub(super) fn question(actions: &Actions, runs: &[UnsavedRun]) -> Html {
+    let ids: Vec<_> = runs.iter().map(|run| run.id).collect();
+    let discard = actions.clicking(move |actions| {
+        actions.send(Command::Discard(ids.clone()));
+        actions.dispatch(PageEvent::Close);
+    });
+    Html::from_iter([
+        within("p", "", unsaved::DISCARD_QUESTION),
+        around(
+            "ul",
+            "branches",
+            runs.iter().rev().map(|run| within("li", "", unsaved::run(run))).collect(),
+        ),
+        within("div", "choices", button("", unsaved::DISCARD_NOW, discard)),
+    ])
 }
 
 fn changes(actions: &Actions, page: &Page) -> Option<Html> {
@@ -45,25 +65,25 @@ fn changes(actions: &Actions, page: &Page) -> Option<Html> {
     if !page.unsaved.is_open || words::storage_notice(page.storage.as_ref()?).is_some() {
         return None;
     }
-    let save = button("strong", words::KEEP_IT, actions.clicking(keep));
+    // A lesson's task is what the user should do next.
+    let class = if page.story.trial.is_some() { "" } else { "strong" };
+    let save = button(class, words::KEEP_IT, actions.clicking(keep));
     reminder(actions, page, Reminder::Changes, unsaved::CHANGES, save)
 }
 
 /// A user who goes from one lesson's task to the next is not reminded of each.
 fn left_runs(actions: &Actions, page: &Page) -> Option<Html> {
     let runs = &page.unsaved.left;
-    let (last, line) = runs.last().filter(|_| page.story.trial.is_none())?;
-    let [open, discard] = unsaved::open_and_discard(runs.len());
-    let all = runs.iter().map(|(run, _)| *run).collect();
+    let last = runs.last().filter(|_| page.story.trial.is_none())?;
     let buttons = [
-        button("", open, actions.sending(Command::Reopen(*last))),
-        button("", discard, actions.sending(Command::Discard(all))),
+        button("", unsaved::open(runs.len()), actions.sending(Command::Reopen(last.id))),
+        button("", unsaved::DISCARD, actions.changing(|| PageEvent::Open(Card::Discard))),
     ];
     reminder(
         actions,
         page,
         Reminder::LeftRuns,
-        unsaved::left_runs(runs.len(), line),
+        unsaved::left_runs(runs.len(), last),
         buttons.into_iter().collect(),
     )
 }
@@ -100,7 +120,7 @@ fn reminder(
     buttons: Html,
 ) -> Option<Html> {
     let close = dismiss(actions, move || PageEvent::Dismiss(which));
-    // The key keeps a focused button of one notice from becoming *Discard* in another.
+    // The key keeps a focused button of one notice from becoming a button of another.
     let buttons = html! { <key={format!("{which:?}")}>{ buttons }{ close }</> };
     (!page.dismissed.contains(&which)).then(|| notice("undecided", text, buttons))
 }

@@ -1,5 +1,7 @@
 //! UI text for playing by hand. The stages bring their own names and sentences.
 
+use std::ops::Range;
+
 use phrase::{Phrase, Text, text};
 use sim_view::Node;
 
@@ -117,10 +119,8 @@ pub(crate) fn undone(line: &str) -> String {
     said!("Undone: {}. This is a new branch; the previous one is kept.", super::shortened(line, 60))
 }
 
-pub(crate) fn past_read(at_ns: u64, result: &Phrase) -> String {
-    let note = said!(
-        "This read ran on a copy of the cluster at {}, and changed nothing.",
-        super::quantity::time(at_ns)
-    );
-    if result.is_empty() { note } else { super::sentences(&[result.spoken(), note]) }
+pub(crate) fn past_read(span_ns: &Range<u64>, result: &Phrase) -> String {
+    let [from, to] = [span_ns.start, span_ns.end].map(super::quantity::time);
+    let note = said!("This read used a copy of the cluster, which ran on from {from} to {to}.");
+    super::sentences(&[note, result.spoken()])
 }

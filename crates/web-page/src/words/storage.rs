@@ -140,7 +140,7 @@ fn recovered(recovery: &Recovery) -> String {
         ));
     } else if !recovery.actions_complete {
         said.push(said!(
-            "The list of actions was incomplete, so this run cannot be shared as a link."
+            "This run cannot be replayed from its start, so it cannot be shared as a link."
         ));
     }
     sentences(&said)

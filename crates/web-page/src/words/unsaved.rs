@@ -1,8 +1,10 @@
 //! UI text about unsaved changes, and about branches that the user has left.
 
 use phrase::{Text, text};
+use web_protocol::UnsavedRun;
 
-use super::{branch_name, shortened};
+use super::quantity::time;
+use super::{branch_name, shortened, story_title};
 
 pub(crate) const CHANGES: Text =
     text!("Your changes to this run are not saved. A reload discards them.");
@@ -12,15 +14,21 @@ pub(crate) const FULL: Text = text!(
     "This cluster is too large to save another branch. After Undo or a change in the past, a reload ends the current branch."
 );
 pub(crate) const LEFT_RUNS: Text = text!("Unsaved runs");
+pub(crate) const DISCARD: Text = text!("Discard…");
+pub(crate) const DISCARD_QUESTION: Text =
+    text!("Discard your changes to these runs? This cannot be undone.");
+pub(crate) const DISCARD_NOW: Text = text!("Discard permanently");
 
-/// Names a run by its last change.
-pub(crate) fn run(line: &str) -> String {
-    shortened(line, 32)
+/// Names a run by its title, its length and its last change.
+pub(crate) fn run(run: &UnsavedRun) -> String {
+    let parts =
+        [run.title.as_deref().map(story_title), Some(time(run.newest_ns)), run.last_change.clone()];
+    parts.iter().flatten().map(|part| shortened(part, 32)).collect::<Vec<_>>().join(" · ")
 }
 
-pub(crate) fn left_runs(count: usize, last_line: &str) -> String {
+pub(crate) fn left_runs(count: usize, last: &UnsavedRun) -> String {
     if count == 1 {
-        said!("You left a run with unsaved changes ({}). A reload discards it.", run(last_line))
+        said!("You left a run with unsaved changes ({}). A reload discards it.", run(last))
     } else {
         said!(
             "You left {count} runs with unsaved changes; the cluster menu lists them. A reload discards them."
@@ -28,13 +36,8 @@ pub(crate) fn left_runs(count: usize, last_line: &str) -> String {
     }
 }
 
-/// Labels the buttons of that notice.
-pub(crate) fn open_and_discard(count: usize) -> [Text; 2] {
-    if count == 1 {
-        [text!("Open that run"), text!("Discard")]
-    } else {
-        [text!("Open the last run"), text!("Discard all")]
-    }
+pub(crate) fn open(count: usize) -> Text {
+    if count == 1 { text!("Open that run") } else { text!("Open the last run") }
 }
 
 pub(crate) fn branched(left: &str) -> String {

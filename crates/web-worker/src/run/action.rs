@@ -49,7 +49,7 @@ pub(super) struct Actions {
     /// The line that *Undo* has just taken back, and the server that it names.
     pub(super) undone: Option<(String, Option<Node>)>,
     /// See [`ActionView::past_read`].
-    pub(super) past_read: Option<(u64, Phrase)>,
+    pub(super) past_read: Option<(std::ops::Range<u64>, Phrase)>,
 }
 
 impl Actions {
@@ -76,7 +76,10 @@ impl Run {
         match planned {
             Err(why) => self.actions.refusal = Some(why),
             Ok(steps) if self.live.is_some() => self.forward_steps(&steps),
-            Ok(steps) => self.play_steps(steps),
+            Ok(steps) => {
+                self.is_edited |= !matches!(task, Task::Read(_));
+                self.play_steps(steps);
+            }
         }
         let refusal = self.actions.refusal.clone();
         refusal.map_or(Ok(Answer::Done), |message| Err(Refusal::NotPossible { message }))

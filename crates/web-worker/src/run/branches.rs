@@ -32,7 +32,7 @@ impl Run {
             BranchAct::Rename(name) => {
                 let name: String = name.trim().chars().take(BRANCH_NAME_MAX).collect();
                 self.told = None;
-                self.has_renamed_branch = true;
+                self.is_edited = true;
                 !name.is_empty() && self.timeline.rename(branch, name)
             }
             BranchAct::Delete => self.timeline.delete(branch),
@@ -67,6 +67,10 @@ impl Run {
         if self.timeline.switch(id) {
             self.leave_branch();
             self.playhead.move_to(self.shown().now_ns());
+            // A branch that was stored as disks has no running server yet.
+            if self.world().event() == self.timeline.branch().first().event() {
+                self.play(None);
+            }
         }
         true
     }
@@ -94,13 +98,12 @@ impl Run {
 
     /// Whether any branch was changed since the run opened. A live cluster keeps its own changes.
     pub fn has_changes(&self) -> bool {
-        self.live.is_none() && (self.has_renamed_branch || self.changes().next().is_some())
+        self.live.is_none() && (self.is_edited || self.changes().next().is_some())
     }
 
-    /// Returns the line of the last change, or else the `cluster` line.
-    pub fn last_change(&self) -> String {
-        let last = self.changes().rev().find_map(GivenAction::action);
-        last.map_or_else(|| self.world().spec().to_string(), ToString::to_string)
+    /// Returns the line of the last change.
+    pub fn last_change(&self) -> Option<String> {
+        self.changes().rev().find_map(GivenAction::action).map(ToString::to_string)
     }
 
     fn changes(&self) -> impl DoubleEndedIterator<Item = &GivenAction> {

@@ -88,7 +88,8 @@ pub struct Run {
     left_branch: Option<u32>,
     /// The branches that did not fit into the store.
     omitted_branches: Vec<u32>,
-    has_renamed_branch: bool,
+    /// Whether there was a change that the recorded actions may not show: a task that still waits, or a branch's name.
+    is_edited: bool,
     /// The run that is shown beside this one.
     beside: Option<Box<Beside>>,
     /// Set while the run mirrors a live cluster.
@@ -140,7 +141,7 @@ impl Run {
             timeline: Timeline::new(world),
             left_branch: None,
             omitted_branches: Vec::new(),
-            has_renamed_branch: false,
+            is_edited: false,
             beside: None,
             live: None,
             viewer: Viewer::new(),

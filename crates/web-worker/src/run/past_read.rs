@@ -63,7 +63,8 @@ impl Run {
         let reply = reply.or_else(|| copy.await_answers().pop()).filter(|_| copy.has_only_read());
         let (_, Ok(Answer::Console(answer))) = reply? else { return None };
         self.actions.refusal = None;
-        self.actions.past_read = Some((self.clock_ns(), copy.last_sentence().unwrap_or_default()));
+        self.actions.past_read =
+            Some((self.clock_ns()..copy.clock_ns(), copy.last_sentence().unwrap_or_default()));
         // No time has passed in this run, and its console hides a response until its time.
         Some(ConsoleAnswer { took_ns: 0, ..answer })
     }

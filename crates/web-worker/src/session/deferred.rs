@@ -1,4 +1,4 @@
-//! Holds back actions while a seek replays the run. On its way, a seek passes times that the user has not chosen, and an
+//! Holds back actions while a seek replays the run. A seek passes times that the user has not chosen, and an
 //! action there would start a branch without the later writes.
 //!
 //! A user does not notice a short wait. During a long replay, the user's actions are refused, so that none piles up unseen.

@@ -35,17 +35,19 @@ struct LoadedSession {
 impl Shell {
     pub(super) async fn visit_or_enter(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
         self.park().await;
-        match open_link(&text) {
+        let opened = match open_link(&text) {
             Ok((run, link)) => match self.changed_run_of(&text) {
-                Some(parked) => self.stage(parked.resume(), Opening::Changed { is_linked: true }),
+                Some(parked) => {
+                    self.stage(parked.resume(), Opening::Changed { is_linked: true });
+                    Ok(())
+                }
                 None => self.visit(run, &link, text).await,
             },
-            Err(error) => {
-                self.say(&Event::Opened(Opening::LinkRefused { message: error.say() }));
-                return self.enter().await;
-            }
-        }
-        Ok(Answer::Done)
+            Err(error) => Err(error),
+        };
+        let Err(error) = opened else { return Ok(Answer::Done) };
+        self.say(&Event::Opened(Opening::LinkRefused { message: error.say() }));
+        self.enter().await
     }
 
     fn changed_run_of(&self, link: &str) -> Option<Parked> {
@@ -65,7 +67,10 @@ impl Shell {
             let (run, link) =
                 open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.park().await;
-            self.visit(run, &link, text).await;
+            if let Err(error) = self.visit(run, &link, text).await {
+                self.return_next();
+                return Err(Refusal::Link { message: error.say() });
+            }
         } else {
             let scenario = Scenario::read(&text).map_err(|error| syntax(&error))?;
             let run = Run::open(&scenario).map_err(|message| Refusal::NotPossible { message })?;
@@ -113,7 +118,12 @@ impl Shell {
     }
 
     /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
-    async fn visit(self: &Rc<Self>, mut run: Run, link: &Link, text: String) {
+    async fn visit(
+        self: &Rc<Self>,
+        mut run: Run,
+        link: &Link,
+        text: String,
+    ) -> Result<(), LinkRefusal> {
         if link.scenario.challenge.is_none() {
             run.travel(None, link.moment);
         }
@@ -121,10 +131,7 @@ impl Shell {
         let mut session = Session::in_memory(run, MemoryReason::Visiting);
         session.link = Some(text);
         self.put(session);
-        while self.is_travelling() && !self.is_interrupted() {
-            self.turn();
-            pause(0).await;
-        }
+        self.replay_link().await?;
         let found =
             self.session.borrow().as_ref().map(|session| session.run().world().fingerprint());
         let differs =
@@ -157,12 +164,32 @@ impl Shell {
             session.run_mut().go_to_step(step, false);
         }
         self.staged(Opening::Link { differs, caption });
+        Ok(())
     }
 
-    /// Returns whether the user has since cancelled the replay, or requested another session.
-    fn is_interrupted(&self) -> bool {
+    /// Replays a link until its point in time, or until the user requests another session. A cancelled link is closed,
+    /// because a part of its run would look like the whole.
+    async fn replay_link(self: &Rc<Self>) -> Result<(), LinkRefusal> {
+        while self.is_travelling() && !self.is_queued(Command::leaves_run) {
+            if self.is_queued(|command| *command == Command::CancelReplay) {
+                self.discard();
+                return Err(LinkRefusal::Cancelled);
+            }
+            self.turn();
+            // Until it has the status, the top bar shows the name of the saved cluster.
+            if let Some(session) = self.session.borrow_mut().as_mut()
+                && session.run().replay_percent().is_some()
+            {
+                session.tell_status();
+            }
+            pause(0).await;
+        }
+        Ok(())
+    }
+
+    fn is_queued(&self, is_wanted: fn(&Command) -> bool) -> bool {
         let queue = self.commands.borrow();
-        queue.iter().any(|next| next.command.leaves_run() || next.command == Command::CancelReplay)
+        queue.iter().any(|next| is_wanted(&next.command) && !next.is_stale(Some(self.run.get())))
     }
 
     fn is_travelling(&self) -> bool {
@@ -505,4 +532,6 @@ enum LinkRefusal {
     Decode(#[from] LinkError),
     #[say("the link's moment is event {0}, at most {MOMENT_MAX} events are replayed")]
     TooLate(u64),
+    #[say("the replay was cancelled")]
+    Cancelled,
 }

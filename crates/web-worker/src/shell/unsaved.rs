@@ -3,18 +3,15 @@
 
 use std::rc::Rc;
 
-use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, Unsaved};
+use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, Unsaved, UnsavedRun};
 
 use super::Shell;
 use super::home::Parked;
 use crate::session::Session;
 
-/// The most characters of a run's label. A line can contain a long value.
-const LABEL_CHARS_MAX: usize = 80;
-
-/// The runs with their labels, oldest first.
+/// The runs with their descriptions, oldest first.
 #[derive(Default)]
-pub(super) struct ChangedRuns(Vec<(Parked, String)>);
+pub(super) struct ChangedRuns(Vec<(Parked, UnsavedRun)>);
 
 impl ChangedRuns {
     /// Takes a run that would otherwise end, and keeps it if it has unsaved changes.
@@ -24,8 +21,14 @@ impl ChangedRuns {
         if parked.session.memory_reason() != Some(MemoryReason::Visiting) {
             parked.session.go_on_in_memory(MemoryReason::Visiting);
         }
-        let label = parked.session.run().last_change().chars().take(LABEL_CHARS_MAX).collect();
-        self.0.push((parked, label));
+        let run = parked.session.run();
+        let description = UnsavedRun {
+            id: parked.id,
+            title: run.world().recorded().title().map(str::to_owned),
+            last_change: run.last_change(),
+            newest_ns: run.world().now_ns(),
+        };
+        self.0.push((parked, description));
     }
 
     /// Removes the newest run that matches.
@@ -55,8 +58,7 @@ impl Shell {
     /// Sends the state of the unsaved work, if it has changed.
     pub(super) fn report_unsaved(&self) {
         let (open, parking) = (self.session.borrow(), self.parking.borrow());
-        let left: Vec<_> =
-            parking.changed.0.iter().map(|(parked, label)| (parked.id, label.clone())).collect();
+        let left: Vec<_> = parking.changed.0.iter().map(|(_, run)| run.clone()).collect();
         let unsaved = Unsaved {
             exists: !left.is_empty()
                 || open.iter().chain(parking.sessions()).any(Session::has_unsaved_work),

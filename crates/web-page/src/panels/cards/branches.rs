@@ -40,6 +40,7 @@ fn Branch(props: &BranchProps) -> Html {
             let act = act.clone();
             if act == BranchAct::Open {
                 actions.dispatch(PageEvent::Close);
+                actions.dispatch(PageEvent::Acted);
             }
             actions.try_to(move |request| Command::Branch { id: request, branch: id, act });
         })

@@ -45,6 +45,11 @@ fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
             let inside = branches::branches(&page.timeline);
             (words::BRANCHES, "branches-card", inside)
         }
+        Card::Discard => (
+            words::unsaved::LEFT_RUNS,
+            "discard-card",
+            super::unsaved::question(actions, &page.unsaved.left),
+        ),
         Card::NewCluster => (words::NEW_CLUSTER, "fresh-card", html! { <Fresh /> }),
         Card::Editor => {
             let editor = html! { <Editor draft={page.draft.clone()} verbs={page.verbs.clone()} servers={page.servers.clone()} /> };

@@ -24,7 +24,7 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
     let (actions, has_peers) =
         (use_actions(), use_engine().facts.consensus != Consensus::Standalone);
     let group = use_node_ref();
-    use_kept_focus(&group, ".restart");
+    use_kept_focus(&group, Some(".restart"));
     let is_up = possible.has(Action::Crash);
     let crash_all = actions.clicking(|actions| actions.play_line("crash all".to_owned()));
     let mut more = vec![item(

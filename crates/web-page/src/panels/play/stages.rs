@@ -53,7 +53,7 @@ impl Props {
 #[component]
 pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
-    use_kept_focus(&next, ".strong");
+    use_kept_focus(&next, Some(".strong"));
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
     let name = |(own, name): (usize, &Phrase)| {
         html! {
@@ -67,8 +67,8 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
         ActionView { refusal: Some(why), .. } => {
             html! { <span class="broken">{ why.html() }</span> }
         }
-        ActionView { past_read: Some((at_ns, result)), .. } => {
-            play::past_read(*at_ns, result).into()
+        ActionView { past_read: Some((span_ns, result)), .. } => {
+            play::past_read(span_ns, result).into()
         }
         ActionView { stage: Some((_, stage)), .. } => sentence(stage),
         ActionView { undone: Some((line, _)), .. } => play::undone(line).into(),

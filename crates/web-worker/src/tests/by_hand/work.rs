@@ -195,6 +195,7 @@ fn branch_without_a_scenario_keeps_its_disks_and_its_console() {
         for (value, lines) in [("dog", 2), ("cat", 1), ("dog", 3)] {
             tab = tab.reloaded();
             tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Open });
+            assert!(tab.frame().playback.playing, "its servers restart");
             assert_eq!(tab.lines.len(), lines, "{preset}");
             assert_eq!(read(&mut tab), value, "{preset}");
         }
@@ -247,4 +248,11 @@ fn unsaved_cluster_whose_store_was_deleted_counts_without_a_change() {
         tab.session.go_on_in_memory(why);
         assert_eq!(tab.session.has_unsaved_changes(), is_unsaved, "{why:?}");
     }
+}
+
+#[test]
+fn unsaved_changes_include_a_write_that_waits_for_an_election() {
+    let mut run = Run::of_scenario(&Scenario::parse(SCENARIO).unwrap());
+    run.start(&Task::Write { key: "a".to_owned(), value: "1".to_owned() }).unwrap();
+    assert!(run.world().given().is_empty() && run.has_changes());
 }
