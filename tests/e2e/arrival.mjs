@@ -62,6 +62,18 @@ async function lateSample({ page }) {
   same([await hash(page), await page.locator(".screen").getAttribute("data-layout")], ["#one-server/1", "story"], "the place");
 }
 
+async function earlyClick(context, address) {
+  let start;
+  const started = new Promise((resolve) => (start = resolve));
+  await context.route("**/worker_loader-*", (route) => started.then(() => route.continue()));
+  const { page } = await Visitor.arrive(context, address);
+  await link(page, /^Course$/).focus();
+  start();
+  await shows(page, "welcome");
+  await page.keyboard.press("Enter");
+  await shows(page, "gallery");
+}
+
 async function changedLinks(visitor, context, address) {
   await visitor.hurry();
   const shared = await visitor.call("link");
@@ -193,6 +205,7 @@ export const arrival = [
   { claim: "arrival: a tab that leaves the workbench frees the cluster for another", test: at("#workbench", handOver) },
   { claim: "arrival: an unsaved run waits while the user looks at the course", test: at("#first-light", unsavedRun) },
   { claim: "arrival: a sample that arrives after the user has left changes nothing", test: at("", lateSample) },
+  { claim: "arrival: a focused link keeps its address when the cluster appears", test: ({ address }) => inWindow((context) => earlyClick(context, address)) },
   { claim: "arrival: links open as chat programs deliver them, and a refused link stays", test: at("", changedLinks) },
   { claim: "arrival: a failed download gets its sentence, keeps the address and offers a reload", test: failedDownloads },
   { claim: "arrival: a sandbox, a local file and an old browser each get their sentence", test: (place) => inWindow((context) => cannotStart(context, place)) },

@@ -305,10 +305,12 @@ impl Page {
     /// frame has the next.
     pub(crate) fn in_panel(&self) -> Option<&NodeView> {
         let scene = self.scene.as_ref()?;
-        let depth = scene
-            .server
-            .as_ref()
-            .filter(|depth| depth.storage.is_some() && self.navigation.layout != Layout::Story);
+        let shows_storage = match self.navigation.layout {
+            Layout::Welcome => true,
+            Layout::Workbench => self.inspected.tab == Panel::Storage,
+            Layout::Gallery { .. } | Layout::Course | Layout::Story => false,
+        };
+        let depth = scene.server.as_ref().filter(|depth| shows_storage && depth.storage.is_some());
         depth.and_then(|depth| scene.node(depth.node)).or_else(|| self.looked_at())
     }
 

@@ -110,7 +110,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
         layout => {
             let class = |is_current| if is_current { "current" } else { "" };
             (
-                [
+                vec![
                     link(class(layout == Some(Layout::Course)), &Address::Course, words::COURSE),
                     link(
                         class(matches!(layout, Some(Layout::Gallery { .. }))),
@@ -118,10 +118,9 @@ pub(crate) fn TopBar(props: &Props) -> Html {
                         words::STORIES,
                     ),
                     link("", &Address::Workbench, words::WORKBENCH),
-                ]
-                .into_iter()
-                .chain(manual("wide").filter(|_| layout.is_some()))
-                .collect(),
+                    // One child, or Yew would reuse the links above for other addresses when these appear.
+                    manual("wide").filter(|_| layout.is_some()).collect(),
+                ],
                 vec![directory],
             )
         }
