@@ -38,6 +38,13 @@ export async function openSession(visitor, name) {
   await visitor.hurry();
 }
 
+/** Opens the other of two branches. */
+export async function openOtherBranch(visitor) {
+  await visitor.choose("cluster", "Branches and comparison…");
+  await visitor.page.locator(".branches-card [data-on=false]").getByRole("button", { name: "Open" }).click();
+  await visitor.hurry();
+}
+
 /** Begins a session with another engine. */
 async function beginZooKeeper(visitor) {
   await visitor.choose("cluster", "ZooKeeper, 1 server");

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { CLI, Visitor, bystander, check, inWindow, same, until } from "./harness.mjs";
-import { openSession, session } from "./keeping.mjs";
+import { openOtherBranch, openSession, session } from "./keeping.mjs";
 
 const FOLDER = fileURLToPath(new URL("../releases", import.meta.url));
 
@@ -73,6 +73,8 @@ const SAVED_FILES = [
   { file: "721b10d6/host-disk.bin", engine: ETCD, kept: { greeting: "again", after: "move" }, files: ["backup.db", "moved.etcd"] },
   { file: "7516808a/saved-cluster.bin", ...TYPED_ETCD },
   { file: "e675a622/saved-cluster.bin", ...TYPED_ETCD },
+  // 1490fbe8 stores a branch as disks if no scenario reproduces it.
+  { file: "1490fbe8/branch-disks.bin", engine: ETCD, kept: { greeting: "again" }, inBranch: { undone: "yes" } },
 ];
 
 /** The releases whose `expected.json` has links to recordings, and the number of those links. */
@@ -166,7 +168,7 @@ async function opens({ address }, { release, file, sessions }) {
 }
 
 /** A file opens as an unsaved cluster, so a reload does not keep it. */
-async function fileOpens({ address }, { file, ...stored }) {
+async function fileOpens({ address }, { file, inBranch, ...stored }) {
   const bytes = [...(await readFile(join(FOLDER, file)))];
   await inWindow(async (context) => {
     const visitor = await Visitor.arrive(context, address);
@@ -177,6 +179,10 @@ async function fileOpens({ address }, { file, ...stored }) {
     const { write, since, shows } = stored.engine;
     await visitor.output(write);
     same(await visitor.output(`get ${since}`), shows(since, "then"), "a new write");
+    if (inBranch) {
+      await openOtherBranch(visitor);
+      await hasContents(visitor, { ...stored, kept: inBranch });
+    }
     same(visitor.noise, [], "errors in the browser's console");
   });
 }

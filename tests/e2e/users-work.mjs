@@ -2,6 +2,7 @@
 
 import { patchWorkers, whileOpening } from "./delays.mjs";
 import { PATIENCE_MS, Visitor, check, inWindow, same, until } from "./harness.mjs";
+import { openOtherBranch } from "./keeping.mjs";
 import { accessible } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
@@ -86,9 +87,7 @@ async function bootedBranch(visitor) {
   await visitor.call("flushed");
   await visitor.reload();
   same(await visitor.output("get mine"), "", "the undone write");
-  await visitor.choose("cluster", "Branches and comparison…");
-  await page.locator(".branches-card [data-on=false]").getByRole("button", { name: "Open" }).click();
-  await visitor.hurry();
+  await openOtherBranch(visitor);
   same(await visitor.output("get mine"), "mine\n7", "the write in its branch");
 }
 
