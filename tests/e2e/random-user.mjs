@@ -33,8 +33,10 @@ const DELETED = "a confirmed deletion";
 function clickAny({ controls, roll, isCareful, DELETED }) {
   const seesSaved = document.querySelector("[data-layout=workbench] .clock")?.textContent && !document.querySelector("[data-state=memory]");
   const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Storage|Logs|WAL|Keys|Open|Discard)/;
+  // A stage can be named "Read", and a click on it goes back in time.
+  const rewinds = ".cut, .play-stages li button";
   const deletes = (one) => one.matches("[data-doomed=true][aria-label$=' 1'] button:first-child") || (seesSaved && one.matches(".branches-card b + button"));
-  const isSafe = (one) => !deletes(one) && (!seesSaved || one.closest(".node, .top, .sessions-card") || (harmless.test(one.textContent) && !one.matches(".cut")));
+  const isSafe = (one) => !deletes(one) && (!seesSaved || one.closest(".node, .top, .sessions-card") || (harmless.test(one.textContent) && !one.matches(rewinds)));
   // The other links leave the web app.
   const isInApp = (one) => !one.matches("[target], [href^=http]") && !one.closest("[inert]") && one.checkVisibility();
   const all = [...document.querySelectorAll(controls)].filter((one) => isInApp(one) && (!isCareful || isSafe(one)));
@@ -169,8 +171,8 @@ async function wander(context, address, seed) {
     for (let count = 1; count <= CAREFUL_ROUNDS; count += 1) {
       await round({ address, link, isCareful: true });
       await goHome(visitor);
-      same(await page.locator(".timeline .branch").count(), 0, "branches that the user has not started");
       await writeAndRead(visitor, count);
+      same(await page.locator(".timeline .branch").count(), 0, "branches that the user has not started");
     }
     const written = await byScript(visitor, async () => {
       await visitor.call("pause");

@@ -75,6 +75,23 @@ async function earlyLine(page) {
   same(await page.locator("#prompt").inputValue(), "del b", "the line at the prompt");
 }
 
+/** Clicks *Undo* in an unsaved run right after each message of the worker, before the page can draw it. Runs in the page. */
+function undoBeforeRender() {
+  const { set } = Object.getOwnPropertyDescriptor(Worker.prototype, "onmessage");
+  const undo = () => window.isUndoing && document.querySelector(".screen:has([data-state=memory]) .undo")?.click();
+  Object.defineProperty(Worker.prototype, "onmessage", {
+    set(hear) {
+      set.call(this, hear && ((event) => (hear(event), undo())));
+    },
+  });
+}
+
+async function lateRender(context, address) {
+  await context.addInitScript(undoBeforeRender);
+  const visitor = await Visitor.arrive(context, `${address}#workbench`);
+  await onTheWayBack(byMenu, (page) => page.evaluate(() => (window.isUndoing = true)))(visitor);
+}
+
 async function bootedBranch(visitor) {
   const { page } = visitor;
   await button(page, "Boot as a cluster").first().click();
@@ -291,6 +308,7 @@ const inWorkbench = (claim, test, more) => ({ claim: `user's work: ${claim}`, te
 
 export const usersWork = [
   inWorkbench("Undo after Back to my cluster does not reach it", onTheWayBack(byMenu, (page) => page.locator(".undo").click()), { journey: true }),
+  { claim: "user's work: a click between its first frame and the render does not reach it", test: ({ address }) => inWindow((context) => lateRender(context, address)) },
   inWorkbench("a click on the empty timeline does not rewind it", onTheWayBack(byHistory, (page) => page.locator(".track").click())),
   inWorkbench("a line does not reach a cluster that opens from the list", onTheWayBack(byList, (page) => enter(page, "del b"))),
   inWorkbench("a line stays at the prompt until the cluster is shown", onTheWayBack(byHistory, earlyLine)),

@@ -46,6 +46,7 @@ pub(crate) fn App(props: &Props) -> Html {
     let motion = (*use_state(SharedMotion::default)).clone();
     let actions = use_worker(&page, &motion);
     actions.see(&page);
+    crate::actions::use_shown_run(&actions);
     browser::use_theme(page.theme);
     browser::use_stored_server(page.selected.filter(|_| !page.in_memory()));
     browser::use_draft(page.draft.clone());

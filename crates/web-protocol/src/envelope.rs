@@ -1,7 +1,7 @@
 //! Addresses each command to a run, and classifies the commands.
 //!
 //! Opening a run takes time, and the page shows the previous run meanwhile. A click in that time must not reach the next
-//! run. The page's bridge therefore names the run of the last frame in every command, and the worker checks it.
+//! run. The page's bridge therefore names the run on the screen in every command, and the worker checks it.
 
 use serde::{Deserialize, Serialize};
 

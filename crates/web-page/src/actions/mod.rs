@@ -339,7 +339,17 @@ async fn said(actions: Actions, reply: ReplyFuture) {
 #[hook]
 pub(crate) fn use_actions() -> Actions {
     language::use_language();
-    use_context::<Actions>().expect("every component of the page is inside its App")
+    let actions = use_context::<Actions>().expect("every component of the page is inside its App");
+    use_shown_run(&actions);
+    actions
+}
+
+/// Addresses commands to the run that has been drawn. Yew runs effects only after all renders, and those of children
+/// first, so each component that can send a command needs this before its own effects.
+#[hook]
+pub(crate) fn use_shown_run(actions: &Actions) {
+    let worker = actions.worker.clone();
+    use_effect(move || worker.iter().for_each(Bridge::note_render));
 }
 
 /// Returns the UI text for the current engine.

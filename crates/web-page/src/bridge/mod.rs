@@ -5,9 +5,9 @@
 //! handler.
 //!
 //! Each frame is a complete view, so only the newest frame is decoded and delivered at each animation frame. Order is
-//! preserved: a message sent after a frame is delivered after that frame.
+//! preserved: a message sent after a frame is delivered after that frame, unless it is a run's first frame.
 //!
-//! Each command names the run that the handler has last been shown, so the worker can drop a click that comes too late.
+//! Each command names the run that the page has last drawn, so the worker can drop a click that comes too late.
 //! After [`Bridge::leave`], nothing that belongs to the previous run reaches the handler, and its tasks end.
 
 mod line;
@@ -95,7 +95,9 @@ struct Inner {
     leaving: Cell<u32>,
     /// The run that the worker's messages describe.
     opened: Cell<Option<RunId>>,
-    /// The run on the screen.
+    /// The run of the last storage status that the handler has got.
+    delivered: Cell<Option<RunId>>,
+    /// The run on the screen. Yew can put off a render, and a click can come first.
     shown: Cell<Option<RunId>>,
     tasks: Scope,
     next_id: Cell<RequestId>,
@@ -127,6 +129,7 @@ impl Bridge {
             stopped: Cell::new(false),
             leaving: Cell::new(0),
             opened: Cell::new(None),
+            delivered: Cell::new(None),
             shown: Cell::new(None),
             tasks: Scope::default(),
             next_id: Cell::new(1),
@@ -152,6 +155,11 @@ impl Bridge {
         Bridge { target: Some(self.target()), ..self.clone() }
     }
 
+    /// Notes that the page has drawn what the handler has got.
+    pub(crate) fn note_render(&self) {
+        self.inner.shown.set(self.inner.delivered.get());
+    }
+
     fn target(&self) -> Target {
         self.target.unwrap_or(Target::Seen(self.inner.shown.get()))
     }
@@ -160,7 +168,6 @@ impl Bridge {
     pub(crate) fn leave(&self) {
         let inner = &self.inner;
         inner.tasks.end();
-        inner.newest.borrow_mut().picture = None;
         inner.leaving.set(inner.leaving.get() + 1);
         inner.forget_run();
         self.send(Command::Leave);
@@ -208,9 +215,15 @@ impl Bridge {
             self.inner.replies.borrow_mut().insert(id, tell);
             self.send(command);
         }
+        let Bridge { inner, target } = self.clone();
         Box::pin(async move {
             let stopped = || Refusal::NotPossible { message: say!("the worker has stopped") };
-            reply.await.unwrap_or_else(|_| Err(stopped()))
+            let result = reply.await.unwrap_or_else(|_| Err(stopped()));
+            // A caller that has opened a run goes on with commands for that run.
+            while target.is_none() && inner.shown.get() != inner.delivered.get() {
+                yew::platform::time::sleep(std::time::Duration::ZERO).await;
+            }
+            result
         })
     }
 }
@@ -223,7 +236,9 @@ impl Inner {
     }
 
     fn forget_run(&self) {
+        self.newest.borrow_mut().picture = None;
         self.opened.set(None);
+        self.delivered.set(None);
         self.shown.set(None);
     }
 
@@ -287,12 +302,13 @@ impl Inner {
             return;
         }
         if let Event::Engine { run, .. } = event {
+            self.newest.borrow_mut().picture = None;
             self.opened.set(Some(run));
         } else if let Event::Opened(Opening::Waiting) = event {
             self.forget_run();
         } else if let Event::Storage(_) = event {
-            // This follows the first frame. If a failed store withholds that frame, the user acts on its notice.
-            self.shown.set(self.opened.get());
+            self.delivered.set(self.opened.get());
+            self.show();
         }
         (self.handler)(WorkerMessage::Event(event));
     }
@@ -326,11 +342,14 @@ impl Inner {
         });
     }
 
-    /// Delivers the held frame.
+    /// Delivers the held frame. A run's first frame waits for its storage status, so that a saved cluster is never drawn
+    /// under the title of an unsaved run.
     fn show(&self) {
+        if self.delivered.get() != self.opened.get() {
+            return;
+        }
         let picture = self.newest.borrow_mut().picture.take();
         if let Some(frame) = picture.as_ref().and_then(draw) {
-            self.shown.set(self.opened.get());
             (self.handler)(WorkerMessage::Frame(Box::new(frame)));
         }
     }

@@ -176,7 +176,7 @@ impl Shell {
                 return Err(LinkRefusal::Cancelled);
             }
             self.turn();
-            // Until it has the status, the top bar shows the name of the saved cluster.
+            // The page draws a run, and so its progress, only once it has the status.
             if let Some(session) = self.session.borrow_mut().as_mut()
                 && session.run().replay_percent().is_some()
             {
