@@ -149,7 +149,9 @@ const offersToSave = (openRun) => async (visitor) => {
   await hasChange(visitor, "after a refused reload");
   await button(offer, "Save a copy").click();
   await isSaved(page);
-  same([await offer.count(), await asks(page)], [0, false], "the notice and the question, once it is saved");
+  same(await offer.count(), 0, "notices, once it is saved");
+  // An effect removes the listener, and Yew can run it later than the render.
+  await until("no question", async () => !(await asks(page)));
   await visitor.reload();
   await hasChange(visitor, "after a reload");
 };
