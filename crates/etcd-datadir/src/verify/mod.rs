@@ -5,7 +5,7 @@
 //! check every record against its checksum, every page, and every revision against its predecessors and the WAL. Their
 //! findings are `damage`. Data that startup drops silently is `lost`.
 //!
-//! No finding does not prove that nothing is lost. bbolt's data pages have no checksums, so an old page or a changed value
+//! A report without findings can still miss a loss. bbolt's data pages have no checksums, so an old page or a changed value
 //! can look intact if the WAL is incomplete.
 //!
 //! The result depends only on the input bytes. Verification terminates without a panic on any input.

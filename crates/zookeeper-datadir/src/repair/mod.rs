@@ -6,9 +6,9 @@
 //!
 //! Intact transactions are copied unchanged, and no checksum is ever computed for damaged bytes. Transactions after
 //! damage are kept only if an intact snapshot covers everything before them, because skipping transactions would
-//! produce a tree that never existed. The report lists the losses that the files show. A corrupt record is one, because it may
-//! have been acknowledged; a torn tail does not. An exact copy of an earlier record is removed, and any other record
-//! that is out of order is kept with a warning ([`super::order`]).
+//! produce a tree that never existed. The report lists the losses that the files show. A corrupt record counts as a
+//! loss because it may have been acknowledged; a torn tail does not. An exact copy of an earlier record is removed, and
+//! any other record that is out of order is kept with a warning ([`super::order`]).
 //!
 //! A result that has losses and no znode of a client is refused, because it is no better than an empty directory.
 
