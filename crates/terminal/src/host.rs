@@ -63,6 +63,8 @@ pub(crate) struct Host<'a> {
     driver: &'a mut dyn Driver,
     /// The responses to requests with their own timeout.
     pub(crate) answers: Vec<Arc<Ended>>,
+    /// Whether the program runs under `timeout`, which then waits for its job.
+    pub(crate) has_time_limit: bool,
     /// The time and the event at which the line is stopped.
     limit: (u64, u64),
 }
@@ -72,7 +74,7 @@ impl<'a> Host<'a> {
         let world = driver.world();
         session.notice_servers(world);
         let limit = (world.now_ns() + LINE_NS_MAX, world.event() + LINE_EVENTS_MAX);
-        Host { session, driver, answers: Vec::new(), limit }
+        Host { session, driver, answers: Vec::new(), has_time_limit: false, limit }
     }
 
     pub(crate) fn world(&self) -> &World {
@@ -127,7 +129,7 @@ impl<'a> Host<'a> {
                     self.answers.push(Arc::clone(ended));
                 }
                 Delivery::Answer(_) | Delivery::Watch(..) | Delivery::StreamEnd(..) => {
-                    self.session.deliver(delivery, world.now_ns());
+                    self.session.deliver(delivery);
                 }
                 Delivery::Lost(..) => {}
             }
@@ -138,11 +140,17 @@ impl<'a> Host<'a> {
     pub(crate) fn pass_until(&mut self, time_ns: u64, is_done: &dyn Fn(&Host<'_>) -> bool) -> bool {
         let until_ns = self.now_ns().saturating_add(time_ns).min(self.limit.0);
         while !is_done(self) && !self.is_out_of_time() {
-            if self.world().next_event_ns().is_none_or(|next_ns| next_ns > until_ns) {
-                self.driver.wait_until(until_ns);
-                break;
+            // A client's deadline is no event of the world, which has none at all while every server is down.
+            let deadline_ns = self.next_deadline_ns().filter(|at_ns| *at_ns <= until_ns);
+            let wakes_ns = deadline_ns.unwrap_or(until_ns);
+            if self.world().next_event_ns().is_some_and(|next_ns| next_ns <= wakes_ns) {
+                self.step();
+            } else {
+                self.driver.wait_until(wakes_ns);
+                if deadline_ns.is_none() {
+                    break;
+                }
             }
-            self.step();
             self.advance_jobs();
         }
         is_done(self)

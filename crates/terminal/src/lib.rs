@@ -162,7 +162,11 @@ impl Terminal {
     /// Lets time pass at the prompt, and returns what jobs have printed.
     pub fn idle(&mut self, driver: &mut dyn Driver, time_ns: u64) -> Output {
         let mut host = Host::new(&mut self.session, driver);
+        let foreground = host.foreground_job();
         host.pass(time_ns);
+        if host.foreground_job() != foreground {
+            host.session.is_blocked = false;
+        }
         host.report_jobs();
         std::mem::take(&mut self.session.news)
     }
@@ -177,14 +181,15 @@ impl Terminal {
         if !std::mem::take(&mut self.session.is_blocked) {
             return Output::default();
         }
-        Host::new(&mut self.session, driver).end_jobs(false);
-        Output::of("^C\n")
+        let mut output = Output::of("^C\n");
+        Host::new(&mut self.session, driver).end_jobs(false, &mut output);
+        output
     }
 
     /// Ends all clients that keep running, for a caller that advances the world without the terminal. Returns whether there were any.
     pub fn end_jobs(&mut self, driver: &mut dyn Driver) -> bool {
         self.session.is_blocked = false;
-        Host::new(&mut self.session, driver).end_jobs(true)
+        Host::new(&mut self.session, driver).end_jobs(true, &mut Output::default())
     }
 
     /// Returns the words that Tab completes besides commands and options: variables and files.

@@ -16,8 +16,8 @@ use crate::server::usual_flags;
 
 /// The most processes that the table remembers, not counting those that run.
 const ENDED_MAX: usize = 200;
-/// How long `wait` waits before it counts as blocked.
-const PATIENCE_NS: u64 = 60 * SECOND_NS;
+/// How long `wait` or a request without a timeout waits before it counts as blocked.
+pub(crate) const PATIENCE_NS: u64 = 60 * SECOND_NS;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Processes {
@@ -48,6 +48,10 @@ pub(crate) fn first_id(node: Node) -> u32 {
 }
 
 impl Process {
+    pub(crate) fn client(&self) -> Option<&Job> {
+        if let State::Client(job) = &self.state { Some(job) } else { None }
+    }
+
     /// Returns the exit status, once the process has ended.
     fn status(&self, world: &World) -> Option<u8> {
         match self.state {
@@ -75,6 +79,12 @@ impl Processes {
         self.last_id += 1;
         self.table.insert(self.last_id, Process { command, state, job });
         self.last_id
+    }
+
+    pub(crate) fn end(&mut self, id: u32, status: u8) {
+        if let Some(process) = self.table.get_mut(&id) {
+            process.state = State::Ended(status);
+        }
     }
 
     /// Adds a background command that has already ended.
@@ -197,8 +207,12 @@ impl Host<'_> {
             (Some(_), Signal::Pause | Signal::Resume) => {
                 Err("only a server can be paused here".to_owned())
             }
-            (Some(_), _) => {
-                self.end_job(id, if signal == Signal::Kill { 137 } else { 143 });
+            (Some(_), Signal::Kill) => {
+                self.end_job(id, 137);
+                Ok(())
+            }
+            (Some(_), Signal::Terminate) => {
+                self.signal_job(id, 143);
                 Ok(())
             }
         }
@@ -303,6 +317,12 @@ pub(crate) fn sleep(host: &mut Host<'_>, call: &Call<'_>, _: &mut Output) -> Res
     Ok(())
 }
 
+fn ignores_command_timeout(arguments: &[String]) -> bool {
+    let has = |word| arguments.iter().any(|argument| argument == word);
+    ["watch", "keep-alive", "timetolive", "lock", "elect", "txn"].into_iter().any(has)
+        || has("lease") && has("list")
+}
+
 /// Ends a program that would block, such as a watch.
 pub(crate) fn timeout(
     host: &mut Host<'_>,
@@ -314,26 +334,24 @@ pub(crate) fn timeout(
         .saturating_add(interval("timeout", call.arguments.first().map(String::as_str))?);
     let (name, arguments) =
         call.arguments[1..].split_first().ok_or_else(|| "timeout: missing operand".to_owned())?;
-    if !name.ends_with("etcdctl")
-        || !arguments
-            .iter()
-            .any(|word| ["watch", "keep-alive", "lock", "elect"].contains(&word.as_str()))
-        || call.is_background
-    {
+    if !name.ends_with("etcdctl") || !ignores_command_timeout(arguments) || call.is_background {
         return Err(Failure::Lacks(
-            "timeout: only for an etcdctl that keeps running in the foreground here; other commands have --command-timeout".to_owned(),
+            "timeout: only for an etcdctl that can block in the foreground here; other commands have --command-timeout".to_owned(),
         ));
     }
     // The program must stay in the terminal, which ends it.
     let is_in_workbench = std::mem::take(&mut host.session.is_in_workbench);
+    host.has_time_limit = true;
     *output = host
         .run(&Call { name, arguments, ..*call })
         .unwrap_or_else(|| Output::refused(127, &unavailable(name)));
     host.session.is_in_workbench = is_in_workbench;
-    if std::mem::take(&mut output.is_blocked) {
-        output.status =
-            host.follow_job(until_ns.saturating_sub(host.now_ns()), output).unwrap_or(124);
-        host.end_jobs(false);
+    host.has_time_limit = false;
+    if let Some(id) = host.foreground_job() {
+        output.is_blocked = false;
+        let left_ns = until_ns.saturating_sub(host.now_ns());
+        output.status = host.printing_to(output, |host| host.wait_for(id, left_ns)).unwrap_or(124);
+        host.end_jobs(false, output);
     }
     Ok(())
 }

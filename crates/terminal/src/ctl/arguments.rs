@@ -22,17 +22,26 @@ pub(super) struct Arguments {
 impl Arguments {
     pub(super) fn parse(call: &Call<'_>, now_ns: u64) -> Ran<Arguments> {
         let program = table::program(call.name);
-        let mut words = plain_words(program, call.arguments);
+        let mut arguments = Arguments::of(program, call.name, call.arguments)?;
+        if call.name == "etcdctl" {
+            arguments.read_variables(program, call.environment, now_ns)?;
+        }
+        Ok(arguments)
+    }
+
+    /// Parses the words after a program's name, without the environment.
+    pub(super) fn of(program: &'static Program, name: &str, line: &[String]) -> Ran<Arguments> {
+        let mut words = plain_words(program, line);
         let wants_help = words.first() == Some(&"help");
         words.drain(..usize::from(wants_help));
-        let (command, name) = find(program, call.name, &words)?;
+        let (command, name) = find(program, name, &words)?;
         let known = table::flags(program.options)
             .chain(command.iter().flat_map(|one| table::flags(one.options)))
             .collect();
         let mut arguments =
             Arguments { command, name, operands: Vec::new(), known, given: Vec::new() };
         arguments.given.extend(wants_help.then(|| ("help", "true".to_owned())));
-        let mut rest = call.arguments.iter();
+        let mut rest = line.iter();
         while let Some(word) = rest.next() {
             match word.strip_prefix('-').filter(|option| !option.is_empty()) {
                 Some("-") => arguments.operands.extend(rest.by_ref().cloned()),
@@ -43,9 +52,6 @@ impl Arguments {
         arguments
             .operands
             .drain(..arguments.name.split_whitespace().count().min(arguments.operands.len()));
-        if call.name == "etcdctl" {
-            arguments.read_variables(program, call.environment, now_ns)?;
-        }
         Ok(arguments)
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use etcd::membership::Member;
 use etcd::mvcc::{KeyRange, RangeOptions};
 use etcd::proto::mvccpb::KeyValue;
+use etcd::release::Rule;
 use etcd::request::{Call, Code, Reply, RequestError, StatusReply};
 use etcd::server::{Phase, View};
 use etcd_output::json;
@@ -92,8 +93,12 @@ pub(crate) struct Answer {
 impl Answer {
     /// Returns the lines of `--write-out=simple`.
     pub(super) fn simple(&self) -> String {
-        let printed =
-            self.ended.answer.body.print(&self.ended.operation.command, self.ended.operation.node);
+        self.simple_for(&self.ended.operation.command)
+    }
+
+    /// Returns those lines with the options of another command.
+    pub(super) fn simple_for(&self, command: &sim::engine::Command) -> String {
+        let printed = self.ended.answer.body.print(command, self.ended.operation.node);
         let text = printed.map_or_else(|error| error, phrase::Phrase::into_english);
         if text.is_empty() { text } else { text + "\n" }
     }
@@ -108,11 +113,35 @@ pub(crate) struct Error {
     endpoint: Endpoint,
     was_connected: bool,
     at_ns: u64,
+    /// The number of earlier attempts.
+    attempt: u32,
+}
+
+/// Returns the gRPC status of a failed request.
+pub(super) fn code_of(error: &ClientError) -> Code {
+    if let ClientError::Etcd(error) = error { error.code() } else { Code::Unavailable }
 }
 
 impl Error {
+    /// Creates the error of a request that was sent.
+    pub(super) fn of_attempt(
+        attempt: u32,
+        cause: &ClientError,
+        endpoint: Endpoint,
+        at_ns: u64,
+    ) -> Error {
+        let status = (code_of(cause), cause.to_string());
+        Error { message: cause.to_string(), status, endpoint, was_connected: true, at_ns, attempt }
+    }
+
     pub(crate) fn is_timeout(&self) -> bool {
         self.status.0 == Code::DeadlineExceeded
+    }
+
+    /// Returns the error as a server without a gRPC code for it reports it.
+    pub(super) fn without_code(self) -> Error {
+        let message = format!("rpc error: code = Unknown desc = {}", self.message);
+        Error { message, status: (Code::Unknown, self.status.1), ..self }
     }
 
     /// Makes the warning name another endpoint. A client is named after the first of all its endpoints.
@@ -134,8 +163,10 @@ impl Error {
             "rpc error: code = {:?} desc = {}",
             self.status.0, self.status.1
         ));
-        let fields =
-            format!(r#""target":{target},"peer":"Peer{{{peer}}}","attempt":0,"error":{error}"#);
+        let fields = format!(
+            r#""target":{target},"peer":"Peer{{{peer}}}","attempt":{},"error":{error}"#,
+            self.attempt
+        );
         log_line(
             Level::Warn,
             self.at_ns,
@@ -212,7 +243,9 @@ impl<'a, 'h> Client<'a, 'h> {
 
     /// Lists the members. Since 3.5 that is a linearizable read, which the simulated servers leave to their client.
     pub(super) fn members(&mut self) -> Result<(Answer, Vec<Member>), Error> {
-        self.read_health(false)?;
+        if crate::server::version(self.host.world()).has(Rule::LINEARIZABLE_MEMBER_LIST) {
+            self.read_health(false)?;
+        }
         let answer = self.ask(Command::Member(MemberCommand::List))?;
         let members = if let Reply::MemberList(list) = &answer.reply {
             list.members.clone()
@@ -266,6 +299,7 @@ impl<'a, 'h> Client<'a, 'h> {
                 endpoint: group[place].clone(),
                 was_connected,
                 at_ns: now_ns,
+                attempt: 0,
             }))
         };
         let place_of = |node: Node| group.iter().position(|endpoint| endpoint.node == Some(node));
@@ -288,12 +322,8 @@ impl<'a, 'h> Client<'a, 'h> {
                     _,
                 )) => *progress = Progress::Connecting,
                 Some((AnswerBody::Error(error) | AnswerBody::Unavailable(error), _)) => {
-                    let code = if let ClientError::Etcd(error) = &error {
-                        error.code()
-                    } else {
-                        Code::Unavailable
-                    };
-                    *progress = failed(place, true, error.to_string(), (code, error.to_string()));
+                    let error = Error::of_attempt(0, &error, group[place].clone(), now_ns);
+                    *progress = Progress::Done(Err(error));
                 }
                 _ if is_stopped => {
                     *progress = failed(place, true, late.clone(), (Code::DeadlineExceeded, late));

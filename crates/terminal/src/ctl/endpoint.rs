@@ -145,12 +145,15 @@ pub(super) fn health(run: &mut Run<'_, '_>) -> Ran {
         (run.format(&[Format::Json, Format::Table])?, endpoints(run)?, run.host.now_ns());
     let answers =
         run.client_of(endpoints.clone()).ask_each(Command::Maintenance(Maintenance::Health));
+    // 3.4 prints every verdict on the standard error, and does not ask for alarms.
+    let healthy_stream = if run.is_before_3_5() { Stream::Error } else { Stream::Out };
     let (mut results, mut is_healthy) = (Vec::new(), true);
     for (Endpoint { text: endpoint, .. }, answer) in endpoints.into_iter().zip(answers) {
         let took = print_duration(
             answer.as_ref().map_or(run.host.now_ns(), |answer| answer.ended.at_ns) - began_ns,
         );
         let problem = match answer {
+            Ok(_) if run.is_before_3_5() => String::new(),
             Ok(answer) => active_alarms(run, &answer),
             Err(error) => {
                 run.output.warn(&error.warning("client"));
@@ -159,9 +162,10 @@ pub(super) fn health(run: &mut Run<'_, '_>) -> Ran {
         };
         let is_well = problem.is_empty();
         match (format, is_well) {
-            (Format::Simple, true) => run.output.line(&format!(
-                "{endpoint} is healthy: successfully committed proposal: took = {took}"
-            )),
+            (Format::Simple, true) => run.output.print(
+                healthy_stream,
+                &format!("{endpoint} is healthy: successfully committed proposal: took = {took}\n"),
+            ),
             (Format::Simple, false) => run
                 .output
                 .warn(&format!("{endpoint} is unhealthy: failed to commit proposal: {problem}")),
@@ -206,7 +210,10 @@ fn ask_alarms(run: &mut Run<'_, '_>, command: Maintenance) -> Ran {
     let (format, has_header) = (run.format(&[Format::Json])?, command == Maintenance::AlarmList);
     let answer = run.ask(Command::Maintenance(command))?;
     let (Reply::Alarm(reply), Format::Json) = (&answer.reply, format) else {
-        run.output.print(Stream::Out, &answer.simple());
+        let is_trimmed = run.version().has(Rule::TRIMS_STATUS_ERRORS);
+        for line in answer.simple().lines() {
+            run.output.line(if is_trimmed { line.trim_end() } else { line });
+        }
         return Ok(());
     };
     let number = |kind| {

@@ -7,17 +7,17 @@ use etcd_output::json::{self, Object, array};
 use shell::{Sink, Stream};
 use sim::engine::etcd::{Command, Delete, Get, Keys, Order, Print, Put, SortBy, Until};
 
+use super::arguments::Arguments;
 use super::client::{Answer, call};
 use super::{Format, Ran, Run, bad_arguments, error, lease};
 
-pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
-    let (format, set) = (run.format(&[Format::Json])?, |name| run.arguments.is_set(name));
+/// Reads the arguments of `put`. `input` is the standard input.
+pub(super) fn put_request(arguments: &Arguments, input: &str) -> Ran<Put> {
+    let set = |name| arguments.is_set(name);
     let (prev_kv, ignore_value, ignore_lease) =
         (set("prev-kv"), set("ignore-value"), set("ignore-lease"));
-    let (key, value) = match &run.arguments.operands[..] {
-        [key] if ignore_value || !run.call.input.is_empty() => {
-            (key.clone(), run.call.input.to_owned())
-        }
+    let (key, value) = match &arguments.operands[..] {
+        [key] if ignore_value || !input.is_empty() => (key.clone(), input.to_owned()),
         [_, _, ..] if ignore_value => {
             return Err(bad_arguments(
                 "put command needs only 1 argument when 'ignore-value' is set",
@@ -30,8 +30,15 @@ pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
             ));
         }
     };
-    let lease = lease::id(run.arguments.text("lease"))?;
-    let command = if key.chars().chain(value.chars()).any(char::is_control) {
+    let lease = lease::id(arguments.text("lease"))?;
+    Ok(Put { key, value, lease, prev_kv, ignore_value, ignore_lease })
+}
+
+pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
+    let format = run.format(&[Format::Json])?;
+    let put = put_request(&run.arguments, run.call.input)?;
+    let command = if put.key.chars().chain(put.value.chars()).any(char::is_control) {
+        let Put { key, value, lease, prev_kv, ignore_value, ignore_lease } = put;
         call(
             "KV/Put",
             &PutRequest {
@@ -45,7 +52,7 @@ pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
             false,
         )
     } else {
-        Command::Put(Put { key, value, lease, prev_kv, ignore_value, ignore_lease })
+        Command::Put(put)
     };
     let answer = run.ask(command)?;
     print(run, format, &answer);
@@ -53,10 +60,9 @@ pub(super) fn put(run: &mut Run<'_, '_>) -> Ran {
 }
 
 /// Reads the operands and options that select keys.
-pub(super) fn keys(run: &Run<'_, '_>, problem: &str) -> Ran<Keys> {
-    let (is_prefix, is_from_key) =
-        (run.arguments.is_set("prefix"), run.arguments.is_set("from-key"));
-    let (key, rest) = run.arguments.operands.split_first().ok_or_else(|| bad_arguments(problem))?;
+pub(super) fn keys(arguments: &Arguments, problem: &str) -> Ran<Keys> {
+    let (is_prefix, is_from_key) = (arguments.is_set("prefix"), arguments.is_set("from-key"));
+    let (key, rest) = arguments.operands.split_first().ok_or_else(|| bad_arguments(problem))?;
     let until = match (is_prefix, is_from_key, rest.first()) {
         (true, true, _) => {
             return Err(bad_arguments(
@@ -75,10 +81,12 @@ pub(super) fn keys(run: &Run<'_, '_>, problem: &str) -> Ran<Keys> {
     Ok(Keys { key: key.clone(), until })
 }
 
-pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
-    let (format, arguments) = (run.format(&[Format::Json, Format::Fields])?, &run.arguments);
-    let keys =
-        keys(run, "get command needs one argument as key and an optional argument as range_end")?;
+/// Reads the arguments of `get`.
+pub(super) fn get_request(arguments: &Arguments) -> Ran<Get> {
+    let keys = keys(
+        arguments,
+        "get command needs one argument as key and an optional argument as range_end",
+    )?;
     let serializable = match arguments.text("consistency") {
         "s" => true,
         "l" => false,
@@ -99,15 +107,19 @@ pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
         _ => return Err(error(4, &format!("bad sort target {}", arguments.text("sort-by")))),
     };
     let (limit, revision) = (arguments.number("limit").max(0), arguments.number("rev").max(0));
-    let get = Get {
-        keys,
-        limit,
-        revision,
-        order,
-        sort_by,
-        serializable,
-        print: printed_part(run, format)?,
-    };
+    let print = printed_part(arguments)?;
+    Ok(Get { keys, revision, serializable, limit, order, sort_by, print })
+}
+
+pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
+    let format = run.format(&[Format::Json, Format::Fields])?;
+    let get = get_request(&run.arguments)?;
+    if get.print == Print::Count && format != Format::Fields {
+        return Err(bad_arguments("--count-only is only for `--write-out=fields`"));
+    }
+    if run.arguments.is_set("print-value-only") && format != Format::Simple {
+        return Err(bad_arguments("print-value-only is only for `--write-out=simple`"));
+    }
     let part = get.print;
     let answer = run.ask(Command::Get(get))?;
     if let (Reply::Range(reply), Format::Simple) = (&answer.reply, format) {
@@ -118,17 +130,11 @@ pub(super) fn get(run: &mut Run<'_, '_>) -> Ran {
     Ok(())
 }
 
-fn printed_part(run: &Run<'_, '_>, format: Format) -> Ran<Print> {
-    match ["count-only", "keys-only", "print-value-only"].map(|name| run.arguments.is_set(name)) {
+fn printed_part(arguments: &Arguments) -> Ran<Print> {
+    match ["count-only", "keys-only", "print-value-only"].map(|name| arguments.is_set(name)) {
         [true, true, _] => Err(bad_arguments(
             "`--keys-only` and `--count-only` cannot be set at the same time, choose one",
         )),
-        [true, ..] if format != Format::Fields => {
-            Err(bad_arguments("--count-only is only for `--write-out=fields`"))
-        }
-        [_, _, true] if format != Format::Simple => {
-            Err(bad_arguments("print-value-only is only for `--write-out=simple`"))
-        }
         [true, ..] => Ok(Print::Count),
         [_, true, _] => Ok(Print::Keys),
         [_, _, true] => Ok(Print::Values),
@@ -136,12 +142,15 @@ fn printed_part(run: &Run<'_, '_>, format: Format) -> Ran<Print> {
     }
 }
 
+/// Reads the arguments of `del`.
+pub(super) fn delete_request(arguments: &Arguments) -> Ran<Delete> {
+    let problem = "del command needs one argument as key and an optional argument as range_end";
+    Ok(Delete { keys: keys(arguments, problem)?, prev_kv: arguments.is_set("prev-kv") })
+}
+
 pub(super) fn delete(run: &mut Run<'_, '_>) -> Ran {
     let format = run.format(&[Format::Json])?;
-    let keys =
-        keys(run, "del command needs one argument as key and an optional argument as range_end")?;
-    let answer =
-        run.ask(Command::Delete(Delete { keys, prev_kv: run.arguments.is_set("prev-kv") }))?;
+    let answer = run.ask(Command::Delete(delete_request(&run.arguments)?))?;
     print(run, format, &answer);
     Ok(())
 }

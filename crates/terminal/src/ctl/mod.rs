@@ -12,9 +12,11 @@ mod kv;
 mod lease;
 mod lock;
 mod member;
+mod quoting;
 mod snapshot;
 mod table;
 mod txn;
+mod untimed;
 mod usage;
 mod watch;
 
@@ -118,6 +120,10 @@ impl<'h> Run<'_, 'h> {
     /// The programs are of the same release as the cluster.
     fn version(&self) -> Version {
         crate::server::version(self.host.world())
+    }
+
+    fn is_before_3_5(&self) -> bool {
+        self.version() < Version::new(5, 0)
     }
 
     /// Prints rows as a table, or else each on a line.

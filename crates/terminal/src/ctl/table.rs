@@ -36,6 +36,27 @@ const fn command(
     Command { name, operands, help, options, run }
 }
 
+const DEL: Command = command(
+    "del",
+    "<key> [range_end]",
+    "Deletes a key or a range of keys",
+    "prefix:b from-key:b prev-kv:b",
+    kv::delete,
+);
+const GET: Command = command(
+    "get",
+    "<key> [range_end]",
+    "Reads a key or a range of keys",
+    "prefix:b from-key:b rev:n limit:n consistency=l keys-only:b print-value-only:b count-only:b order sort-by",
+    kv::get,
+);
+const PUT: Command = command(
+    "put",
+    "<key> <value>",
+    "Writes a key; the value can also come from a pipe",
+    "lease=0 prev-kv:b ignore-value:b ignore-lease:b",
+    kv::put,
+);
 const RESTORE: Command = command(
     "snapshot restore",
     "<filename>",
@@ -53,6 +74,9 @@ const STATUS: Command = command(
     snapshot::status,
 );
 const VERSION: Command = command("version", "", "Prints the version", "", super::version);
+
+/// The requests of a transaction, which have none of the global options.
+pub(super) const IN_TXN: Program = Program { options: "", commands: &[DEL, GET, PUT], absent: "" };
 
 pub(super) const ETCDUTL: Program = Program {
     options: "write-out/w=simple help/h:b",
@@ -92,13 +116,7 @@ pub(super) const ETCDCTL: Program = Program {
             "cluster:b data-dir",
             endpoint::defragment,
         ),
-        command(
-            "del",
-            "<key> [range_end]",
-            "Deletes a key or a range of keys",
-            "prefix:b from-key:b prev-kv:b",
-            kv::delete,
-        ),
+        DEL,
         command(
             "elect",
             "<election-name> <proposal>",
@@ -127,13 +145,7 @@ pub(super) const ETCDCTL: Program = Program {
             "cluster:b",
             endpoint::status,
         ),
-        command(
-            "get",
-            "<key> [range_end]",
-            "Reads a key or a range of keys",
-            "prefix:b from-key:b rev:n limit:n consistency=l keys-only:b print-value-only:b count-only:b order sort-by",
-            kv::get,
-        ),
+        GET,
         command("lease grant", "<ttl>", "Creates a lease", "", lease::grant),
         command(
             "lease keep-alive",
@@ -194,13 +206,7 @@ pub(super) const ETCDCTL: Program = Program {
             "",
             member::move_leader,
         ),
-        command(
-            "put",
-            "<key> <value>",
-            "Writes a key; the value can also come from a pipe",
-            "lease=0 prev-kv:b ignore-value:b ignore-lease:b",
-            kv::put,
-        ),
+        PUT,
         RESTORE,
         command(
             "snapshot save",

@@ -24,7 +24,7 @@ pub(super) fn watch(run: &mut Run<'_, '_>) -> Ran {
     if run.call.arguments.iter().any(|word| word == "--") {
         return Err(super::not_simulated("a command after `--`"));
     }
-    let keys = kv::keys(run, "bad number of arguments")?;
+    let keys = kv::keys(&run.arguments, "bad number of arguments")?;
     let (revision, prev_kv) = (run.arguments.number("rev"), run.arguments.is_set("prev-kv"));
     if job::is_for_console(run) {
         let watch = console::Watch { keys, revision, prev_kv, ..Default::default() };

@@ -1,6 +1,7 @@
 //! Tests of the terminal and the exercises.
 
 mod exercises;
+mod leases;
 mod programs;
 mod real;
 mod rehearsals;
@@ -9,3 +10,4 @@ mod session;
 mod starts;
 mod transcripts;
 mod tutorials;
+mod txn;

@@ -92,7 +92,7 @@ fn differences(lines: &[String]) -> Vec<String> {
         let error = output
             .text(Stream::Error)
             .lines()
-            .find(|line| line.starts_with("Error: "))
+            .find(|line| line.starts_with("Error: ") || line.starts_with("panic: "))
             .map(str::to_owned);
         // After an error in an option, the real program also prints its help.
         let out = masked(&output.text(Stream::Out), &[(r"(?s)^NAME:.*", "")]);
@@ -185,11 +185,20 @@ const COMMANDS: &str = "version | utl version | foo | get | get --bogus | get -x
     | txn -i <<<'value(\"t\") != \"1\"\n\n\nget none\ndel t\nput u \"v w\"\n' | get u | txn <<<'\n\n' | txn <<<'\nfoo a\n\n'
     | snapshot restore s.db | snapshot restore s.db | utl defrag | utl defrag --data-dir default.etcd";
 
-/// Each line starts with `etcdctl`, so that it is compared. The keys of locks contain lease IDs, which differ.
-const LASTING: [&str; 3] = [
+/// Each line starts with `etcdctl`, so that it is compared. The keys of locks contain lease IDs, which differ. The
+/// last lines run without a server.
+const LASTING: [&str; 9] = [
     "etcdctl lock m >l1 & A=$!; sleep 1; etcdctl lock m >l2 & sleep 1; wc -l l1; wc -l l2; kill $A; sleep 1; cut -d/ -f1 l2; kill $!",
     "etcdctl elect e p >l3 & sleep 1; cut -d/ -f1 l3; kill $!; sleep 1; etcdctl get e/ --prefix",
     "etcdctl lease keep-alive $(etcdctl lease grant 60 | cut -d' ' -f2) >l4 & sleep 1; kill $!; cat l4",
+    "etcdctl lock s >l5 & A=$!; sleep 1; etcdctl lock s & sleep 1; kill $!; wait $!; echo $?; kill $A; wait $A",
+    "etcdctl elect f p >l5 & A=$!; sleep 1; etcdctl elect f q & sleep 1; kill $!; wait $!; echo $?; kill $A; wait $A",
+    "etcdctl lock r >l5 & A=$!; sleep 1; etcdctl lock --ttl 3 r & sleep 1; \
+     etcdctl lease revoke $(etcdctl get r/ --prefix | grep / | tail -1 | cut -d/ -f2); sleep 3; kill -0 $!; echo $?; kill $A; wait $!",
+    "etcdctl lock --ttl 3 z >l5 & sleep 2; kill -9 $P; wait $!",
+    "etcdctl lease keep-alive 1",
+    "etcdctl version; for c in 'lease list' 'lease timetolive 1' 'lease keep-alive --once 1' 'lock q' 'elect q p' txn; \
+     do timeout 2 etcdctl --command-timeout=1s $c <<<'\n\n'; echo $?; done",
 ];
 
 #[test]
@@ -208,6 +217,7 @@ fn real_etcdctl_has_the_same_output_errors_and_exit_codes() {
         .lines()
         .map(|line| line.trim().to_owned())
         .chain(COMMANDS.split(" | ").map(line))
+        .chain(crate::txn::lines())
         .chain(LASTING.map(str::to_owned))
         .collect();
     let found = differences(&lines);

@@ -65,3 +65,31 @@ fn machine_that_is_missing_is_named() {
     let error = of_release("3.6.14").error("etcd $N2");
     assert!(error.contains("there is no machine n2"), "{error}");
 }
+
+#[test]
+fn member_list_needs_a_quorum_since_3_5() {
+    for (version, lines) in [("3.4.23", [3, 1]), ("3.5.30", [0, 0])] {
+        let mut session = Session::of(&format!("cluster etcd nodes=3 version={version}"));
+        session.ok("kill -9 $P2 $P3");
+        let printed = ["etcdctl member list", "etcdctl endpoint status --cluster"]
+            .map(|line| session.run(line).text(Stream::Out).lines().count());
+        assert_eq!(printed, lines, "{version}");
+    }
+}
+
+#[test]
+fn health_and_alarms_follow_the_release() {
+    for (version, stream, status_with_alarm, alarm) in [
+        ("3.4.23", Stream::Error, 0, "NOSPACE \n"),
+        ("3.6.14", Stream::Out, 1, "NOSPACE \n"),
+        ("3.7.1", Stream::Out, 1, "NOSPACE\n"),
+    ] {
+        let mut session = of_release(&format!("{version} quota=1MiB"));
+        assert!(session.run("etcdctl endpoint health").text(stream).contains("is healthy"));
+        session.error(r"for i in $(seq 7); do sleep 1; head -c 200000 /dev/zero | tr '\0' x | etcdctl put a; done");
+        assert_eq!(session.run("etcdctl endpoint health").status, status_with_alarm, "{version}");
+        for line in ["etcdctl alarm list", "etcdctl alarm disarm"] {
+            assert!(session.ok(line).ends_with(alarm), "{version}: {line}");
+        }
+    }
+}

@@ -4,7 +4,8 @@
 //! txn if 'mod("k") > "0"' 'value("k") = "a"' then 'put k b' 'get k' else 'put k a'
 //! ```
 //!
-//! Comparisons and requests use etcdctl's syntax. As in etcdctl, transactions cannot be nested.
+//! Comparisons and requests look like etcdctl's, but a request is quoted like any scenario line. As in etcdctl,
+//! transactions cannot be nested.
 
 use std::fmt;
 
@@ -177,24 +178,6 @@ fn parts<'a>(input: &mut &'a str) -> Result<Parts<'a>, ErrMode<ContextError>> {
 fn text(input: &mut &str) -> Result<String, ErrMode<ContextError>> {
     let inside = repeat(0.., alt((preceded('\\', any), none_of(['"', '\\']))));
     delimited('"', inside, '"').parse_next(input)
-}
-
-fn as_word(line: &str) -> Option<Word> {
-    Words::split(&quoted(line)).ok()?.take()
-}
-
-impl Compare {
-    /// Parses a line as `etcdctl txn` reads it.
-    pub fn of_line(line: &str) -> Option<Compare> {
-        compare(&as_word(line)?).ok()
-    }
-}
-
-impl TxnRequest {
-    /// Parses a line as `etcdctl txn` reads it.
-    pub fn of_line(line: &str) -> Option<TxnRequest> {
-        request(&as_word(line)?).ok()
-    }
 }
 
 impl Txn {
