@@ -175,4 +175,12 @@ impl Queue {
             if let Due::Action(scheduled) = due { Some((key.at_ns, &**scheduled)) } else { None }
         })
     }
+
+    /// Returns the server's messages that are in flight on a stream, in order, with their arrival times.
+    pub(crate) fn on_stream(&self, stream: u64) -> impl Iterator<Item = (u64, &WatchAnswer)> {
+        self.due.iter().filter_map(move |(key, due)| {
+            let Due::WatchResponse { stream: own, answer } = due else { return None };
+            (*own == stream).then_some((key.at_ns, &**answer))
+        })
+    }
 }

@@ -93,6 +93,20 @@ impl Clients {
         Some(arrives_ns)
     }
 
+    /// Replaces the responses that would arrive on a session's stream after this time by a connection error.
+    pub(crate) fn lose_responses(&mut self, stream: u64, after_ns: u64, error: &ClientError) {
+        let own = self.pending.values().filter(|one| self.stream_of(one) == Some(stream));
+        for request in own.map(|one| one.request).collect::<Vec<_>>() {
+            if let Some(operation) = self.pending.get_mut(&request)
+                && let Progress::Answering { arrives_ns, answer, .. } = &mut operation.progress
+                && *arrives_ns > after_ns
+            {
+                let body = AnswerBody::Unavailable(error.clone());
+                *answer = Arc::new(Answer { certainty: Certainty::Unknown, revision: None, body });
+            }
+        }
+    }
+
     /// Retries a console request if the engine's real client would retry after this response. Returns the arrival time
     /// of the retry.
     pub(crate) fn ask_again(&mut self, now_ns: u64, request: u64) -> Option<u64> {

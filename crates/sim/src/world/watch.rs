@@ -91,9 +91,24 @@ impl World {
             if let Some(watcher) = self.clients.listening(stream).map(|one| one.watcher) {
                 self.lose_connection(watcher);
             }
-        } else if let Some(again) = self.clients.refused(self.now_ns, stream) {
+            return;
+        }
+        self.lose_responses_behind_messages(stream);
+        if let Some(again) = self.clients.refused(self.now_ns, stream) {
             self.record(TraceEvent::WatchBroken { watcher: again.watcher });
             self.queue.push(again.at_ns, Due::WatchConnect { watcher: again.watcher });
+        }
+    }
+
+    /// A closed stream drops its messages in flight. A session's responses share their TCP connection, so no response
+    /// may arrive after a dropped watch event, or without the watch that it sets.
+    fn lose_responses_behind_messages(&mut self, stream: u64) {
+        let Some(own) = self.clients.listening(stream).and_then(Watcher::session) else { return };
+        // The next connection repeats the handshake. A client must still learn that its first `addauth` has failed.
+        let is_handshake = |answer| own.session.accepted_timeout_ns(answer).is_some();
+        let dropped = self.queue.on_stream(stream).find(|(_, answer)| !is_handshake(answer));
+        if let Some((dropped_ns, _)) = dropped {
+            self.clients.lose_responses(stream, dropped_ns, &self.no_answer().broken);
         }
     }
 

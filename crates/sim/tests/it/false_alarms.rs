@@ -118,3 +118,21 @@ fn a_learner_that_stops_during_a_trunc_need_not_restore_what_it_has_cut() {
         assert_eq!((applied(1), applied(3)), (0x1_0000_0002, 0x1_0000_0003), "{stop}");
     }
 }
+
+/// A standalone server closes a connection while a watch event, or a response that sets a watch, is in flight.
+#[test]
+fn closed_connection_delivers_no_response_after_a_dropped_message() {
+    for lines in [
+        "3s as w set /a 2\n3.001s as r get /a\n3.04s jump n1 +60s",
+        "3s as w set /a 2\n3.021s as r get /a\n3.022s as r addauth none x",
+        "2.001s as r addauth none x\n3s as w set /a 2\n4s as r get /a",
+    ] {
+        let text = format!(
+            "cluster zookeeper nodes=1 seed=1 latency=30ms..30ms sync=20ms..20ms\n\
+             1s as w create /a 1\n1s as r ls /\n2s as r get -w /a\n{lines}\n5s end\n"
+        );
+        assert_holds(&text, &[]);
+    }
+    let restless = include_str!("../../../../www/scenarios/zookeeper-restless.scn");
+    assert_holds(&restless.replace("seed=1 ", "seed=1365041 "), &[Invariant::Z5]);
+}
