@@ -154,7 +154,7 @@ impl Trial {
         if self.is_etcd() || self.world.spec().engine.zookeeper().skips_acl {
             return self.ask_for_change(&self.addressed(leader, request));
         }
-        self.because(say!("By default only the superuser may change ZooKeeper's members, so an administrator logs in first."));
+        self.because(say!("By default nobody may change ZooKeeper's members, but this ensemble allows the superuser, who logs in first."));
         self.ask(&format!("as admin on {leader} addauth digest {SUPERUSER}"))?;
         self.ask_for_change(&format!("as admin {request}"))?;
         self.ask("as admin close")
