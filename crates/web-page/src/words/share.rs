@@ -108,12 +108,12 @@ fn in_brackets(address: &str) -> String {
     address.replace('(', "%28").replace(')', "%29")
 }
 
-/// Formats the run as an `<iframe>`.
+/// Formats the run as an `<iframe>`. Without `allow`, Chromium blocks the copy buttons in a frame of another origin.
 pub(crate) fn frame(RunReport { title, .. }: &RunReport, address: &str) -> String {
     let code = |sign| format!("&#{};", u32::from(sign));
     let html = |text: &str| escaped(text, "&<>\"'", code);
     format!(
-        r#"<iframe src="{}" title="{}" width="100%" height="680" loading="lazy"></iframe>"#,
+        r#"<iframe src="{}" title="{}" width="100%" height="680" loading="lazy" allow="clipboard-write"></iframe>"#,
         html(&embedded(address)),
         html(title)
     )
@@ -170,7 +170,8 @@ mod tests {
         assert_eq!(
             frame(&odd, address),
             "<iframe src=\"https://lab.example/a(1)/?x=1&#38;embed=1#s1=abc\" \
-             title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"100%\" height=\"680\" loading=\"lazy\"></iframe>"
+             title=\"a](b) &#60;i&#62;&#34;c&#34;\" width=\"100%\" height=\"680\" loading=\"lazy\" \
+             allow=\"clipboard-write\"></iframe>"
         );
     }
 
