@@ -15,8 +15,14 @@ concurrency:
 jobs:
   build:
     runs-on: ubuntu-latest
+    permissions:
+      contents: read
+      pages: read
     steps:
       - uses: actions/checkout@v7
+      # Link previews need the site's address.
+      - uses: actions/configure-pages@v6
+        id: pages
       - uses: actions/cache@v6
         with:
           # Cargo's folder also holds the tools that xtask installs.
@@ -26,8 +32,9 @@ jobs:
           key: pages-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml', 'xtask/src/tools/*.rs') }}
           restore-keys: pages-
       - run: rustup toolchain install
-      - run: cargo xtask dist site
+      - run: cargo xtask dist site --url "$SITE_URL"
         env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
           QUORARIUM_PROJECT: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-pages-artifact@v5
         with:
