@@ -66,6 +66,23 @@ async function sidebarOnPhone(page) {
   await until("the section to fill the screen", async () => (await page.locator("h2#crash").boundingBox()).x < 40);
 }
 
+async function themeOfAnotherBook(page) {
+  await page.goto(new URL("reference/scenario-language.html", page.url()).href);
+  const colors = () =>
+    page.evaluate(() =>
+      ["html", "#mdbook-sidebar", "main p a", "pre > code"].map((selector) => {
+        const { color, backgroundColor, colorScheme } = getComputedStyle(document.querySelector(selector));
+        return [selector, color, backgroundColor, colorScheme];
+      }),
+    );
+  const own = await colors();
+  for (const theme of ["navy", "coal", "ayu", "rust"]) {
+    await page.evaluate((name) => localStorage.setItem("mdbook-theme", name), theme);
+    await page.reload();
+    same(await colors(), own, `the colors with ${theme}`);
+  }
+}
+
 /** Returns the manual's pages as a map from URL to HTML. */
 async function pages({ directory }, address) {
   const files = await readdir(join(directory, "docs"), { recursive: true });
@@ -125,5 +142,6 @@ export const manual = [
     test: (place) => linksLeadSomewhere(place, `${place.address}subpath/`),
   },
   { claim: "manual: on a phone, a link to a section closes the sidebar", test: ({ address }) => read(address, sidebarOnPhone) },
+  { claim: "manual: a theme that another book has stored changes no color", test: ({ address }) => read(address, themeOfAnotherBook) },
   { claim: "manual: every example plays in the web app", test: examplesPlay },
 ];

@@ -24,7 +24,7 @@ use book::Book;
 /// The manual's folder, in the repository and in the site.
 const FOLDER: &str = "docs";
 /// The files of mdBook's root folder, each with its source in the repository.
-const SETTINGS: [(&str, &str); 7] = [
+const SETTINGS: [(&str, &str); 9] = [
     ("book.toml", "www/manual/book.toml"),
     ("manual.css", "www/manual/manual.css"),
     ("manual.js", "www/manual/manual.js"),
@@ -32,6 +32,9 @@ const SETTINGS: [(&str, &str); 7] = [
     ("theme/favicon.svg", "www/icon.svg"),
     ("theme/fonts/fonts.css", "www/manual/fonts.css"),
     ("theme/highlight.css", "www/manual/highlight.css"),
+    // mdBook switches to these if another book of the same origin has stored a dark theme.
+    ("theme/ayu-highlight.css", "www/manual/highlight.css"),
+    ("theme/tomorrow-night.css", "www/manual/highlight.css"),
 ];
 /// The folder that mdBook writes to, in its root folder.
 const OUTPUT: &str = "book";
