@@ -7,6 +7,7 @@
 
 use crate::bugs::Bug;
 use crate::config::Randomness;
+use crate::decision::{Decision, VoteRejection};
 use crate::error::{Error, Result, fatal};
 use crate::logger::{Logger, log};
 use crate::message::{Message, MessageType};
@@ -95,6 +96,11 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             && self.is_in_lease()
         {
             self.log_ignored_in_lease(message);
+            self.log.logger.decided(Decision::VoteIgnored {
+                request: msg_type,
+                candidate: message.from,
+                leader: self.lead,
+            });
             return TermCheck::Done;
         }
         // Pre-vote requests and granted pre-votes carry a future term that has not started yet.
@@ -155,8 +161,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             }
             // Tell the pre-candidate about the higher term, or it will retry forever.
             MessageType::PreVote if !self.bugs.has(Bug::PreVoteUnanswered) => {
-                self.log_vote("rejected", message);
-                self.reject_vote(message);
+                self.reject_vote(message, VoteRejection::LowerTerm);
             }
             msg_type => log!(
                 self.log.logger,
@@ -178,10 +183,17 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             || !is_vote && message.term > self.term;
         let last = EntryId { term: message.log_term, index: message.index };
         let is_up_to_date = self.bugs.has(Bug::VoteWithoutLogCheck) || self.log.is_up_to_date(last);
-        if !can_vote || !is_up_to_date {
-            self.log_vote("rejected", message);
-            self.reject_vote(message);
-            return;
+        if !can_vote {
+            let reason = if self.vote == NONE {
+                VoteRejection::HasLeader
+            } else {
+                VoteRejection::VotedFor(self.vote)
+            };
+            return self.reject_vote(message, reason);
+        }
+        if !is_up_to_date {
+            let reason = VoteRejection::LogBehind { own: self.log.last_id(), candidate: last };
+            return self.reject_vote(message, reason);
         }
         self.log_vote("cast", message);
         let response = Message::new(vote_response(message.msg_type));
@@ -192,7 +204,14 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    fn reject_vote(&mut self, message: &Message) {
+    fn reject_vote(&mut self, message: &Message, reason: VoteRejection) {
+        self.log_vote("rejected", message);
+        self.log.logger.decided(Decision::VoteRejected {
+            request: message.msg_type,
+            candidate: message.from,
+            term: self.term,
+            reason,
+        });
         let response = Message::new(vote_response(message.msg_type));
         self.send(Message { to: message.from, term: self.term, reject: true, ..response });
     }

@@ -10,6 +10,7 @@ use std::mem::take;
 use crate::bugs::Bug;
 use crate::changer;
 use crate::config::Randomness;
+use crate::decision::Decision;
 use crate::describe::ProtoText;
 use crate::election::Campaign;
 use crate::error::{Error, Result, fatal};
@@ -179,6 +180,11 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         );
         let last = self.log.last_index();
         let hint = self.log.find_conflict_by_term(message.index.min(last), message.log_term)?;
+        self.log.logger.decided(Decision::AppendRejected {
+            previous: message.index,
+            last,
+            hint: hint.index,
+        });
         self.send(Message {
             to: message.from,
             index: message.index,

@@ -150,6 +150,7 @@ mod commit;
 mod conf_change;
 mod conf_change_codec;
 mod config;
+mod decision;
 mod describe;
 mod election;
 mod entries;
@@ -195,6 +196,7 @@ pub use conf_change::{
 };
 pub use conf_change_codec::DecodeError;
 pub use config::{Config, NO_LIMIT, Randomness};
+pub use decision::{Decision, VoteRejection};
 pub use entries::Entries;
 pub use error::{Error, Result, Text};
 pub use ids::{IdMap, IdSet};

@@ -168,7 +168,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
 
     /// Whether a log that ends with `last` is at least as up to date as this log (Raft 5.4.1).
     pub(crate) fn is_up_to_date(&self, last: EntryId) -> bool {
-        (last.term, last.index) >= (self.last.term, self.last.index)
+        last.is_as_up_to_date_as(self.last)
     }
 
     /// Appends `entries` if the log contains `previous`, and returns the index of the last new entry (Raft 5.3).

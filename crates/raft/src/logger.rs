@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::decision::Decision;
+
 /// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
@@ -24,6 +26,10 @@ pub trait Logger {
 
     /// Logs one line. The line has no trailing newline.
     fn log(&self, level: Level, line: fmt::Arguments<'_>);
+
+    /// Receives a decision where the node makes it, even if logging is not enabled. A message causes at most one.
+    #[inline]
+    fn decided(&mut self, _decision: Decision) {}
 }
 
 /// A logger that discards everything.

@@ -302,6 +302,11 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         &self.raft.log.logger
     }
 
+    /// Returns the logger mutably, for example to take the decisions that it has collected.
+    pub fn logger_mut(&mut self) -> &mut L {
+        &mut self.raft.log.logger
+    }
+
     /// Replaces the source of randomness. The current election timeout is not affected.
     pub fn set_randomness(&mut self, randomness: R) {
         self.raft.randomness = randomness;

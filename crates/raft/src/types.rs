@@ -148,6 +148,14 @@ pub struct EntryId {
     pub index: u64,
 }
 
+impl EntryId {
+    /// Whether a log that ends with this entry is at least as up to date as one that ends with `other` (Raft 5.4.1).
+    #[must_use]
+    pub fn is_as_up_to_date_as(self, other: EntryId) -> bool {
+        (self.term, self.index) >= (other.term, other.index)
+    }
+}
+
 /// The state that a node must persist before it sends messages that depend on it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct HardState {
