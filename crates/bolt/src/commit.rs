@@ -119,5 +119,9 @@ fn wanted_bytes(db: &Db, plan: &Plan) -> Option<u64> {
     }
     let page_bytes = u64::from(plan.meta.page_bytes);
     let needed = plan.meta.high_water.saturating_add(1).saturating_mul(page_bytes);
-    (needed > db.grown_bytes).then(|| needed.saturating_add(db.options.grow_bytes))
+    // A small file grows to the size of its map, which doubles from 32 KiB.
+    let map_bytes = needed.checked_next_power_of_two().map(|bytes| bytes.max(32 << 10));
+    let map_bytes = map_bytes.filter(|bytes| db.has_small_map && *bytes <= db.options.grow_bytes);
+    (needed > db.grown_bytes)
+        .then(|| map_bytes.unwrap_or(needed.saturating_add(db.options.grow_bytes)))
 }

@@ -72,6 +72,8 @@ pub struct Db {
     pub(super) options: DbOptions,
     /// The length to which this process has grown the file, or 0 if it has not.
     pub(super) grown_bytes: u64,
+    /// Whether bbolt's memory map is no larger than needed. etcd maps 10 GB, except for a defragmentation's copy.
+    pub(super) has_small_map: bool,
 }
 
 impl Db {
@@ -113,7 +115,7 @@ impl Db {
         for (first, pages) in runs {
             free.add(first, pages);
         }
-        Ok(Db { id, file, free, options, grown_bytes: 0 })
+        Ok(Db { id, file, free, options, grown_bytes: 0, has_small_map: false })
     }
 
     /// The state that readers see: the last commit whose data is written.

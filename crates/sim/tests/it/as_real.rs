@@ -294,3 +294,21 @@ fn a_value_over_the_request_limit_reaches_the_server_and_is_refused() {
         assert_eq!(printed.contains("etcdserver: request is too large"), is_refused, "{printed}");
     }
 }
+
+/// These lengths were observed with etcd 3.5.30.
+#[test]
+fn defragmentation_leaves_a_file_without_the_16_mib_reserve() {
+    let mut world = world("cluster etcd nodes=1 version=3.5.30\n");
+    let length = |world: &World| {
+        let disk = world.disk(sim::Node(1));
+        disk.len(disk.open(&format!("{}/db", sim::engine::etcd::SNAP_DIR)).unwrap())
+    };
+    run_for(&mut world, 2);
+    for _ in 0..6 {
+        typed(&mut world, &format!("put a {:09000}", 1));
+    }
+    typed(&mut world, "compact 7 --physical");
+    assert_eq!(length(&world), 16_801_792);
+    typed(&mut world, "defrag");
+    assert_eq!(length(&world), 65_536);
+}
