@@ -297,10 +297,21 @@ export class Visitor {
 
   /** Goes to a stage of the last action. */
   async stage(name) {
-    const stage = this.page.locator(".play-stages li").getByRole("button", { name, exact: true }).last();
+    const stage = this.page.locator(".play-stages > ol > li").getByRole("button", { name, exact: true }).last();
     await stage.click();
     await this.page.locator(".timeline .play.strong").waitFor();
     await stage.and(this.page.locator("[aria-current]")).waitFor();
+  }
+
+  /** Clicks a button, which may be in a menu. */
+  async press(name) {
+    const { page } = this;
+    const [shown, listed] = [page.getByRole("button", { name, exact: true }), page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true })];
+    await shown.or(listed).first().waitFor({ state: "attached" });
+    const button = ((await shown.count()) > 0 ? shown : listed).first();
+    const menu = await button.evaluate((one) => one.closest("[popover]")?.id);
+    if (menu) await page.locator(`[popovertarget=${menu}]`).click();
+    await button.click();
   }
 
   /** Waits until the sentence of the stage has a text. */

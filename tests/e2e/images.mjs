@@ -41,7 +41,7 @@ async function animation(visitor, address) {
   const clip = { x: 0, y, width: LAPTOP.width, height: LAPTOP.height - y };
 
   async function record(action, stages) {
-    await played(page, () => click(action));
+    await played(page, () => visitor.press(action));
     for (const [stage, milliseconds] of Object.entries(stages)) {
       await visitor.stage(stage);
       frames["recovery.gif"].push(await screenshot(page, clip));

@@ -121,7 +121,7 @@ export const pictures = [
         await page.locator(".room", { hasText: "finished in" }).waitFor();
         await visitor.call("pause");
         await visitor.stage("First batch");
-        await page.getByRole("button", { name: "Cut the power here" }).click();
+        await visitor.press("Crash");
         // The way back to the batch may pass the time before the server's first start.
         await until("the crash", async () => (await visitor.call("marks")).some(({ text }) => text === "crash n1"));
         await until("a server without power", async () => (await visitor.state()).nodes.every(({ up }) => !up));

@@ -14,15 +14,10 @@ const shows = (page, selector, hasText) => page.locator(selector, { hasText }).f
 const width = async (page, selector) => (await page.locator(`.inside ${selector}`).boundingBox()).width;
 
 /** Clicks a button, which may be in a menu, and waits until its action has begun. */
-async function press({ page }, name) {
-  const bar = page.locator(".play-stages");
+async function press(visitor, name) {
+  const bar = visitor.page.locator(".play-stages");
   const before = await bar.getAttribute("data-action");
-  const [shown, listed] = [page.getByRole("button", { name, exact: true }), page.locator("[popover]").getByRole("button", { name, exact: true, includeHidden: true })];
-  await shown.or(listed).first().waitFor({ state: "attached" });
-  const button = ((await shown.count()) > 0 ? shown : listed).first();
-  const menu = await button.evaluate((one) => one.closest("[popover]")?.id);
-  if (menu) await page.locator(`[popovertarget=${menu}]`).click();
-  await button.click();
+  await visitor.press(name);
   await until(`${name} to begin`, async () => (await bar.getAttribute("data-action")) !== before);
 }
 
@@ -47,7 +42,7 @@ async function untrue(isStarting) {
 
 /** Checks every stage of the last action, and what `checks` has for its name. Ends paused at the last stage. */
 async function walk({ page }, checks = {}) {
-  const stages = page.locator(".play-stages li > button");
+  const stages = page.locator(".play-stages > ol > li > button");
   const names = await stages.allTextContents();
   same(Object.keys(checks).filter((name) => !names.includes(name)), [], `stages that ${names} lacks`);
   for (const [at, name] of names.entries()) {
@@ -70,7 +65,7 @@ async function cutAt(visitor, stage) {
   const leader = await visitor.leader();
   await press(visitor, "Write");
   await visitor.stage(stage);
-  await press(visitor, "Cut the power here");
+  await press(visitor, "Crash");
   return leader;
 }
 
@@ -91,7 +86,6 @@ async function loseEverywhere(visitor) {
   const { page } = visitor;
   await press(visitor, "Write");
   await visitor.stage("Written");
-  await page.locator(".play-stages .cut.all").waitFor();
   await press(visitor, "Crash all servers");
   await walk(visitor, { "Power cut": () => visitor.says(/^All servers lose power.*it was not synced/) });
   await press(visitor, "Restart all servers");
@@ -105,6 +99,37 @@ async function keep(visitor, { replay }) {
   await walk(visitor, { "Power cut": () => shows(page, ".inside.off .logfile .tile", "pet=cat") });
   await press(visitor, `Restart ${server}`);
   await walk(visitor, { [replay]: () => shows(page, ".inside .memory .tile", "pet=cat"), Ready: () => shows(page, `#server-${server} .value`, "cat") });
+}
+
+async function crashWhilePlaying(visitor) {
+  await press(visitor, "Write");
+  // The click comes from the page, because a stage lasts less than a second.
+  await visitor.page.waitForFunction(() => document.querySelector(".sentence").textContent.includes("can lose it") && (document.querySelector(".cut").click(), true));
+  await visitor.stage("Power cut");
+  await visitor.says("it was not synced");
+}
+
+async function isolatedLeader(visitor) {
+  const leader = await visitor.leader();
+  await press(visitor, "Write");
+  await over(visitor);
+  await visitor.press(`Talk to ${leader}`);
+  await press(visitor, "Isolate");
+  await visitor.stage("Isolated");
+  await press(visitor, "Write");
+  await walk(visitor, { Waiting: () => visitor.says(`${leader} cannot commit`) });
+}
+
+async function withoutFsync(visitor) {
+  await visitor.type("skip-sync wal");
+  await shows(visitor.page, ".node.leader", "no fsync");
+  await press(visitor, "Write");
+  for (const [stage, sentence] of [["Not durable", "A power cut would lose it"], ["Committed", "no majority would keep it"], ["In the database", "saves its batch"]]) {
+    await visitor.stage(stage);
+    await visitor.says(sentence);
+  }
+  await press(visitor, "Crash all servers");
+  await visitor.says("but its database has it");
 }
 
 async function shrink(visitor) {
@@ -125,10 +150,14 @@ async function shrink(visitor) {
 }
 
 async function purge(visitor) {
-  for (const name of ["Write", "Snapshot", "Purge"]) {
+  for (const name of ["Write", "Snapshot"]) {
     await press(visitor, name);
     await walk(visitor);
   }
+  await visitor.press("Purge");
+  await visitor.says("That writes the extra key /filler.");
+  await press(visitor, "Write /filler and continue");
+  await walk(visitor);
   await shows(visitor.page, ".inside .logfile .gauge.fallen", "down from");
 }
 
@@ -148,7 +177,7 @@ async function farBehind(visitor) {
   await shows(page, ".server .who", await visitor.leader());
   await press(visitor, "Compact the log");
   await press(visitor, "Restart n3");
-  await walk(visitor, { "Snapshot sent": () => visitor.says("sends a snapshot"), "Catch up": () => shows(page, ".inside .sentinel", "108") });
+  await walk(visitor, { "Snapshot sent": () => visitor.says("sends a snapshot"), "Snapshot installed": () => shows(page, ".inside .sentinel", "108") });
 }
 
 async function members(visitor) {
@@ -213,7 +242,7 @@ async function keyboard(visitor) {
   await visitor.says("has written <i>`k`='-<img> to its WAL");
   same(await page.locator("main img, .sentence i").count(), 0, "elements from a key or value");
   await accessible(visitor, "a stage");
-  await page.getByRole("button", { name: "Cut the power here" }).press("Enter");
+  await page.getByRole("button", { name: "Crash", exact: true }).press("Enter");
   await visitor.says("it was not synced");
   same(await page.evaluate(() => document.activeElement.textContent), "Restart n2", "the focus");
   await page.keyboard.press("u");
@@ -249,6 +278,9 @@ const TASKS = [
   ["a write is lost before its fsync", lose, [ETCD, STANDALONE]],
   ["a write is lost on all servers", loseEverywhere, [ETCD, ENSEMBLE]],
   ["a write is kept after its fsync", keep, [ETCD, ENSEMBLE]],
+  ["a crash during playback happens at the stage on screen", crashWhilePlaying, [ETCD]],
+  ["an isolated leader cannot commit its client's write", isolatedLeader, [ETCD, ENSEMBLE]],
+  ["a write without fsync is not called durable", withoutFsync, [ETCD]],
   ["the log, the key history and the file shrink", shrink, [ETCD]],
   ["a snapshot lets old files be purged", purge, [STANDALONE, ENSEMBLE]],
   ["a write triggers the next snapshot", nextSnapshot, [ETCD]],

@@ -31,10 +31,10 @@ const TASKS = {
     await shows(page, ".inside .logfile .tile", "pet=owl");
     await shows(page, ".inside .database .tile", "pet=owl");
   },
-  async "power-cut"(page) {
+  async "power-cut"(page, visitor) {
     await write(page, "owl");
     await shows(page, ".client-card:has(.good)", "owl");
-    await button(page, "Crash all servers").click();
+    await visitor.press("Crash all servers");
     await restartAll(page);
     for (const name of ["n1", "n2", "n3"]) await shows(page, `#server-${name}`, "owl");
   },
@@ -52,7 +52,7 @@ const TASKS = {
     await power(page, "n2", "Restart");
     await write(page, "flat");
     await visitor.stage("Synced");
-    await button(page, "Crash all servers").click();
+    await visitor.press("Crash all servers");
     await page.locator(".node:not(.down)").first().waitFor({ state: "detached" });
     same(await page.locator(".logs-row .logged:not(.unstable)", { hasText: "flat" }).count(), 1, "the disks that have the write");
   },

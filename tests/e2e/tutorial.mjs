@@ -37,9 +37,9 @@ const ACTIONS = [
     await page.goto(url.replace(DOCUMENTED, address));
     await page.locator("[data-layout=workbench] .node.leader").waitFor();
   }],
-  [/click \*(.+?)\*/gi, ({ page }, name) => {
-    const click = () => button(page, name).click();
-    return WITHOUT_STAGES.includes(name) ? click() : played(page, click);
+  [/click \*(.+?)\*/gi, (visitor, name) => {
+    const click = () => visitor.press(name);
+    return WITHOUT_STAGES.includes(name) ? click() : played(visitor.page, click);
   }],
   [/click the stage \*(.+?)\*/gi, (visitor, name) => visitor.stage(name)],
   [/type `(.+?)`/gi, async ({ page }, command) => {

@@ -272,10 +272,11 @@ async function keepsFocus(visitor) {
   await button(page, "Write").click();
   await leadsTo(button(page, "Test every crash point"), ".crash-test h2");
   await leadsTo(button(page, "Close"), ".play-stages .test");
-  await leadsTo(page.locator(".cut.all"), "button:text('Restart all servers')");
+  await button(page, "Crash other servers").press("Enter");
+  await leadsTo(button(page, "Crash all servers"), "button:text('Restart all servers')");
   await leadsTo(button(page, "Restart all servers"), ".next:has(.cut)");
   await page.locator(".play-stages[data-over=true]").waitFor();
-  await leadsTo(button(page, "Crash"), ".acts .restart");
+  await leadsTo(button(page, "Crash"), ".next .strong");
   await leadsTo(page.locator(".acts .restart"), ".acts");
 }
 

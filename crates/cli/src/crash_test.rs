@@ -133,7 +133,7 @@ fn write_grid(grid: &CrashGrid, output: &mut Output) -> Result<(), Failure> {
     output.table(["Step", &heading, &lost, &torn, &kept], &lines)?;
     output.line("")?;
     if grid.rows.iter().any(|row| row.is_extra) {
-        output.line("* The real server does not make this fsync.")?;
+        output.line("* The real server does not make this operation.")?;
     }
     grid.difference.iter().try_for_each(|difference| output.line(&format!("† {difference}")))?;
     grid.notices.iter().try_for_each(|notice| output.line(notice))

@@ -67,6 +67,8 @@ pub struct Disk {
     pub(crate) faults: Faults,
     pub(crate) corruptions: u32,
     pub(crate) skipped: Vec<Purpose>,
+    /// Whether a sync was skipped, a page forgotten, or the device replaced.
+    pub(crate) has_dropped_writes: bool,
     pub(crate) recording: Option<Vec<Recorded>>,
 }
 
@@ -87,6 +89,7 @@ impl Disk {
             faults: Faults::default(),
             corruptions: 0,
             skipped: Vec::new(),
+            has_dropped_writes: false,
             recording: None,
         }
     }

@@ -66,6 +66,15 @@ impl Disk {
         &self.faults
     }
 
+    /// Whether every completed sync has made its data durable, and no fault has damaged that data since. Skipped syncs
+    /// and flipped bits from before an import do not count.
+    pub fn is_reliable(&self) -> bool {
+        let FaultCounts { full: _, failed_syncs, lying_syncs, misdirected } = self.faults.met;
+        !self.has_dropped_writes
+            && self.faults.unreadable.is_empty()
+            && [failed_syncs, lying_syncs, misdirected, self.corruptions] == [0; 4]
+    }
+
     /// Replaces the active faults. Faults are not exported, so a backing store must save them separately.
     pub fn set_faults(&mut self, faults: Faults) {
         self.faults = faults;
@@ -105,6 +114,7 @@ impl Disk {
         let file = self.open(path)?;
         let forgets = self.file_mut(file)?.clean_page(page);
         if forgets {
+            self.has_dropped_writes = true;
             for sync in self.syncs.values_mut() {
                 sync.leave_out(file, page);
             }
@@ -114,6 +124,7 @@ impl Disk {
 
     /// Simulates replacing the device, which removes all files, in-flight syncs and faults.
     pub fn wipe(&mut self) {
+        self.has_dropped_writes = true;
         self.crash(&mut |_| false);
         let root = self.directory_mut(ROOT);
         root.live.clear();

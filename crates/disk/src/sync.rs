@@ -91,13 +91,19 @@ impl Disk {
         self.skipped = purposes;
     }
 
+    /// Whether syncs with this purpose are [skipped](Disk::skip_syncs).
+    pub fn skips(&self, purpose: Purpose) -> bool {
+        self.skipped.contains(&purpose)
+    }
+
     /// Gives the sync that has just started its purpose.
     fn assign(&mut self, ticket: Ticket, purpose: Purpose) -> Ticket {
         if let Some(recorded) = self.last_recorded() {
             recorded.purpose = Some(purpose);
         }
-        if self.skipped.contains(&purpose) {
+        if self.skips(purpose) {
             self.syncs.insert(ticket, Sync::Covered);
+            self.has_dropped_writes = true;
         }
         ticket
     }

@@ -23,6 +23,8 @@ pub struct Annotations {
     pub flights: Vec<MessageCard>,
     /// The running servers that will lose power at a crash point or a disk operation.
     pub armed: Vec<Node>,
+    /// The running servers with an fsync that is switched off, or that will lie.
+    pub unsynced: Vec<Node>,
     /// The servers that have run, and are no longer members.
     pub removed: Vec<Node>,
 }

@@ -94,7 +94,7 @@ pub struct CrashRow {
     pub operation: Phrase,
     /// The name for `skip-sync`, if the operation is an fsync that has one.
     pub fsync: Option<String>,
-    /// Whether it is an fsync that the real server does not make.
+    /// Whether the real server does not make this operation.
     pub is_extra: bool,
     /// The cells in the order of [`CrashMode::ALL`]. Empty until they are known.
     pub cells: Vec<CrashCell>,

@@ -11,6 +11,7 @@ pub mod timeline;
 
 mod annotations;
 mod challenge;
+mod claim;
 mod cluster;
 mod crash_test;
 mod diagram;
@@ -40,6 +41,7 @@ pub use crate::base::{Node, Outcome, RecordPosition, RequestKind, Role, Timer, T
 
 pub use annotations::{Annotations, Client, ClientName, ClientView, Reply, Tally, Value};
 pub use challenge::{ChallengeView, MOVES_MAX, MoveView};
+pub use claim::{Claim, LoggedWrite, Saved};
 pub use cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, InvariantView, LoadView,
     LogLine, LossView, MessageClass, MessageView, NodeView, OperationView, WatcherView,
@@ -62,13 +64,13 @@ pub use server::{
     Inside, KeyRevision, KeyView, RaftView, SegmentView, ServerView, StoreView, WalRow, WalView,
 };
 pub use side::SideView;
-pub use stages::{ActionView, Call, Picture, Remedy, StageView};
+pub use stages::{ActionView, Call, Offer, Picture, Remedy, StageView};
 pub use storage::{
     DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Revisions, Stage,
     StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample, Trees,
 };
 pub use story::{GuessView, HighlightView, NarrationView, Staging, TryView};
-pub use task::Task;
+pub use task::{Task, TaskOptions};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 pub use writes::{Color, Label, WriteView};

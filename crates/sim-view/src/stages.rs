@@ -4,7 +4,7 @@ use phrase::{Phrase, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
-use crate::{Label, Stage};
+use crate::{Claim, Label, Stage, Task};
 
 /// One moment of an action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,11 +13,13 @@ pub struct StageView {
     pub name: Phrase,
     /// What has happened and why, in at most 20 words.
     pub sentence: Phrase,
+    /// What the sentence claims.
+    pub claims: Vec<Claim>,
     /// The write that the sentence names.
     pub label: Option<Label>,
     /// The upstream call that does this.
     pub call: Option<Call>,
-    /// The server that acts, which a power cut at this stage hits.
+    /// The server that acts.
     pub node: Option<Node>,
     /// What the pictures show.
     pub picture: Picture,
@@ -60,7 +62,7 @@ impl StageView {
     #[must_use]
     pub fn of_cluster(node: Option<Node>, name: Text, sentence: Phrase) -> StageView {
         let (name, picture) = (name.into(), Picture::Cluster);
-        StageView { name, sentence, label: None, call: None, node, picture }
+        StageView { name, sentence, claims: Vec::new(), label: None, call: None, node, picture }
     }
 
     /// Adds the upstream call.
@@ -73,6 +75,13 @@ impl StageView {
     ) -> StageView {
         let call = Call { function: function.to_owned(), arguments: arguments.into(), branch };
         StageView { call: Some(call), ..self }
+    }
+
+    /// Adds claims of the sentence.
+    #[must_use]
+    pub fn claiming(mut self, claims: impl IntoIterator<Item = Claim>) -> StageView {
+        self.claims.extend(claims);
+        self
     }
 
     /// Chooses another picture.
@@ -99,12 +108,27 @@ pub struct ActionView {
     pub can_test: bool,
     /// Why the last task was not possible.
     pub refusal: Option<Phrase>,
+    /// The last task, if it waits for the user's consent.
+    pub offer: Option<Offer>,
+    /// The lines of the previous task that have not run, because this action has interrupted it.
+    pub dropped: Vec<String>,
     /// The line that *Undo* has just taken back, and the server that it names.
     pub undone: Option<(String, Option<Node>)>,
     /// For a read in the past: the nanoseconds that its copy of the world ran through, and its last sentence.
     pub past_read: Option<(std::ops::Range<u64>, Phrase)>,
     /// The servers that are not running, each with what would bring it back.
     pub remedies: Vec<(Node, Remedy)>,
+}
+
+/// A task that would change the user's data in a way that its button does not say.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Offer {
+    /// The task.
+    pub task: Task,
+    /// What it would change, and why.
+    pub sentence: Phrase,
+    /// The label of the button that accepts.
+    pub button: Phrase,
 }
 
 /// What brings back a server that is not running.

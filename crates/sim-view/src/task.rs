@@ -1,5 +1,6 @@
 //! What a button of the workbench asks for. `sim_tools::tasks` turns a task into scenario lines.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
@@ -46,4 +47,20 @@ pub enum Task {
     Replace(Node),
     /// Starts the servers that are not running.
     RestartAll,
+}
+
+impl Task {
+    /// Whether the task is a request of the client bar.
+    pub fn is_request(&self) -> bool {
+        matches!(self, Task::Write { .. } | Task::Read(_) | Task::Delete(_) | Task::WriteMany(_))
+    }
+}
+
+/// What the user has chosen apart from a task's button.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TaskOptions {
+    /// The server that the client talks to, instead of the leader.
+    pub server: Option<Node>,
+    /// The sentence of the [offer](crate::Offer) that the user has accepted.
+    pub consent: Option<Phrase>,
 }

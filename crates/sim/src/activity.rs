@@ -109,9 +109,10 @@ pub fn name_of(command: &Command) -> Option<ClientName> {
 }
 
 impl Activity {
-    /// Returns a client as the pictures draw it. They omit the clients that keep leases alive.
+    /// Returns a client as the pictures draw it. They omit the clients that keep leases alive, and the simulator itself.
     pub fn client(&self, client: ClientId, command: &Command) -> Option<Client> {
         match client {
+            _ if command.is_simulator_only() => None,
             ClientId::CONSOLE => Some(name_of(command).map_or(Client::Console, Client::Named)),
             ClientId::Simulated(number) => {
                 let (first, count) = self.loads.range(..=number).next_back()?;

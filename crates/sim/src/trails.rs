@@ -20,7 +20,7 @@ use crate::engine::{Command, LogStep, Message, ServerEvent};
 use crate::machine::{Compactions, Proposed};
 use crate::rule::MessageKind;
 use crate::trace::{Record, TraceEvent};
-use crate::view::{Ending, Label, Trail, TrailKind, TrailStep, WriteView};
+use crate::view::{Ending, Label, LoggedWrite, Trail, TrailKind, TrailStep, WriteView};
 
 const TRAILS_KEPT: usize = 16;
 const WRITES_FOLLOWED: usize = 4;
@@ -180,6 +180,19 @@ impl Trails {
     /// Returns the trace of a request.
     pub fn of(&self, request: u64) -> Option<&Trail> {
         self.trails.iter().map(|growing| &growing.trail).find(|trail| trail.request == request)
+    }
+
+    /// Returns a traced request as a log entry, once it is one.
+    pub fn logged(&self, request: u64) -> Option<LoggedWrite> {
+        let Growing { trail, command, .. } =
+            &**self.trails.iter().find(|one| one.trail.request == request)?;
+        Some(LoggedWrite {
+            index: trail.index?,
+            term: trail.term?,
+            label: command.label(),
+            key: command.key().filter(|_| command.sets_lasting_value()).map(str::to_owned),
+            revision: trail.revision,
+        })
     }
 
     /// Returns all stored traces, oldest first.

@@ -65,6 +65,9 @@ pub enum Command {
         id: RequestId,
         /// One line of the scenario language, without a time: `crash n1`, `partition n1 | n2 n3`.
         line: String,
+        /// The number of the action and the position of its stage that the user saw. A crash or a partition happens there,
+        /// even if playback has gone on since.
+        seen: Option<(u32, usize)>,
     },
     /// Carries out a task, stage by stage. The next frame has its stages, or says why it is not possible.
     Task {
@@ -72,16 +75,13 @@ pub enum Command {
         id: RequestId,
         /// The task.
         task: sim_view::Task,
+        /// Its server, and what the user has agreed to.
+        options: sim_view::TaskOptions,
     },
+    /// Drops the task that waits for the user's consent.
+    DeclineOffer,
     /// Goes to a stage of the last action, counted from 0, and pauses there.
     GoToStage(usize),
-    /// Cuts the power at a stage of the last action, and plays on.
-    CutPower {
-        /// The stage, counted from 0.
-        at: usize,
-        /// Whether it hits all servers, or only the server that acts at the stage.
-        hits_all: bool,
-    },
     /// Opens, changes or closes the crash test of the last action. Frames have its grid, or say why there is none.
     CrashTest(crate::CrashTestAct),
     /// Asks for [`Answer::Link`](crate::Answer::Link) to the recovery in the crash test's selected cell.

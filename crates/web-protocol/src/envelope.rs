@@ -81,7 +81,6 @@ impl Command {
                 | Command::Paste { .. }
                 | Command::Perform { .. }
                 | Command::Task { .. }
-                | Command::CutPower { .. }
                 | Command::Undo
         )
     }
@@ -155,9 +154,9 @@ impl Command {
             | Command::Leave
             | Command::Rest(..)
             | Command::GoToStage(..)
-            | Command::CutPower { .. }
             | Command::CrashTest(..)
             | Command::Undo
+            | Command::DeclineOffer
             | Command::AutoSpeed
             | Command::Play { .. }
             | Command::PlayToStop

@@ -188,6 +188,8 @@ pub struct Recovery {
     /// Whether an earlier release stored the session in another format. Servers and disks are restored, but loads,
     /// watches, faults and clocks are not.
     pub is_taken_over: bool,
+    /// Whether the run's own faults or settings can make the reload lose an acknowledged write.
+    pub may_lose_writes: bool,
 }
 
 /// A line that was typed into the console. Sessions are stored with these: see `worker::journal`.

@@ -71,11 +71,13 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
             .collect(),
         actions_complete: false,
         is_taken_over: head.is_taken_over(),
+        may_lose_writes: false,
     };
     let disks = stored.disks.iter().enumerate().map(|(index, disk)| {
         import(disk).map_err(|error| ReviveError::Disk { node: Node::at(index), error })
     });
     let mut world = World::resume(head, disks.collect::<Result<_, _>>()?)?;
+    recovery.may_lose_writes = world.may_lose_writes();
     let [branches, console] = stored.notes.map(|note| match note {
         Ok(bytes) => (bytes, None),
         Err(damage) => (Vec::new(), Some(damage.say())),

@@ -4,14 +4,16 @@
 //! It does not use the browser, so native tests can run whole sessions.
 
 mod deferred;
+mod store;
 mod unsaved;
 
 use std::collections::VecDeque;
 
 use super::cadence::Cadence;
-use super::keeper::{self, Keeper, Released};
+use super::keeper::{self, Keeper};
 use phrase::{Say, say, text};
 use sim::Node;
+use sim::view::{Task, TaskOptions};
 use sim_tools::timeline::Wanted;
 
 use super::journal::OWN_LINES;
@@ -20,14 +22,12 @@ use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
     RequestId, StorageStatus,
 };
-use web_store::{Note, Slice, StoreError};
+use web_store::{Note, Slice};
 
 /// Real time between storage status updates in normal operation.
 const STATUS_EVERY_NS: u64 = 1_000_000_000;
 /// Real time between timeline updates.
 const TIMELINE_EVERY_NS: u64 = 200_000_000;
-/// Number of retries for a slice that the browser aborts.
-const TRIES: u32 = 3;
 
 /// An effect for the shell to perform, in order.
 #[derive(Debug, PartialEq, Eq)]
@@ -220,13 +220,15 @@ impl Session {
         }
         match command {
             Command::Console { id, at, line, drive } => {
-                self.console(ConsoleLine { id, at, line, at_ns: 0, answer: None }, drive);
+                let interrupts = !drive && self.run.line_interrupts(&line, at);
+                let typed = ConsoleLine { id, at, line, at_ns: 0, answer: None };
+                self.console(typed, drive, interrupts);
             }
             Command::Paste { id, at, text } => self.paste(id, at, &text),
             Command::Follow { id, piece, begins } => self.follow(id, &piece, begins),
             Command::Unfollow => self.unfollow(),
             Command::Forwarded(id, answer) => self.answer(vec![(id, forwarded(answer))]),
-            Command::Perform { id, line } => self.perform(id, &line),
+            Command::Perform { id, line, seen } => self.perform(id, &line, seen),
             Command::Branch { id, branch, act } => self.branch(id, branch, act),
             Command::Play { speed } => self.play_with(|run| run.play(speed)),
             Command::PlayToStop => self.play_with(Run::play_to_stop),
@@ -234,12 +236,9 @@ impl Session {
             Command::GoToStep { number, is_animated } => {
                 self.run.go_to_step(number as usize, is_animated);
             }
-            Command::Task { id, task } => {
-                let (result, _) = self.act(|run| run.start(&task));
-                self.reply((id, result));
-            }
+            Command::Task { id, task, options } => self.start(id, &task, &options),
+            Command::DeclineOffer => self.run.decline_offer(),
             Command::GoToStage(at) => self.run.go_to_stage(at),
-            Command::CutPower { at, hits_all } => self.run.cut_power(at, hits_all),
             Command::CrashTest(act) => self.run.change_crash_test(act),
             Command::Recovery { id, screen } => {
                 self.reply((id, self.run.link_to_recovery(screen).map(Answer::Link)));
@@ -315,14 +314,25 @@ impl Session {
         None
     }
 
-    fn perform(&mut self, id: RequestId, line: &str) {
+    fn start(&mut self, id: RequestId, task: &Task, options: &TaskOptions) {
+        let interrupts = self.run.task_interrupts(task, options.server);
+        let (result, _) = self.act(interrupts, |run| run.start(task, options));
+        self.reply((id, result));
+    }
+
+    fn perform(&mut self, id: RequestId, line: &str, seen: Option<(u32, usize)>) {
         if !self.run.forwards(id, line) {
-            let (reply, _) = self.act(|run| run.perform(id, line));
+            let interrupts = self.run.line_interrupts(line, None);
+            if let Some(seen) = seen {
+                self.run.return_to_stage(line, seen);
+            }
+            let (reply, _) = self.act(interrupts, |run| run.perform(id, line));
             self.answer(vec![reply]);
         }
     }
 
     fn play_with(&mut self, play: impl FnOnce(&mut Run)) {
+        self.run.decline_offer();
         play(&mut self.run);
         self.try_again();
     }
@@ -336,10 +346,11 @@ impl Session {
     }
 
     /// Returns whether a script may go on after the line.
-    fn console(&mut self, typed: ConsoleLine, drive: bool) -> bool {
+    fn console(&mut self, typed: ConsoleLine, drive: bool, interrupts: bool) -> bool {
         let earlier = self.run.await_shell_before(&typed.line);
         self.answer(earlier);
-        let (reply, at_ns) = self.act(|run| run.console(typed.id, typed.at, &typed.line, drive));
+        let (reply, at_ns) =
+            self.act(interrupts, |run| run.console(typed.id, typed.at, &typed.line, drive));
         if !drive {
             self.run.journal.typed(self.run.branch(), ConsoleLine { at_ns, ..typed });
         }
@@ -364,7 +375,7 @@ impl Session {
                 answer: None,
             };
             count += 1;
-            if !self.console(typed, false) || count == lines.len() {
+            if !self.console(typed, false, false) || count == lines.len() {
                 break;
             }
             let replies = self.run.await_answers();
@@ -403,12 +414,14 @@ impl Session {
         self.answer(refused);
     }
 
-    /// Executes an action at the displayed point in time, and returns its virtual time.
-    fn act<T>(&mut self, act: impl FnOnce(&mut Run) -> T) -> (T, u64) {
-        let finished = self.run.finish_action();
-        self.answer(finished);
+    /// Executes an action, and returns its virtual time. Unless it `interrupts` a playing action, that one ends first.
+    fn act<T>(&mut self, interrupts: bool, act: impl FnOnce(&mut Run) -> T) -> (T, u64) {
+        if !interrupts {
+            let finished = self.run.finish_action();
+            self.answer(finished);
+        }
         let recorded = self.run.shown().recorded_count();
-        let done = act(&mut self.run);
+        let done = self.run.noting_dropped(act);
         self.follow_branch();
         // During playback, an action takes effect one nanosecond later.
         let waits =
@@ -608,90 +621,6 @@ impl Session {
         if stalled != self.said_stalled || is_time {
             self.tell_status();
         }
-    }
-
-    // ---- the store ----
-
-    /// Returns whether the session is only in memory.
-    pub fn is_in_memory(&self) -> bool {
-        self.memory_reason().is_some()
-    }
-
-    /// Returns why the session is only in memory.
-    pub fn memory_reason(&self) -> Option<MemoryReason> {
-        if let Persistence::Memory(why) = self.keeping { Some(why) } else { None }
-    }
-
-    /// Starts persisting an in-memory session.
-    pub fn keep_from_now_on(&mut self, keeper: Keeper) {
-        self.unfollow();
-        self.attempt += 1;
-        self.failures = 0;
-        self.keeping = Persistence::Store(Box::new(keeper));
-        self.keep_branches();
-        self.is_stale = true;
-        self.tell_status();
-    }
-
-    /// Handles the result of a slice's transaction.
-    pub fn slice_ended(&mut self, number: u64, attempt: u32, outcome: Result<(), StoreError>) {
-        if attempt != self.attempt {
-            return;
-        }
-        match (outcome, &mut self.keeping) {
-            (Ok(()), Persistence::Store(keeper)) => {
-                self.failures = 0;
-                let released = keeper.completed(number);
-                self.release(released);
-                self.tell_status_in_time();
-            }
-            (Err(error), Persistence::Store(keeper)) => {
-                keeper.failed();
-                if let StoreError::OutOfOrder { found, .. } = &error {
-                    keeper.begin_again(*found, self.run.world());
-                }
-                self.attempt += 1;
-                self.failures += 1;
-                self.refused(error);
-            }
-            (_, Persistence::Memory(_) | Persistence::Halted(..)) => {}
-        }
-    }
-
-    fn release(&mut self, released: Released) {
-        self.outputs.extend(released.frame.map(Output::Show));
-        self.reply_all(released.replies);
-    }
-
-    fn refused(&mut self, error: StoreError) {
-        match error {
-            StoreError::Lost { .. } => return self.go_on_in_memory(MemoryReason::TakenOver),
-            StoreError::Deleted => return self.go_on_in_memory(MemoryReason::Deleted),
-            StoreError::Closed | StoreError::Aborted { .. } | StoreError::OutOfOrder { .. }
-                if self.failures < TRIES =>
-            {
-                return;
-            }
-            StoreError::Closed
-            | StoreError::Aborted { .. }
-            | StoreError::OutOfOrder { .. }
-            | StoreError::Missing { .. }
-            | StoreError::Newer { .. }
-            | StoreError::Blocked
-            | StoreError::Full { .. }
-            | StoreError::Damaged(_) => {}
-        }
-        let status = StorageStatus::from(error);
-        let keeping =
-            std::mem::replace(&mut self.keeping, Persistence::Memory(MemoryReason::Chosen));
-        self.keeping = match keeping {
-            Persistence::Store(keeper) | Persistence::Halted(keeper, _) => {
-                Persistence::Halted(keeper, status)
-            }
-            memory @ Persistence::Memory(_) => memory,
-        };
-        self.is_stale = true;
-        self.tell_status();
     }
 }
 

@@ -21,10 +21,11 @@ use disk::{Disk, Ticket};
 use sha2::{Digest as _, Sha256};
 
 use super::running::Running;
-use super::{Effects, Fatal, meta};
+use super::{Decision, Effects, Fatal, meta};
 use crate::bugs::Bug;
 use crate::mvcc::Bucket;
 use crate::mvcc::backend::{Backend as _, BackendError, Busy, DiskBackend};
+use crate::mvcc::store::CONSISTENT_INDEX;
 use crate::release::Rule;
 use crate::request::{Reply, RequestError, RequestId, SnapshotReply};
 
@@ -112,7 +113,10 @@ impl Running {
         }
         self.remember_compaction_marks();
         match self.applier.backend_mut().begin_defragmentation(disk) {
-            Ok(()) => Ok(()),
+            Ok(()) => {
+                effects.decide(Decision::DefragmentationBegun);
+                Ok(())
+            }
             Err(error) => self.backend_failed(&error, effects),
         }
     }
@@ -194,11 +198,20 @@ impl Running {
             }
         }
         if work == Some(Busy::Defragmentation) {
+            effects.decide(Decision::Defragmented);
             for client in std::mem::take(&mut self.batches.defragmenting) {
                 self.reply(client, Ok(Reply::Defragment), effects);
             }
+        } else if effects.wants_decisions {
+            let row = self.backend().get(Bucket::Meta, CONSISTENT_INDEX);
+            let consistent_index =
+                row.and_then(|row| row.first_chunk().copied()).map_or(0, u64::from_be_bytes);
+            effects.decide(Decision::BatchCommitted {
+                applied: self.applier.applied().index,
+                consistent_index,
+            });
         }
-        self.snapshot_committed(disk)?;
+        self.snapshot_committed(disk, effects)?;
         self.send_snapshot(now_ns, disk, effects)?;
         Ok(true)
     }

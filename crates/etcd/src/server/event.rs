@@ -3,7 +3,7 @@
 use raft::Role;
 use serde::{Deserialize, Serialize};
 
-use super::{Effects, Warning};
+use super::{Decision, Effects, Warning};
 use crate::mvcc::{Backend, Store};
 use crate::request::RequestId;
 
@@ -200,6 +200,9 @@ pub enum ServerEvent {
         /// The lowest revision that stays readable.
         revision: i64,
     },
+    /// The server took a branch. It is not part of the fingerprint.
+    #[serde(skip)]
+    Decided(Decision),
 }
 
 /// A change of the cluster's members that took effect.

@@ -108,11 +108,13 @@ impl Running {
         Ok(())
     }
 
-    /// Records the stored entries that a leader's entries will overwrite, starting at `first`.
-    pub(super) fn overwrites_from(&mut self, first: u64) {
-        if first <= self.last_stored() {
+    /// Records the stored entries that a leader's entries will overwrite, starting at `first`. Returns whether there are any.
+    pub(super) fn overwrites_from(&mut self, first: u64) -> bool {
+        let overwrites = first <= self.last_stored();
+        if overwrites {
             self.drops_from(first, DroppedBy::Append);
         }
+        overwrites
     }
 
     /// Records that all stored entries from `first` on are about to be dropped.

@@ -42,6 +42,7 @@ mod compactions;
 mod config;
 mod connections;
 mod corruption;
+mod decision;
 mod election;
 mod event;
 mod fatal;
@@ -75,6 +76,7 @@ mod tests;
 pub use autocompact::Retention;
 pub use config::{Limits, Peer, QUOTA_BACKEND_BYTES, ServerConfig};
 pub use corruption::{HashBody, HashMessage};
+pub use decision::Decision;
 pub use election::ElectionTimeouts;
 pub use event::{MemberChange, MemberChangeKind, ServerEvent};
 pub use fatal::{Cause, Fatal};
@@ -178,6 +180,8 @@ pub struct Effects {
     pub removed: Vec<u64>,
     /// What happened, for the trace.
     pub trace: Vec<ServerEvent>,
+    /// Set by a caller that wants [`ServerEvent::Decided`] in the trace.
+    pub wants_decisions: bool,
     /// The startup steps, if the caller requested them.
     boot_steps: Option<Vec<BootStep>>,
 }

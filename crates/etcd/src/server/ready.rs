@@ -7,7 +7,7 @@ use super::boot::check_version;
 use super::install::SNAPSHOT_FAILED;
 use super::running::{Running, save_failed};
 use super::snapshot::mark_of;
-use super::{Effects, Fatal, ServerEvent};
+use super::{Decision, Effects, Fatal, ServerEvent};
 use crate::apply::Applied;
 use crate::bugs::Bug;
 use crate::release::Rule;
@@ -55,8 +55,9 @@ impl Running {
         if was_leader || self.config.bugs.has(Bug::AcknowledgeBeforeSync) {
             self.send(now_ns, std::mem::take(&mut ready.messages), effects);
         }
-        if let Some(first) = ready.entries.first() {
-            self.overwrites_from(first.index);
+        if let Some((first, last)) = ready.entries.first().zip(ready.entries.last()) {
+            let replaces = self.overwrites_from(first.index);
+            effects.decide(Decision::Append { first: first.index, last: last.index, replaces });
         }
         let write = match &ready.snapshot {
             Some(snapshot) if !snapshot.is_empty() => self.save_received(snapshot, disk)?,
@@ -198,6 +199,7 @@ impl Running {
     }
 
     fn apply(&mut self, now_ns: u64, entry: &Entry, effects: &mut Effects) -> Result<(), Fatal> {
+        let consistent_index = self.applier.store().consistent_index();
         let is_right = !self.config.leaves_out_ranges();
         let knows_3_6 = self.config.version.has(Rule::CLUSTER_REQUESTS);
         let judged = knows_3_6.then(|| self.applier.apply_cluster_request(entry)).flatten();
@@ -212,6 +214,9 @@ impl Running {
         let change = before.and_then(|before| self.member_change(&before, &applied));
         effects.trace.push(ServerEvent::Applied { index: entry.index, revision, change });
         match applied {
+            Applied::Skipped if entry.index <= consistent_index => {
+                effects.decide(Decision::EntrySkipped { index: entry.index, consistent_index });
+            }
             Applied::Skipped => {}
             Applied::Empty => {
                 if self.is_leader() && entry.term == self.reported.term {

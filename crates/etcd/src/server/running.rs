@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, Ticket};
-use raft::{Entry, MemoryStorage, Message, RawNode, Role, Silent, SoftState};
+use raft::{Entry, MemoryStorage, Message, RawNode, Role, SoftState};
 
 use super::auth::AuthState;
 use super::autocompact::AutoCompaction;
@@ -14,6 +14,7 @@ use super::compact_hashes::CompactHashes;
 use super::compactions::Compactions;
 use super::connections::Connections;
 use super::corruption::Corruption;
+use super::decision::{Decision, RaftDecision};
 use super::election::ElectionTimeouts;
 use super::ids::ProposalIds;
 use super::leases::LeaseWork;
@@ -39,7 +40,7 @@ use crate::request::{LogWork, Request, RequestError, RequestId};
 use crate::wal::Wal;
 
 /// The raft node with its in-memory log.
-pub(super) type Node = RawNode<MemoryStorage, ElectionTimeouts, Silent>;
+pub(super) type Node = RawNode<MemoryStorage, ElectionTimeouts, RaftDecision>;
 
 /// A server that has completed startup.
 ///
@@ -330,7 +331,11 @@ impl Running {
             return Ok(());
         }
         self.connections.heard(message.from, now_ns);
-        self.node.step(message).or_else(unless_fatal)
+        self.node.step(message).or_else(unless_fatal)?;
+        if let Some(decision) = self.node.logger_mut().0.take() {
+            effects.decide(Decision::Raft(decision));
+        }
+        Ok(())
     }
 
     /// Dispatches a completed fsync to its owner. An unclaimed ticket belongs to abandoned work and is ignored.
@@ -343,7 +348,7 @@ impl Running {
     ) -> Result<(), Fatal> {
         let is_taken = self.wal.on_synced(disk, ticket).map_err(|error| save_failed(&error))?
             || self.received_synced(ticket, disk)?
-            || self.snapshot_synced(disk, ticket)?
+            || self.snapshot_synced(disk, ticket, effects)?
             || self.transfer_synced(now_ns, ticket, disk, effects)?
             || self.purge_synced(ticket, disk, effects)?
             || self.backend_synced(now_ns, ticket, disk, effects)?;

@@ -19,7 +19,7 @@ use disk::{Disk, DiskError, Ticket};
 use raft::{ConfState, Snapshot, StorageError};
 
 use super::running::{Running, save_failed};
-use super::{Effects, Fatal, ServerConfig, ServerEvent};
+use super::{Decision, Effects, Fatal, ServerConfig, ServerEvent};
 use crate::release::Rule;
 use crate::request::{LogRefusal, RequestId};
 use crate::snap::{SaveFile, SnapName, release_databases};
@@ -133,12 +133,17 @@ impl Running {
     }
 
     /// Writes the `.snap` file once the backend has committed its batch.
-    pub(super) fn snapshot_committed(&mut self, disk: &mut Disk) -> Result<(), Fatal> {
+    pub(super) fn snapshot_committed(
+        &mut self,
+        disk: &mut Disk,
+        effects: &mut Effects,
+    ) -> Result<(), Fatal> {
         let Some(PendingSnapshot { snapshot, step: step @ Step::Database, .. }) =
             &mut self.snapshots.taking
         else {
             return Ok(());
         };
+        effects.decide(Decision::SnapshotFileBegun(name_of(&snapshot.metadata)));
         let file = SaveFile::snap(disk, &self.config.snap_dir(), snapshot);
         *step = Step::File(file.map_err(|error| not_saved(&error))?.with_bugs(self.config.bugs));
         Ok(())
@@ -149,6 +154,7 @@ impl Running {
         &mut self,
         disk: &mut Disk,
         ticket: Ticket,
+        effects: &mut Effects,
     ) -> Result<bool, Fatal> {
         let Some(PendingSnapshot { snapshot, step, .. }) = &mut self.snapshots.taking else {
             return Ok(false);
@@ -158,6 +164,7 @@ impl Running {
             return Ok(false);
         }
         if file.is_done() {
+            effects.decide(Decision::SnapshotFileSaved(name_of(&snapshot.metadata)));
             let save = self.wal.save_snapshot(disk, &mark_of(&self.config, snapshot));
             let save = save.map_err(|error| save_failed(&error))?;
             *step = Step::Record { save, file: file.name().to_owned() };

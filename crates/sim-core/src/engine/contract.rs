@@ -53,6 +53,9 @@ pub trait Request: fmt::Display {
     /// Returns the key or path that the command reads or writes; the first, if there are several.
     fn key(&self) -> Option<&str>;
 
+    /// Whether the command gives exactly its key the value in its label, and no lease, session or TTL removes it.
+    fn sets_lasting_value(&self) -> bool;
+
     /// The watch or session that the command opens, if any. Such a command has no response of its own.
     fn subscription(&self) -> Option<Subscription>;
 
@@ -85,6 +88,11 @@ pub trait Request: fmt::Display {
 
     /// Whether the response describes the responding server without naming it.
     fn is_about_server(&self) -> bool {
+        false
+    }
+
+    /// Whether no client of the real server can send this request. The pictures then draw no client.
+    fn is_simulator_only(&self) -> bool {
         false
     }
 

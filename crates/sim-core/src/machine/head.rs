@@ -110,6 +110,7 @@ impl Machine {
             keeps_starts: false,
             started: None,
             operations: None,
+            wants_decisions: false,
         }
     }
 }

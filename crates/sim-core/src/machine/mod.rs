@@ -136,6 +136,8 @@ pub struct Machine {
     started: Option<Arc<Started>>,
     /// The disk operations of the process, while they are being recorded.
     pub operations: Option<Vec<Recorded>>,
+    /// Whether the process reports the branches that it takes.
+    pub wants_decisions: bool,
 }
 
 /// The result of one step.
@@ -313,7 +315,7 @@ impl Machine {
             unreachable!("{}: only a running process gets input", self.node);
         };
         self.shown_ns = self.shown_ns.max(self.clock.show(now_ns));
-        let mut effects = Effects::default();
+        let mut effects = Effects { wants_decisions: self.wants_decisions, ..Effects::default() };
         let is_boot = matches!(input, Input::Boot);
         if self.operations.is_some() {
             self.disk.start_recording();

@@ -213,6 +213,8 @@ pub struct Effects {
     pub trace: Vec<ServerEvent>,
     /// Messages to clients, in order.
     pub to_clients: Vec<ClientOutput>,
+    /// Set by a machine that also wants the branches that the server takes, as events outside the fingerprint.
+    pub wants_decisions: bool,
 }
 
 /// A message to a client.

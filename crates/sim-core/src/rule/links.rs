@@ -77,6 +77,19 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
+    /// Whether such messages keep flowing without a user's action: heartbeats, and under a load also its entries.
+    pub fn is_routine(self, is_loaded: bool) -> bool {
+        match self {
+            MessageKind::Heartbeat | MessageKind::HeartbeatResponse => true,
+            MessageKind::Append | MessageKind::AppendResponse | MessageKind::Proposal => is_loaded,
+            MessageKind::Vote
+            | MessageKind::VoteResponse
+            | MessageKind::Snapshot
+            | MessageKind::Read
+            | MessageKind::Other => false,
+        }
+    }
+
     /// All kinds, with their names in the scenario language.
     pub const ALL: [(MessageKind, &'static str); 10] = [
         (MessageKind::Append, "append"),

@@ -41,7 +41,7 @@ use disk::Purpose;
 use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::scenario::{Action, Fault, Statement};
-use sim::view::{CellId, CrashGrid, CrashMode, CrashOptions, CrashRow};
+use sim::view::{CellId, Claim, CrashGrid, CrashMode, CrashOptions, CrashRow};
 use sim::world::World;
 
 use self::control::Control;
@@ -113,6 +113,13 @@ impl CrashTest {
     /// Returns the results so far.
     pub fn grid(&self) -> &CrashGrid {
         &self.grid
+    }
+
+    /// Returns what the conclusion of a finished test claims, if it is about the whole cluster.
+    pub fn claim(&self) -> Option<Claim> {
+        let grid = &self.grid;
+        (grid.conclusion.is_some() && grid.failed_runs == 0 && grid.only.is_none())
+            .then_some(Claim::NoWriteLost)
     }
 
     /// Returns what is tested.

@@ -1,7 +1,7 @@
 //! ZooKeeper's part of a crash test.
 
 use ::zookeeper::server::ServerEvent as Event;
-use ::zookeeper::server::quorum::{PeerView, epoch_start};
+use ::zookeeper::server::quorum::{PeerView, SyncKind, epoch_start};
 use ::zookeeper::{FileKind, Zxid};
 use disk::{Operation, Purpose};
 use phrase::{Phrase, Text, say, text};
@@ -101,19 +101,26 @@ fn describe(operated: &Operated<'_>) -> Phrase {
     }
 }
 
-/// ZooKeeper syncs no directory, a log only to commit transactions, and only the snapshot that a leader has sent.
+/// ZooKeeper syncs no directory, a log only to commit transactions, and only the snapshot that a leader has sent. It
+/// writes any other snapshot under its final name.
 fn is_extra(operated: &Operated<'_>) -> bool {
     let is_received = |server: &Server| {
-        let sync = server.zookeeper().server().view().peer().and_then(PeerView::last_sync);
-        !server.is_serving() && sync.is_some_and(|kind| kind.name() == "SNAP")
+        server.zookeeper().server().view().peer().and_then(PeerView::current_sync)
+            == Some(SyncKind::Snap)
     };
+    let is_own_snapshot = operated.name().starts_with("snapshot.")
+        && !operated.machine.server().is_some_and(is_received);
     match operated.recorded.purpose {
         Some(Purpose::Directory) => true,
-        Some(Purpose::Snapshot) => !operated.machine.server().is_some_and(is_received),
+        Some(Purpose::Snapshot) => is_own_snapshot,
         Some(Purpose::Log) => {
             operated.is_booting()
                 || operated.previous.is_some_and(|one| one.operation == Operation::SetLen)
         }
-        Some(Purpose::Pages | Purpose::Meta) | None => false,
+        Some(Purpose::Pages | Purpose::Meta) => false,
+        None if operated.recorded.operation == Operation::Create => {
+            is_own_snapshot && operated.name().rsplit('.').next() == Some("tmp")
+        }
+        None => is_own_snapshot && operated.recorded.operation == Operation::Rename,
     }
 }

@@ -4,12 +4,14 @@ use phrase::{Phrase, say, text};
 use sim::base::Node;
 use sim::fault::{Crash, Fault};
 use sim::machine::{Blame, Machine, Power};
-use sim::scenario::Action;
+use sim::scenario::{Action, Target};
 use sim::trace::TraceEvent;
-use sim::view::{Remedy, StageView};
+use sim::view::{Claim, Remedy, StageView};
 use sim::world::World;
 
+use super::durability::{are_all_reliable, is_reliable};
 use super::last_write::cost;
+use super::narrator::narrator;
 use super::request::quoted;
 
 /// Describes a fault, unless the stages of its effects do. `node` is the first server that it names.
@@ -48,10 +50,9 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
         | Fault::RestartExisting(_)
         | Fault::RestartAlone(_)
         | Fault::Snapshot(_) => return None,
-        Fault::Campaign(_) => of_cluster(
-            text!("stage" => "Timeout"),
-            say!("The election timer of {} runs out early.", node?),
-        ),
+        Fault::Campaign(_) => {
+            of_cluster(text!("stage" => "Timeout"), narrator(world).timeout(world, node?))
+        }
         Fault::Purge(_) => StageView::inside(
             node?,
             text!("stage" => "Purged"),
@@ -75,6 +76,10 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
             text!("stage" => "Disk erased"),
             say!("{} gets an empty disk.", node?),
         ),
+        Fault::Isolate(_) if !world.is_running(node?) => of_cluster(
+            text!("stage" => "Isolated"),
+            say!("No message can pass between {} and the others.", node?),
+        ),
         Fault::Isolate(_) => of_cluster(
             text!("stage" => "Isolated"),
             say!("{} keeps running, but no message passes between it and the others.", node?),
@@ -84,13 +89,47 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
             say!("The network is split. Only a side with a majority can commit writes."),
         ),
         Fault::Heal(_) => {
-            of_cluster(text!("stage" => "Healed"), say!("All servers can reach each other again."))
+            of_cluster(text!("stage" => "Healed"), say!("The network delivers all messages again."))
         }
-        _ => of_cluster(
-            text!("stage" => "Command"),
-            say!("The simulator runs: {}", quoted(&fault.to_string())),
-        ),
+        _ => disk_fault(world, fault, node).unwrap_or_else(|| {
+            of_cluster(
+                text!("stage" => "Command"),
+                say!("The simulator runs: {}", quoted(&fault.to_string())),
+            )
+        }),
     })
+}
+
+/// Describes a fault that changes what later disk operations do.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the line itself describes the other faults")]
+fn disk_fault(world: &World, fault: &Fault, node: Option<Node>) -> Option<StageView> {
+    let hits_all = fault.targets().contains(&Target::All);
+    let servers =
+        if hits_all { Some(say!("each server")) } else { node.map(|node| node.to_string().into()) };
+    let sentence = match fault {
+        Fault::SkipSync(skip) if skip.names.is_empty() => {
+            let sentence = say!("The servers make every fsync again.");
+            return Some(StageView::of_cluster(None, text!("stage" => "fsync on"), sentence));
+        }
+        Fault::SkipSync(_) => {
+            let names = world.skipped_syncs().join(", ");
+            let sentence = say!(
+                "All servers skip these fsyncs: {names}. Only a power cut shows the difference."
+            );
+            return Some(StageView::of_cluster(None, text!("stage" => "fsync off"), sentence));
+        }
+        Fault::DiskLie(_) => {
+            say!("The next fsync of a file on {} will report success, and write nothing.", servers?)
+        }
+        Fault::DiskFailSync(_) => {
+            say!("The next fsync on {} will fail with an I/O error.", servers?)
+        }
+        Fault::DiskFull(_) => {
+            say!("The disk of {} is full. A write that needs new space will fail.", servers?)
+        }
+        _ => return None,
+    };
+    Some(StageView::of_cluster(node, text!("stage" => "Disk fault"), sentence))
 }
 
 fn is_miss(record: &TraceEvent) -> bool {
@@ -119,8 +158,7 @@ pub(super) fn outage(
     }
     let node = selected.filter(|node| stopped.contains(node)).or(stopped.first().copied())?;
     let Power::Failed(fatal) = world.machine(node).power() else {
-        let sentence = power_cut(world, node, stopped.len() > 1 && world.up().next().is_none());
-        return Some(StageView::inside(node, text!("stage" => "Power cut"), sentence));
+        return Some(power_cut(world, node, stopped.len() > 1 && world.up().next().is_none()));
     };
     let sentence = match fatal.blames {
         Blame::Removed => {
@@ -144,19 +182,22 @@ pub(super) fn outage(
     Some(StageView::inside(node, text!("stage" => "Exit"), sentence))
 }
 
-fn power_cut(world: &World, node: Node, hits_all: bool) -> Phrase {
-    match (cost(world, node), hits_all) {
+fn power_cut(world: &World, node: Node, hits_all: bool) -> StageView {
+    let (cost, claims) = cost(world, node).unzip();
+    let sentence = match (cost, hits_all) {
         (Some(cost), true) => Phrase::sentences([say!("All servers lose power."), cost]),
         (Some(cost), false) => cost,
-        (None, true) => {
-            say!(
-                "All servers lose power. Their memory is gone, and their disks keep what was synced."
-            )
-        }
-        (None, false) => {
+        (None, true) if are_all_reliable(world) => say!(
+            "All servers lose power. Their memory is gone, and their disks keep what was synced."
+        ),
+        (None, true) => say!("All servers lose power."),
+        (None, false) if is_reliable(world, node) => {
             say!("{node} loses power. Its memory is gone, and its disk keeps what was synced.")
         }
-    }
+        (None, false) => say!("{node} loses power. Its memory is gone."),
+    };
+    StageView::inside(node, text!("stage" => "Power cut"), sentence)
+        .claiming(claims.into_iter().flatten())
 }
 
 pub(super) fn may_cost_quorum(record: &TraceEvent) -> bool {
@@ -171,9 +212,12 @@ pub(super) fn no_quorum(world: &World) -> Option<StageView> {
     let first =
         world.up().next().filter(|_| !world.up().any(|node| world.reaches_majority(node)))?;
     let sentence = say!(
-        "No server reaches a majority. Without a quorum, no leader is elected and no write commits."
+        "No server reaches a majority. Without a quorum, no leader is elected and no new write commits."
     );
-    Some(StageView::of_cluster(Some(first), text!("stage" => "No quorum"), sentence))
+    Some(
+        StageView::of_cluster(Some(first), text!("stage" => "No quorum"), sentence)
+            .claiming([Claim::NoQuorum]),
+    )
 }
 
 /// Lists the members that have run and are not running, each with what would bring it back.

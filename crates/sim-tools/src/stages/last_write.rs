@@ -1,77 +1,144 @@
-//! What an outage of a server does to the user's last write, according to that server's disk.
+//! What a fault does to the user's last write, according to the servers' disks and data.
 
-use phrase::{Phrase, say};
-use sim::base::Node;
-use sim::view::{DiskLog, Label, Outcome, Query, Trail, TrailKind, TrailStep};
+use disk::Purpose;
+use phrase::{Phrase, say, text};
+use sim::base::{ClientId, Node, RequestKind};
+use sim::machine::Machine;
+use sim::network::Flight;
+use sim::trace::TraceEvent;
+use sim::view::{
+    Claim, Label, LoggedWrite, Outcome, Query, StageView, Trail, TrailKind, TrailStep,
+};
 use sim::world::World;
 
-use super::observer::narrator;
+use super::durability::{Found, are_all_reliable, has_synced, in_files, is_reliable};
+use super::narrator::narrator;
 use crate::viewer::Viewer;
 use crate::viewer::readers::is_filler;
 
-/// Returns the user's last write and the step in which a server logged it, if it did.
+/// A sentence and what it claims.
+pub(super) type Statement = (Phrase, Vec<Claim>);
+
+/// Returns the user's last write and the step in which a server logged it, unless a load has moved on since.
 pub(super) fn last_written(world: &World, node: Node) -> Option<(&Trail, &TrailStep)> {
     let trail = world.trails().changes().last()?;
-    Some((
-        trail,
-        trail
-            .steps
-            .iter()
-            .find(|step| (step.kind, step.node) == (TrailKind::Appended, Some(node)))?,
-    ))
+    let mut operations = world.clients().ended().map(|ended| &ended.operation);
+    if trail.outcome.is_some()
+        && operations.any(|one| one.client != ClientId::CONSOLE && one.request > trail.request)
+    {
+        return None;
+    }
+    Some((trail, appended_on(trail, node)?))
 }
 
-/// Returns that write and the server's log files, if the server logged it since its last start.
-fn logged(world: &World, node: Node) -> Option<(&Trail, DiskLog)> {
-    let (trail, _) = last_written(world, node)
-        .filter(|(_, step)| step.at_ns >= world.machine(node).started_ns)?;
-    let query = Query { node: Some(node), has_storage: true, ..Query::default() };
-    Some((trail, Viewer::new().view(world, &query).storage?.wal))
+fn appended_on(trail: &Trail, node: Node) -> Option<&TrailStep> {
+    trail.steps.iter().find(|step| (step.kind, step.node) == (TrailKind::Appended, Some(node)))
+}
+
+/// Returns that write, if the server logged it since its last start.
+fn logged(world: &World, node: Node) -> Option<(&Trail, LoggedWrite)> {
+    let (trail, step) = last_written(world, node)?;
+    let is_current =
+        step.at_ns >= world.machine(node).started_ns && trail.outcome != Some(Outcome::Failed);
+    Some((trail, world.trails().logged(trail.request).filter(|_| is_current)?))
 }
 
 /// Says what a power cut has done to the write.
-pub(super) fn cost(world: &World, node: Node) -> Option<Phrase> {
-    let (trail, log) = logged(world, node).filter(|(trail, _)| trail.overwritten_in.is_none())?;
-    let index = trail.index?;
-    let is_on_disk = log.synced.last().is_some_and(|tile| tile.last >= index);
-    let is_synced =
-        trail.steps.iter().any(|step| (step.kind, step.node) == (TrailKind::Synced, Some(node)));
-    let entry = narrator(world).entry(index);
-    Some(match (is_on_disk, is_synced, log.damaged.is_some()) {
-        (true, true, _) => {
+pub(super) fn cost(world: &World, node: Node) -> Option<Statement> {
+    let (trail, write) = logged(world, node).filter(|(trail, _)| trail.overwritten_in.is_none())?;
+    let entry = narrator(world).entry(write.index);
+    let mut claims = vec![Claim::Survives(node, write.clone())];
+    let sentence = match in_files(world, node, &write) {
+        Found::NoStart => return None,
+        Found::Nowhere => return loss(world, node, trail, &write),
+        Found::InDatabase => {
+            claims.push(Claim::NotInLog(node, write));
+            say!("The WAL of {node} lost {entry}, but its database has it.")
+        }
+        Found::InLog if is_kept_by_chance(world, node, trail) => {
+            say!("{node} keeps {entry} by chance: it reached the disk without a finished fsync.")
+        }
+        Found::InLog if is_reliable(world, node) && has_synced(world.machine(node), trail) => {
             say!("{node} loses its memory. It keeps {entry}, which was synced to its disk.")
         }
-        (true, false, _) => {
-            say!("{node} keeps {entry} by chance: it reached the disk before its fsync ended.")
+        Found::InLog | Found::InSnapshot => {
+            say!("{node} loses its memory. It keeps {entry} on its disk.")
         }
-        (false, true, true) => return None,
-        (false, true, false) => {
-            say!("{node} lost {entry}, although its disk had reported the fsync as done.")
-        }
-        (false, false, true) => {
-            say!("{node} lost {entry}: only a part of its record reached the disk.")
-        }
-        (false, false, false) => Phrase::sentences(
-            [Some(say!("{node} lost {entry}: it was not synced.")), elsewhere(world, trail)]
-                .into_iter()
-                .flatten(),
-        ),
-    })
+    };
+    Some((sentence, claims))
 }
 
-/// Says whether running servers have the entry that one server has lost.
-fn elsewhere(world: &World, trail: &Trail) -> Option<Phrase> {
-    let is_up = |node: Option<Node>| node.is_some_and(|node| world.machine(node).is_up());
-    let mut steps = trail.steps.iter();
-    if trail.is_committed() {
-        Some(say!("It is committed, so other servers have it."))
-    } else if steps.clone().any(|step| step.kind == TrailKind::Appended && is_up(step.node)) {
-        Some(say!("Another server has it, so it can still commit."))
-    } else if steps.any(|step| step.kind == TrailKind::Replicated && is_up(step.peer)) {
-        Some(say!("It was already sent to others, so it can still commit."))
+/// Whether the last event's power cut has spared unsynced data. A request's trace does not have an observer's fsyncs.
+fn is_kept_by_chance(world: &World, node: Node, trail: &Trail) -> bool {
+    let mut records = world.trace().of_event(world.event()).into_iter();
+    records.any(|record| matches!(record.what, TraceEvent::PowerCut { node: own, survived: 1.., .. } if own == node))
+        && !has_synced(world.machine(node), trail)
+        && !world.machine(node).last_status().is_learner
+}
+
+/// Says why a server's disk lacks the write after a power cut.
+fn loss(world: &World, node: Node, trail: &Trail, write: &LoggedWrite) -> Option<Statement> {
+    let entry = narrator(world).entry(write.index);
+    let is_synced = has_synced(world.machine(node), trail);
+    let mut claims = vec![Claim::DoesNotSurvive(node, write.clone())];
+    let sentence = if is_synced && is_reliable(world, node) {
+        // The server itself has dropped it, for a new leader's entry.
+        return None;
+    } else if world.disk(node).skips(Purpose::Log) {
+        say!("{node} lost {entry}. The log's fsync is switched off.")
+    } else if is_synced {
+        say!("{node} lost {entry}, although it had counted it as synced.")
+    } else if has_damaged_log(world, node) {
+        say!("{node} lost {entry}: only a part of the unsynced log reached the disk.")
     } else {
-        None
-    }
+        let (others, more) = elsewhere(world, trail, write).unzip();
+        claims.extend(more.into_iter().flatten());
+        Phrase::sentences(
+            [say!("{node} lost {entry}: it was not synced.")].into_iter().chain(others),
+        )
+    };
+    Some((sentence, claims))
+}
+
+fn has_damaged_log(world: &World, node: Node) -> bool {
+    let query = Query { node: Some(node), has_storage: true, ..Query::default() };
+    Viewer::new().view(world, &query).storage.is_some_and(|storage| storage.wal.damaged.is_some())
+}
+
+/// Says whether a running server has or gets the entry that one server has lost.
+fn elsewhere(world: &World, trail: &Trail, write: &LoggedWrite) -> Option<Statement> {
+    let mut writers = world.up().filter(|node| appended_on(trail, *node).is_some());
+    let Some(other) = writers.find(|node| in_files(world, *node, write).is_kept()) else {
+        let is_sent = flights_with(world, write).any(|flight| {
+            !flight.is_held()
+                && world.is_running(flight.to)
+                && world.network().connected(flight.from, flight.to)
+        });
+        return is_sent
+            .then(|| (say!("It was already sent to others, so it can still commit."), Vec::new()));
+    };
+    Some((say!("{other} still has it."), vec![Claim::InFiles(other, write.clone())]))
+}
+
+fn flights_with<'a>(world: &'a World, write: &LoggedWrite) -> impl Iterator<Item = &'a Flight> {
+    let flights = world.network().flights().map(|(_, flight)| flight);
+    flights.filter(|flight| flight.message.brings(write.index, write.term))
+}
+
+fn shows(world: &World, node: Node, write: &LoggedWrite) -> bool {
+    world
+        .machine(node)
+        .server()
+        .is_some_and(|server| server.is_serving() && narrator(world).shows(server, write))
+}
+
+/// Whether a write can never take effect. Once a disk has lost synced data, an overwritten entry can win again.
+fn is_lost(world: &World, trail: &Trail, write: &LoggedWrite) -> bool {
+    let lacks_it =
+        |node| !shows(world, node, write) && in_files(world, node, write) == Found::Nowhere;
+    trail.overwritten_in.is_some() && !trail.is_committed() && are_all_reliable(world)
+        || flights_with(world, write).next().is_none()
+            && world.machines().iter().map(Machine::node).all(lacks_it)
 }
 
 /// The last write of a server that is about to restart.
@@ -79,49 +146,130 @@ pub(super) struct LastWrite {
     node: Node,
     request: u64,
     pub(super) label: Label,
-    is_kept: bool,
+    found: Found,
 }
 
 impl LastWrite {
     pub(super) fn of(world: &World, node: Node) -> Option<LastWrite> {
-        let (trail, log) =
-            logged(world, node).filter(|(trail, _)| trail.outcome != Some(Outcome::Failed))?;
-        let ended = world
-            .clients()
-            .console_ended()
-            .find(|ended| ended.operation.request == trail.request)?;
-        let command = &ended.operation.command;
-        command.key().filter(|key| !is_filler(key.as_bytes()))?;
-        let last =
-            log.unsynced.last().or(log.synced.last()).map(|tile| tile.last).max(log.snapshot);
+        let (trail, write) = logged(world, node)?;
+        // Only a lasting value shows whether a server's data has the write.
+        write.key.as_ref().filter(|key| !is_filler(key.as_bytes()))?;
         Some(LastWrite {
             node,
             request: trail.request,
-            label: command.label(),
-            is_kept: last >= trail.index,
+            found: in_files(world, node, &write),
+            label: write.label,
         })
     }
 
     /// Says what has become of the write now that `node` serves again, if it is the write of that server.
-    pub(super) fn fate(&self, world: &World, node: Node, leader: Node) -> Option<Phrase> {
-        let (trail, label) =
-            (world.trails().of(self.request).filter(|_| node == self.node)?, &self.label);
-        Some(match (self.is_kept, leader == node) {
-            (true, _) if trail.overwritten_in.is_some() => {
+    pub(super) fn fate(&self, world: &World, node: Node, leader: Node) -> Option<Statement> {
+        let trail = world.trails().of(self.request).filter(|_| node == self.node)?;
+        let (write, label) = (world.trails().logged(self.request)?, &self.label);
+        if shows(world, node, &write) && world.is_serving(leader) && !shows(world, leader, &write) {
+            let claims =
+                vec![Claim::Shows(node, write.clone(), true), Claim::Shows(leader, write, false)];
+            return Some((
+                say!("{node} is back with {label}, but the data of the leader {leader} lacks it."),
+                claims,
+            ));
+        }
+        if shows(world, node, &write) {
+            let sentence = match self.found {
+                Found::InLog | Found::InSnapshot => {
+                    say!("{node} is back. The write {label} has survived on its disk.")
+                }
+                Found::InDatabase => say!(
+                    "{node} is back. The write {label} has survived in its database, but not in its WAL."
+                ),
+                Found::Nowhere if leader != node => say!(
+                    "{node} got {label} back from {leader}. To lose a write everywhere, crash all servers before their fsync."
+                ),
+                Found::Nowhere | Found::NoStart => return None,
+            };
+            return Some((sentence, vec![Claim::Shows(node, write, true)]));
+        }
+        if is_lost(world, trail, &write) {
+            let sentence = if self.found.is_kept() {
+                // Otherwise the server has applied it, and it has failed or expired.
+                trail.overwritten_in?;
                 say!("{node} is back. The write {label} is lost: the leader's log has replaced it.")
-            }
-            (true, _) => say!("{node} is back. The write {label} has survived on its disk."),
-            (false, false) if trail.is_committed() && trail.overwritten_in.is_none() => say!(
-                "{node} got {label} back from {leader}. To lose a write everywhere, crash all servers before their fsync."
-            ),
-            (false, false) if trail.overwritten_in.is_some() => {
+            } else if trail.outcome == Some(Outcome::Acknowledged) {
+                say!("{node} is back. The write {label} is lost, although the client got OK.")
+            } else if leader == node {
+                say!("{node} is back. The write {label} is lost: it was not on this disk.")
+            } else {
                 say!(
                     "{node} is back. The write {label} is lost: neither its disk nor the new leader has it."
                 )
-            }
-            (false, _) => {
-                say!("{node} is back. The write {label} is lost: it was not on this disk.")
-            }
-        })
+            };
+            return Some((sentence, vec![Claim::Lost(write)]));
+        }
+        let other = world.up().find(|other| shows(world, *other, &write))?;
+        let claims =
+            vec![Claim::Shows(node, write.clone(), false), Claim::Shows(other, write, true)];
+        Some((say!("{node} is back without {label}, although {other} has it."), claims))
+    }
+}
+
+/// The request ID of an earlier write that is neither committed nor overwritten.
+#[derive(Clone, Copy)]
+pub(super) struct Interrupted(u64);
+
+impl Interrupted {
+    pub(super) fn of(world: &World) -> Option<Interrupted> {
+        let trail = world.trails().changes().last()?;
+        // A standalone server has no later commit: its startup decides.
+        let is_open =
+            !trail.is_committed() && trail.overwritten_in.is_none() && !trail.is_committed_by_sync;
+        (trail.kind == RequestKind::Write && is_open).then_some(Interrupted(trail.request))
+    }
+
+    /// Whether the write may be decided without another action: its client waits, or a leader is about to commit its position.
+    pub(super) fn is_under_way(self, world: &World) -> bool {
+        let Some(trail) = world.trails().of(self.0) else { return false };
+        let leader = world.leader().filter(|leader| world.votes_in_majority(*leader));
+        let status = leader.and_then(|leader| world.status(leader));
+        trail.outcome.is_none()
+            || status
+                .zip(trail.index)
+                .is_some_and(|(log, index)| log.commit < index && index <= log.last_index)
+    }
+
+    /// Says what has become of the write, once that is decided.
+    pub(super) fn fate(self, world: &World) -> Option<StageView> {
+        let trail = world
+            .trails()
+            .of(self.0)
+            .filter(|trail| trail.is_committed() || trail.overwritten_in.is_some())?;
+        let write = world.trails().logged(self.0)?;
+        let label = write.label.clone();
+        let stage = |name, sentence| StageView::of_cluster(world.leader(), name, sentence);
+        let mut servers = world.machines().iter().filter_map(Machine::server);
+        let stage = if servers.any(|server| narrator(world).is_error(write.index, server)) {
+            stage(
+                text!("stage" => "Failed"),
+                say!("The leader has rejected {label}, and logged only an error."),
+            )
+        } else if trail.is_committed() {
+            let sentence = if trail.outcome == Some(Outcome::Unknown) {
+                say!(
+                    "{label} is committed after all. To lose a write, crash all servers before their fsync."
+                )
+            } else {
+                say!("The write {label} goes on, and is committed.")
+            };
+            stage(text!("stage" => "Committed"), sentence).claiming([Claim::Committed(write)])
+        } else if is_lost(world, trail, &write) {
+            let sentence =
+                say!("{label} is lost: the new leader does not have it. The client never got OK.");
+            stage(text!("stage" => "Write lost"), sentence).claiming([Claim::Lost(write)])
+        } else {
+            stage(
+                text!("stage" => "Left out"),
+                say!("The new leader goes on without {label}. The client never got OK."),
+            )
+        };
+        Some(StageView { label: Some(label), ..stage })
     }
 }

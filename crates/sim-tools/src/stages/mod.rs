@@ -4,13 +4,19 @@
 //! reaches each stage at the same event, provided that it gets each [`Step`] at its event and no other action.
 //!
 //! This module decides which moments are stages. The engine's `Narrator` describes what its servers do in them.
+//!
+//! A sentence says only what a server has reported, or what a disk holds. If it claims something about the data, it
+//! carries a [`Claim`](sim::view::Claim), which `sim/tests/it/claims` checks by an experiment.
 
+mod consequences;
+mod durability;
 mod etcd;
 mod faults;
 mod last_write;
 mod narrator;
 mod observer;
 mod request;
+mod write;
 mod zookeeper;
 
 use sim::base::{Node, SECOND_NS};

@@ -1,13 +1,39 @@
 //! The interface through which an engine describes the [stages](crate::stages) of an action.
 //!
-//! An engine names each upstream call, with the arguments and the branch that its server's events and state show. It is
+//! An engine names each upstream call, with the arguments and the branch that its server reports. It is
 //! asked right after the event, and only on a copy of the world, so it cannot affect a run.
 
+use disk::Disk;
 use phrase::Phrase;
 use sim::base::Node;
-use sim::engine::{Command, Message, Server, ServerEvent};
+use sim::engine::{Command, Server, ServerEvent, Settings};
 use sim::machine::{Machine, Started};
-use sim::view::{Call, Label, StageView, TrailKind};
+use sim::trace::TraceEvent;
+use sim::view::{Call, LoggedWrite, StageView, TrailKind};
+use sim::world::World;
+
+use super::durability::Recovered;
+use super::write::Write;
+
+pub(super) fn narrator(world: &World) -> &'static dyn Narrator {
+    match world.spec().engine {
+        Settings::Etcd(_) => &super::etcd::Narrator,
+        Settings::Zookeeper(_) => &super::zookeeper::Narrator,
+    }
+}
+
+/// Returns what a server has reported in the last event.
+pub(super) fn reports(world: &World, node: Node) -> impl Iterator<Item = &ServerEvent> {
+    world.trace().of_event(world.event()).into_iter().filter_map(move |record| {
+        let TraceEvent::Reported(own, event) = &record.what else { return None };
+        (*own == node).then_some(event)
+    })
+}
+
+/// Returns a machine's running process, or else a copy of its last one, for the configuration.
+pub(super) fn last_process(machine: &Machine) -> Option<&Server> {
+    machine.server().or_else(|| Some(&machine.started()?.server))
+}
 
 /// Puts an engine's work into words.
 pub(crate) trait Narrator: Sync {
@@ -19,14 +45,15 @@ pub(crate) trait Narrator: Sync {
         false
     }
 
-    /// Describes a step of a write on the server that logged it first.
-    fn write(&self, kind: TrailKind, write: &Write, server: &Server) -> Vec<StageView>;
+    /// Describes a step of a write on its leader.
+    fn write(&self, kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView>;
 
-    /// Returns the call in which a leader finds that it cannot commit an entry.
-    fn uncommitted(&self, write: &Write, server: &Server) -> Option<Call>;
+    /// Returns the servers whose copy of a write its leader counts, and the call that counts them. `None` if that server
+    /// no longer leads.
+    fn acknowledgments(&self, write: &Write<'_>, server: &Server) -> Option<(Vec<Node>, Call)>;
 
     /// Describes how a server has answered a read of a key.
-    fn read(&self, command: &Command, node: Node, server: &Server) -> Option<StageView>;
+    fn read(&self, command: &Command, world: &World, node: Node) -> Option<StageView>;
 
     /// Returns the work that a server begins when it applies a write, or when any other request is sent to it.
     fn work(&self, command: &Command, machine: &Machine) -> Option<Box<dyn Work>>;
@@ -36,56 +63,27 @@ pub(crate) trait Narrator: Sync {
     fn startup(&self, node: Node, started: &Started, written: Option<u64>) -> Vec<StageView>;
 
     /// Describes an event of a server, if it can be a stage.
-    fn event(&self, event: &ServerEvent, node: Node, server: &Server)
-    -> Option<(Topic, StageView)>;
+    fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)>;
 
-    /// Describes a message that a server has sent, if it is a refusal.
-    fn refusal(
-        &self,
-        _message: &Message,
-        _from: &Machine,
-        _to: &Machine,
-    ) -> Option<(Topic, StageView)> {
-        None
+    /// Says what the command `campaign` has just done to a server.
+    fn timeout(&self, world: &World, node: Node) -> Phrase;
+
+    /// Whether the server's settings switch off none of its fsyncs.
+    fn syncs_everything(&self, _machine: &Machine) -> bool {
+        true
     }
 
-    /// Describes a message that `to` has just received, if `to` drops it without a response.
-    fn ignored(
-        &self,
-        _message: &Message,
-        _from: Node,
-        _to: &Machine,
-    ) -> Option<(Topic, StageView)> {
-        None
-    }
-}
+    /// Starts a second server of a machine from this disk. `None` if it refuses the files.
+    fn recover(&self, machine: &Machine, disk: Disk) -> Option<Box<dyn Recovered>>;
 
-/// A write that has a position in the log.
-pub(crate) struct Write {
-    /// The server that logged it first.
-    pub(crate) node: Node,
-    pub(crate) label: Label,
-    pub(crate) index: u64,
-    pub(crate) term: u64,
-    /// The revision that it created, once it is applied.
-    pub(crate) revision: Option<i64>,
-    /// The voters whose fsync that server knows of.
-    pub(crate) holders: Vec<Node>,
-    /// The number of voters.
-    pub(crate) voters: usize,
-    pub(crate) is_committed: bool,
-}
-
-impl Write {
-    pub(crate) fn majority(&self) -> usize {
-        self.voters / 2 + 1
-    }
+    /// Whether a server's data has a write.
+    fn shows(&self, server: &Server, write: &LoggedWrite) -> bool;
 }
 
 /// Work that a server does over several events.
 pub(crate) trait Work {
     /// Looks at a running server after an event, and returns the next stage if the server has reached it.
-    fn next_stage(&mut self, machine: &Machine) -> Option<StageView>;
+    fn next_stage(&mut self, world: &World, node: Node) -> Option<StageView>;
 
     /// Whether no stage is left.
     fn is_done(&self) -> bool;
@@ -96,8 +94,12 @@ pub(crate) trait Work {
 pub(crate) enum Topic {
     /// This server's attempt to become leader.
     Election(Node),
+    /// A vote that the first server gives to the second.
+    Vote(Node, Node),
     /// A vote that this candidate did not get. It is a stage even if another candidate wins.
     Refusal(Node),
+    /// A request of this candidate that got no response. Most elections have one.
+    Ignored(Node),
     /// Bringing this server up to date.
     CatchUp(Node),
     /// This server's files.

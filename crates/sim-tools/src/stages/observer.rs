@@ -2,20 +2,19 @@
 //! server's way back into its cluster.
 
 use phrase::{Phrase, say, text};
-use sim::base::{ClientId, MILLISECOND_NS, Node, SECOND_NS};
-use sim::engine::{Message, Operation, Settings};
+use sim::base::{ClientId, Node, SECOND_NS};
+use sim::engine::Operation;
 use sim::scenario::{Action, Fault};
 use sim::trace::TraceEvent;
-use sim::view::StageView;
+use sim::view::{StageView, StorageChange};
 use sim::world::World;
 
-use super::last_write::{LastWrite, last_written};
-use super::request::{Interrupted, Request};
+use super::consequences::Consequences;
+use super::last_write::{Interrupted, LastWrite, last_written};
+use super::narrator::{Topic, narrator};
+use super::request::Request;
 use super::{Stage, faults};
-use crate::stages::narrator::{Narrator, Topic};
 
-/// How long the messages that follow the last stage may still lead to another.
-const AFTERWARDS_NS: u64 = 300 * MILLISECOND_NS;
 /// A load that lasts longer goes on at the speed of an idle cluster.
 const LOAD_NS_MAX: u64 = 3 * SECOND_NS;
 
@@ -37,12 +36,15 @@ pub(super) struct Observer {
     is_about_files: bool,
     /// The positions of the stages of each candidate's campaign. Only one campaign is kept, if possible the winner's.
     campaigns: Vec<(usize, Node)>,
-    /// The messages in flight from the servers that the current line names.
-    flights: Vec<(u64, Message)>,
+    /// The reason and the position of each *Prepare* stage.
+    preparations: Vec<(Phrase, usize)>,
+    consequences: Consequences,
     request: Option<Request>,
     interrupted: Option<Interrupted>,
     joining: Option<Joining>,
     last_write: Option<LastWrite>,
+    /// When a server last stopped, or the network split.
+    outage_ns: Option<u64>,
     /// The running servers that reach no majority.
     cut_off: Vec<Node>,
     /// The number of loads before the action started one, and the time until which to wait for its end.
@@ -56,12 +58,12 @@ struct Joining {
     started: Option<StageView>,
     /// The leader's commit index when the server first followed it.
     target: Option<u64>,
+    has_installed_snapshot: bool,
 }
 
-pub(super) fn narrator(world: &World) -> &'static dyn Narrator {
-    match world.spec().engine {
-        Settings::Etcd(_) => &crate::stages::etcd::Narrator,
-        Settings::Zookeeper(_) => &crate::stages::zookeeper::Narrator,
+impl Joining {
+    fn new(node: Node, started: Option<StageView>) -> Joining {
+        Joining { node, started, target: None, has_installed_snapshot: false }
     }
 }
 
@@ -78,11 +80,13 @@ impl Observer {
             named: Vec::new(),
             is_about_files: false,
             campaigns: Vec::new(),
-            flights: Vec::new(),
+            preparations: Vec::new(),
+            consequences: Consequences::default(),
             request: None,
             interrupted: Interrupted::of(&world),
             joining: None,
             last_write: None,
+            outage_ns: None,
             cut_off: cut_off(&world),
             load: None,
             world,
@@ -118,20 +122,16 @@ impl Observer {
     pub(super) fn is_busy(&self) -> bool {
         let world = &self.world;
         let is_unsettled = || {
-            let is_writing = || self.named.iter().any(|node| world.machine(*node).syncs() > 0);
             // A server starts a nanosecond after its `restart`.
             world.next_event_ns() <= Some(world.now_ns() + 1)
-                || self.interrupted.is_some()
-                || !world.is_quiet()
-                || is_writing()
+                || self.interrupted.is_some_and(|write| write.is_under_way(world))
+                || self.consequences.are_pending(world)
         };
         self.awaits_action
             || self.request.is_some()
             || self.joining.is_some()
             || self.load.is_some()
-            || self.has_begun()
-                && (is_electing(world)
-                    || world.now_ns() < self.end.1 + AFTERWARDS_NS && is_unsettled())
+            || self.has_begun() && (is_electing(world) || is_unsettled())
     }
 
     fn has_begun(&self) -> bool {
@@ -140,11 +140,13 @@ impl Observer {
 
     /// Says why the next line is needed. If a reason repeats, only its last round has stages.
     pub(super) fn prepare(&mut self, reason: &Phrase) {
-        if let Some(at) = self.stages.iter().position(|stage| stage.view.sentence == *reason) {
+        if let Some(&(_, at)) = self.preparations.iter().find(|(known, _)| known == reason) {
+            self.preparations.retain(|(_, preparation)| *preparation <= at);
             self.stages.truncate(at + 1);
             self.campaigns.retain(|(campaign, _)| *campaign < at);
             self.line_start = at + 1;
         } else {
+            self.preparations.push((reason.clone(), self.stages.len()));
             self.add(StageView::of_cluster(
                 self.selected,
                 text!("stage" => "Prepare"),
@@ -178,6 +180,8 @@ impl Observer {
     /// Runs one event. Returns false if there is none.
     pub(super) fn step(&mut self) -> bool {
         let loads = self.world.clients().workloads().count();
+        // An action can add a machine.
+        self.world.report_decisions();
         let Some(event) = self.world.step() else { return false };
         let records: Vec<TraceEvent> = self
             .world
@@ -194,38 +198,23 @@ impl Observer {
         self.follow_interrupted();
         self.follow_joining();
         self.follow_load();
-        if records.iter().any(faults::may_cost_quorum)
-            && self.joining.is_none()
-            && !self.is_preparation
-        {
-            self.add_new(faults::no_quorum(&self.world));
-        }
+        self.follow_quorum(&records);
+        self.consequences.observe(&self.world, &records, self.end.0 == event);
         true
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "most records are no stage")]
     fn observe(&mut self, record: &TraceEvent, loads: usize) {
-        let (world, narrator) = (&self.world, narrator(&self.world));
         match record {
             TraceEvent::Acted(action) => self.acted(action, loads),
             TraceEvent::Booted(node, _) => self.booted(*node),
             TraceEvent::Reported(node, event) => {
-                self.offer(
-                    world
-                        .machine(*node)
-                        .server()
-                        .and_then(|server| narrator.event(event, *node, server)),
-                );
-            }
-            TraceEvent::Sent { flight, from, to, message, .. } => {
-                self.offer(narrator.refusal(message, world.machine(*from), world.machine(*to)));
-                self.flights.extend(self.named.contains(from).then(|| (*flight, message.clone())));
-            }
-            TraceEvent::Delivered { flight, from, to } => {
-                if let Some(at) = self.flights.iter().position(|(own, _)| own == flight) {
-                    let (_, message) = self.flights.swap_remove(at);
-                    self.offer(narrator.ignored(&message, *from, world.machine(*to)));
+                if let Some(joining) = self.joining.as_mut().filter(|joining| joining.node == *node)
+                {
+                    joining.has_installed_snapshot |=
+                        event.storage_change() == Some(StorageChange::SnapshotInstalled);
                 }
+                self.offer(narrator(&self.world).event(event, &self.world, *node));
             }
             _ => {}
         }
@@ -252,7 +241,7 @@ impl Observer {
             if let Some(node) =
                 before.into_iter().filter(is_back).max_by_key(|node| Some(*node) == self.selected)
             {
-                self.joining = Some(Joining { node, started: None, target: None });
+                self.joining = Some(Joining::new(node, None));
             }
         } else if matches!(action, Action::Client(_)) {
             self.requested();
@@ -271,7 +260,9 @@ impl Observer {
             let (request, sent) = Request::begin(world, operation);
             (self.request, self.interrupted) = (Some(request), None);
             self.named = Vec::from_iter((!has_key).then_some(operation.node));
-            self.add_new(sent);
+            // The task's main line says that the simulator acts.
+            let is_repeated = self.is_preparation && operation.command.is_simulator_only();
+            self.add_new(sent.filter(|_| !is_repeated));
         }
     }
 
@@ -281,13 +272,16 @@ impl Observer {
         let joining = self.joining.as_ref().map(|joining| joining.node);
         let is_wanted = match topic {
             // An ensemble member finds the leader that is already there by an election of its own.
-            Topic::Election(node) | Topic::Refusal(node) if joining == Some(node) => {
+            Topic::Election(node) | Topic::Vote(node, _) | Topic::Refusal(node)
+                if joining == Some(node) =>
+            {
                 self.world.reaches_majority(node)
                     && self.world.leader().is_none_or(|leader| leader == node)
             }
-            Topic::Election(node) | Topic::Refusal(node) => {
+            Topic::Election(node) | Topic::Vote(_, node) | Topic::Refusal(node) => {
                 self.world.reaches_majority(node) || self.named.contains(&node)
             }
+            Topic::Ignored(node) => self.named.contains(&node) && joining != Some(node),
             Topic::CatchUp(node) => joining == Some(node),
             Topic::Files(node) => {
                 self.is_about_files && joining.is_none() && self.named.contains(&node)
@@ -299,7 +293,9 @@ impl Observer {
             return;
         }
         self.end_startup();
-        let Topic::Election(candidate) = topic else { return self.add_new([view]) };
+        let (Topic::Election(candidate) | Topic::Vote(_, candidate)) = topic else {
+            return self.add_new([view]);
+        };
         let is_told = |(at, own): &(usize, Node)| {
             *own == candidate && self.stages[*at].view.name == view.name
         };
@@ -328,9 +324,11 @@ impl Observer {
         let Some(started) = started.filter(|_| self.joining.is_none() && !is_other_shown) else {
             return;
         };
-        let written = last_written(&self.world, node).and_then(|(trail, _)| trail.index);
+        let written = last_written(&self.world, node)
+            .filter(|(trail, _)| trail.overwritten_in.is_none())
+            .and_then(|(trail, _)| trail.index);
         let mut stages = narrator(&self.world).startup(node, started, written);
-        self.joining = Some(Joining { node, started: stages.pop(), target: None });
+        self.joining = Some(Joining::new(node, stages.pop()));
         self.add_new(stages);
     }
 
@@ -357,7 +355,7 @@ impl Observer {
     }
 
     fn follow_interrupted(&mut self) {
-        if let Some(fate) = self.interrupted.as_ref().and_then(|write| write.fate(&self.world)) {
+        if let Some(fate) = self.interrupted.and_then(|write| write.fate(&self.world)) {
             self.interrupted = None;
             self.add_new([fate]);
         }
@@ -370,9 +368,7 @@ impl Observer {
         let Some(server) = world.machine(node).server() else { return };
         let status = server.status();
         if !status.is_booting && !world.reaches_majority(node) {
-            let sentence = say!(
-                "{node} is running, but it reaches no majority. It cannot serve clients until it does."
-            );
+            let sentence = say!("{node} is running, but it reaches no majority.");
             return self.add_new([StageView::inside(
                 node,
                 text!("stage" => "No quorum"),
@@ -387,18 +383,19 @@ impl Observer {
             self.joining = Some(joining);
             return;
         };
-        self.add_new([self.ready(node, leader)]);
+        self.add_new([self.ready(&joining, leader)]);
     }
 
     /// Ends a recovery with the write that the outage has affected, if there is one.
-    fn ready(&self, node: Node, leader: Node) -> StageView {
-        let write = self.last_write.as_ref();
-        let sentence = match write.and_then(|write| write.fate(&self.world, node, leader)) {
+    fn ready(&self, joining: &Joining, leader: Node) -> StageView {
+        let (node, write) = (joining.node, self.last_write.as_ref());
+        let (fate, claims) = write.and_then(|write| write.fate(&self.world, node, leader)).unzip();
+        let sentence = match fate {
             Some(fate) => fate,
             None if leader == node => {
                 say!("{node} serves clients again, with the data from its disk.")
             }
-            None if self.has_stage(&text!("stage" => "Snapshot sent").into()) => {
+            None if joining.has_installed_snapshot => {
                 say!(
                     "{node} has caught up with a snapshot from {leader}, in place of the old log entries."
                 )
@@ -407,7 +404,20 @@ impl Observer {
         };
         StageView {
             label: write.map(|write| write.label.clone()),
+            claims: claims.unwrap_or_default(),
             ..StageView::inside(node, text!("stage" => "Ready"), sentence)
+        }
+    }
+
+    /// Looks for a quorum at the end of a fault's instant. One restarted server can exit before the others boot.
+    fn follow_quorum(&mut self, records: &[TraceEvent]) {
+        let now_ns = self.world.now_ns();
+        if records.iter().any(faults::may_cost_quorum) {
+            self.outage_ns = Some(now_ns);
+        }
+        let is_due = self.outage_ns == Some(now_ns) && self.world.next_event_ns() != Some(now_ns);
+        if is_due && self.joining.is_none() && !self.is_preparation {
+            self.add_new(faults::no_quorum(&self.world));
         }
     }
 

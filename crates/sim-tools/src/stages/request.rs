@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use phrase::{Phrase, say, text};
+use phrase::{say, text};
 use sim::base::{MILLISECOND_NS, Node, RequestKind};
 use sim::console::answer_of;
 use sim::engine::{AnswerBody, Command, Ended, Operation, Progress};
-use sim::view::{Label, Outcome, Picture, Reply, StageView, Trail, TrailKind};
+use sim::view::{Outcome, Picture, Reply, StageView, Trail, TrailKind};
 use sim::world::World;
 
-use super::observer::narrator;
-use crate::stages::narrator::{Work, Write};
+use super::narrator::{Work, narrator};
+use super::write::Write;
 
 /// A request that has made no progress for this long is waiting for something.
 const OVERDUE_NS: u64 = 200 * MILLISECOND_NS;
@@ -33,13 +33,17 @@ pub(super) struct Request {
     work: Option<(Node, Box<dyn Work>)>,
 }
 
-/// Returns the server that logged a write first.
+/// Returns the leader that gave a write its position. With a slow disk, it sends the entry before it logs it.
 fn writer(trail: &Trail) -> Option<Node> {
-    trail.steps.iter().find(|step| step.kind == TrailKind::Appended)?.node
+    trail
+        .steps
+        .iter()
+        .find(|step| matches!(step.kind, TrailKind::Appended | TrailKind::Replicated))?
+        .node
 }
 
 impl Request {
-    /// Starts to follow a request, and returns its first stage if it is about keys.
+    /// Starts to follow a request, and returns its first stage if it has one now.
     pub(super) fn begin(world: &World, operation: &Operation) -> (Request, Option<StageView>) {
         let &Operation { request: id, node: contact, ref command, .. } = operation;
         let is_write = command.kind() == RequestKind::Write;
@@ -69,6 +73,15 @@ impl Request {
             is_error: false,
             work,
         };
+        if command.is_simulator_only() {
+            let sentence = say!(
+                "The simulator tells {contact} to do this. No real client can: a server decides it by counting entries."
+            );
+            return (
+                request,
+                Some(StageView::inside(contact, text!("stage" => "Simulator only"), sentence)),
+            );
+        }
         let sent = request.labeled(sent);
         (request, (command.key().is_some() || command.compacts().is_some()).then_some(sent))
     }
@@ -93,7 +106,7 @@ impl Request {
             );
         }
         if let Some((node, work)) = &mut self.work {
-            stages.extend(std::iter::from_fn(|| work.next_stage(world.machine(*node))));
+            stages.extend(std::iter::from_fn(|| work.next_stage(world, *node)));
         }
         if let Some(writer) = writer(trail) {
             self.revision = world.machine(writer).last_status().revision;
@@ -113,7 +126,7 @@ impl Request {
         let server = machine.server()?;
         if (trail.kind, kind) == (RequestKind::Read, TrailKind::Replied) {
             return Some(vec![
-                narrator.read(&self.command, node, server).filter(|_| self.is_served(world))?,
+                narrator.read(&self.command, world, node).filter(|_| self.is_served(world))?,
             ]);
         }
         // Every server compacts its own keys, and the stages show the one that was asked.
@@ -123,7 +136,7 @@ impl Request {
             self.work = narrator.work(&self.command, machine).map(|work| (node, work));
         }
         let write = self.write(world, trail).filter(|write| write.node == node)?;
-        self.is_error |= narrator.is_error(write.index, server);
+        self.is_error |= narrator.is_error(write.entry.index, server);
         // Any other write takes the same way into the log, and has more to show afterwards.
         let is_told = self.command.key().is_some() || is_compaction && kind == TrailKind::Committed;
         let labeled = |stage| self.labeled(stage);
@@ -140,32 +153,16 @@ impl Request {
         })
     }
 
-    fn write(&self, world: &World, trail: &Trail) -> Option<Write> {
+    fn write<'a>(&self, world: &'a World, trail: &'a Trail) -> Option<Write<'a>> {
         let node = writer(trail)?;
-        let mut voters = world.machine(node).server()?.members();
-        voters.retain(|(_, has_vote)| *has_vote);
-        let holds = |voter: &Node| {
-            let wanted = if *voter == node {
-                (TrailKind::Synced, None)
-            } else {
-                (TrailKind::Acked, Some(*voter))
-            };
-            trail
-                .steps
-                .iter()
-                .any(|step| step.node == Some(node) && (step.kind, step.peer) == wanted)
-        };
-        let mut holders: Vec<Node> = voters.iter().map(|(voter, _)| *voter).filter(holds).collect();
-        ordered::sort_by_key(&mut holders, |holder| *holder);
+        let members = world.machine(node).server()?.members().into_iter();
         Some(Write {
+            world,
+            trail,
             node,
-            label: self.command.label(),
-            index: trail.index?,
-            term: trail.term?,
+            entry: world.trails().logged(self.id)?,
             revision: trail.revision.filter(|revision| *revision > self.revision),
-            holders,
-            voters: voters.len(),
-            is_committed: trail.is_committed(),
+            voters: members.filter_map(|(member, has_vote)| has_vote.then_some(member)).collect(),
         })
     }
 
@@ -177,14 +174,17 @@ impl Request {
         }
         let (name, node) = (text!("stage" => "Waiting"), self.contact);
         if let Some(write) = self.write(world, trail) {
+            let (counted, call) =
+                narrator(world).acknowledgments(&write, world.machine(write.node).server()?)?;
             let (entry, count, majority) =
-                (narrator(world).entry(write.index), write.holders.len(), write.majority());
+                (narrator(world).entry(write.entry.index), counted.len(), write.majority());
             let sentence = say!(
                 "{} cannot commit {entry}: it needs {majority} copies on disk, and knows of {count}.",
                 write.node
             );
-            let call = narrator(world).uncommitted(&write, world.machine(write.node).server()?);
-            return Some(StageView { call, ..StageView::inside(write.node, name, sentence) });
+            let stage =
+                StageView { call: Some(call), ..StageView::inside(write.node, name, sentence) };
+            return (count < majority).then_some(stage);
         }
         let sentence = match () {
             () if !world.is_running(node) => say!("The request waits: {node} is not running."),
@@ -253,55 +253,4 @@ pub(super) fn quoted(error: &str) -> String {
     let words: Vec<&str> = error.trim_start_matches("Error: ").split_whitespace().collect();
     let more = if words.len() > ERROR_WORDS { "…" } else { "" };
     words[..words.len().min(ERROR_WORDS)].join(" ") + more
-}
-
-/// An earlier write that is in some log, but neither committed nor overwritten.
-pub(super) struct Interrupted {
-    id: u64,
-    label: Label,
-}
-
-impl Interrupted {
-    pub(super) fn of(world: &World) -> Option<Interrupted> {
-        let trail = world.trails().changes().last()?;
-        let pending = world.clients().all_pending();
-        let mut operations =
-            pending.chain(world.clients().console_ended().map(|ended| &ended.operation));
-        let label =
-            operations.find(|operation| operation.request == trail.request)?.command.label();
-        // A standalone server has no later commit: its startup decides.
-        let is_open =
-            !trail.is_committed() && trail.overwritten_in.is_none() && !trail.is_committed_by_sync;
-        (trail.kind == RequestKind::Write && is_open)
-            .then_some(Interrupted { id: trail.request, label })
-    }
-
-    /// Says what has become of the write, once that is decided.
-    pub(super) fn fate(&self, world: &World) -> Option<StageView> {
-        let (trail, label) = (world.trails().of(self.id)?, &self.label);
-        let (name, sentence): (_, Phrase) = if trail.overwritten_in.is_some() {
-            (
-                text!("stage" => "Write lost"),
-                say!("{label} is lost: the new leader does not have it. The client never got OK."),
-            )
-        } else if !trail.is_committed() {
-            return None;
-        } else if trail.outcome == Some(Outcome::Unknown) {
-            (
-                text!("stage" => "Committed"),
-                say!(
-                    "{label} is committed after all: others had it. To lose a write, crash all servers before their fsync."
-                ),
-            )
-        } else {
-            (
-                text!("stage" => "Committed"),
-                say!("A majority has {label} on disk, so it is committed."),
-            )
-        };
-        Some(StageView {
-            label: Some(label.clone()),
-            ..StageView::of_cluster(world.leader(), name, sentence)
-        })
-    }
 }

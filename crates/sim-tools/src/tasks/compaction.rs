@@ -1,11 +1,12 @@
 //! Plans etcd's snapshots, and the three ways to shrink its data: log compaction, key compaction and defragmentation.
 //!
-//! A task that would remove nothing first creates something to remove.
+//! A task that would remove nothing offers to create something to remove.
 
 use phrase::say;
 use sim::base::Node;
 use sim::engine::Retained;
 
+use super::SideEffect;
 use super::trial::{Planned, Trial};
 
 /// The applied entries that a log compaction leaves, so that the picture still shows a log.
@@ -72,9 +73,7 @@ impl Trial {
         {
             return Ok(());
         }
-        self.because(say!(
-            "{node}'s database has no space to give back, so 100 writes come first."
-        ));
+        self.because(say!("{node}'s database would not shrink, so 100 writes come first."));
         self.write_many_fillers()?;
         self.free_and_shorten(node)
     }
@@ -97,6 +96,7 @@ impl Trial {
             "Defragmentation gives back only free pages, so a key compaction frees some first."
         ));
         self.compact_history(node)?;
+        self.note_side_effect(SideEffect::CompactsKeys);
         self.await_applied(node)?;
         self.shorten_file(node)
     }

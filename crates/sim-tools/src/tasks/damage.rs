@@ -3,6 +3,7 @@
 use phrase::say;
 use sim::base::Node;
 
+use super::SideEffect;
 use super::trial::{Planned, Trial};
 use super::waits::{has_failed, no_member};
 
@@ -62,6 +63,9 @@ impl Trial {
             self.because(say!("No other server has the damaged data, so the repair drops it."));
         }
         self.act(&format!("repair-files {node}"))?;
+        if repair.has_losses {
+            self.note_side_effect(SideEffect::DropsDamage);
+        }
         self.act(&format!("restart {node}"))?;
         self.await_started(node).map_err(|_| beyond_repair())
     }

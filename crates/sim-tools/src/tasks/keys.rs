@@ -8,6 +8,7 @@ use sim::scenario::parse_command;
 use sim::scenario::word::quoted;
 use sim::world::World;
 
+use super::SideEffect;
 use super::trial::{Planned, Trial};
 use crate::viewer::readers::FILLER_KEY;
 
@@ -16,30 +17,30 @@ const KEY_BYTES_MAX: usize = 1_024;
 /// A line is kept in the run's link and shown in the console.
 const VALUE_BYTES_MAX: usize = 65_536;
 /// The values fill several database pages, so that compaction and defragmentation change the sizes.
-const MANY: &str = "value=256B rate=100/s count=100 on=leader";
+const MANY: &str = "value=256B rate=100/s count=100";
 /// The value of a write that only prepares another step. A workload's values start like this too.
 const FILLER: &str = "0000";
 
 impl Trial {
-    pub(super) fn write(&mut self, key: &str, value: &str) -> Planned {
+    pub(super) fn write(&mut self, server: Option<Node>, key: &str, value: &str) -> Planned {
         let key = self.checked_key(key)?;
         check_text(value)?;
         if value.len() > VALUE_BYTES_MAX {
             return Err(say!("The value has more than {VALUE_BYTES_MAX} bytes. Shorten it."));
         }
-        let leader = self.leader_if_any();
-        self.send(leader, &request(self.write_verb(&key), &[&key, value]))
+        let to = server.or_else(|| self.leader_if_any());
+        self.send(to, &request(self.write_verb(&key), &[&key, value]))
     }
 
-    pub(super) fn read(&mut self, key: &str) -> Planned {
-        self.send_for_key("get", key)
+    pub(super) fn read(&mut self, server: Option<Node>, key: &str) -> Planned {
+        self.send_for_key(server, "get", key)
     }
 
-    pub(super) fn delete(&mut self, key: &str) -> Planned {
-        self.send_for_key(if self.is_etcd() { "del" } else { "delete" }, key)
+    pub(super) fn delete(&mut self, server: Option<Node>, key: &str) -> Planned {
+        self.send_for_key(server, if self.is_etcd() { "del" } else { "delete" }, key)
     }
 
-    pub(super) fn write_many(&mut self, key: &str) -> Planned {
+    pub(super) fn write_many(&mut self, server: Option<Node>, key: &str) -> Planned {
         let key = self.checked_key(key)?;
         if key.contains('{') {
             return Err(say!(
@@ -49,8 +50,11 @@ impl Trial {
         if !self.world.clients().workloads.has_capacity() {
             return Err(say!("The cluster is too busy for this. Stop the load first."));
         }
-        self.await_leader()?;
-        self.act(&format!("load put {} {MANY}", quoted(&format!("key={key}"))))
+        let on = match server {
+            Some(node) => node.to_string(),
+            None => self.await_leader().map(|_| "leader".to_owned())?,
+        };
+        self.act(&format!("load put {} {MANY} on={on}", quoted(&format!("key={key}"))))
     }
 
     /// Writes once, to prepare another step, and waits until `node` has applied the write.
@@ -58,13 +62,16 @@ impl Trial {
         let leader = self.await_leader()?;
         let key = self.filler_key();
         self.ask(&self.addressed(leader, &request(self.write_verb(&key), &[&key, FILLER])))?;
+        self.note_side_effect(SideEffect::Writes(key));
         self.await_applied(node)
     }
 
     /// Writes 100 times, to prepare another step, and waits for the responses.
     pub(super) fn write_many_fillers(&mut self) -> Planned {
         self.await_leader()?;
-        self.write_many(&self.filler_key())?;
+        let key = self.filler_key();
+        self.write_many(None, &key)?;
+        self.note_side_effect(SideEffect::Writes(key));
         let own = self.world.clients().workloads().last().map(|load| load.client);
         self.run_until(&|world| own.is_none_or(|client| has_finished(world, client)));
         Ok(())
@@ -83,10 +90,10 @@ impl Trial {
         Err(self.obstacle(node).unwrap_or_else(cut_off))
     }
 
-    fn send_for_key(&mut self, verb: &str, key: &str) -> Planned {
+    fn send_for_key(&mut self, server: Option<Node>, verb: &str, key: &str) -> Planned {
         let key = self.checked_key(key)?;
-        let leader = self.leader_if_any();
-        self.send(leader, &request(verb, &[&key]))
+        let to = server.or_else(|| self.leader_if_any());
+        self.send(to, &request(verb, &[&key]))
     }
 
     fn send(&mut self, to: Option<Node>, request: &str) -> Planned {

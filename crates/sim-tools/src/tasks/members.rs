@@ -1,6 +1,6 @@
 //! Plans membership changes, with the commands that an operator would use.
 //!
-//! A plan exists only if the whole change succeeds, so no task stops between removing and adding a member.
+//! A plan exists only if the whole change succeeds, so only the user can stop a task between removing and adding a member.
 
 use phrase::say;
 use sim::base::{MILLISECOND_NS, Node};

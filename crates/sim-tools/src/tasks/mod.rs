@@ -5,21 +5,24 @@
 //! the copy did, provided that the caller performs no other action and does not call [`World::wait_until`].
 //!
 //! A plan includes the waits and earlier steps that its task needs, each with a reason. It ends with its last line,
-//! whose effect comes later. Planning is bounded in events and in virtual time.
+//! whose effect comes later. Planning is bounded in events and in virtual time. A plan with side effects is an [`offer()`] first.
 
 mod compaction;
 mod damage;
 mod election;
 mod keys;
 mod members;
+mod offer;
 mod snapshots;
 mod trial;
 mod waits;
 
 use phrase::{Phrase, say};
+use sim::base::Node;
 use sim::view::Task;
 use sim::world::World;
 
+pub use self::offer::{SideEffect, offer};
 use self::trial::Trial;
 
 /// One line of a plan.
@@ -31,16 +34,23 @@ pub struct Step {
     pub line: String,
     /// Why the task needs this line or the wait before it, as one sentence.
     pub reason: Option<Phrase>,
+    /// How the line changes the user's data, unless that is the task's purpose.
+    pub side_effect: Option<SideEffect>,
 }
 
 /// Plans a task. A plan has at least one step. The error says why the task cannot act, and what the user can do.
 pub fn plan(world: &World, task: &Task) -> Result<Vec<Step>, Phrase> {
+    plan_at(world, task, None)
+}
+
+/// Like [`plan`], for a client that talks to this server, whatever its state. `None` is the leader.
+pub fn plan_at(world: &World, task: &Task, server: Option<Node>) -> Result<Vec<Step>, Phrase> {
     let mut trial = Trial::new(world);
     let planned = match task {
-        Task::Write { key, value } => trial.write(key, value),
-        Task::Read(key) => trial.read(key),
-        Task::Delete(key) => trial.delete(key),
-        Task::WriteMany(key) => trial.write_many(key),
+        Task::Write { key, value } => trial.write(server, key, value),
+        Task::Read(key) => trial.read(server, key),
+        Task::Delete(key) => trial.delete(server, key),
+        Task::WriteMany(key) => trial.write_many(server, key),
         Task::Snapshot(node) if trial.is_etcd() => trial.snapshot(*node),
         Task::Snapshot(node) => trial.snapshot_tree(*node),
         Task::SnapshotAfter(node, entries) => trial.snapshot_after(*node, *entries),

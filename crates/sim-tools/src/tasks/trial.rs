@@ -10,7 +10,7 @@ use sim::engine::Settings;
 use sim::scenario::{Action, parse_command};
 use sim::world::World;
 
-use super::Step;
+use super::{SideEffect, Step};
 
 /// The most events that one plan may run. Planning blocks the web app's worker.
 const EVENTS_MAX: u64 = 60_000;
@@ -56,6 +56,11 @@ impl Trial {
     /// Gives the reason for the next step, unless it has one.
     pub(super) fn unless_explained(&mut self, reason: Phrase) {
         self.reason.get_or_insert(reason);
+    }
+
+    /// Marks the last step as one that needs the user's consent.
+    pub(super) fn note_side_effect(&mut self, effect: SideEffect) {
+        self.steps.last_mut().expect("a step has caused it").side_effect = Some(effect);
     }
 
     /// Runs a part of a plan, and undoes it if it fails.
@@ -129,7 +134,12 @@ impl Trial {
         let event = self.world.event();
         let entered = console::enter(&mut self.world, line)
             .map_err(|error| say!("This is not a valid command: {}.", error.problem))?;
-        self.steps.push(Step { event, line: line.to_owned(), reason: self.reason.take() });
+        self.steps.push(Step {
+            event,
+            line: line.to_owned(),
+            reason: self.reason.take(),
+            side_effect: None,
+        });
         if let Entered::Acted(performed, _) | Entered::Asked(performed) = &entered {
             self.world.run_until(performed.at_ns);
         }

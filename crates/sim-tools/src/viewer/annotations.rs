@@ -5,6 +5,7 @@ use sim::activity::{Activity, Campaign, Requests};
 use sim::base::{ClientId, MILLISECOND_NS, Node, Role};
 use sim::client::Watcher;
 use sim::engine::Ended;
+use sim::engine::Settings;
 use sim::machine::Machine;
 use sim::trails::Followed;
 use sim::view::{
@@ -38,6 +39,8 @@ pub(super) fn annotations(
     let is_armed = |machine: &&Machine| {
         machine.is_up() && (machine.is_armed() || machine.disk.is_counting_down())
     };
+    let skips_syncs = !world.skipped_syncs().is_empty()
+        || matches!(&world.spec().engine, Settings::Zookeeper(settings) if !settings.force_sync);
     Annotations {
         key: key.as_deref().map(excerpt),
         values: key
@@ -55,6 +58,10 @@ pub(super) fn annotations(
             Vec::new()
         },
         armed: world.machines().iter().filter(is_armed).map(Machine::node).collect(),
+        unsynced: world
+            .up()
+            .filter(|node| skips_syncs || world.disk(*node).faults().lying_syncs > 0)
+            .collect(),
         removed: nodes
             .iter()
             .filter(|one| one.boots > 0 && world.is_outside(one.node))

@@ -48,7 +48,10 @@ pub(super) fn messages(world: &World) -> Vec<MessageView> {
         }
     });
     let clients = world.clients();
-    let asked = clients.all_pending().filter_map(|one| travelling(clients, one));
+    let asked = clients
+        .all_pending()
+        .filter(|one| !one.command.is_simulator_only())
+        .filter_map(|one| travelling(clients, one));
     flights.chain(asked).collect()
 }
 

@@ -6,10 +6,21 @@ use phrase::say;
 use super::World;
 use crate::activity::Flipped;
 use crate::base::Node;
+use crate::engine::Settings;
+use crate::fault::{KINDS, Survival};
 use crate::machine::{Excuse, Machine, Survivors};
 use crate::trace::TraceEvent;
 
 impl World {
+    /// Whether a fault, a bug or a setting has taken away the guarantee that acknowledged writes survive a power cut.
+    pub fn may_lose_writes(&self) -> bool {
+        let fired = self.faults_fired();
+        KINDS.iter().any(|kind| {
+            matches!(kind.survival, Survival::NotSurvived(_)) && fired.contain(kind.name)
+        }) || !self.bugs.is_empty()
+            || matches!(&self.spec.engine, Settings::Zookeeper(own) if !own.force_sync || !own.syncs_snapshots)
+    }
+
     pub(crate) fn flip(&mut self, node: Node, path: &str, offset: u64, bit: u8) {
         let path = self.path(node, path);
         let disk = &mut self.machine_mut(node).disk;

@@ -5,7 +5,6 @@ use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
 use crate::engine::{Command, Operation, Progress, Server};
 use crate::machine::{Machine, ServerStatus};
 use crate::network::Flight;
-use crate::rule::MessageKind;
 
 impl World {
     /// Returns the running servers, ordered by number.
@@ -101,15 +100,7 @@ impl World {
     /// Whether no server is starting, and only routine messages are in flight.
     fn is_calm(&self) -> bool {
         let is_loaded = self.clients.workloads().next().is_some();
-        let is_routine = |flight: &Flight| match flight.message.kind() {
-            MessageKind::Heartbeat | MessageKind::HeartbeatResponse => true,
-            MessageKind::Append | MessageKind::AppendResponse | MessageKind::Proposal => is_loaded,
-            MessageKind::Vote
-            | MessageKind::VoteResponse
-            | MessageKind::Snapshot
-            | MessageKind::Read
-            | MessageKind::Other => false,
-        };
+        let is_routine = |flight: &Flight| flight.message.kind().is_routine(is_loaded);
         let is_stalled = |flight: &Flight| self.has_connections() && flight.is_held();
         let boots = |node: Node| self.status(node).is_some_and(|status| status.is_booting);
         !self.up().any(boots)

@@ -178,6 +178,11 @@ impl World {
         self.trace.keep_records();
     }
 
+    /// Makes the current machines' servers report the branches that they take. The run and its fingerprint do not change.
+    pub fn report_decisions(&mut self) {
+        self.machines.iter_mut().for_each(|machine| machine.wants_decisions = true);
+    }
+
     /// Collects the marks since the last call.
     pub fn take_marks(&mut self) -> Vec<Mark> {
         self.trace.take_marks()

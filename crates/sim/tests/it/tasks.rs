@@ -1,6 +1,6 @@
 //! Tests the plans behind the workbench's buttons.
 
-mod bench;
+pub(crate) mod bench;
 mod effects;
 
 use rand_chacha::ChaCha8Rng;

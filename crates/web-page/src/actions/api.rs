@@ -19,7 +19,7 @@ use web_sys::{Blob, File};
 use crate::actions::scenarios;
 use crate::bridge::Bridge;
 use crate::model::scenarios::Scenario;
-use crate::model::trail::{Passed, stages};
+use crate::model::trail::{NamedStep, stages};
 use web_protocol::UNPACKED_BYTES_MAX;
 use web_protocol::{Answer, Command, ConsoleAnswer, NodeState, Refusal, SessionState, Speed};
 
@@ -258,7 +258,8 @@ fn plain_node(node: &NodeState) -> Result<JsValue, JsValue> {
 }
 
 fn plain_trail(trail: &Trail) -> Result<JsValue, JsValue> {
-    let stages = stages(trail).iter().map(plain_stage).collect::<Result<Array, _>>()?;
+    let stages =
+        stages(trail).iter().map(|step| plain_stage(trail, step)).collect::<Result<Array, _>>()?;
     let trail = plain(&[
         ("line", trail.command.as_str().into()),
         ("request", trail.request.into()),
@@ -268,20 +269,20 @@ fn plain_trail(trail: &Trail) -> Result<JsValue, JsValue> {
     Ok(trail.into())
 }
 
-fn plain_stage(passed: &Passed) -> Result<JsValue, JsValue> {
+fn plain_stage(trail: &Trail, step: &NamedStep) -> Result<JsValue, JsValue> {
     let stage = plain(&[
-        ("stage", passed.stage.name().into()),
-        ("passed", passed.is_passed().into()),
-        ("event", passed.event.map_or(JsValue::NULL, JsValue::from)),
+        ("stage", step.name.into()),
+        ("passed", step.is_passed.into()),
+        ("event", step.event.map_or(JsValue::NULL, JsValue::from)),
     ])?;
-    let add = |name: &str, value: Option<JsValue>| match value.filter(|_| passed.is_passed()) {
+    let add = |name: &str, value: Option<JsValue>| match value.filter(|_| step.is_passed) {
         Some(value) => Reflect::set(&stage, &name.into(), &value).map(|_| ()),
         None => Ok(()),
     };
-    add("node", passed.node.map(|node| node.to_string().into()))?;
-    add("index", passed.index.map(JsValue::from))?;
-    add("term", passed.term.map(JsValue::from))?;
-    add("revision", passed.revision.map(JsValue::from))?;
+    add("node", step.node.map(|node| node.to_string().into()))?;
+    add("index", trail.index.map(JsValue::from))?;
+    add("term", trail.term.map(JsValue::from))?;
+    add("revision", trail.revision.map(JsValue::from))?;
     Ok(stage.into())
 }
 

@@ -27,7 +27,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use phrase::Say as _;
-use sim_view::{Node, Task};
+use sim_view::{Node, Offer, Task, TaskOptions};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
@@ -160,7 +160,12 @@ impl Actions {
     /// Executes a scenario command on behalf of a button.
     pub(crate) fn perform(&self, line: String) {
         browser::ask_to_keep();
-        self.ask(|id| Command::Perform { id, line });
+        let seen = self
+            .page()
+            .scene
+            .as_ref()
+            .and_then(|scene| Some((scene.action.number, scene.action.stage.as_ref()?.0)));
+        self.ask(|id| Command::Perform { id, line, seen });
     }
 
     /// Executes a scenario command. At the speed *Auto*, its stages play even if the user has paused.
@@ -197,8 +202,23 @@ impl Actions {
 
     /// Starts a task, and calls back if the worker refuses it.
     pub(crate) fn start_or_else(&self, task: Task, refused: impl FnOnce() + 'static) {
+        let options = TaskOptions { server: self.page().client_server(), consent: None };
+        self.send_task(task, options, refused);
+    }
+
+    /// Starts the task of an offer.
+    pub(crate) fn accept(&self, offer: Offer) {
+        self.send_task(
+            offer.task,
+            TaskOptions { server: None, consent: Some(offer.sentence) },
+            || {},
+        );
+    }
+
+    fn send_task(&self, task: Task, options: TaskOptions, refused: impl FnOnce() + 'static) {
         browser::ask_to_keep();
-        let (actions, reply) = (self.clone(), self.request(|id| Command::Task { id, task }));
+        let (actions, reply) =
+            (self.clone(), self.request(|id| Command::Task { id, task, options }));
         self.dispatch(PageEvent::Acted);
         self.spawn(async move {
             let Err(refusal) = reply.await else { return };

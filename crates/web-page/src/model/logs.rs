@@ -186,10 +186,11 @@ pub(crate) fn conflicts(log: &LogView, index: u64, other: &LogView) -> bool {
     index >= other.sentinel.0 && other.term(index) != log.term(index)
 }
 
-/// Returns whether the owner of a log may vote for a candidate: raft's `isUpToDate`.
+/// Asks raft whether the owner of a log may vote for a candidate.
 pub(crate) fn would_vote(log: &LogView, candidate: &LogView) -> bool {
-    let ((index, term), (own_index, own_term)) = (candidate.last(), log.last());
-    (term, index) >= (own_term, own_index)
+    let [own, candidate] =
+        [log.last(), candidate.last()].map(|(index, term)| raft::EntryId { term, index });
+    candidate.is_as_up_to_date_as(own)
 }
 
 #[cfg(test)]

@@ -301,6 +301,11 @@ impl Page {
         self.selected.and_then(|chosen| scene.node(chosen)).or(scene.nodes.first())
     }
 
+    /// Returns the server that the user has pointed the client at, if this cluster has it.
+    pub(crate) fn client_server(&self) -> Option<Node> {
+        self.console.at.filter(|node| self.servers.contains(node))
+    }
+
     /// Returns the server that the panel shows. Stages select servers often, so *Storage* keeps the previous one until a
     /// frame has the next.
     pub(crate) fn in_panel(&self) -> Option<&NodeView> {

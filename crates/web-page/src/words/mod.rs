@@ -299,7 +299,7 @@ pub(crate) fn records(total: u64) -> String {
 
 /// How many pages and rows of them a file has.
 pub(crate) fn pieces(total: u64) -> String {
-    said!("{} pages and rows", count(total))
+    said!("{} pages and rows, including reserved space", count(total))
 }
 
 pub(crate) const START: Text = text!("a cluster" => "Start");

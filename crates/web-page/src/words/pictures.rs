@@ -275,7 +275,7 @@ pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<Stri
     // An opened directory shows its pages in another tab.
     if room.size_bytes > 0 {
         said.push(said!(
-            "The file stays at {}, and its {} free pages are reused. Only `defrag` shrinks it.",
+            "The database stays at {}, and its {} free pages are reused. Only `defrag` shrinks it.",
             size(room.size_bytes),
             count(room.free_pages)
         ));

@@ -16,8 +16,13 @@ pub(crate) const STAGES: Text = text!("Stages of the last action");
 pub(crate) const REMOVED: Text = text!("server" => "removed");
 pub(crate) const SETUP_ENTRY: Text = text!("kind of entry" => "setup");
 pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
-pub(crate) const CUT_HERE: Text = text!("Cut the power here");
-pub(crate) const CUT_ALL_TITLE: Text = text!("Cut the power of every server at this stage");
+pub(crate) const CRASH_OTHERS: Text = text!("Crash other servers");
+pub(crate) const TALK_TITLE: Text =
+    text!("Send the client's requests to this server, even if it does not lead");
+pub(crate) const TALK_TO_LEADER: Text = text!("Talk to the leader");
+pub(crate) const NO_FSYNC: Text = text!("no fsync");
+pub(crate) const NO_FSYNC_TITLE: Text =
+    text!("An fsync of this server is switched off, or will lie.");
 pub(crate) const WRITE: Text = text!("client" => "Write");
 pub(crate) const READ: Text = text!("client" => "Read");
 pub(crate) const DELETE: Text = text!("Delete this key");
@@ -58,7 +63,7 @@ pub(crate) fn situation(situation: Situation) -> String {
     match situation {
         Situation::NotStarted => said!("The servers have not started. Press Play."),
         Situation::Replaying => said!("Replaying the run up to that moment…"),
-        Situation::AllDown => said!("No server is running. Their disks keep what was synced."),
+        Situation::AllDown => said!("No server is running. Only their disks are left."),
         Situation::Starting => said!("The servers start from their disks."),
         Situation::NoLeader => {
             said!("There is no leader yet. The servers elect one if a majority can talk.")
@@ -81,8 +86,16 @@ pub(crate) fn situation(situation: Situation) -> String {
     }
 }
 
-pub(crate) fn cut_title(node: Node) -> String {
-    said!("Crash {node} at this stage")
+pub(crate) fn crash(node: Node) -> String {
+    said!("server" => "Crash {node}")
+}
+
+pub(crate) fn talk_to(node: Node) -> String {
+    said!("Talk to {node}")
+}
+
+pub(crate) fn talks_to(node: Node) -> String {
+    said!("The client talks only to {node}.")
 }
 
 pub(crate) fn remedies(node: Node) -> String {
@@ -113,6 +126,11 @@ pub(crate) fn log_of(node: Node) -> String {
 
 pub(crate) fn log_ends_at(last: Option<String>) -> String {
     last.map_or_else(|| said!("its log is empty"), |last| said!("its log ends at {last}"))
+}
+
+pub(crate) fn dropped(lines: &[String]) -> String {
+    let lines: Vec<String> = lines.iter().map(|line| super::shortened(line, 60)).collect();
+    said!("The previous action was interrupted. These commands have not run: {}", lines.join(" · "))
 }
 
 pub(crate) fn undone(line: &str) -> String {

@@ -130,7 +130,9 @@ fn recovered(recovery: &Recovery) -> String {
         1 => said!("The server restarts from its own disk, as of {at}."),
         _ => said!("The servers restart from their own disks, as of {at}."),
     }];
-    if recovery.damaged.is_empty() {
+    if recovery.may_lose_writes {
+        said.push(said!("A reload is a power cut. With this run's faults or settings, that can lose acknowledged writes."));
+    } else if recovery.damaged.is_empty() {
         said.push(said!("No acknowledged write is lost."));
     }
     said.extend(recovery.damaged.iter().map(|damage| said!("Damaged: {damage}.")));

@@ -3,7 +3,7 @@
 use phrase::{Phrase, say};
 use sim::console::{self, Entered};
 use sim::scenario::{Node, Statement};
-use sim::view::{ActionView, Task};
+use sim::view::{ActionView, Offer, Task, TaskOptions};
 use sim::world::World;
 use sim_tools::crash_test::{is_offered, purpose_of};
 use sim_tools::stages::{Preview, remedies};
@@ -25,7 +25,7 @@ pub(super) struct Action {
     /// The number of the preview's steps that have been entered.
     pub(super) entered: usize,
     /// The line that ran last.
-    line: String,
+    pub(super) line: String,
     /// The leader and the number of recorded actions at the end. Once they change, the last sentence is outdated.
     outcome: Option<(Option<Node>, u64)>,
 }
@@ -42,10 +42,14 @@ impl Action {
 #[derive(Default)]
 pub(super) struct Actions {
     pub(super) last: Option<Box<Action>>,
-    count: u32,
+    pub(super) count: u32,
     own_lines: u32,
     /// Why the last task was not possible.
     pub(super) refusal: Option<Phrase>,
+    /// The last task, if it waits for the user's consent.
+    pub(super) offer: Option<Offer>,
+    /// See [`ActionView::dropped`].
+    pub(super) dropped: Vec<String>,
     /// The line that *Undo* has just taken back, and the server that it names.
     pub(super) undone: Option<(String, Option<Node>)>,
     /// See [`ActionView::past_read`].
@@ -55,7 +59,8 @@ pub(super) struct Actions {
 impl Actions {
     pub(super) fn forget_last(&mut self) {
         (self.last, self.refusal, self.undone) = (None, None, None);
-        self.past_read = None;
+        (self.past_read, self.offer) = (None, None);
+        self.dropped.clear();
     }
 
     pub(super) fn begin(&mut self, preview: Preview, line: String) {
@@ -67,14 +72,23 @@ impl Actions {
 }
 
 impl Run {
-    /// Starts a task at the displayed time and plays it, or notes why it is not possible.
-    pub fn start(&mut self, task: &Task) -> Result<Answer, Refusal> {
-        if self.read_key_in_past(task).is_some() {
+    /// Starts a task at the displayed time and plays it, or notes why it is not possible or needs consent.
+    pub fn start(&mut self, task: &Task, options: &TaskOptions) -> Result<Answer, Refusal> {
+        if self.read_key_in_past(task, options.server).is_some() {
             return Ok(Answer::Done);
         }
-        let planned = self.act(|world| tasks::plan(world, task));
+        let planned = self.act(|world| tasks::plan_at(world, task, options.server));
+        let offer = planned
+            .as_ref()
+            .ok()
+            .filter(|_| self.live.is_none())
+            .and_then(|steps| tasks::offer(task, steps));
+        // The cluster may have changed since the user agreed.
+        self.actions.offer =
+            offer.filter(|offer| options.consent.as_ref() != Some(&offer.sentence));
         match planned {
             Err(why) => self.actions.refusal = Some(why),
+            Ok(_) if self.actions.offer.is_some() => self.actions.refusal = None,
             Ok(steps) if self.live.is_some() => self.forward_steps(&steps),
             Ok(steps) => {
                 self.is_edited |= !matches!(task, Task::Read(_));
@@ -83,6 +97,11 @@ impl Run {
         }
         let refusal = self.actions.refusal.clone();
         refusal.map_or(Ok(Answer::Done), |message| Err(Refusal::NotPossible { message }))
+    }
+
+    /// Drops the task that waits for consent.
+    pub fn decline_offer(&mut self) {
+        self.actions.offer = None;
     }
 
     /// A followed cluster is ahead of this run, so the events of a plan mean nothing there.
@@ -98,7 +117,7 @@ impl Run {
     }
 
     /// Plays lines from the displayed time on. In the past, that starts a branch.
-    pub(super) fn play_steps(&mut self, steps: Vec<Step>) {
+    fn play_steps(&mut self, steps: Vec<Step>) {
         self.give_up_goal();
         if self.timeline.is_earlier() {
             self.branch_off(Timeline::branch_here);
@@ -216,6 +235,8 @@ impl Run {
         let idle = ActionView {
             number: self.actions.count,
             refusal,
+            offer: self.actions.offer.clone(),
+            dropped: self.actions.dropped.clone(),
             undone: self.actions.undone.clone().filter(|_| !self.timeline.is_earlier()),
             past_read: self.actions.past_read.clone().filter(|_| self.timeline.is_earlier()),
             remedies: remedies(world),

@@ -34,6 +34,7 @@ mod crash_test;
 mod exercise;
 mod follow;
 mod frame;
+mod interrupt;
 mod mode;
 mod pace;
 mod past_read;

@@ -31,10 +31,10 @@ impl Run {
     }
 
     /// Carries out a task, if the displayed time is in the past and the task only reads.
-    pub(super) fn read_key_in_past(&mut self, task: &Task) -> Option<()> {
+    pub(super) fn read_key_in_past(&mut self, task: &Task, server: Option<Node>) -> Option<()> {
         let Task::Read(_) = task else { return None };
         let mut copy = self.copy_of_past()?;
-        let step = copy.act(|world| tasks::plan(world, task)).ok()?.pop()?;
+        let step = copy.act(|world| tasks::plan_at(world, task, server)).ok()?.pop()?;
         // The plan may wait for an election.
         copy.world_mut().run_to_event(step.event);
         let id = self.next_own_id(false);
@@ -62,7 +62,7 @@ impl Run {
         // The rest of a shell line runs after the response, and may write a file.
         let reply = reply.or_else(|| copy.await_answers().pop()).filter(|_| copy.has_only_read());
         let (_, Ok(Answer::Console(answer))) = reply? else { return None };
-        self.actions.refusal = None;
+        (self.actions.refusal, self.actions.offer) = (None, None);
         self.actions.past_read =
             Some((self.clock_ns()..copy.clock_ns(), copy.last_sentence().unwrap_or_default()));
         // No time has passed in this run, and its console hides a response until its time.

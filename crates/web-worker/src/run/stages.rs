@@ -1,4 +1,4 @@
-//! Plays an action stage by stage at the speed *Auto*, goes to a stage, and cuts the power there.
+//! Plays an action stage by stage at the speed *Auto*, and goes to a stage.
 //!
 //! The clock stands still during a stage.
 //!
@@ -8,7 +8,6 @@
 
 use sim::view::{Picture, Query, View};
 use sim_tools::stages::Stage;
-use sim_tools::tasks::Step;
 use sim_tools::timeline::Wanted;
 use sim_tools::viewer::Viewer;
 use web_protocol::Speed;
@@ -118,7 +117,7 @@ impl Run {
     pub fn go_to_stage(&mut self, at: usize) {
         let Some(&Stage { event, at_ns, .. }) = self.stage(at) else { return };
         self.give_up_goal();
-        self.actions.past_read = None;
+        (self.actions.past_read, self.actions.offer) = (None, None);
         self.at_newest = self.mode.until().or(self.at_newest);
         self.pause();
         // The action is recent and bounded, so this takes no longer than finding its stages did.
@@ -129,22 +128,6 @@ impl Run {
         self.playhead.move_to(at_ns);
         if let Some(action) = &mut self.actions.last {
             action.progress = Progress { reached: at + 1, ..Progress::default() };
-        }
-    }
-
-    /// Cuts the power of the server that acts at a stage, or of all servers.
-    pub fn cut_power(&mut self, at: usize, hits_all: bool) {
-        if let Some(node) = self.stage(at).and_then(|stage| stage.view.node) {
-            // Playback may have reached the next stage since the user clicked.
-            if self.shown_stage() != Some(at) {
-                self.go_to_stage(at);
-            }
-            self.act(|_| {});
-            self.play_steps(vec![Step {
-                event: self.shown().event(),
-                line: if hits_all { "crash all".to_owned() } else { format!("crash {node}") },
-                reason: None,
-            }]);
         }
     }
 

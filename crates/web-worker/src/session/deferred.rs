@@ -24,7 +24,7 @@ impl Session {
     pub(super) fn defer(&mut self, command: Command) {
         let is_by_user = command.acts() && !matches!(command, Command::Console { drive: true, .. });
         // These name an action of the branch on the screen.
-        let is_stale = matches!(command, Command::Undo | Command::CutPower { .. })
+        let is_stale = matches!(command, Command::Undo | Command::Perform { seen: Some(_), .. })
             && self.run.opening_branch().is_some();
         if is_stale || is_by_user && self.run.replay_percent().is_some() {
             self.reply_all(Vec::from_iter(command.id().map(|id| (id, Err(Refusal::Replaying)))));

@@ -64,7 +64,7 @@ fn a_crash_while_time_stands_takes_place_at_once() {
     tab.command(Command::Pause);
     tab.turn();
     let now_ns = tab.shown_ns;
-    let id = tab.ask(|id| Command::Perform { id, line: "crash n1".to_string() });
+    let id = tab.ask(|id| Command::Perform { id, line: "crash n1".to_string(), seen: None });
     tab.turn();
     let cluster = sim_tools::viewer::Viewer::new()
         .view(tab.session.run().world(), &sim::view::Query::default())
@@ -82,7 +82,7 @@ fn what_is_done_takes_place_at_the_moment_on_the_clock() {
     tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1000 }) });
     tab.play(100);
     let before_ns = tab.shown_ns;
-    tab.ask(|id| Command::Perform { id, line: "restart n1".to_string() });
+    tab.ask(|id| Command::Perform { id, line: "restart n1".to_string(), seen: None });
     tab.play(1);
     let restarted = tab.session.run().world().recorded_lines().last().expect("it is recorded");
     let Statement::At(at_ns, _) = &restarted.statement else { panic!("{restarted:?}") };

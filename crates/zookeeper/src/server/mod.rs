@@ -113,6 +113,8 @@ pub struct Effects {
     pub segments: Vec<(ServerId, Segment)>,
     /// Trace events.
     pub trace: Vec<ServerEvent>,
+    /// Set by a caller that wants [`QuorumEvent::Decided`](quorum::QuorumEvent::Decided) in the trace.
+    pub wants_decisions: bool,
 }
 
 impl Effects {

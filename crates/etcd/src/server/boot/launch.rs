@@ -11,6 +11,7 @@ use crate::bugs::Bug;
 use crate::membership::join_context;
 use crate::mvcc::{DiskBackend, Store};
 use crate::proto::etcdserverpb::Metadata;
+use crate::server::decision::RaftDecision;
 use crate::server::election::ElectionTimeouts;
 use crate::server::running::{Node, Running};
 use crate::server::{BootStep, Effects, Fatal, ServerConfig, ServerEvent};
@@ -103,7 +104,12 @@ fn new_node(
         bugs: config.bugs.core,
         ..raft::Config::new(id)
     };
-    Ok(Node::new(raft_config, storage, ElectionTimeouts::new(seed))?)
+    Ok(Node::with_logger(
+        raft_config,
+        storage,
+        ElectionTimeouts::new(seed),
+        RaftDecision::default(),
+    )?)
 }
 
 fn read_only_option(config: &ServerConfig) -> ReadOnlyOption {

@@ -54,7 +54,7 @@ impl engine::Event for Event {
     }
 
     fn is_of_run(&self) -> bool {
-        !matches!(self, Event::Warned(_) | Event::CompactionResumed { .. })
+        !matches!(self, Event::Warned(_) | Event::CompactionResumed { .. } | Event::Decided(_))
     }
 
     fn describe(&self) -> Option<(Tone, Phrase)> {
@@ -147,6 +147,7 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         | Event::Committed { .. }
         | Event::Applied { change: None, .. }
         | Event::StoreRestored { .. }
+        | Event::Decided(_)
         | Event::Ready => return None,
     })
 }

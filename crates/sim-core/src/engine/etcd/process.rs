@@ -253,6 +253,7 @@ impl Process for Server {
         }
         let mut input = Some(self.input(input));
         let mut own = EtcdEffects::default();
+        own.wants_decisions = effects.wants_decisions;
         let mut ended = Ok(());
         while let Some(next) = input.filter(|_| ended.is_ok()) {
             ended = self.etcd.step(now_ns, next, disk, &mut own);

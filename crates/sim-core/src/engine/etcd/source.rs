@@ -38,6 +38,7 @@ pub(super) fn of_event(event: &Event) -> &'static str {
         Event::Warned(Warning::SlowSync { .. }) => "@synced",
         Event::Warned(Warning::LateHeartbeat { .. }) => "@late-heartbeat",
         Event::BecameRole { role: Role::Follower, .. }
+        | Event::Decided(_)
         | Event::LeaderChanged { .. }
         | Event::Proposed { .. }
         | Event::Appended { .. }

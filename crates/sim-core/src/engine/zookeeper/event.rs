@@ -57,8 +57,10 @@ impl Event {
             committed = is_standalone.then_some(EventDetail::Committed { committed: zxid });
         }
         // Released runs of a standalone server have no event for a rejected session.
-        let is_hashed = !(is_standalone
-            && matches!(event, ServerEvent::Quorum(QuorumEvent::ClientAhead { .. })));
+        let is_rejection =
+            is_standalone && matches!(event, ServerEvent::Quorum(QuorumEvent::ClientAhead { .. }));
+        let is_hashed =
+            !is_rejection && !matches!(event, ServerEvent::Quorum(QuorumEvent::Decided(_)));
         let all = [Some(EventDetail::Server(event)), committed];
         all.into_iter().flatten().map(move |what| Event { what, request, is_hashed })
     }

@@ -28,7 +28,7 @@ const FSYNCS: &[Fsync] = &[
         purpose: Purpose::Snapshot,
         noun: text!("the snapshot's fsync"),
         need: text!(
-            "Older files or the leader have the same data. Only a new server's first snapshot must survive."
+            "A server's first snapshot must survive. So must one from the leader, but its loss shows only after a later write and power cut."
         ),
     },
     Fsync {

@@ -173,7 +173,10 @@ impl Process for Server {
         while let Some(input) = inputs.pop_front() {
             self.clients.note_xid(&input, effects);
             self.note_received(&input);
-            let mut own = ServerEffects::default();
+            let mut own = ServerEffects {
+                wants_decisions: effects.wants_decisions,
+                ..ServerEffects::default()
+            };
             let result = self.zookeeper.step(now_ns, input, disk, &mut own);
             result.map_err(|own| Fatal {
                 blames: blames(&own.cause, disk),

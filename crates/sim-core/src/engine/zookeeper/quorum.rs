@@ -87,7 +87,9 @@ pub(super) fn describe(event: &QuorumEvent) -> Option<(Tone, Phrase)> {
             );
             (Tone::Undecided, say!("lags behind a client: {logged}"))
         }
-        QuorumEvent::Submitted { .. } | QuorumEvent::Committed(_) => return None,
+        QuorumEvent::Submitted { .. } | QuorumEvent::Committed(_) | QuorumEvent::Decided(_) => {
+            return None;
+        }
     })
 }
 

@@ -21,6 +21,7 @@ pub(super) fn of_event(event: &QuorumEvent) -> &'static str {
         QuorumEvent::Activated(_) => "@activate",
         QuorumEvent::SessionMoved { .. } => "@revalidate",
         QuorumEvent::ClientAhead { .. }
+        | QuorumEvent::Decided(_)
         | QuorumEvent::Submitted { .. }
         | QuorumEvent::Committed(_) => "",
     }

@@ -1,21 +1,26 @@
 //! Describes the stages of an action on etcd. Function names are from 3.4; `www/sources.txt` has their later names.
 
 mod peers;
+mod recovered;
 mod startup;
 mod work;
 mod write;
 
-use ::etcd::server::View;
+use ::etcd::server::{Decision, ServerEvent as Event, View};
+use disk::Disk;
 use phrase::{Phrase, say, text};
 use sim::base::Node;
 use sim::engine;
 use sim::engine::etcd::Command;
-use sim::engine::{Message, Server, ServerEvent};
+use sim::engine::{Server, ServerEvent};
 use sim::machine::{Machine, Started};
-use sim::view::{Call, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, StageView, TrailKind};
+use sim::world::World;
 
+use crate::stages::durability::{Recovered, are_all_reliable};
 use crate::stages::narrator;
-use crate::stages::narrator::{Topic, Work, Write};
+use crate::stages::narrator::{Topic, Work, last_process, reports};
+use crate::stages::write::Write;
 
 pub(super) struct Narrator;
 
@@ -23,36 +28,44 @@ fn view(server: &Server) -> View<'_> {
     server.etcd().server().view()
 }
 
+/// Returns the branches that a server has taken in the last event.
+fn decisions(world: &World, node: Node) -> impl Iterator<Item = Decision> {
+    reports(world, node).filter_map(|event| {
+        if let Event::Decided(decision) = event.etcd() { Some(*decision) } else { None }
+    })
+}
+
 impl narrator::Narrator for Narrator {
     fn entry(&self, index: u64) -> Phrase {
         say!("entry {index}")
     }
 
-    fn write(&self, kind: TrailKind, write: &Write, server: &Server) -> Vec<StageView> {
+    fn write(&self, kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView> {
         write::stages(kind, write, server)
     }
 
-    fn uncommitted(&self, _: &Write, server: &Server) -> Option<Call> {
-        write::maybe_commit(server)
+    fn acknowledgments(&self, write: &Write<'_>, server: &Server) -> Option<(Vec<Node>, Call)> {
+        write::maybe_commit(write.entry.index, server)
     }
 
-    fn read(&self, command: &engine::Command, node: Node, server: &Server) -> Option<StageView> {
+    fn read(&self, command: &engine::Command, world: &World, node: Node) -> Option<StageView> {
         let Command::Get(get) = command.etcd() else { return None };
-        let applied = view(server).log().applied;
-        let (sentence, branch) = if get.serializable {
-            (
-                say!(
-                    "{node} reads its own data without asking the others, so the result can be stale."
-                ),
-                say!("serializable: read at once, after entry {applied}"),
+        let applied = view(world.machine(node).server()?).log().applied;
+        let sentence = if get.revision > 0 {
+            say!("{node} reads its data as it was at revision {}.", get.revision)
+        } else if get.serializable {
+            say!("{node} reads its own data without asking the others, so the result can be stale.")
+        } else if are_all_reliable(world) {
+            say!(
+                "A majority has confirmed the leader, so the data on {node} is current. {node} reads it."
             )
         } else {
-            (
-                say!(
-                    "A majority has confirmed the leader, so the data on {node} is current. {node} reads it."
-                ),
-                say!("linearizable: wait for the read index, then read after entry {applied}"),
-            )
+            say!("{node} has applied its log up to the leader's read index, and reads its data.")
+        };
+        let branch = if get.serializable {
+            say!("serializable: read at once, after entry {applied}")
+        } else {
+            say!("linearizable: wait for the read index, then read after entry {applied}")
         };
         let key = files::report::excerpt(get.keys.key.as_bytes());
         Some(StageView::inside(node, text!("stage" => "Read"), sentence).calling(
@@ -70,27 +83,19 @@ impl narrator::Narrator for Narrator {
         startup::stages(node, started, written)
     }
 
-    fn event(
-        &self,
-        event: &ServerEvent,
-        node: Node,
-        server: &Server,
-    ) -> Option<(Topic, StageView)> {
-        peers::event(event.etcd(), node, server)
+    fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
+        peers::event(event.etcd(), world, node)
     }
 
-    fn refusal(
-        &self,
-        message: &Message,
-        from: &Machine,
-        to: &Machine,
-    ) -> Option<(Topic, StageView)> {
-        let sim::engine::etcd::Message::Raft(message) = message.etcd() else { return None };
-        peers::refusal(message, from, to)
+    fn timeout(&self, _: &World, node: Node) -> Phrase {
+        say!("The election timer of {} runs out early.", node)
     }
 
-    fn ignored(&self, message: &Message, from: Node, to: &Machine) -> Option<(Topic, StageView)> {
-        let sim::engine::etcd::Message::Raft(message) = message.etcd() else { return None };
-        Some((Topic::Refusal(from), peers::vote_ignored(message, from, to)?))
+    fn recover(&self, machine: &Machine, disk: Disk) -> Option<Box<dyn Recovered>> {
+        Some(Box::new(recovered::start(view(last_process(machine)?).config(), disk)?))
+    }
+
+    fn shows(&self, server: &Server, write: &LoggedWrite) -> bool {
+        recovered::shows(view(server), write)
     }
 }

@@ -1,31 +1,29 @@
-//! Selects the server events and messages that are stages: elections, catching up, changes of the members, and the
+//! Selects the server events that are stages: elections, catching up, changes of the members, and the
 //! batches of a key compaction.
 
-use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent, View};
-use phrase::{Phrase, say, text};
-use raft::{MessageType, Role};
+use ::etcd::server::{Decision, MemberChange, MemberChangeKind, ServerEvent, View};
+use phrase::{say, text};
+use raft::{EntryId, Role, VoteRejection};
 use sim::base::Node;
 use sim::engine::Server;
-use sim::machine::Machine;
-use sim::view::StageView;
+use sim::view::{Claim, StageView};
+use sim::world::World;
 
 use super::{view, work, write};
 use crate::stages::narrator::Topic;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "most events are no stage")]
-pub(super) fn event(
-    event: &ServerEvent,
-    node: Node,
-    server: &Server,
-) -> Option<(Topic, StageView)> {
+pub(super) fn event(event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
+    let server = world.machine(node).server()?;
     Some(match *event {
         ServerEvent::BecameRole { role, term } => {
             (Topic::Election(node), campaign(node, role, term)?)
         }
-        ServerEvent::Appended { first_index, last_index, .. }
+        ServerEvent::Decided(Decision::Raft(decision)) => turned_down(decision, world, node)?,
+        ServerEvent::Decided(Decision::Append { first, last, replaces })
             if view(server).role() == Role::Follower =>
         {
-            (Topic::CatchUp(node), received(node, first_index, last_index, view(server)))
+            (Topic::CatchUp(node), received(node, first, last, replaces, view(server)))
         }
         ServerEvent::SnapshotSent { to, index, .. } => {
             let to = server.etcd().node_of(to)?;
@@ -63,8 +61,8 @@ fn campaign(node: Node, role: Role, term: u64) -> Option<StageView> {
     })
 }
 
-fn received(node: Node, first: u64, last: u64, view: View<'_>) -> StageView {
-    let sentence = if write::overwrites(first, view) {
+fn received(node: Node, first: u64, last: u64, replaces: bool, view: View<'_>) -> StageView {
+    let sentence = if replaces {
         say!("Entry {first} on {node} conflicts with the leader's log, so {node} replaces it.")
     } else if let Some(term) = term_begun_by(last, view).filter(|_| first == last) {
         say!("{node} gets the leader's entry {last}: the empty entry that starts term {term}.")
@@ -74,7 +72,7 @@ fn received(node: Node, first: u64, last: u64, view: View<'_>) -> StageView {
         say!("{node} gets entries {first} to {last} from the leader.")
     };
     StageView {
-        call: Some(write::append(first, last, view)),
+        call: Some(write::append(first, last, replaces, view)),
         ..StageView::inside(node, text!("stage" => "Catch up"), sentence)
     }
 }
@@ -100,7 +98,7 @@ fn installed(node: Node, index: u64) -> StageView {
     let sentence = say!(
         "{node} replaces its log and its database with the leader's snapshot at entry {index}."
     );
-    StageView::inside(node, text!("stage" => "Catch up"), sentence).calling(
+    StageView::inside(node, text!("stage" => "Snapshot installed"), sentence).calling(
         "MemoryStorage.ApplySnapshot",
         format!("index {index}"),
         say!("entry {index} becomes the sentinel"),
@@ -139,22 +137,32 @@ fn changed(node: Node, index: u64, change: &MemberChange, server: &Server) -> Op
     ))
 }
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "no other message is rejected")]
-pub(super) fn refusal(
-    message: &raft::Message,
-    from: &Machine,
-    to: &Machine,
-) -> Option<(Topic, StageView)> {
-    let (node, own) = (from.node(), view(from.server().filter(|_| message.reject)?));
-    match message.msg_type {
-        MessageType::AppResp => Some((Topic::CatchUp(node), append_rejected(node, message, own))),
-        MessageType::VoteResp | MessageType::PreVoteResp => {
-            let (candidate, other) = (to.node(), view(to.server()?));
-            let (sentence, branch) = vote_refused((node, own), (candidate, other))?;
-            let request =
-                if message.msg_type == MessageType::VoteResp { "MsgVote" } else { "MsgPreVote" };
-            let stage =
-                StageView::of_cluster(Some(node), text!("stage" => "Vote refused"), sentence);
+/// Describes why raft has turned down a message.
+fn turned_down(decision: raft::Decision, world: &World, node: Node) -> Option<(Topic, StageView)> {
+    let server = world.machine(node).server()?;
+    match decision {
+        raft::Decision::AppendRejected { previous, last, hint } => {
+            Some((Topic::CatchUp(node), append_rejected(node, previous, last, hint)))
+        }
+        raft::Decision::VoteIgnored { request, candidate, leader } => {
+            let candidate = server.etcd().node_of(candidate)?;
+            let stage = vote_ignored(node, candidate, leader == server.member_id());
+            let branch = say!("inLease is true: do not respond");
+            Some((
+                Topic::Ignored(candidate),
+                stage.calling("raft.Step", format!("{request} from {candidate}"), branch),
+            ))
+        }
+        raft::Decision::VoteRejected { request, candidate, term, reason } => {
+            let candidate = server.etcd().node_of(candidate)?;
+            let stage = vote_rejected(world, node, candidate, term, reason)?;
+            let branch = match reason {
+                VoteRejection::LowerTerm => say!("a lower term: reject"),
+                VoteRejection::VotedFor(_) | VoteRejection::HasLeader => {
+                    say!("canVote is false: reject")
+                }
+                VoteRejection::LogBehind { .. } => say!("isUpToDate is false: reject"),
+            };
             Some((
                 Topic::Refusal(candidate),
                 stage.calling("raft.Step", format!("{request} from {candidate}"), branch),
@@ -164,40 +172,7 @@ pub(super) fn refusal(
     }
 }
 
-/// Describes a request for a vote that arrives during the leader's lease (thesis 4.2.3).
-pub(super) fn vote_ignored(
-    message: &raft::Message,
-    candidate: Node,
-    to: &Machine,
-) -> Option<StageView> {
-    let (node, own) = (to.node(), view(to.server()?));
-    // Only a leadership transfer gives the request a context.
-    let is_request = matches!(message.msg_type, MessageType::Vote | MessageType::PreVote)
-        && message.context().is_empty()
-        && message.term > own.term();
-    let is_in_lease =
-        own.leader() != raft::NONE && own.election().elapsed < own.config().election_ticks;
-    let bugs = own.config().bugs.core;
-    let votes_anyway = bugs.with(raft::Bug::VoteInLease) == bugs;
-    if !is_request || !is_in_lease || votes_anyway {
-        return None;
-    }
-    let sentence = if own.role() == Role::Leader {
-        say!("{node} ignores {candidate}: it is the leader, and has not lost its majority yet.")
-    } else {
-        say!(
-            "{node} ignores {candidate}: it has heard from the leader within the election timeout."
-        )
-    };
-    Some(StageView::of_cluster(Some(node), text!("stage" => "Ignored"), sentence).calling(
-        "raft.Step",
-        format!("{} from {candidate}", message.msg_type),
-        say!("inLease is true: do not respond"),
-    ))
-}
-
-fn append_rejected(node: Node, message: &raft::Message, view: View<'_>) -> StageView {
-    let (index, last) = (message.index, view.log().last_index);
+fn append_rejected(node: Node, index: u64, last: u64, hint: u64) -> StageView {
     let sentence = if last < index {
         say!(
             "{node} refuses an append after entry {index}: its log ends at {last}. The leader tries earlier entries."
@@ -210,47 +185,57 @@ fn append_rejected(node: Node, message: &raft::Message, view: View<'_>) -> Stage
     StageView::inside(node, text!("stage" => "Append refused"), sentence).calling(
         "raft.handleAppendEntries",
         format!("MsgApp after {index}"),
-        say!("no matching entry: reject, with hint {}", message.reject_hint),
+        say!("no matching entry: reject, with hint {}", hint),
     )
 }
 
-/// Returns the sentence and the branch. `None` if the candidate has moved on, so that its request is no longer known.
-fn vote_refused(
-    (node, own): (Node, View<'_>),
-    (candidate, other): (Node, View<'_>),
-) -> Option<(Phrase, Phrase)> {
-    let end = |view: View<'_>| Some((view.term_at(view.log().last_index)?, view.log().last_index));
-    let asked_term = match other.role() {
-        Role::PreCandidate => other.term() + 1,
-        Role::Candidate => other.term(),
-        Role::Follower | Role::Leader => return None,
-    };
-    let ((term, last), (other_term, other_last)) = (end(own)?, end(other)?);
-    let outdated = || say!("isUpToDate is false: reject");
-    Some(if own.term() > asked_term {
-        (
-            say!("{node} refuses {candidate}: it is already in term {}.", own.term()),
-            say!("a lower term: reject"),
-        )
-    } else if term > other_term {
-        (
-            say!(
-                "{node} refuses: its log ends in term {term}, and {candidate}'s in term {other_term}."
-            ),
-            outdated(),
-        )
-    } else if term == other_term && last > other_last {
-        (
-            say!("{node} refuses: its log ends at {last}, and {candidate}'s at {other_last}."),
-            outdated(),
-        )
+fn vote_ignored(node: Node, candidate: Node, is_leader: bool) -> StageView {
+    let sentence = if is_leader {
+        say!("{node} ignores {candidate}: it still considers itself the leader.")
     } else {
-        (
-            say!(
-                "{node} refuses {candidate}: in term {}, it has already voted or has a leader.",
-                own.term()
-            ),
-            say!("canVote is false: reject"),
+        say!(
+            "{node} ignores {candidate}: it has heard from the leader within the election timeout."
         )
+    };
+    StageView::of_cluster(Some(node), text!("stage" => "Ignored"), sentence)
+}
+
+/// Returns `None` if the reason is a log that the candidate no longer has.
+fn vote_rejected(
+    world: &World,
+    node: Node,
+    candidate: Node,
+    term: u64,
+    reason: VoteRejection,
+) -> Option<StageView> {
+    let stage =
+        |sentence| StageView::of_cluster(Some(node), text!("stage" => "Vote refused"), sentence);
+    Some(match reason {
+        VoteRejection::LowerTerm => {
+            stage(say!("{node} refuses {candidate}: it is already in term {}.", term))
+        }
+        VoteRejection::VotedFor(_) => {
+            stage(say!("{node} refuses {candidate}: it has already voted in term {term}."))
+        }
+        VoteRejection::HasLeader => {
+            stage(say!("{node} refuses {candidate}: term {term} already has a leader."))
+        }
+        VoteRejection::LogBehind {
+            own: EntryId { term, index: last },
+            candidate: EntryId { term: other_term, index: other_last },
+        } => {
+            let now = view(world.machine(candidate).server()?);
+            if now.log().last_index != other_last || now.term_at(other_last) != Some(other_term) {
+                return None;
+            }
+            let sentence = if term == other_term {
+                say!("{node} refuses: its log ends at {last}, and {candidate}'s at {other_last}.")
+            } else {
+                say!(
+                    "{node} refuses: its log ends in term {term}, and {candidate}'s in term {other_term}."
+                )
+            };
+            stage(sentence).claiming([Claim::AheadOf(node, candidate)])
+        }
     })
 }

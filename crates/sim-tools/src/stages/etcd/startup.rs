@@ -42,7 +42,7 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
             _ => {}
         }
     }
-    if found.last_index == 0 {
+    if found.last_index == 0 && found.consistent_index == 0 {
         return vec![StageView::inside(
             node,
             text!("stage" => "Start"),
@@ -124,7 +124,11 @@ impl Found {
 
     fn apply(&self, node: Node) -> StageView {
         let Found { consistent_index: saved, commit, last_index: last, .. } = *self;
-        let sentence = if commit > saved {
+        let sentence = if last < saved {
+            say!(
+                "The database has entries up to {saved}, but the WAL only up to {last}. {node} does not notice."
+            )
+        } else if commit > saved {
             say!(
                 "The database has entries up to {saved}. {node} applies the committed entries after that, up to {commit}."
             )

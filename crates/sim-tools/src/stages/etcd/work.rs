@@ -1,16 +1,17 @@
 //! The stages of the work on a server's files: a batch commit, a snapshot, both compactions and a defragmentation.
 
-use ::etcd::mvcc::backend::Busy;
 use ::etcd::mvcc::{Backend as _, DiskBackend, Store};
-use ::etcd::server::View;
+use ::etcd::server::{Decision, View};
 use ::etcd::snap::SnapName;
 use phrase::{Phrase, say, text};
 use sim::base::Node;
-use sim::engine::etcd::{Command, Maintenance, SNAP_DIR};
-use sim::machine::{Compactions, Machine};
-use sim::view::{Picture, StageView};
+use sim::engine::etcd::{Command, Maintenance};
+use sim::machine::Compactions;
+use sim::view::{Claim, Picture, Saved, StageView};
+use sim::world::World;
 
-use super::view;
+use super::{decisions, view};
+use crate::stages::durability::keeps;
 use crate::stages::narrator::Work;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other commands end with their reply")]
@@ -20,7 +21,9 @@ pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
     let is_due = log.being_saved == Some(log.applied) || log.next_snapshot <= log.applied;
     Some(Box::new(match command {
         Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_due => Awaited::SnapshotDue,
-        Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_unsaved => Awaited::Commit,
+        Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_unsaved => {
+            Awaited::Commit(log.applied)
+        }
         Command::Compact { revision, .. } if store.compact_revision() == *revision => {
             Awaited::Scheduled(Cut::of(store, *revision))
         }
@@ -37,13 +40,12 @@ pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
 /// What the server does next.
 #[derive(Clone)]
 enum Awaited {
-    Commit,
-    /// The end of a commit with this consistent index.
-    Committed(u64),
+    /// The end of a commit that includes this entry.
+    Commit(u64),
     SnapshotPlanned(u64),
     SnapshotDue,
     SnapshotDatabase,
-    SnapshotFile(SnapName),
+    SnapshotFile,
     SnapshotRecord {
         index: u64,
         sentinel: u64,
@@ -55,70 +57,18 @@ enum Awaited {
     IndexCompacted(Cut),
     RowsDeleted(Cut),
     Copy,
-    /// The end of the defragmentation of a file of this size.
-    Replaced(u64),
+    /// The end of the defragmentation of a database of this size.
+    Replaced(Size),
     Nothing,
 }
 
 impl Work for Awaited {
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "every state waits until its condition holds"
-    )]
-    fn next_stage(&mut self, machine: &Machine) -> Option<StageView> {
-        let (node, server) = (machine.node(), machine.server()?);
-        let (view, Compactions { scheduled, walked, finished }) =
-            (view(server), server.compactions());
-        let (store, log) = (view.store()?, view.log());
-        let busy = store.backend().busy();
-        let (next, stage) = match self.clone() {
-            Awaited::Commit if busy == Some(Busy::Commit) => {
-                (Awaited::Committed(store.consistent_index()), None)
-            }
-            Awaited::Committed(index) if busy.is_none() => {
-                (Awaited::Nothing, Some(in_database(node, index)))
-            }
-            Awaited::SnapshotPlanned(index) if log.next_snapshot == index => {
-                (Awaited::Nothing, Some(snapshot_planned(node, index)))
-            }
-            Awaited::SnapshotDue => {
-                (Awaited::SnapshotDatabase, Some(snapshot_due(node, log.being_saved?)))
-            }
-            Awaited::SnapshotDatabase if busy.is_none() => {
-                let index = log.being_saved?;
-                let name = SnapName { index, term: view.term_at(index)? };
-                (Awaited::SnapshotFile(name), Some(database_saved(node, name)))
-            }
-            Awaited::SnapshotFile(name) if is_synced(machine, name) => {
-                let next =
-                    Awaited::SnapshotRecord { index: name.index, sentinel: log.sentinel.index };
-                (next, Some(snapshot_written(node, name)))
-            }
-            Awaited::SnapshotRecord { index, sentinel } if log.snapshot >= index => {
-                (Awaited::Nothing, Some(recorded(node, index, sentinel, log.sentinel.index)))
-            }
-            Awaited::LogCompacted { to } if log.sentinel.index == to => {
-                (Awaited::Nothing, Some(log_compacted(node, to)))
-            }
-            Awaited::Scheduled(cut) if scheduled >= cut.revision => {
-                (Awaited::IndexCompacted(cut.clone()), Some(cut.scheduled(node)))
-            }
-            Awaited::IndexCompacted(cut) if walked >= cut.revision => {
-                (Awaited::RowsDeleted(cut.clone()), Some(cut.index_compacted(node)))
-            }
-            Awaited::RowsDeleted(cut) if finished >= cut.revision => {
-                (Awaited::Nothing, Some(cut.rows_deleted(node)))
-            }
-            Awaited::Copy if busy == Some(Busy::Defragmentation) => {
-                (Awaited::Replaced(store.size_bytes()), Some(copied(node)))
-            }
-            Awaited::Replaced(before) if busy != Some(Busy::Defragmentation) => {
-                (Awaited::Nothing, Some(replaced(node, before, store.size_bytes())))
-            }
-            _ => return None,
-        };
+    fn next_stage(&mut self, world: &World, node: Node) -> Option<StageView> {
+        let decided =
+            decisions(world, node).find_map(|decision| self.after_decision(decision, world, node));
+        let (next, stage) = decided.or_else(|| self.after_progress(world, node))?;
         *self = next;
-        stage
+        Some(stage)
     }
 
     fn is_done(&self) -> bool {
@@ -126,15 +76,91 @@ impl Work for Awaited {
     }
 }
 
-fn in_database(node: Node, index: u64) -> StageView {
-    let sentence =
-        say!("{node} saves its batch in the database. A restart does not apply this write again.");
+impl Awaited {
+    /// Returns the next step and this step's stage, if the server reports this step.
+    fn after_decision(
+        &self,
+        decision: Decision,
+        world: &World,
+        node: Node,
+    ) -> Option<(Awaited, StageView)> {
+        let view = view(world.machine(node).server()?);
+        Some(match (self, decision) {
+            (Awaited::Commit(index), Decision::BatchCommitted { applied, consistent_index })
+                if applied >= *index =>
+            {
+                (Awaited::Nothing, in_database(world, node, consistent_index))
+            }
+            (Awaited::SnapshotDatabase, Decision::SnapshotFileBegun(name)) => {
+                (Awaited::SnapshotFile, database_saved(node, name))
+            }
+            (Awaited::SnapshotFile, Decision::SnapshotFileSaved(name)) => {
+                let next = Awaited::SnapshotRecord {
+                    index: name.index,
+                    sentinel: view.log().sentinel.index,
+                };
+                (next, snapshot_written(node, name))
+            }
+            (Awaited::Copy, Decision::DefragmentationBegun) => {
+                (Awaited::Replaced(Size::of(world, node)?), copied(node))
+            }
+            (Awaited::Replaced(before), Decision::Defragmented) => {
+                (Awaited::Nothing, replaced(node, *before, Size::of(world, node)?))
+            }
+            _ => return None,
+        })
+    }
+
+    /// Does the same for a step that moves one of the server's positions.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "every state waits until its condition holds"
+    )]
+    fn after_progress(&self, world: &World, node: Node) -> Option<(Awaited, StageView)> {
+        let server = world.machine(node).server()?;
+        let Compactions { scheduled, walked, finished } = server.compactions();
+        let log = view(server).log();
+        Some(match self.clone() {
+            Awaited::SnapshotPlanned(index) if log.next_snapshot == index => {
+                (Awaited::Nothing, snapshot_planned(node, index))
+            }
+            Awaited::SnapshotDue => {
+                (Awaited::SnapshotDatabase, snapshot_due(node, log.being_saved?))
+            }
+            Awaited::SnapshotRecord { index, sentinel } if log.snapshot >= index => {
+                (Awaited::Nothing, recorded(world, node, index, sentinel, log.sentinel.index))
+            }
+            Awaited::LogCompacted { to } if log.sentinel.index == to => {
+                (Awaited::Nothing, log_compacted(node, to))
+            }
+            Awaited::Scheduled(cut) if scheduled >= cut.revision => {
+                (Awaited::IndexCompacted(cut.clone()), cut.scheduled(world, node))
+            }
+            Awaited::IndexCompacted(cut) if walked >= cut.revision => {
+                (Awaited::RowsDeleted(cut.clone()), cut.index_compacted(node))
+            }
+            Awaited::RowsDeleted(cut) if finished >= cut.revision => {
+                (Awaited::Nothing, cut.rows_deleted(node))
+            }
+            _ => return None,
+        })
+    }
+}
+
+fn in_database(world: &World, node: Node, index: u64) -> StageView {
+    let saved = Saved::Database(index);
+    let is_kept = keeps(world, node, saved);
+    let sentence = if is_kept {
+        say!("{node} saves its batch in the database. A restart does not apply this write again.")
+    } else {
+        say!(
+            "{node} commits its batch to the database, but would not recover that commit after a power cut."
+        )
+    };
     let branch = say!("the rows and consistent index {index} are one transaction");
-    StageView::inside(node, text!("stage" => "In the database"), sentence).calling(
-        "batchTx.commit",
-        "",
-        branch,
-    )
+    StageView::inside(node, text!("stage" => "In the database"), sentence)
+        .calling("batchTx.commit", "", branch)
+        .claiming([Claim::Keeps(node, saved, is_kept)])
 }
 
 fn snapshot_planned(node: Node, index: u64) -> StageView {
@@ -165,11 +191,6 @@ fn database_saved(node: Node, SnapName { index, term }: SnapName) -> StageView {
     )
 }
 
-fn is_synced(Machine { disk, .. }: &Machine, name: SnapName) -> bool {
-    disk.open(&format!("{SNAP_DIR}/{name}"))
-        .is_ok_and(|file| disk.is_durable(file, 0..disk.data_end(file)))
-}
-
 fn snapshot_written(node: Node, name: SnapName) -> StageView {
     let sentence = say!(
         "{node} has written the snapshot file. A restart ignores it until the WAL records it."
@@ -182,9 +203,15 @@ fn snapshot_written(node: Node, name: SnapName) -> StageView {
 }
 
 /// `before` and `sentinel` are the log's sentinels before and after the snapshot.
-fn recorded(node: Node, index: u64, before: u64, sentinel: u64) -> StageView {
+fn recorded(world: &World, node: Node, index: u64, before: u64, sentinel: u64) -> StageView {
     let kept = index.saturating_sub(sentinel);
-    let sentence = if sentinel > before.max(1) {
+    let saved = Saved::Snapshot(index);
+    let is_durable = keeps(world, node, saved);
+    let sentence = if !is_durable {
+        say!(
+            "{node} records the snapshot in its WAL, but would not recover from it after a power cut."
+        )
+    } else if sentinel > before.max(1) {
         say!(
             "{node} records the snapshot at entry {index}. Its automatic log compaction leaves {kept} earlier entries for slow followers."
         )
@@ -193,11 +220,9 @@ fn recorded(node: Node, index: u64, before: u64, sentinel: u64) -> StageView {
             "{node} records the snapshot in its WAL. A restart now replays only the entries after {index}."
         )
     };
-    StageView::inside(node, text!("stage" => "Recorded in the WAL"), sentence).calling(
-        "WAL.SaveSnapshot",
-        format!("index {index}"),
-        say!("always syncs"),
-    )
+    StageView::inside(node, text!("stage" => "Recorded in the WAL"), sentence)
+        .calling("WAL.SaveSnapshot", format!("index {index}"), say!("always syncs"))
+        .claiming([Claim::Keeps(node, saved, is_durable)])
 }
 
 fn log_compacted(node: Node, to: u64) -> StageView {
@@ -247,12 +272,21 @@ impl Cut {
         cut
     }
 
-    fn scheduled(&self, node: Node) -> StageView {
+    fn scheduled(&self, world: &World, node: Node) -> StageView {
         let revision = self.revision;
-        let sentence = say!(
-            "Reads before revision {revision} now fail. {node} has saved that number, so a restart resumes the compaction."
-        );
+        let saved = Saved::Compaction(revision);
+        let is_kept = keeps(world, node, saved);
+        let sentence = if is_kept {
+            say!(
+                "Reads before revision {revision} now fail. {node} has saved that number, so a restart resumes the compaction."
+            )
+        } else {
+            say!(
+                "Reads before revision {revision} now fail. {node} would not recover that number after a power cut."
+            )
+        };
         StageView::inside(node, text!("stage" => "Scheduled"), sentence)
+            .claiming([Claim::Keeps(node, saved, is_kept)])
             .calling(
                 "store.updateCompactRev",
                 revision.to_string(),
@@ -285,7 +319,7 @@ impl Cut {
             say!("{node} has no row to delete. Write a key twice, and compact again.")
         } else {
             say!(
-                "{node} has deleted the old rows. That frees space inside the file; only a defragmentation shortens it."
+                "{node} has deleted the old rows. That frees space inside the file; only a defragmentation removes free pages."
             )
         };
         StageView::inside(node, text!("stage" => "Rows deleted"), sentence).calling(
@@ -298,7 +332,7 @@ impl Cut {
 
 pub(super) fn first_batch(node: Node, revision: i64, deleted: u64) -> StageView {
     let sentence = say!(
-        "{node} deletes the old rows in batches, and lets writes through in between. The first batch is saved."
+        "{node} deletes the old rows in batches, and lets writes through in between. It has finished the first."
     );
     StageView::inside(node, text!("stage" => "First batch"), sentence).calling(
         "store.scheduleCompaction",
@@ -318,19 +352,52 @@ fn copied(node: Node) -> StageView {
     )
 }
 
-fn replaced(node: Node, before: u64, after: u64) -> StageView {
-    let sentence = if after < before {
-        say!(
-            "{node} replaces its database with the copy. The file is shorter, because the free pages were not copied."
-        )
-    } else {
-        say!(
-            "The database on {node} is no shorter. A defragmentation only removes free pages, which a key compaction leaves."
-        )
+/// A database at an event.
+#[derive(Clone, Copy)]
+struct Size {
+    event: u64,
+    /// The pages up to the high-water mark, free or not.
+    pages: u64,
+    /// The file's length, with the space that bbolt has reserved after those pages.
+    file_bytes: u64,
+}
+
+impl Size {
+    fn of(world: &World, node: Node) -> Option<Size> {
+        let (backend, disk) =
+            (view(world.machine(node).server()?).store()?.backend(), world.disk(node));
+        Some(Size {
+            event: world.event(),
+            pages: backend.db().file().meta().high_water,
+            file_bytes: disk.len(disk.open(backend.path()).ok()?),
+        })
+    }
+}
+
+fn replaced(node: Node, before: Size, after: Size) -> StageView {
+    let (has_fewer_pages, is_shorter) =
+        (after.pages < before.pages, after.file_bytes < before.file_bytes);
+    let (old, new) = (before.pages, after.pages);
+    let sentence = match (has_fewer_pages, is_shorter) {
+        (true, true) => say!(
+            "{node} replaces its database with the copy, which has {new} pages instead of {old}. The file is shorter."
+        ),
+        (true, false) => say!(
+            "The copy has {new} pages instead of {old}. The file is no shorter, because bbolt reserves space ahead."
+        ),
+        (false, _) => say!(
+            "The copy has no fewer pages. A defragmentation only removes free pages, which a key compaction leaves."
+        ),
     };
-    StageView::inside(node, text!("stage" => "File replaced"), sentence).calling(
-        "backend.defrag",
-        "",
-        say!("{before} bytes before, {after} bytes after"),
-    )
+    StageView::inside(node, text!("stage" => "File replaced"), sentence)
+        .calling(
+            "backend.defrag",
+            "",
+            say!(
+                "rename the copy: the file had {} bytes, and has {}",
+                before.file_bytes,
+                after.file_bytes
+            ),
+        )
+        .claiming([Claim::Shrunk { node, since: before.event, has_fewer_pages, is_shorter }])
 }

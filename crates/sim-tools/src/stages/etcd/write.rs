@@ -1,79 +1,74 @@
 //! The stages of a write on the leader, from its new entry to the apply.
 
-use ::etcd::server::{DroppedBy, View};
+use ::etcd::server::{Decision, View};
 use phrase::{Phrase, say, text};
+use raft::HardState;
+use sim::base::Node;
 use sim::engine::Server;
-use sim::view::{Call, Picture, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, Picture, StageView, TrailKind};
 
-use super::view;
-use crate::stages::narrator::Write;
+use super::{decisions, view};
+use crate::stages::write::Write;
 
 /// With more voters, a call does not list their progress.
 const LISTED_MAX: usize = 5;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other steps are not on the leader's log")]
-pub(super) fn stages(kind: TrailKind, write: &Write, server: &Server) -> Vec<StageView> {
+pub(super) fn stages(kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView> {
+    let index = write.entry.index;
     match kind {
-        TrailKind::Appended => vec![appended(write), written(write, view(server))],
+        TrailKind::Appended => {
+            vec![appended(write.node, &write.entry), written(write, view(server))]
+        }
         TrailKind::Synced => vec![synced(write, view(server))],
-        TrailKind::Committed => vec![committed(write, server)],
-        TrailKind::Applied => vec![applied(write)],
+        TrailKind::Committed => vec![write.committed(&say!("entry {index}"), server)],
+        TrailKind::Applied => vec![skipped(write).unwrap_or_else(|| applied(write))],
         _ => Vec::new(),
     }
 }
 
-fn appended(Write { node, label, index, term, .. }: &Write) -> StageView {
+fn appended(node: Node, LoggedWrite { label, index, term, .. }: &LoggedWrite) -> StageView {
     let sentence =
         say!("{node} appends {label} to its Raft log as entry {index}. It is only in memory.");
     let branch = say!("index {index}, term {term}; unstable until it is saved");
-    StageView::inside(*node, text!("stage" => "Appended"), sentence)
+    StageView::inside(node, text!("stage" => "Appended"), sentence)
         .calling("raft.appendEntry", "", branch)
         .showing(Picture::BeforeWrite)
 }
 
-fn written(Write { node, label, index, term, .. }: &Write, view: View<'_>) -> StageView {
-    let sentence = say!(
-        "{node} has written {label} to its WAL. Until the fsync ends, a power cut can lose it."
-    );
-    let (first, last) = saved_with(*index, view);
-    StageView::inside(*node, text!("stage" => "Written"), sentence).calling(
+fn written(write @ Write { node, entry, .. }: &Write<'_>, view: View<'_>) -> StageView {
+    let (state, first, last) = saved_with(entry.index, view);
+    let state = state
+        .map(|state| format!("term {}, commit {}", state.term, state.commit))
+        .unwrap_or_default();
+    write.written(say!("{node} has written {} to its WAL.", entry.label), true).calling(
         "WAL.Save",
-        format!("term {term}, entries {first}..{last}"),
+        format!("HardState{{{state}}}, entries {first}..{last}"),
         say!("must sync: there is a new entry"),
     )
 }
 
-/// Returns the first and last entry of the `Ready` that had this entry.
-fn saved_with(index: u64, view: View<'_>) -> (u64, u64) {
+/// Returns the hard state and the first and last entry of the `Ready` that had this entry.
+fn saved_with(index: u64, view: View<'_>) -> (Option<HardState>, u64, u64) {
     let turn = view.turns().iter().rfind(|turn| turn.entries.contains(&index));
-    turn.map_or((index, index), |turn| (turn.entries.start, turn.entries.end - 1))
+    turn.map_or((None, index, index), |turn| {
+        (turn.hard_state, turn.entries.start, turn.entries.end - 1)
+    })
 }
 
-fn synced(write @ Write { node, index, voters, .. }: &Write, view: View<'_>) -> StageView {
-    let sentence = if write.is_committed {
-        say!("The fsync ends. Entry {index} on {node} now survives a power cut.")
-    } else {
-        let majority = write.majority();
-        say!(
-            "Entry {index} on {node} now survives a power cut. To commit, {majority} of {voters} servers must confirm it."
-        )
-    };
-    let (first, last) = saved_with(*index, view);
+fn synced(write: &Write<'_>, view: View<'_>) -> StageView {
+    let (node, index) = (write.node, write.entry.index);
+    let (_, first, last) = saved_with(index, view);
     StageView {
-        call: Some(append(first, last, view)),
-        ..StageView::inside(*node, text!("stage" => "Synced"), sentence)
+        // A leader never replaces its entries.
+        call: Some(append(first, last, false, view)),
+        ..write.synced(say!("Entry {index} on {node} now survives a power cut."))
     }
-    .showing(Picture::BeforeApply)
 }
 
-/// Whether the entries from `first` on replace stored entries.
-pub(super) fn overwrites(first: u64, view: View<'_>) -> bool {
-    view.dropped().is_some_and(|dropped| (dropped.by, dropped.first) == (DroppedBy::Append, first))
-}
-
-pub(super) fn append(first: u64, last: u64, view: View<'_>) -> Call {
-    let offset = first.saturating_sub(view.stored_sentinel().index);
-    let branch = if overwrites(first, view) {
+pub(super) fn append(first: u64, last: u64, replaces: bool, view: View<'_>) -> Call {
+    let offset = first.saturating_sub(view.log().sentinel.index);
+    let branch = if replaces {
         say!("offset {offset} is less than the length: truncate, then append")
     } else {
         say!("offset {offset} equals the length: append")
@@ -85,27 +80,8 @@ pub(super) fn append(first: u64, last: u64, view: View<'_>) -> Call {
     }
 }
 
-fn committed(Write { node, index, holders, voters, .. }: &Write, server: &Server) -> StageView {
-    let sentence = match holders[..] {
-        [_] if *voters == 1 => {
-            say!("{node} is the only voter, so its own fsync commits entry {index}.")
-        }
-        [one, other] if *voters < 4 => {
-            say!(
-                "{one} and {other} have entry {index} on disk. That is a majority, so it is committed."
-            )
-        }
-        _ => say!("A majority has entry {index} on disk, so it is committed."),
-    };
-    StageView {
-        call: maybe_commit(server),
-        ..StageView::inside(*node, text!("stage" => "Committed"), sentence)
-    }
-    .showing(Picture::BeforeApply)
-}
-
-/// Describes how a leader has found its commit index.
-pub(super) fn maybe_commit(server: &Server) -> Option<Call> {
+/// Returns the voters that a leader counts for an entry, and how it has found its commit index.
+pub(super) fn maybe_commit(index: u64, server: &Server) -> Option<(Vec<Node>, Call)> {
     let status = view(server).raft_status().filter(|status| !status.progress.is_empty())?;
     let voters = status.progress.iter().filter(|(_, progress)| !progress.is_learner);
     let mut matches: Vec<_> = voters
@@ -119,10 +95,32 @@ pub(super) fn maybe_commit(server: &Server) -> Option<Call> {
         let matches = Phrase::list(matches.iter().map(|(node, index)| format!("{node} {index}")));
         say!("Match is {matches}: the commit index is {commit}")
     };
-    Some(Call { function: "raft.maybeCommit".to_owned(), arguments: String::new(), branch })
+    let counted = matches.iter().filter(|(_, matched)| *matched >= index).map(|(node, _)| *node);
+    Some((
+        counted.collect(),
+        Call { function: "raft.maybeCommit".to_owned(), arguments: String::new(), branch },
+    ))
 }
 
-fn applied(Write { node, label, index, revision, .. }: &Write) -> StageView {
+/// After a WAL has lost applied entries, new writes get their indexes.
+fn skipped(Write { world, node, entry, .. }: &Write<'_>) -> Option<StageView> {
+    let saved = decisions(world, *node).find_map(|decision| {
+        let Decision::EntrySkipped { index, consistent_index } = decision else { return None };
+        (index == entry.index).then_some(consistent_index)
+    })?;
+    let sentence = say!(
+        "{node} does not apply {}: its database already has other entries up to {saved}.",
+        entry.label
+    );
+    Some(StageView::inside(*node, text!("stage" => "Not applied"), sentence).calling(
+        "EtcdServer.applyEntryNormal",
+        format!("entry {}", entry.index),
+        say!("up to consistent index {saved}: do not change the keys again"),
+    ))
+}
+
+fn applied(Write { node, entry, revision, .. }: &Write<'_>) -> StageView {
+    let LoggedWrite { label, index, .. } = entry;
     let sentence = match revision {
         Some(revision) if label.is_deletion() => {
             say!(
@@ -131,7 +129,7 @@ fn applied(Write { node, label, index, revision, .. }: &Write) -> StageView {
         }
         Some(revision) => {
             say!(
-                "{node} applies {label} as revision {revision}. The client gets OK before the database file has it."
+                "{node} applies {label} as revision {revision}. The OK does not wait for the database file."
             )
         }
         None => say!("{node} applies entry {index}. It creates no revision."),

@@ -1,19 +1,24 @@
 //! The stages that a server reports as events: snapshots, elections, catching up, and changes of the members.
 
 use ::zookeeper::Zxid;
-use ::zookeeper::server::quorum::{PeerState, QuorumEvent, SyncKind, SyncReason, Vote};
-use ::zookeeper::server::{ServerEvent, View};
+use ::zookeeper::server::ServerEvent;
+use ::zookeeper::server::quorum::{
+    Decision, PeerState, QuorumEvent, ServerId, SyncKind, SyncReason, Vote, VoteField,
+};
 use phrase::{say, text};
 use sim::base::Node;
 use sim::engine::zookeeper::quorum::{name_of, sync_reason};
-use sim::view::StageView;
+use sim::view::{Claim, Saved, StageView};
+use sim::world::World;
 
+use super::view;
+use crate::stages::durability::keeps;
 use crate::stages::narrator::Topic;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "most events are no stage")]
-pub(super) fn stage(event: &ServerEvent, node: Node, view: View<'_>) -> Option<(Topic, StageView)> {
+pub(super) fn stage(event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
     let stage = match event {
-        ServerEvent::Quorum(event) => return of_quorum(event, node),
+        ServerEvent::Quorum(event) => return of_quorum(event, world, node),
         ServerEvent::SnapshotBegun { zxid } => {
             let sentence = say!(
                 "{node} starts to write its whole tree to a file. It keeps serving clients meanwhile."
@@ -24,35 +29,35 @@ pub(super) fn stage(event: &ServerEvent, node: Node, view: View<'_>) -> Option<(
                 say!("the tree is at transaction {}", zxid),
             )
         }
-        ServerEvent::SnapshotTaken { zxid, file } => {
-            let (sentence, branch) = if view.config().syncs_snapshots {
-                (
-                    say!(
-                        "{node} has saved the snapshot. A restart replays only the transactions after {zxid}."
-                    ),
-                    say!("sync the file, then rename it"),
-                )
-            } else {
-                (
-                    say!(
-                        "{node} has written the snapshot without an fsync. If a power cut loses it, the log has everything."
-                    ),
-                    say!("syncSnap is false: no fsync"),
-                )
-            };
-            StageView::inside(node, text!("stage" => "Snapshot written"), sentence).calling(
-                "FileTxnSnapLog.save",
-                file,
-                branch,
-            )
-        }
+        ServerEvent::SnapshotTaken { zxid, file } => snapshot_written(world, node, *zxid, file)?,
         _ => return None,
     };
     Some((Topic::Files(node), stage))
 }
 
+fn snapshot_written(world: &World, node: Node, zxid: Zxid, file: &str) -> Option<StageView> {
+    let saved = Saved::Snapshot(zxid.0.cast_unsigned());
+    let is_kept = keeps(world, node, saved);
+    let sentence = if is_kept {
+        say!("{node} has saved the snapshot. A restart replays only the transactions after {zxid}.")
+    } else {
+        say!("{node} has written the snapshot, but would not recover from it after a power cut.")
+    };
+    let branch = if view(world.machine(node).server()?).config().syncs_snapshots {
+        say!("syncSnap is false: no fsync. Our fsync and rename are not in the real server")
+    } else {
+        say!("syncSnap is false: no fsync")
+    };
+    let stage = StageView::inside(node, text!("stage" => "Snapshot written"), sentence);
+    Some(
+        stage
+            .calling("FileTxnSnapLog.save", file, branch)
+            .claiming([Claim::Keeps(node, saved, is_kept)]),
+    )
+}
+
 #[expect(clippy::wildcard_enum_match_arm, reason = "most events are no stage")]
-fn of_quorum(event: &QuorumEvent, node: Node) -> Option<(Topic, StageView)> {
+fn of_quorum(event: &QuorumEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
     let stage = |name, sentence| StageView::of_cluster(Some(node), name, sentence);
     let election = match event {
         QuorumEvent::Synchronizing { learner, last, reason, .. } => {
@@ -76,9 +81,20 @@ fn of_quorum(event: &QuorumEvent, node: Node) -> Option<(Topic, StageView)> {
             "",
             say!("round {round}, epoch {}, zxid {}", vote.epoch, vote.zxid),
         ),
-        QuorumEvent::Voted { vote, instead_of, .. } if vote > instead_of => {
-            let candidate = Node(u32::try_from(vote.leader).ok()?);
-            return Some((Topic::Election(candidate), voted(node, *vote, *instead_of)));
+        QuorumEvent::Decided(Decision::BetterVote { vote, than, by }) => {
+            return voted(world, node, *vote, *than, *by);
+        }
+        QuorumEvent::Decided(Decision::LeaderFound(leader))
+            if *leader != ServerId::from(node.0) =>
+        {
+            let sentence =
+                say!("{node} learns that {} already leads, and follows it.", name_of(*leader));
+            let branch = say!("a quorum is FOLLOWING or LEADING: join it");
+            let stage = stage(text!("stage" => "Leader found"), sentence);
+            return Some((
+                Topic::CatchUp(node),
+                stage.calling("FastLeaderElection.lookForLeader", "", branch),
+            ));
         }
         QuorumEvent::Elected { state: PeerState::Leading, .. } => stage(
             text!("stage" => "Elected"),
@@ -97,35 +113,60 @@ fn of_quorum(event: &QuorumEvent, node: Node) -> Option<(Topic, StageView)> {
     Some((Topic::Election(node), election))
 }
 
-fn voted(node: Node, new: Vote, old: Vote) -> StageView {
-    let (better, worse) = (name_of(new.leader), name_of(old.leader));
-    let (sentence, branch) = if new.epoch > old.epoch {
-        (
-            say!("{node} now votes for {better}, which has a later epoch than {worse}."),
-            say!("epoch {} is above {}", new.epoch, old.epoch),
-        )
-    } else if new.zxid > old.zxid {
-        (
+/// Returns the candidate of a vote, if the vote still describes it. A server resends its last vote, however old.
+fn candidate(world: &World, vote: Vote) -> Option<Node> {
+    world.up().find(|node| {
+        let peer = world.machine(*node).server().and_then(|server| view(server).peer());
+        peer.is_some_and(|peer| peer.own_vote() == vote)
+    })
+}
+
+fn voted(
+    world: &World,
+    node: Node,
+    new: Vote,
+    old: Vote,
+    by: VoteField,
+) -> Option<(Topic, StageView)> {
+    let (better, worse) = (candidate(world, new)?, candidate(world, old)?);
+    // A leader moves to the start of its epoch without logging anything.
+    let is_logged = new.zxid.counter() > 0;
+    let (sentence, claim) = match by {
+        VoteField::Epoch => {
+            (say!("{node} now votes for {better}, which has a later epoch than {worse}."), None)
+        }
+        VoteField::Zxid if is_logged => (
             say!("{node} now votes for {better}, whose log is ahead of the log of {worse}."),
-            say!("zxid {} is above {}", new.zxid, old.zxid),
-        )
-    } else {
-        (
-            say!("{node} now votes for {better}: its history is the same, and its ID is higher."),
-            say!("equal epochs and zxids: the ID decides"),
-        )
+            Some(Claim::AheadOf(better, worse)),
+        ),
+        VoteField::Zxid => (
+            say!(
+                "{node} now votes for {better}, whose zxid is higher because it has begun epoch {}.",
+                new.zxid.epoch()
+            ),
+            None,
+        ),
+        VoteField::Id => (
+            say!(
+                "{node} now votes for {better}: it has the same zxid as {worse}, and a higher ID."
+            ),
+            is_logged.then_some(Claim::SameEnd(better, worse)),
+        ),
     };
-    StageView::of_cluster(Some(node), text!("stage" => "Better vote"), sentence).calling(
-        "FastLeaderElection.totalOrderPredicate",
-        format!("{better}, {worse}"),
-        branch,
-    )
+    let branch = match by {
+        VoteField::Epoch => say!("epoch {} is above {}", new.epoch, old.epoch),
+        VoteField::Zxid => say!("zxid {} is above {}", new.zxid, old.zxid),
+        VoteField::Id => say!("equal zxids: the ID decides"),
+    };
+    let stage = StageView::of_cluster(Some(node), text!("stage" => "Better vote"), sentence)
+        .calling("FastLeaderElection.totalOrderPredicate", format!("{better}, {worse}"), branch);
+    Some((Topic::Vote(node, better), stage.claiming(claim)))
 }
 
 fn synchronizing(leader: Node, learner: Node, last: Zxid, reason: SyncReason) -> StageView {
     let sentence = match reason.kind() {
         SyncKind::Diff if reason == SyncReason::Equal => {
-            say!("{learner} has the same history as {leader}, so it needs no transaction.")
+            say!("{learner} is at the same zxid as {leader}, so it gets no transaction.")
         }
         SyncKind::Diff => say!("{leader} sends {learner} the transactions after {last}."),
         SyncKind::Trunc => {

@@ -1,21 +1,27 @@
 //! Describes the stages of an action on ZooKeeper.
 
 mod events;
+mod recovered;
 mod write;
 
 use ::zookeeper::Zxid;
+use ::zookeeper::server::quorum::{PeerState, QuorumEvent};
 use ::zookeeper::server::{BootStep, ServerEvent, View};
 use ::zookeeper::txn::Txn;
+use disk::Disk;
 use phrase::{Phrase, say, text};
 use sim::base::Node;
 use sim::engine;
 use sim::engine::zookeeper::EventDetail;
 use sim::engine::{Command, Server};
 use sim::machine::{Machine, Started};
-use sim::view::{Call, Picture, Stage, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, Picture, Stage, StageView, TrailKind};
+use sim::world::World;
 
+use crate::stages::durability::Recovered;
 use crate::stages::narrator;
-use crate::stages::narrator::{Topic, Work, Write};
+use crate::stages::narrator::{Topic, Work, last_process, reports};
+use crate::stages::write::Write;
 
 pub(super) struct Narrator;
 
@@ -27,26 +33,37 @@ fn zxid(index: u64) -> Zxid {
     Zxid(index.cast_signed())
 }
 
+/// Returns what an ensemble member has reported in the last event.
+fn quorum_events(world: &World, node: Node) -> impl Iterator<Item = &QuorumEvent> {
+    reports(world, node).filter_map(|event| {
+        let EventDetail::Server(ServerEvent::Quorum(event)) = &event.zookeeper().what else {
+            return None;
+        };
+        Some(event)
+    })
+}
+
 impl narrator::Narrator for Narrator {
     fn entry(&self, index: u64) -> Phrase {
         say!("transaction {}", zxid(index))
     }
 
     fn is_error(&self, index: u64, server: &Server) -> bool {
-        view(server)
-            .pending_transaction(zxid(index))
-            .is_some_and(|logged| matches!(logged.txn, Txn::Error { .. }))
+        let (view, zxid) = (view(server), zxid(index));
+        let logged = view.pending_transaction(zxid).or_else(|| view.peer()?.transaction(zxid));
+        logged.is_some_and(|logged| matches!(logged.txn, Txn::Error { .. }))
     }
 
-    fn write(&self, kind: TrailKind, write: &Write, server: &Server) -> Vec<StageView> {
-        write::stages(kind, write, view(server))
+    fn write(&self, kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView> {
+        write::stages(kind, write, server)
     }
 
-    fn uncommitted(&self, write: &Write, server: &Server) -> Option<Call> {
-        view(server).peer().map(|_| write::try_to_commit(write))
+    fn acknowledgments(&self, write: &Write<'_>, server: &Server) -> Option<(Vec<Node>, Call)> {
+        write::try_to_commit(write, view(server).peer()?)
     }
 
-    fn read(&self, command: &Command, node: Node, server: &Server) -> Option<StageView> {
+    fn read(&self, command: &Command, world: &World, node: Node) -> Option<StageView> {
+        let server = world.machine(node).server()?;
         let path = command.key().filter(|_| command.verb() == "get")?;
         let sentence = if view(server).peer().is_some() {
             say!("{node} reads its own data without asking the others, so the result can be stale.")
@@ -85,11 +102,39 @@ impl narrator::Narrator for Narrator {
     fn event(
         &self,
         event: &engine::ServerEvent,
+        world: &World,
         node: Node,
-        server: &Server,
     ) -> Option<(Topic, StageView)> {
         let EventDetail::Server(event) = &event.zookeeper().what else { return None };
-        events::stage(event, node, view(server))
+        events::stage(event, world, node)
+    }
+
+    fn timeout(&self, world: &World, node: Node) -> Phrase {
+        let left = quorum_events(world, node).find_map(|event| {
+            if let QuorumEvent::Left { state, .. } = event { Some(*state) } else { None }
+        });
+        match left {
+            Some(PeerState::Leading) => say!(
+                "The simulator makes {node} step down, as if its followers had stopped responding."
+            ),
+            Some(_) => {
+                say!("The simulator makes {node} give up on its leader, as after a read timeout.")
+            }
+            None => say!("The simulator lets the current timeout of {node} expire early."),
+        }
+    }
+
+    fn syncs_everything(&self, machine: &Machine) -> bool {
+        let config = last_process(machine).map(|server| view(server).config());
+        config.is_none_or(|config| config.force_sync && config.syncs_snapshots)
+    }
+
+    fn recover(&self, machine: &Machine, disk: Disk) -> Option<Box<dyn Recovered>> {
+        Some(Box::new(recovered::start(view(last_process(machine)?).config(), disk)?))
+    }
+
+    fn shows(&self, server: &Server, write: &LoggedWrite) -> bool {
+        view(server).database().is_some_and(|database| recovered::shows(database, write))
     }
 }
 

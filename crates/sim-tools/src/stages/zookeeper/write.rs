@@ -1,27 +1,33 @@
 //! The stages of a write on a standalone server or on the leader.
 
 use ::zookeeper::server::View;
+use ::zookeeper::server::quorum::{Decision, PeerView, QuorumEvent};
 use phrase::{Phrase, say, text};
-use sim::view::{Call, Picture, StageView, TrailKind};
+use sim::base::Node;
+use sim::engine::Server;
+use sim::view::{Call, LoggedWrite, Picture, StageView, TrailKind};
 
-use super::zxid;
-use crate::stages::narrator::Write;
+use super::{quorum_events, view, zxid};
+use crate::stages::write::Write;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other steps are not on this server's log")]
-pub(super) fn stages(kind: TrailKind, write: &Write, view: View<'_>) -> Vec<StageView> {
+pub(super) fn stages(kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView> {
+    let (node, entry, view) = (write.node, &write.entry, view(server));
     match kind {
-        TrailKind::Appended => vec![prepared(write), written(write, view)],
+        TrailKind::Appended => vec![prepared(node, entry), written(write, view)],
         TrailKind::Synced => vec![synced(write)],
-        TrailKind::Committed if view.peer().is_some() => vec![committed(write)],
-        TrailKind::Applied => vec![applied(write, view)],
+        TrailKind::Committed if view.peer().is_some() => {
+            vec![write.committed(&entry.label.to_string().into(), server)]
+        }
+        TrailKind::Applied => vec![applied(node, entry, view)],
         _ => Vec::new(),
     }
 }
 
-fn prepared(Write { node, label, index, .. }: &Write) -> StageView {
+fn prepared(node: Node, LoggedWrite { label, index, .. }: &LoggedWrite) -> StageView {
     let zxid = zxid(*index);
     let sentence = say!("{node} turns {label} into transaction {zxid}. It is only in memory.");
-    StageView::inside(*node, text!("stage" => "Prepared"), sentence)
+    StageView::inside(node, text!("stage" => "Prepared"), sentence)
         .calling(
             "PrepRequestProcessor.pRequest2Txn",
             format!("zxid {zxid}"),
@@ -30,70 +36,71 @@ fn prepared(Write { node, label, index, .. }: &Write) -> StageView {
         .showing(Picture::BeforeWrite)
 }
 
-fn written(Write { node, label, index, .. }: &Write, view: View<'_>) -> StageView {
-    let sentence = say!(
-        "{node} has written {label} to its log. Until the fsync ends, a power cut can lose it."
-    );
+fn written(write @ Write { node, entry, .. }: &Write<'_>, view: View<'_>) -> StageView {
     let branch = match view.log_file() {
-        Some(file) if file == format!("log.{index:x}") => say!("no file is open: create {file}"),
+        Some(file) if file == format!("log.{:x}", entry.index) => {
+            say!("no file is open: create {file}")
+        }
         Some(file) => say!("{file} is open: add a record"),
         None => say!("the file's last record, because a snapshot is due"),
     };
-    StageView::inside(*node, text!("stage" => "Written"), sentence).calling(
-        "FileTxnLog.append",
-        format!("zxid {}", zxid(*index)),
-        branch,
-    )
+    write
+        .written(say!("{node} has written {} to its log.", entry.label), view.config().force_sync)
+        .calling("FileTxnLog.append", format!("zxid {}", zxid(entry.index)), branch)
 }
 
-fn synced(write @ Write { node, label, voters, .. }: &Write) -> StageView {
-    let sentence = if write.is_committed {
-        say!("The fsync ends. {label} on {node} now survives a power cut.")
-    } else {
-        let majority = write.majority();
-        say!(
-            "{label} on {node} now survives a power cut. To commit, {majority} of {voters} servers must confirm it."
-        )
-    };
-    StageView::inside(*node, text!("stage" => "Synced"), sentence)
-        .calling("FileTxnLog.commit", "", say!("forceSync is on: flush, then fsync"))
-        .showing(Picture::BeforeApply)
-}
-
-fn committed(write @ Write { node, label, .. }: &Write) -> StageView {
-    let sentence = say!("A majority has {label} on disk, so it is committed.");
-    StageView {
-        call: Some(try_to_commit(write)),
-        ..StageView::inside(*node, text!("stage" => "Committed"), sentence)
+fn synced(write @ Write { node, entry, .. }: &Write<'_>) -> StageView {
+    let stage = write.synced(say!("{} on {node} now survives a power cut.", entry.label));
+    // Skipping it is a fault of the simulator, and not a branch of that function.
+    if write.skips_sync() {
+        return stage;
     }
-    .showing(Picture::BeforeApply)
+    stage.calling("FileTxnLog.commit", "", say!("forceSync is on: flush, then fsync"))
 }
 
-pub(super) fn try_to_commit(write: &Write) -> Call {
-    let holders = Phrase::list(write.holders.iter().map(ToString::to_string));
-    let branch = match (write.is_committed, write.holders.len()) {
+/// Returns the acknowledgments of a proposal that the leader has just committed, or still waits for.
+pub(super) fn try_to_commit(write: &Write<'_>, peer: PeerView<'_>) -> Option<(Vec<Node>, Call)> {
+    let own = zxid(write.entry.index);
+    let quorum = quorum_events(write.world, write.node).find_map(|event| {
+        let QuorumEvent::Decided(Decision::Commit { zxid, acks }) = event else { return None };
+        (*zxid == own).then(|| acks.clone())
+    });
+    let is_committed = quorum.is_some();
+    let acks = quorum
+        .or_else(|| Some(peer.outstanding().into_iter().find(|(zxid, _)| *zxid == own)?.1))?;
+    let counted: Vec<Node> =
+        write.voters.iter().copied().filter(|voter| acks.contains(&voter.0.into())).collect();
+    let holders = Phrase::list(counted.iter().map(ToString::to_string));
+    let branch = match (is_committed, counted.len()) {
         (true, _) => say!("ACKs from {holders} are a quorum: send COMMIT"),
         (false, 0) => say!("no ACK yet: wait"),
         (false, _) => say!("ACKs from {holders} are no quorum: wait"),
     };
-    Call {
-        function: "Leader.tryToCommit".to_owned(),
-        arguments: format!("zxid {}", zxid(write.index)),
-        branch,
-    }
+    Some((
+        counted,
+        Call {
+            function: "Leader.tryToCommit".to_owned(),
+            arguments: format!("zxid {own}"),
+            branch,
+        },
+    ))
 }
 
-fn applied(Write { node, label, index, .. }: &Write, view: View<'_>) -> StageView {
+fn applied(
+    node: Node,
+    LoggedWrite { label, index, .. }: &LoggedWrite,
+    view: View<'_>,
+) -> StageView {
     let zxid = zxid(*index);
     let changed = label.key().and_then(|path| view.database()?.tree.node(path));
     let sentence = if changed.is_some_and(|changed| changed.stat.mzxid == zxid) {
         say!(
-            "{node} applies {label} to its tree. On disk, only the log has it until the next snapshot."
+            "{node} applies {label} to its tree. The tree goes to the disk only with the next snapshot."
         )
     } else {
         say!("{node} applies transaction {zxid} to its tree.")
     };
-    StageView::inside(*node, text!("stage" => "Applied"), sentence).calling(
+    StageView::inside(node, text!("stage" => "Applied"), sentence).calling(
         "DataTree.processTxn",
         format!("zxid {zxid}"),
         say!("the tree is at transaction {}", zxid),

@@ -146,7 +146,7 @@ fn exit_that_real_zookeeper_shares_is_explained_and_not_blamed_on_a_skipped_fsyn
 fn fsync_that_an_action_can_do_without_is_explained() {
     assert_eq!(
         grid(&named("ZooKeeper snapshot").text(1), "snapshot").conclusion.unwrap(),
-        "No run fails without the snapshot's fsync. Older files or the leader have the same data. Only a new server's first snapshot must survive."
+        "No run fails without the snapshot's fsync. A server's first snapshot must survive. So must one from the leader, but its loss shows only after a later write and power cut."
     );
 }
 
@@ -160,4 +160,36 @@ fn scenario_of_every_run_with_a_skipped_fsync_carries_its_verdict() {
             });
         }
     }
+}
+
+/// The follower n1 restarts so far behind that it gets a snapshot.
+const RECEIVED: &str = "cluster zookeeper nodes=3 seed=2 tick=500ms snapCount=100
+1.5s on n3 create /c blue
+2s kill n1
+2.2s load put key=/many value=16B rate=200/s count=600 on=leader
+5.7s on n3 set /c green
+6s restart n1
+";
+
+#[test]
+fn snapshot_rows_are_marked_unless_the_leader_has_sent_the_snapshot() {
+    let marks = |text: &str| {
+        let options = sim::view::CrashOptions { only: Some(sim::Node(1)), skipped: None };
+        let rows = super::begin(text, &options).grid().rows.clone().into_iter();
+        rows.filter(|row| row.operation.contains("snapshot"))
+            .map(|row| row.is_extra)
+            .collect::<Vec<_>>()
+    };
+    // The rows create, write, sync and rename the file.
+    assert_eq!(marks(RECEIVED), [false; 4]);
+    assert_eq!(marks(&named("ZooKeeper snapshot").text(1)), [true, false, true, true]);
+}
+
+#[test]
+fn snapshot_from_the_leader_that_is_not_synced_is_lost_after_a_later_write() {
+    let text = RECEIVED.replace("6s restart", "6s skip-sync snapshot\n6s restart");
+    let mut world = crate::support::played(&format!(
+        "{text}8s on n3 create /d x\n9s crash n1\n10s restart n1\n13s heal\n"
+    ));
+    assert_eq!(crate::support::typed(&mut world, "on n1 get /c").output.trim(), "blue");
 }

@@ -12,11 +12,11 @@ const ETCD: &str = include_str!("../../../../../www/scenarios/first-visit.scn");
 const ZOOKEEPER: &str = "cluster zookeeper seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms";
 const ENSEMBLE: &str = "snapCount=100 commitLogCount=50 reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
-pub(super) fn etcd(nodes: u32) -> String {
+pub(crate) fn etcd(nodes: u32) -> String {
     ETCD.replace("nodes=3", &format!("nodes={nodes}"))
 }
 
-pub(super) fn zookeeper(nodes: u32) -> String {
+pub(crate) fn zookeeper(nodes: u32) -> String {
     format!("{ZOOKEEPER} nodes={nodes} {}\n", if nodes == 1 { "snapCount=20" } else { ENSEMBLE })
 }
 

@@ -32,6 +32,8 @@ pub(super) struct DiscState {
     value: Option<Value>,
     /// Whether a crash waits for the server.
     is_armed: bool,
+    /// Whether one of its fsyncs is switched off, or will lie.
+    is_unsynced: bool,
     is_removed: bool,
 }
 
@@ -51,6 +53,7 @@ impl DiscState {
             key: annotations.key.clone(),
             value: annotations.values.get(view.node.index()).cloned().flatten(),
             is_armed: annotations.armed.contains(&view.node),
+            is_unsynced: annotations.unsynced.contains(&view.node),
             is_removed: annotations.removed.contains(&view.node),
         }
     }
@@ -123,6 +126,9 @@ fn disc(props: &Props) -> Html {
                 <path class="body" d={role_path(standing.part, radius * 1.12)} />
             } else {
                 <circle class="body" r={px(*radius)} />
+            }
+            if standing.is_unsynced && *radius >= TINY {
+                <text class="no-fsync" y={px(if props.is_above { radius + 4.0 } else { -radius - 2.0 })}><title>{ words::play::NO_FSYNC_TITLE.spoken() }</title>{ words::play::NO_FSYNC.spoken() }</text>
             }
             if standing.is_armed {
                 <path class="bolt" d="M4-13-8 2h7l-3 11L8-2H1z" transform={format!("translate({0} -{0})", px(radius * 0.75))}><title>{ words::inside::ARMED.spoken() }</title></path>

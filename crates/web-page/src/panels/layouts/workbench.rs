@@ -12,6 +12,7 @@ use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
 use crate::panels::play::client::Client;
+use crate::panels::play::crash;
 use crate::panels::play::crash_test::{self, Finding, Grid};
 use crate::panels::play::log_ends::log_ends;
 use crate::panels::play::servers::ServerActions;
@@ -69,12 +70,13 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         picked: page.picked_message().cloned(),
     };
     let (selected, possible) = (page.looked_at().map(|node| node.node), controls.possible);
+    let crash = stages::Props::of(page).is_none().then(|| crash::Props::of(page));
     let stored = scene.annotations.values.iter().flatten().next().map(|value| value.text.clone());
     html! {
         <div class="play-cluster">
-            if !page.is_embedded { <Client {stored} /> }
+            if !page.is_embedded { <Client {stored} server={page.client_server()} /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
-            if let Some(node) = selected { <ServerActions {node} {possible} has_marked={!page.marked.is_empty()} /> }
+            if let Some(node) = selected { <ServerActions {node} {possible} {crash} has_client={page.client_server() == Some(node)} has_marked={!page.marked.is_empty()} /> }
             if !page.is_embedded { { log_ends(&scene, page.engine.consensus) } }
         </div>
     }

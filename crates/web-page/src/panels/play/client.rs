@@ -1,10 +1,11 @@
 //! The client bar: a key, a value, and the buttons that send them to the cluster.
 
-use sim_view::Task;
+use sim_view::{Node, Task};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
 use crate::actions::{browser, use_actions, use_engine};
+use crate::model::page::PageEvent;
 use crate::panels::menu::{item, menu};
 use crate::panels::text::ToHtml as _;
 use crate::words::{inside, play};
@@ -16,10 +17,12 @@ const VALUES: [&str; 6] = ["cat", "dog", "fox", "owl", "cow", "elk"];
 pub(crate) struct Props {
     /// The value that the servers show.
     pub(crate) stored: Option<String>,
+    /// The server that the client talks to, instead of the leader.
+    pub(crate) server: Option<Node>,
 }
 
 #[component]
-pub(crate) fn Client(Props { stored }: &Props) -> Html {
+pub(crate) fn Client(Props { stored, server }: &Props) -> Html {
     let (actions, engine, key, value) =
         (use_actions(), use_engine(), use_node_ref(), use_node_ref());
     // The fields own their text, so that a frame never overwrites what the user types.
@@ -68,6 +71,9 @@ pub(crate) fn Client(Props { stored }: &Props) -> Html {
             <button onclick={of_key(Task::Read)}>{ play::READ.html() }</button>
             <button title={play::WRITE_MANY_TITLE.spoken()} onclick={of_key(Task::WriteMany)}>{ play::WRITE_MANY.html() }</button>
             { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), vec![item("", play::DELETE, Some(of_key(Task::Delete)))]) }
+            if let Some(node) = server {
+                <p class="pinned">{ play::talks_to(*node) }<button onclick={actions.dispatching(|_| PageEvent::Prompt(None))}>{ play::TALK_TO_LEADER.html() }</button></p>
+            }
         </div>
     }
 }

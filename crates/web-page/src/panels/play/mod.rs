@@ -1,6 +1,7 @@
 //! The controls for playing by hand. The buttons for a server's files are in [`storage`](super::storage).
 
 pub(super) mod client;
+pub(crate) mod crash;
 pub(super) mod crash_test;
 pub(super) mod log_ends;
 pub(super) mod servers;

@@ -3,9 +3,11 @@
 use sim_view::{Node, Task};
 use yew::prelude::*;
 
+use super::crash::{self, Crash};
 use crate::actions::table::{Action, Possible};
 use crate::actions::{use_actions, use_engine};
 use crate::model::engine::Consensus;
+use crate::model::page::PageEvent;
 use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::{action_button, action_item, item, menu};
 use crate::panels::text::button;
@@ -17,16 +19,21 @@ pub(crate) struct Props {
     pub(crate) possible: Possible,
     /// Whether servers are marked for a partition.
     pub(crate) has_marked: bool,
+    /// Whether the client talks to this server, instead of the leader.
+    pub(crate) has_client: bool,
+    /// The control that crashes servers, unless the stages have it.
+    pub(crate) crash: Option<crash::Props>,
 }
 
 #[component]
-pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Html {
+pub(crate) fn ServerActions(
+    &Props { node, possible, has_marked, has_client, ref crash }: &Props,
+) -> Html {
     let (actions, has_peers) =
         (use_actions(), use_engine().facts.consensus != Consensus::Standalone);
     let group = use_node_ref();
     use_kept_focus(&group, Some(".restart"));
     let is_up = possible.has(Action::Crash);
-    let crash_all = actions.clicking(|actions| actions.play_line("crash all".to_owned()));
     let mut more = vec![item(
         "",
         words::OPEN_SERVER_DISK,
@@ -38,7 +45,6 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
             [
                 item("narrow", play::ADD_SERVER, Some(actions.starting(Task::AddServer))),
                 item("", play::remove(node), Some(actions.starting(Task::RemoveServer(node)))),
-                item("", play::CRASH_ALL, Some(crash_all)),
                 item("", play::RESTART_ALL, Some(actions.starting(Task::RestartAll))),
                 action_item(&actions, possible, Action::Mark),
                 action_item(&actions, possible, Action::Heal),
@@ -48,12 +54,14 @@ pub(crate) fn ServerActions(&Props { node, possible, has_marked }: &Props) -> Ht
     html! {
         <div class="acts" role="group" aria-label={node.to_string()} ref={group} tabindex="-1">
             <b>{ node.to_string() }</b>
-            // Two buttons, so that a second Enter on *Restart* does not crash the server.
-            if is_up { { action_button(&actions, possible, Action::Crash, "", words::CRASH) } }
+            if let Some(props) = crash.clone() { <Crash ..props /> }
             if !is_up { { action_button(&actions, possible, Action::Restart, "restart", words::RESTART) } }
             if has_peers {
                 { action_button(&actions, possible, Action::Partition, "", if has_marked { words::CUT_OFF } else { words::ISOLATE }) }
                 { button("", play::START_ELECTION, actions.starting(Task::Campaign(node))) }
+            }
+            if has_peers && is_up {
+                <button aria-pressed={has_client.to_string()} title={play::TALK_TITLE.spoken()} onclick={actions.dispatching(move |_| PageEvent::Prompt((!has_client).then_some(node)))}>{ play::talk_to(node) }</button>
             }
             { menu("server-menu", "", Some(words::MORE_SERVER), "•••".into(), more) }
             if has_peers { { button("add", play::ADD_SERVER, actions.starting(Task::AddServer)) } }

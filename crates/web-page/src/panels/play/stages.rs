@@ -3,15 +3,15 @@
 use std::rc::Rc;
 
 use phrase::Phrase;
-use sim_view::{ActionView, Call, CrashOptions, Label, Node, Remedy, StageView, Task};
+use sim_view::{ActionView, Call, CrashOptions, Label, Node, Offer, Remedy, StageView, Task};
 use web_protocol::Command;
 use yew::prelude::*;
 
+use super::crash::{self, Crash};
 use crate::actions::language::use_language;
 use crate::actions::{Actions, crash_test, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
-use crate::model::view_model::Part;
 use crate::panels::focus::use_kept_focus;
 use crate::panels::source::use_declarations;
 use crate::panels::text::ToHtml as _;
@@ -22,10 +22,7 @@ use crate::words::{self, play};
 pub(crate) struct Props {
     action: Rc<ActionView>,
     situation: Situation,
-    /// The running server that the stage is about.
-    victim: Option<Node>,
-    /// Whether other servers are running too.
-    has_others: bool,
+    crash: crash::Props,
     /// The stopped server to offer a way back for.
     stopped: Option<(Node, Remedy)>,
 }
@@ -37,21 +34,19 @@ impl Props {
             .scene
             .as_ref()
             .filter(|scene| scene.narration.is_none() && scene.sides.is_empty())?;
-        let ActionView { stage, remedies, .. } = &*scene.action;
-        let is_up = |node: &Node| scene.node(*node).is_some_and(|view| Part::of(view).is_up());
+        let remedies = &scene.action.remedies;
         let selected = remedies.iter().find(|(node, _)| Some(*node) == page.selected);
         Some(Props {
             action: scene.action.clone(),
             situation: Situation::of(scene),
-            victim: stage.as_ref().and_then(|(_, stage)| stage.node).filter(is_up),
-            has_others: scene.nodes.iter().filter(|view| Part::of(view).is_up()).count() > 1,
+            crash: crash::Props::of(page),
             stopped: selected.or(remedies.first()).copied(),
         })
     }
 }
 
 #[component]
-pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &Props) -> Html {
+pub(crate) fn Stages(Props { action, situation, crash, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
     use_kept_focus(&next, Some(".strong"));
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
@@ -61,12 +56,14 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
                 title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::GoToStage(own))}>{ name.html() }</button></li>
         }
     };
-    let is_about_stage = action.refusal.is_none() && action.past_read.is_none();
+    let is_about_stage =
+        action.refusal.is_none() && action.offer.is_none() && action.past_read.is_none();
     let call = stage.and_then(|stage| stage.call.clone()).filter(|_| is_about_stage);
     let said = match &**action {
         ActionView { refusal: Some(why), .. } => {
             html! { <span class="broken">{ why.html() }</span> }
         }
+        ActionView { offer: Some(offer), .. } => offer.sentence.html(),
         ActionView { past_read: Some((span_ns, result)), .. } => {
             play::past_read(span_ns, result).into()
         }
@@ -84,17 +81,20 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
                 if action.names.is_empty() { <Ahead /> }
             </ol>
             <p class="sentence" aria-live="polite">{ said }</p>
-            if let Some((node, Remedy::Repair)) = stopped.filter(|_| call.is_none() || action.is_over) {
+            if let Some(offer) = action.offer.clone() {
+                <p class="call hint offer">{ offer_buttons(&actions, offer) }</p>
+            } else if let Some((node, Remedy::Repair)) = stopped.filter(|_| call.is_none() || action.is_over) {
                 <p class="call hint">{ play::remedies(node) }</p>
             } else {
                 <CallLine {call} />
             }
+            if !action.dropped.is_empty() { <p class="dropped" role="status">{ play::dropped(&action.dropped) }</p> }
             <div class="next" ref={next} tabindex="-1">
                 if are_several_down {
                     <button class={classes!(are_all_down.then_some("strong"))} onclick={actions.starting(Task::RestartAll)}>{ play::RESTART_ALL.html() }</button>
                 }
                 { stopped.map(|(node, remedy)| way_back(&actions, node, remedy, !are_all_down)) }
-                { at.zip(*victim).map(|(at, node)| power_cuts(&actions, at, node, *has_others && stopped.is_none())) }
+                <Crash ..crash.clone() />
                 if action.can_test {
                     <button class="test" title={words::crash_test::TEST_TITLE.spoken()} onclick={actions.clicking(|actions| crash_test::open(actions, CrashOptions::default()))}>{ words::crash_test::TEST.html() }</button>
                 }
@@ -103,13 +103,12 @@ pub(crate) fn Stages(Props { action, situation, victim, has_others, stopped }: &
     }
 }
 
-/// Draws the buttons that cut the power at a stage.
-fn power_cuts(actions: &Actions, at: usize, node: Node, offers_all: bool) -> Html {
-    let cut = |hits_all| actions.sending(Command::CutPower { at, hits_all });
+fn offer_buttons(actions: &Actions, offer: Offer) -> Html {
+    let label = offer.button.html();
     html! {
         <>
-            <button class="cut" title={play::cut_title(node)} onclick={cut(false)}>{ play::CUT_HERE.html() }<small aria-hidden="true">{ node.to_string() }</small></button>
-            if offers_all { <button class="cut all" title={play::CUT_ALL_TITLE.spoken()} onclick={cut(true)}>{ play::CRASH_ALL.html() }</button> }
+            <button class="strong" onclick={actions.clicking(move |actions| actions.accept(offer.clone()))}>{ label }</button>
+            <button onclick={actions.sending(Command::DeclineOffer)}>{ words::CANCEL.html() }</button>
         </>
     }
 }

@@ -2,10 +2,12 @@
 
 mod branches;
 mod crash_test;
+mod interrupt;
+mod offers;
 mod stages;
 mod work;
 
-use sim::view::{Node, Picture, StageView, Task};
+use sim::view::{Node, Picture, StageView, Task, TaskOptions};
 use web_protocol::Selection;
 
 use super::*;
@@ -67,8 +69,25 @@ impl Tab {
         self.ask(|id| Command::Console { id, at: None, line: line.to_owned(), drive: false });
     }
 
+    /// Starts a task, and accepts its offer if it has one.
     fn start(&mut self, task: Task) {
-        self.ask(|id| Command::Task { id, task });
+        self.start_with(task, TaskOptions::default());
+        if let Some(offer) = self.frame().action.offer {
+            self.start_with(
+                offer.task,
+                TaskOptions { server: None, consent: Some(offer.sentence) },
+            );
+        }
+    }
+
+    fn start_with(&mut self, task: Task, options: TaskOptions) {
+        self.ask(|id| Command::Task { id, task, options });
+    }
+
+    /// Presses a button that plays a line.
+    fn perform(&mut self, line: &str) {
+        self.ask(|id| Command::Perform { id, line: line.to_owned(), seen: None });
+        self.command(Command::Play { speed: None });
     }
 
     fn write(&mut self, value: &str) {
@@ -86,8 +105,9 @@ impl Tab {
     }
 
     fn cut_at(&mut self, name: &str) {
-        let at = self.stage_named(name);
-        self.command(Command::CutPower { at, hits_all: false });
+        self.go_to(name);
+        let node = self.frame().action.stage.and_then(|(_, stage)| stage.node);
+        self.perform(&format!("crash {}", node.expect("the stage has a server")));
     }
 
     /// Plays the action to its end in turns of 100 ms, selecting servers as the page does. Returns each turn's frame.

@@ -35,18 +35,22 @@ fn task(name: &str, node: Node) -> Option<Task> {
     })
 }
 
-fn make_move(tab: &mut Tab, line: &str) {
+pub(super) fn make_move(tab: &mut Tab, line: &str) {
     let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
     let node = rest.strip_prefix('n').and_then(|number| number.parse().ok()).map_or(Node(1), Node);
     match (name, task(name, node)) {
         (_, Some(task)) => tab.start(task),
         ("Cut", _) => tab.cut_at(rest),
         ("CutAll", _) => {
-            let at = tab.stage_named(rest);
-            tab.command(Command::CutPower { at, hits_all: true });
+            tab.go_to(rest);
+            tab.perform("crash all");
         }
         ("At", _) => tab.go_to(rest),
-        _ => tab.type_in(line),
+        // A fault comes after the previous move, unless the user has paused at one of its stages.
+        _ => {
+            tab.session.run_mut().finish_action();
+            tab.type_in(line);
+        }
     }
 }
 
@@ -178,7 +182,7 @@ fn cut_at_every_stage(preset: &str, moves: &str) {
         let node = tab.frame().action.stage.and_then(|(_, stage)| stage.node);
         let Some(node) = node.filter(|node| tab.world().machine(*node).is_up()) else { continue };
         let event = tab.world().event();
-        tab.command(Command::CutPower { at, hits_all: false });
+        tab.perform(&format!("crash {node}"));
         tab.go_to("Power cut");
         assert!(!tab.world().machine(node).is_up() && tab.world().event() <= event + 3, "{place}");
         tab.command(Command::Play { speed: None });

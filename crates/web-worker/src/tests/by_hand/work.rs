@@ -138,7 +138,11 @@ fn replay_reports_progress_and_changes_nothing_if_it_is_cancelled() {
     let before = tab.frame().playback.replay_percent.unwrap();
     crawl(&mut tab, 15);
     assert!((before + 1..100).contains(&tab.frame().playback.replay_percent.unwrap()));
-    let refused = tab.ask(|id| Command::Task { id, task: Task::Delete("pet".to_owned()) });
+    let refused = tab.ask(|id| Command::Task {
+        id,
+        task: Task::Delete("pet".to_owned()),
+        options: TaskOptions::default(),
+    });
     assert_eq!(tab.answer(refused), Err(Refusal::Replaying));
     let waiting = tab.console("del pet");
     tab.command(Command::CancelReplay);
@@ -253,6 +257,30 @@ fn unsaved_cluster_whose_store_was_deleted_counts_without_a_change() {
 #[test]
 fn unsaved_changes_include_a_write_that_waits_for_an_election() {
     let mut run = Run::of_scenario(&Scenario::parse(SCENARIO).unwrap());
-    run.start(&Task::Write { key: "a".to_owned(), value: "1".to_owned() }).unwrap();
+    run.start(&Task::Write { key: "a".to_owned(), value: "1".to_owned() }, &TaskOptions::default())
+        .unwrap();
     assert!(run.world().given().is_empty() && run.has_changes());
+}
+
+#[test]
+fn reload_promises_the_acknowledged_writes_only_if_it_keeps_them() {
+    for (fault, is_lost) in
+        [("disk slow n1 5ms", false), ("skip-sync log", true), ("disk lie n1", true)]
+    {
+        let mut tab = Tab::by_hand("zookeeper");
+        tab.write("cat");
+        tab.watch();
+        tab.type_in(fault);
+        tab.write("dog");
+        tab.watch();
+        let id = tab.ask(|id| Command::Flushed { id });
+        assert_eq!(tab.answer(id), Ok(Answer::Done));
+        let recovery = revive(tab.shelf.read()).expect("it is stored").recovery;
+        let value = tab.reloaded().world().machine(Node(1)).server().unwrap().value(b"/pet");
+        assert_eq!(
+            (recovery.may_lose_writes, value.unwrap() != b"dog"),
+            (is_lost, is_lost),
+            "{fault}"
+        );
+    }
 }

@@ -9,7 +9,8 @@ use std::sync::Arc;
 
 use super::leader::{HandlerPhase, unexpected};
 use super::{
-    Bug, ExitReason, Forwarded, Io, Link, Packet, Peer, Proposal, QuorumEvent, Role, ServerId,
+    Bug, Decision, ExitReason, Forwarded, Io, Link, Packet, Peer, Proposal, QuorumEvent, Role,
+    ServerId,
 };
 use crate::code::Code;
 use crate::request::Write;
@@ -200,7 +201,9 @@ impl Peer {
                 Packet::InformAndActivate { proposal, leader },
             ),
         };
-        self.leader().outstanding.pop_front();
+        if let Some(Outstanding { zxid, acks }) = self.leader().outstanding.pop_front() {
+            self.decide(Decision::Commit { zxid, acks }, io);
+        }
         for link in self.recipients(|handler| !handler.is_observer) {
             self.send_to_learner(link, commit.clone(), io);
         }

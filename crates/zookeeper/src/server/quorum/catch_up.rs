@@ -46,7 +46,7 @@ enum Step {
 /// A synchronization in progress.
 #[derive(Debug, Clone)]
 pub(super) struct CatchUp {
-    kind: SyncKind,
+    pub(super) kind: SyncKind,
     /// The tree of a `SNAP`.
     database: Option<Database>,
     /// The last transaction that the learner has or has received.

@@ -10,7 +10,9 @@ use std::sync::Arc;
 
 use ordered::{Map, Set};
 
-use super::{Bug, Io, Notification, Peer, PeerState, QuorumEvent, Role, ServerId, Vote};
+use super::{
+    Bug, Decision, Io, Notification, Peer, PeerState, QuorumEvent, Role, ServerId, Vote, VoteField,
+};
 use crate::Zxid;
 
 /// `finalizeWait`: how long to wait for a better vote after a quorum agrees.
@@ -84,11 +86,15 @@ impl Peer {
         self.members.is_voter(id) || self.last_seen.is_voter(id)
     }
 
-    fn is_better(&self, vote: Vote, than: Vote) -> bool {
-        if self.has(Bug::VotesIgnoreEpoch) {
-            return (vote.zxid, vote.leader) > (than.zxid, than.leader);
+    /// Returns the field by which a vote is better than another, if it is.
+    fn better_by(&self, vote: Vote, than: Vote) -> Option<VoteField> {
+        if vote.epoch != than.epoch && !self.has(Bug::VotesIgnoreEpoch) {
+            (vote.epoch > than.epoch).then_some(VoteField::Epoch)
+        } else if vote.zxid != than.zxid {
+            (vote.zxid > than.zxid).then_some(VoteField::Zxid)
+        } else {
+            (vote.leader > than.leader).then_some(VoteField::Id)
         }
-        vote > than
     }
 
     fn send_ballot(&mut self, to: ServerId, ballot: Ballot, io: &mut Io<'_>) {
@@ -160,7 +166,7 @@ impl Peer {
 
     fn on_ballot(&mut self, from: ServerId, ballot: Ballot, io: &mut Io<'_>) {
         let (now_ms, proposal) = (self.now_ms(), self.election().proposal);
-        let is_better = self.is_better(ballot.vote, proposal);
+        let is_better = self.better_by(ballot.vote, proposal).is_some();
         let election = self.election();
         election.is_finalizing &= !is_better;
         if election.is_finalizing {
@@ -186,7 +192,8 @@ impl Peer {
     fn on_looking(&mut self, from: ServerId, ballot: Ballot, io: &mut Io<'_>) {
         let (is_newer, had) = (ballot.round > self.round, self.election().proposal);
         let own = if is_newer { self.first_vote() } else { had };
-        let vote = if self.is_better(ballot.vote, own) { ballot.vote } else { own };
+        let better_by = self.better_by(ballot.vote, own);
+        let vote = if better_by.is_some() { ballot.vote } else { own };
         self.round = ballot.round;
         if is_newer {
             self.election().received.clear();
@@ -194,6 +201,9 @@ impl Peer {
         if vote != had {
             self.election().proposal = vote;
             self.report(QuorumEvent::Voted { round: self.round, vote, instead_of: had }, io);
+            if let Some(by) = better_by {
+                self.decide(Decision::BetterVote { vote, than: own, by }, io);
+            }
         }
         if is_newer || vote != had {
             self.send_to_voters(io);
@@ -227,6 +237,7 @@ impl Peer {
             && is_led(&settled);
         if is_of_round && stands(&received) || stands(&settled) || stands_without_proposal {
             self.round = ballot.round;
+            self.decide(Decision::LeaderFound(ballot.vote.leader), io);
             self.conclude(ballot, io);
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::{Members, PeerState, ServerId, Vote};
+use super::{Decision, Members, PeerState, ServerId, Vote};
 use crate::Zxid;
 use crate::server::ConnectionId;
 
@@ -273,4 +273,7 @@ pub enum QuorumEvent {
         /// The server's last zxid.
         last: Zxid,
     },
+    /// The member took a branch. It is not part of the fingerprint.
+    #[serde(skip)]
+    Decided(Decision),
 }

@@ -37,6 +37,7 @@ mod catch_up;
 mod channels;
 mod commit;
 mod config;
+mod decision;
 mod dynamic;
 mod election;
 mod epochs;
@@ -54,6 +55,7 @@ mod truncate;
 mod view;
 
 pub use config::{Bug, EnsembleConfig};
+pub use decision::{Decision, VoteField};
 pub use event::{AwaitedPacket, ExitReason, QuorumEvent, SyncKind, SyncReason};
 pub use members::{Member, Members, MembersError, ServerId};
 pub use metrics::Metrics;

@@ -1,6 +1,7 @@
 //! A read-only view of an ensemble member, for the UI and the invariant checks.
 
 use super::leader::HandlerPhase;
+use super::learner::LearnerPhase;
 use super::{Bug, Members, Metrics, Peer, PeerState, Role, ServerId, SyncKind, SyncReason, Vote};
 use crate::Zxid;
 use crate::txn::Logged;
@@ -124,6 +125,13 @@ impl<'a> PeerView<'a> {
     /// Returns the last synchronization method since the member last started or led.
     pub fn last_sync(self) -> Option<SyncKind> {
         self.0.last_sync
+    }
+
+    /// Returns the method by which the member is being synchronized with its leader now.
+    pub fn current_sync(self) -> Option<SyncKind> {
+        let Role::Learning(learner) = &self.0.role else { return None };
+        let LearnerPhase::CatchingUp(catch_up) = &learner.phase else { return None };
+        Some(catch_up.kind)
     }
 
     /// Returns when a learner times out its leader, in milliseconds of uptime.

@@ -135,7 +135,9 @@ impl Request for Command {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the verb is enough for the others")]
     fn label(&self) -> Label {
         match self {
-            Command::Put(put) => Label::put(put.key.as_bytes(), put.value.as_bytes()),
+            Command::Put(put) if !put.ignore_value => {
+                Label::put(put.key.as_bytes(), put.value.as_bytes())
+            }
             Command::Compact { revision, .. } => Label::Other(format!("compact {revision}")),
             Command::Lease(_) | Command::Member(_) | Command::Maintenance(_) | Command::Call(_) => {
                 Label::Other(self.in_words().split(' ').take(2).collect::<Vec<_>>().join(" "))
@@ -145,6 +147,10 @@ impl Request for Command {
                 None => Label::Other(self.verb().to_owned()),
             },
         }
+    }
+
+    fn sets_lasting_value(&self) -> bool {
+        matches!(self, Command::Put(Put { lease: 0, ignore_value: false, ignore_lease: false, .. }))
     }
 
     fn in_words(&self) -> String {
@@ -217,6 +223,17 @@ impl Request for Command {
 
     fn is_about_members(&self) -> bool {
         matches!(self, Command::Member(_)) || self.called().is_some_and(call::is_about_members)
+    }
+
+    fn is_simulator_only(&self) -> bool {
+        matches!(
+            self,
+            Command::Maintenance(
+                Maintenance::SnapshotTake
+                    | Maintenance::SnapshotAt { .. }
+                    | Maintenance::LogCompact { .. }
+            )
+        )
     }
 
     fn is_for_leader(&self) -> bool {

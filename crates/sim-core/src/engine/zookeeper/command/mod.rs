@@ -277,6 +277,12 @@ impl Request for Command {
         self.ask.path()
     }
 
+    fn sets_lasting_value(&self) -> bool {
+        let Ask::Create(create) = &self.ask else { return matches!(self.ask, Ask::Set { .. }) };
+        let expires = create.is_ephemeral || create.is_container || create.ttl_ms > 0;
+        create.data.is_some() && !create.is_sequential && !expires
+    }
+
     fn subscription(&self) -> Option<Subscription> {
         matches!(self.ask, Ask::Connect(_))
             .then(|| Subscription::Session(self.own_session().into()))
