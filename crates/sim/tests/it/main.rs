@@ -7,6 +7,7 @@
 mod as_real;
 mod challenges;
 mod chaos;
+mod claims;
 mod console_lines;
 mod corruption;
 mod crash_test;

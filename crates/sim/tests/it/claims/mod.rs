@@ -1,0 +1,146 @@
+//! Every claim of a sentence holds in an experiment, whatever the user has done before.
+//!
+//! `user` plays random buttons and faults, and interrupts them at random stages. `experiment` checks a claim on a copy of
+//! the world, without any code of `sim_tools`. [`WORDS`] ties a sentence to its claims.
+
+mod experiment;
+mod planted;
+mod user;
+
+use sim::World;
+use sim::view::{Claim, CrashOptions, Outcome, StageView, Task};
+use sim_tools::crash_test::{CrashTest, Subject};
+use sim_tools::stages::{Preview, Stage};
+
+use self::user::User;
+use crate::support::seeds;
+
+const MOVES: usize = 14;
+
+/// Tells whether a claim is of some kind.
+type Kind = fn(&Claim) -> bool;
+
+/// A sentence with one of these phrases must carry a claim of that kind.
+const WORDS: &[(&[&str], Kind)] = &[
+    (&["survives a power cut", "keeps entry", "keeps transaction", "database has it"], |claim| {
+        matches!(claim, Claim::Survives(..))
+    }),
+    (&["would lose", "lost entry", "lost transaction", "can lose it"], |claim| {
+        matches!(claim, Claim::DoesNotSurvive(..) | Claim::NotInLog(..))
+    }),
+    (&["would not start"], |claim| matches!(claim, Claim::DoesNotStart(_))),
+    (&["still has it."], |claim| matches!(claim, Claim::InFiles(..))),
+    (&["is lost"], |claim| matches!(claim, Claim::Lost(_))),
+    (&["has survived", "back from"], |claim| matches!(claim, Claim::Shows(_, _, true))),
+    (&["back without"], |claim| matches!(claim, Claim::Shows(_, _, false))),
+    (&["That is a majority", "on disk, so", "only voter, so"], |claim| {
+        matches!(claim, Claim::OnMajority(_, _, true))
+    }),
+    (&["no majority would"], |claim| matches!(claim, Claim::OnMajority(_, _, false))),
+    (&["it is committed", "and is committed", "committed after all"], |claim| {
+        matches!(claim, Claim::Committed(_))
+    }),
+    (&["is ahead of", "refuses: its log ends"], |claim| matches!(claim, Claim::AheadOf(..))),
+    (&["is shorter"], |claim| matches!(claim, Claim::Shrunk { is_shorter: true, .. })),
+    (&["no shorter"], |claim| matches!(claim, Claim::Shrunk { is_shorter: false, .. })),
+    (&["restart does not apply", "replays only", "restart resumes"], |claim| {
+        matches!(claim, Claim::Keeps(_, _, true))
+    }),
+    (&["would not recover"], |claim| matches!(claim, Claim::Keeps(_, _, false))),
+    (&["Without a quorum"], |claim| matches!(claim, Claim::NoQuorum)),
+];
+
+fn check(preview: &Preview, Stage { event, view, .. }: &Stage) -> Result<(), String> {
+    let StageView { sentence, claims, .. } = view;
+    for (phrases, kind) in WORDS {
+        if phrases.iter().any(|phrase| sentence.contains(phrase)) && !claims.iter().any(kind) {
+            return Err(format!("no claim for: {sentence}"));
+        }
+    }
+    let world_at = |event| preview.world_at(event);
+    match claims.iter().find(|claim| !experiment::confirms(claim, *event, &world_at)) {
+        Some(claim) => {
+            Err(format!("false: {sentence}\n{claim:?}\n{}", scenario(&world_at(*event))))
+        }
+        None => Ok(()),
+    }
+}
+
+fn scenario(world: &World) -> String {
+    format!("{}# at {} ns", world.recorded(), world.now_ns())
+}
+
+/// Plays a seed, and returns the number of claims that it has checked. `edit` may falsify a stage first.
+fn play(seed: u64, edit: &dyn Fn(&mut StageView)) -> Result<usize, String> {
+    let (mut user, mut count) = (User::new(seed), 0);
+    for _ in 0..MOVES {
+        let mut preview = user.random_action();
+        preview.stages.iter_mut().for_each(|stage| edit(&mut stage.view));
+        for stage in &preview.stages {
+            check(&preview, stage)?;
+            count += stage.view.claims.len();
+        }
+        user.watch(&preview);
+    }
+    Ok(count)
+}
+
+fn assert_true(seeds: std::ops::Range<u64>) {
+    let (mut count, mut failures) = (0, Vec::new());
+    for seed in seeds.clone() {
+        match play(seed, &|_| {}) {
+            Ok(checked) => count += checked,
+            Err(why) => failures.push(format!("seed {seed}: {why}")),
+        }
+    }
+    println!("{count} claims hold");
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+    assert!(count >= seeds.count(), "too few claims: {count}");
+}
+
+#[test]
+fn claims_of_a_few_users_hold() {
+    assert_true(0..8);
+}
+
+#[test]
+#[ignore = "long: an experiment for each claim of 300 users"]
+fn claims_of_many_users_hold() {
+    assert_true(seeds(8..308));
+}
+
+#[test]
+#[ignore = "long: a crash test, and a power cut after each event of its write"]
+fn claims_of_the_crash_test_hold() {
+    let mut count = 0;
+    for seed in seeds(0..40) {
+        let mut user = User::new(seed);
+        for _ in 0..seed % 4 {
+            let preview = user.random_action();
+            user.watch(&preview);
+        }
+        let write = Task::Write { key: "/cup".to_owned(), value: "tea".to_owned() };
+        let Some(preview) = user.press(&write, None) else { continue };
+        let outcome =
+            preview.world_at(preview.end.0).trails().last().and_then(|trail| trail.outcome);
+        if outcome != Some(Outcome::Acknowledged) {
+            continue;
+        }
+        let test = Subject::of_preview(&preview)
+            .and_then(|subject| CrashTest::new(subject, &CrashOptions::default()));
+        let Ok(mut test) = test else { continue };
+        while test.advance().is_some() {}
+        if let Some(claim) = test.claim() {
+            let is_true =
+                experiment::confirms(&claim, preview.end.0, &|event| preview.world_at(event));
+            assert!(
+                is_true,
+                "seed {seed}: {:?}\n{}",
+                test.grid().conclusion,
+                scenario(&preview.world_at(preview.end.0))
+            );
+            count += 1;
+        }
+    }
+    assert!(count > 0, "no crash test has passed");
+}
