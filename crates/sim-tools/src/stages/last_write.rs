@@ -246,12 +246,14 @@ impl Interrupted {
         let label = write.label.clone();
         let stage = |name, sentence| StageView::of_cluster(world.leader(), name, sentence);
         let mut servers = world.machines().iter().filter_map(Machine::server);
-        let stage = if servers.any(|server| narrator(world).is_error(write.index, server)) {
+        let stage = if servers.clone().any(|server| narrator(world).is_error(write.index, server)) {
             stage(
                 text!("stage" => "Failed"),
                 say!("The leader has rejected {label}, and logged only an error."),
             )
-        } else if trail.is_committed() {
+        } else if trail.is_committed()
+            && !servers.any(|server| narrator(world).has_replaced(&write, server))
+        {
             let sentence = if trail.outcome == Some(Outcome::Unknown) {
                 say!(
                     "{label} is committed after all. To lose a write, crash all servers before their fsync."

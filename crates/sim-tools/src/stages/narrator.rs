@@ -45,6 +45,12 @@ pub(crate) trait Narrator: Sync {
         false
     }
 
+    /// Whether the server has committed another entry at a write's position, although the request's trace takes it for the
+    /// write. That happens when a lost fsync lets a term repeat.
+    fn has_replaced(&self, _write: &LoggedWrite, _server: &Server) -> bool {
+        false
+    }
+
     /// Describes a step of a write on its leader.
     fn write(&self, kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView>;
 

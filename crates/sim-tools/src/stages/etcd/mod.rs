@@ -40,6 +40,12 @@ impl narrator::Narrator for Narrator {
         say!("entry {index}")
     }
 
+    fn has_replaced(&self, write: &LoggedWrite, server: &Server) -> bool {
+        let entry = view(server).entries(write.index..write.index + 1).pop();
+        server.status().commit >= write.index
+            && entry.is_some_and(|entry| !recovered::is_entry_of(&entry, write))
+    }
+
     fn write(&self, kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec<StageView> {
         write::stages(kind, write, server)
     }

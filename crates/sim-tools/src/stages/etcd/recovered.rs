@@ -5,7 +5,7 @@ use ::etcd::server::{Effects, Input, Phase, Server, ServerConfig, ServerEvent, V
 use bytes::Bytes;
 use disk::Disk;
 use sim::engine::etcd::wording::content;
-use sim::view::{Content, LoggedWrite, Saved};
+use sim::view::{Content, Label, LoggedWrite, Saved};
 
 use crate::stages::durability::{Found, Recovered, reflects};
 
@@ -66,9 +66,12 @@ impl Recovered for Restarted {
 }
 
 /// A server that has lost its term can use an index and a term a second time, so the contents must match too.
-fn is_entry_of(entry: &raft::Entry, write: &LoggedWrite) -> bool {
-    entry.term == write.term
-        && (write.label.key().is_none() || content(entry) == Content::Command(write.label.clone()))
+pub(super) fn is_entry_of(entry: &raft::Entry, write: &LoggedWrite) -> bool {
+    let has_content = match write.label {
+        Label::Put { .. } => content(entry) == Content::Command(write.label.clone()),
+        Label::Other(_) => !entry.data.is_empty(),
+    };
+    entry.term == write.term && has_content
 }
 
 pub(super) fn shows(view: View<'_>, write: &LoggedWrite) -> bool {

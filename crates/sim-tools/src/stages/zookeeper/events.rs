@@ -113,11 +113,12 @@ fn of_quorum(event: &QuorumEvent, world: &World, node: Node) -> Option<(Topic, S
     Some((Topic::Election(node), election))
 }
 
-/// Returns the candidate of a vote, if the vote still describes it. A server resends its last vote, however old.
+/// Returns the candidate of a vote, if the vote still describes it. A server resends its last vote, however old, and an
+/// observer's first vote has no candidate.
 fn candidate(world: &World, vote: Vote) -> Option<Node> {
     world.up().find(|node| {
         let peer = world.machine(*node).server().and_then(|server| view(server).peer());
-        peer.is_some_and(|peer| peer.own_vote() == vote)
+        peer.is_some_and(|peer| peer.own_vote() == vote && vote.leader != Vote::NOBODY)
     })
 }
 
