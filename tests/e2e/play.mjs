@@ -198,6 +198,7 @@ const flip = (remedy) => async (visitor) => {
   const { page } = visitor;
   const server = await visitor.leader();
   await press(visitor, "Write");
+  await over(visitor);
   await press(visitor, "Flip a bit");
   await walk(visitor, { Exit: () => shows(page, ".inside .logfile .tile.torn", "corrupt") });
   await press(visitor, `${remedy} ${server}`);
