@@ -25,6 +25,11 @@ pub trait Flags {
     /// The number of applied entries between two snapshots.
     fn snapshot_entries(&self) -> u64;
 
+    /// Whether a setting switches off the fsyncs with this purpose.
+    fn skips_sync(&self, _purpose: disk::Purpose) -> bool {
+        false
+    }
+
     /// Rejects settings that are invalid for a cluster of this size.
     fn check(&self, _nodes: u32, _column: u32) -> Result<(), Problem> {
         Ok(())

@@ -42,7 +42,7 @@ pub(super) fn is_reliable(world: &World, node: Node) -> bool {
     world.disk(node).is_reliable()
         && !world.faults_fired().contain("disk remove")
         && world.bug_names().is_empty()
-        && narrator(world).syncs_everything(world.machine(node))
+        && world.syncs_everything()
 }
 
 /// Whether the guarantees of the protocol hold.

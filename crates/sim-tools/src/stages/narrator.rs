@@ -74,11 +74,6 @@ pub(crate) trait Narrator: Sync {
     /// Says what the command `campaign` has just done to a server.
     fn timeout(&self, world: &World, node: Node) -> Phrase;
 
-    /// Whether the server's settings switch off none of its fsyncs.
-    fn syncs_everything(&self, _machine: &Machine) -> bool {
-        true
-    }
-
     /// Starts a second server of a machine from this disk. `None` if it refuses the files.
     fn recover(&self, machine: &Machine, disk: Disk) -> Option<Box<dyn Recovered>>;
 

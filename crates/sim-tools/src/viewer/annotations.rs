@@ -5,7 +5,6 @@ use sim::activity::{Activity, Campaign, Requests};
 use sim::base::{ClientId, MILLISECOND_NS, Node, Role};
 use sim::client::Watcher;
 use sim::engine::Ended;
-use sim::engine::Settings;
 use sim::machine::Machine;
 use sim::trails::Followed;
 use sim::view::{
@@ -40,7 +39,7 @@ pub(super) fn annotations(
         machine.is_up() && (machine.is_armed() || machine.disk.is_counting_down())
     };
     let skips_syncs = !world.skipped_syncs().is_empty()
-        || matches!(&world.spec().engine, Settings::Zookeeper(settings) if !settings.force_sync);
+        || world.spec().engine.flags().skips_sync(disk::Purpose::Log);
     Annotations {
         key: key.as_deref().map(excerpt),
         values: key

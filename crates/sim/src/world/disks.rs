@@ -1,12 +1,11 @@
 //! Applies disk faults: bit flips, bad sectors, skipped fsyncs, and pages that are written early or never.
 
-use disk::{DiskError, Faults, Recorded};
+use disk::{DiskError, Faults, Purpose, Recorded};
 use phrase::say;
 
 use super::World;
 use crate::activity::Flipped;
 use crate::base::Node;
-use crate::engine::Settings;
 use crate::fault::{KINDS, Survival};
 use crate::machine::{Excuse, Machine, Survivors};
 use crate::trace::TraceEvent;
@@ -18,7 +17,13 @@ impl World {
         KINDS.iter().any(|kind| {
             matches!(kind.survival, Survival::NotSurvived(_)) && fired.contain(kind.name)
         }) || !self.bugs.is_empty()
-            || matches!(&self.spec.engine, Settings::Zookeeper(own) if !own.force_sync || !own.syncs_snapshots)
+            || !self.syncs_everything()
+    }
+
+    /// Whether the `cluster` line switches off no fsync.
+    pub fn syncs_everything(&self) -> bool {
+        let flags = self.spec.engine.flags();
+        !flags.skips_sync(Purpose::Log) && !flags.skips_sync(Purpose::Snapshot)
     }
 
     pub(crate) fn flip(&mut self, node: Node, path: &str, offset: u64, bit: u8) {

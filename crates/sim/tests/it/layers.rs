@@ -16,7 +16,7 @@ const TABLES: &[(&str, &str)] = &[
     ("sim-core", "engine/mod.rs"),
     ("sim-check", "engines.rs"),
     ("sim-tools", "viewer/engine.rs"),
-    ("sim-tools", "stages/observer.rs"),
+    ("sim-tools", "stages/narrator.rs"),
     ("sim-tools", "crash_test/durability.rs"),
 ];
 

@@ -287,6 +287,11 @@ impl Flags for Settings {
         ]
     }
 
+    fn skips_sync(&self, purpose: disk::Purpose) -> bool {
+        purpose == disk::Purpose::Log && !self.force_sync
+            || purpose == disk::Purpose::Snapshot && !self.syncs_snapshots
+    }
+
     fn snapshot_entries(&self) -> u64 {
         self.snapshot_count
     }

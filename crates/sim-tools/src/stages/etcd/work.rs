@@ -366,11 +366,10 @@ impl Size {
     fn of(world: &World, node: Node) -> Option<Size> {
         let (backend, disk) =
             (view(world.machine(node).server()?).store()?.backend(), world.disk(node));
-        Some(Size {
-            event: world.event(),
-            pages: backend.db().file().meta().high_water,
-            file_bytes: disk.len(disk.open(backend.path()).ok()?),
-        })
+        // The server's own state can already include its next commit.
+        let file = disk.open(backend.path()).ok()?;
+        let pages = bolt::File::open_mapped(disk.map(file).ok()?).ok()?.meta().high_water;
+        Some(Size { event: world.event(), pages, file_bytes: disk.len(file) })
     }
 }
 

@@ -124,11 +124,6 @@ impl narrator::Narrator for Narrator {
         }
     }
 
-    fn syncs_everything(&self, machine: &Machine) -> bool {
-        let config = last_process(machine).map(|server| view(server).config());
-        config.is_none_or(|config| config.force_sync && config.syncs_snapshots)
-    }
-
     fn recover(&self, machine: &Machine, disk: Disk) -> Option<Box<dyn Recovered>> {
         Some(Box::new(recovered::start(view(last_process(machine)?).config(), disk)?))
     }

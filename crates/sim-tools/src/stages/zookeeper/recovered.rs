@@ -61,6 +61,12 @@ impl Recovered for Restarted {
 }
 
 pub(super) fn shows(database: &Database, write: &LoggedWrite) -> bool {
+    // The request does not have the path of a sequential znode.
+    if write.key.is_none()
+        && database.tree.nodes().any(|(_, znode)| znode.stat.mzxid == zxid(write.index))
+    {
+        return true;
+    }
     let znode = write.key.as_ref().and_then(|path| database.tree.node(path));
     let value = znode.map(|znode| (znode.data.as_deref().unwrap_or_default(), znode.stat.mzxid.0));
     database.last_processed >= zxid(write.index) && reflects(write, zxid(write.index).0, value)

@@ -182,6 +182,11 @@ fn is_in_data(server: &Server, write: &LoggedWrite) -> bool {
         }
         Server::Zookeeper(zookeeper) => {
             let Some(database) = zookeeper.server().view().database() else { return false };
+            // A sequential znode is found by its value.
+            let mut values = database.tree.nodes().filter_map(|(_, znode)| znode.data.as_deref());
+            if write.key.is_none() && values.any(|value| Some(value) == value_of(write)) {
+                return true;
+            }
             (
                 database.last_processed.0.cast_unsigned(),
                 database.tree.node(&key).map(|znode| znode.stat.mzxid.0),

@@ -100,13 +100,17 @@ fn assert_true(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn claims_of_a_few_users_hold() {
-    assert_true(0..8);
+    assert_true(0..4);
+    // These have found a repeated term, an observer's vote, a commit just after a defragmentation, and a sequential znode.
+    for seed in [35, 261, 50_505, 50_537] {
+        assert_true(seed..seed + 1);
+    }
 }
 
 #[test]
 #[ignore = "long: an experiment for each claim of 300 users"]
 fn claims_of_many_users_hold() {
-    assert_true(seeds(8..308));
+    assert_true(seeds(4..304));
 }
 
 #[test]
