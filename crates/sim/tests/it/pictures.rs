@@ -144,7 +144,7 @@ fn pictures_hide_the_votes_after_the_election() {
 #[test]
 fn pictures_name_the_operation_of_a_client() {
     let lines = [
-        ("raft compact n1 2", "raft compact"),
+        ("alarm list", "alarm list"),
         ("member list", "member list"),
         ("call KV/Put CgFhEgEx", "put a"),
     ];
