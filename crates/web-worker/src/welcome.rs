@@ -22,7 +22,7 @@ pub fn welcome(name: &str) -> Option<&'static str> {
     match name {
         "etcd" => Some(FIRST_VISIT),
         "etcd-5" => Some(
-            "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=1MB \
+            "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=32KiB max-wals=2 max-snapshots=2 \
             version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000\n",
         ),
         "zookeeper" => Some(

@@ -30,6 +30,11 @@ pub trait Flags {
         false
     }
 
+    /// Returns the schedule on which a machine runs the operator's purge, if it does.
+    fn autopurge(&self) -> Option<Autopurge> {
+        None
+    }
+
     /// Rejects settings that are invalid for a cluster of this size.
     fn check(&self, _nodes: u32, _column: u32) -> Result<(), Problem> {
         Ok(())
@@ -40,6 +45,20 @@ pub trait Flags {
 
     /// Resolves only the release, which everything else may depend on.
     fn choose_release(&mut self, _seed: u64) {}
+}
+
+/// A purge that runs after each startup, and then at an interval.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Autopurge {
+    /// The time between two purges.
+    pub interval_ns: u64,
+    /// The number of snapshots that stay.
+    pub snapshots: u32,
+}
+
+impl Autopurge {
+    /// ZooKeeper keeps at least this many snapshots. The command `purge` keeps exactly this many.
+    pub const SNAPSHOTS_MIN: u32 = 3;
 }
 
 /// An engine's client command, as the simulator sees it.

@@ -23,7 +23,7 @@ use serde::Serialize;
 
 pub(crate) use self::contract::Flags;
 pub use self::contract::{
-    Ballot, Ending, Event, Flag, LogStep, Packet, Part, Request, Segment, Warning,
+    Autopurge, Ballot, Ending, Event, Flag, LogStep, Packet, Part, Request, Segment, Warning,
 };
 /// The state that a machine keeps about its servers outside the disk. Only etcd uses it.
 pub(crate) use self::etcd::Memory;

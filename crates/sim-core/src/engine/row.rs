@@ -76,8 +76,8 @@ pub struct Engine {
     pub newest_bit: fn(&Machine) -> Option<Flip>,
     /// Runs `quorarium repair` on the files of a data directory.
     pub(crate) repair: fn(&ClusterSpec, Vec<DataFile>) -> Result<Repair, Phrase>,
-    /// Returns the files in the log directory that an operator's purge deletes.
-    pub(crate) old_files: fn(&Disk) -> Vec<String>,
+    /// Returns the files in the log directory that an operator's purge deletes if it keeps this many snapshots.
+    pub(crate) old_files: fn(&Disk, u32) -> Vec<String>,
     /// Evaluates the expectations that apply only to ensembles.
     pub find: Option<Find>,
     /// Returns the last index of the log that a machine has stored; `None` if servers have no common log.

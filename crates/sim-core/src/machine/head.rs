@@ -102,6 +102,7 @@ impl Machine {
             tick_ns: spec.tick_ns,
             election_ns: spec.tick_ns * u64::from(spec.election_ticks),
             started_ns: 0,
+            autopurged_ns: None,
             alarm: None,
             syncs: 0,
             previous_status: ServerStatus::default(),

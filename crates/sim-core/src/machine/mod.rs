@@ -124,6 +124,8 @@ pub struct Machine {
     pub election_ns: u64,
     /// When the process started.
     pub started_ns: u64,
+    /// When autopurge last ran in this process.
+    pub autopurged_ns: Option<u64>,
     /// The queued event for the process's next timer.
     pub alarm: Option<Key>,
     syncs: u32,
@@ -292,6 +294,7 @@ impl Machine {
         (self.tick_ns, self.started_ns) = (site.spec.tick_ns, now_ns);
         self.election_ns = self.tick_ns * u64::from(site.spec.election_ticks);
         self.alarm = None;
+        self.autopurged_ns = None;
         self.traps.set_on(self.engine, &mut self.disk);
         let server = (self.engine.start)(site, &mut self.memory, bugs, &mut self.node_stream);
         self.member_id = server.member_id();

@@ -6,6 +6,7 @@ use files::{DataFile, NewFiles};
 use phrase::{Phrase, say};
 
 use super::Machine;
+use crate::engine::Autopurge;
 use crate::path::parent;
 use crate::scenario::ClusterSpec;
 
@@ -56,13 +57,31 @@ impl Machine {
 
     /// Returns the names of the files that a purge deletes.
     pub fn old_files(&self) -> Vec<String> {
-        (self.engine.old_files)(&self.disk)
+        (self.engine.old_files)(&self.disk, Autopurge::SNAPSHOTS_MIN)
     }
 
-    /// Deletes the old files. The sync stands for the file system's next journal commit.
+    /// Deletes the old files.
     pub fn purge(&mut self) -> Result<(), DiskError> {
+        self.remove_durably(&self.old_files())
+    }
+
+    /// Runs autopurge if it is due, and returns whether it has deleted files.
+    pub fn autopurge(&mut self, now_ns: u64, rule: Autopurge) -> Result<bool, DiskError> {
+        if self.autopurged_ns.is_some_and(|last_ns| now_ns - last_ns < rule.interval_ns) {
+            return Ok(false);
+        }
+        self.autopurged_ns = Some(now_ns);
+        let names = (self.engine.old_files)(&self.disk, rule.snapshots);
+        if !names.is_empty() {
+            self.remove_durably(&names)?;
+        }
+        Ok(!names.is_empty())
+    }
+
+    /// Deletes files in the log directory. The sync stands for the file system's next journal commit.
+    fn remove_durably(&mut self, names: &[String]) -> Result<(), DiskError> {
         let (folder, mut disk) = (self.engine.layout.log_dir, self.disk.clone());
-        for name in self.old_files() {
+        for name in names {
             disk.remove(&format!("{folder}/{name}"))?;
         }
         let ticket = disk.sync_dir(folder)?;

@@ -81,6 +81,7 @@ impl World {
         self.queue.push(next_ns, Due::Tick(node));
         self.expect_timers(node);
         self.feed(node, Input::Tick);
+        self.autopurge(node);
         if self.host.is_used() {
             self.exit_without_directory(node);
         }

@@ -1,4 +1,5 @@
-//! Executes `campaign`, `snapshot`, `purge` and `repair-files`. The trace reports a command that cannot act.
+//! Executes `campaign`, `snapshot`, `purge` and `repair-files`, and runs autopurge. The trace reports a command that
+//! cannot act.
 
 use phrase::{Phrase, say};
 
@@ -40,6 +41,18 @@ impl World {
             self.checks.synced(&self.machines[node.index()], true);
         } else {
             self.record(TraceEvent::Skipped(node));
+        }
+    }
+
+    /// Runs at each tick. As in ZooKeeper, a purge that fails does not stop the server.
+    pub(super) fn autopurge(&mut self, node: Node) {
+        let rule = self.spec.engine.flags().autopurge();
+        let Some(rule) = rule.filter(|_| self.is_running(node)) else { return };
+        let now_ns = self.now_ns;
+        match self.machine_mut(node).autopurge(now_ns, rule) {
+            Ok(true) => self.checks.synced(&self.machines[node.index()], true),
+            Ok(false) => {}
+            Err(_) => self.record(TraceEvent::Skipped(node)),
         }
     }
 

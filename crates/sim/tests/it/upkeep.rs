@@ -1,6 +1,6 @@
-//! Tests `campaign`, `repair-files`, and ZooKeeper's `snapshot` and `purge`.
+//! Tests `campaign`, `repair-files`, ZooKeeper's `snapshot` and `purge`, and the settings of automatic purges.
 
-use sim::{Node, World};
+use sim::{Node, Scenario, World};
 
 use crate::support::{conditions, played, run_for, transcript, typed};
 
@@ -62,4 +62,57 @@ fn repair_files_corrects_bit_rot_for_good() {
     typed(&mut world, "reload");
     run_for(&mut world, 3);
     assert_eq!(conditions(&world), "uuu");
+}
+
+fn count_files(world: &World, directory: &str, part: &str) -> usize {
+    let entries = world.disk(Node(1)).list(directory).unwrap();
+    entries.iter().filter(|entry| entry.name.contains(part)).count()
+}
+
+#[test]
+fn purge_of_etcd_keeps_as_many_files_as_the_settings_or_the_flags_say() {
+    let kept = |settings: &str, start: &str| {
+        let world = played(&format!(
+            "cluster etcd nodes=1 segment=4KiB snapshot-count=1 {settings}\n\
+             2s load put value=1KB rate=20/s count=40\n5s kill n1\n6s {start}"
+        ));
+        let layout = &world.spec().engine.engine().layout;
+        [(layout.log_dir, ".wal"), (sim::engine::etcd::SNAP_DIR, ".snap")]
+            .map(|(directory, part)| count_files(&world, directory, part))
+    };
+    assert_eq!(kept("", "restart n1"), [5, 5]);
+    assert_eq!(kept("max-wals=2 max-snapshots=3", "restart n1"), [2, 3]);
+    assert!(kept("max-wals=0 max-snapshots=0", "restart n1").iter().all(|count| *count > 9));
+    assert_eq!(kept("max-wals=2 max-snapshots=3", "start n1 --max-wals=4"), [4, 3]);
+}
+
+#[test]
+fn autopurge_runs_at_its_interval_and_after_a_restart() {
+    for nodes in [1, 3] {
+        let kept = |settings: &str, line: &str| {
+            let world = played(&format!(
+                "cluster zookeeper nodes={nodes} tick=500ms snapCount=10 {settings}\n\
+                 2s load put key=a value=2B rate=10/s count=80\n15s {line}"
+            ));
+            assert_eq!(world.machine(Node(1)).server().unwrap().value(b"/a").unwrap(), b"80");
+            assert!(world.checks().results().violations().is_empty());
+            count_files(&world, sim::engine::zookeeper::LOG_DIR, "snapshot.")
+        };
+        assert!(kept("autopurge.purgeInterval=0", "reload") > 7);
+        assert!(kept("autopurge.purgeInterval=1", "heal") > 7);
+        assert_eq!(kept("autopurge.purgeInterval=2s", "heal"), 3);
+        assert_eq!(kept("autopurge.purgeInterval=1 autopurge.snapRetainCount=5", "reload"), 5);
+    }
+}
+
+#[test]
+fn autopurge_settings_take_hours_and_at_least_three_snapshots() {
+    let parsed = |setting: &str| Scenario::parse(&format!("cluster zookeeper autopurge.{setting}"));
+    assert_eq!(
+        parsed("purgeInterval=2").unwrap().cluster,
+        parsed("purgeInterval=7200s").unwrap().cluster
+    );
+    for setting in ["snapRetainCount=2", "purgeInterval=1ms", "purgeInterval=99999999999"] {
+        assert!(parsed(setting).is_err(), "{setting}");
+    }
 }

@@ -34,6 +34,8 @@ fn flags(spec: &ClusterSpec, config: ServerConfig) -> ServerConfig {
         election_ticks: spec.election_ticks,
         tick_ns: spec.tick_ns,
         segment_bytes: own.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES),
+        max_wals: usize::try_from(own.max_wals).unwrap_or(usize::MAX),
+        max_snapshots: usize::try_from(own.max_snapshots).unwrap_or(usize::MAX),
         snapshot_count: own.snapshot_count,
         catch_up_entries: own.catch_up_entries,
         data_dir: DATA_DIR.to_owned(),

@@ -20,10 +20,12 @@ const NUMBERS: [(&str, &str, &str); 6] = [
 ];
 
 /// Flags that set the setting of the same name, also to 0. Each has its unit.
-const VERBATIM: [(&str, &str); 4] = [
+const VERBATIM: [(&str, &str); 6] = [
     ("pre-vote", ""),
     ("strict-reconfig-check", ""),
     ("max-txn-ops", ""),
+    ("max-wals", ""),
+    ("max-snapshots", ""),
     ("max-request-bytes", "B"),
 ];
 
@@ -38,7 +40,7 @@ const SWITCHES: [(&str, &str); 3] = [
 const OTHERS: &str = "name data-dir listen-client-urls advertise-client-urls listen-peer-urls initial-advertise-peer-urls
     initial-cluster initial-cluster-state initial-cluster-token force-new-cluster quota-backend-bytes
     heartbeat-interval election-timeout auto-compaction-mode auto-compaction-retention compact-hash-check-enabled
-    compact-hash-check-time max-snapshots max-wals watch-progress-notify-interval";
+    compact-hash-check-time watch-progress-notify-interval";
 
 /// Returns the cluster's settings with those that the flags ask for. An error names the flag.
 pub fn with_flags(spec: &ClusterSpec, flags: &Flags) -> Result<ClusterSpec, String> {

@@ -133,14 +133,10 @@ impl Launch {
         };
         let flags = flags.completed(own.node(), more);
         let spec = with_flags(spec, &flags)?;
-        let count =
-            |name| flags.text(name).parse().map_err(|_| format!("--{name} must not be negative"));
         let config = ServerConfig {
             name: flags.text("name"),
             client_url: flags.list("advertise-client-urls").into_iter().next().unwrap_or_default(),
             forces_new_cluster: flags.is_true("force-new-cluster"),
-            max_wals: count("max-wals")?,
-            max_snapshots: count("max-snapshots")?,
             peers: Vec::new(),
             ..spare(&spec, own.node())
         };

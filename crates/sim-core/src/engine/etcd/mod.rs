@@ -98,7 +98,7 @@ pub(super) static ENGINE: Engine = Engine {
     rot: rot::choose,
     newest_bit: rot::newest,
     repair: repair::repair,
-    old_files: |_| Vec::new(),
+    old_files: |_, _| Vec::new(),
     find: None,
     stored_index: Some(stored::index),
     data: data::data,

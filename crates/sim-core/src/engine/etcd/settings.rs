@@ -73,6 +73,10 @@ pub struct Settings {
     pub pre_vote: PreVote,
     /// The size at which a WAL segment is cut; etcd's 64 MB if it is not set.
     pub segment_bytes: Option<u64>,
+    /// The number of WAL segments that a purge keeps (`--max-wals`). 0 keeps all.
+    pub max_wals: u64,
+    /// The number of snapshot files that a purge keeps (`--max-snapshots`). 0 keeps all.
+    pub max_snapshots: u64,
     /// The etcd release whose behavior the servers follow.
     pub version: Version,
     /// The last minor version that the seed may choose instead, for `version=3.5..3.7`. A world has made the choice.
@@ -118,6 +122,8 @@ impl Default for Settings {
         Settings {
             pre_vote: PreVote::Always,
             segment_bytes: None,
+            max_wals: 5,
+            max_snapshots: 5,
             version: Version::default(),
             last_minor: None,
             snapshot_count: Version::DEFAULT.snapshot_count(),
@@ -150,6 +156,8 @@ pub(super) const KEYS: &[&str] = &[
     "latency",
     "sync",
     "segment",
+    "max-wals",
+    "max-snapshots",
     "version",
     "snapshot-count",
     "catch-up",
@@ -172,7 +180,7 @@ pub(super) const KEYS: &[&str] = &[
 
 pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [tick=T] \
                                 [election=TICKS] [pre-vote=true|false|mixed|any] [latency=T..T] [sync=T..T] [segment=SIZE] \
-                                [version=3.N.N|3.N..3.N] [snapshot-count=N] [catch-up=N] \
+                                [max-wals=N] [max-snapshots=N] [version=3.N.N|3.N..3.N] [snapshot-count=N] [catch-up=N] \
                                 [batch-interval=T] [compaction-batch=N] [quota=SIZE|none] \
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [compact-hash-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
                                 [auth-token=simple] [confirm-leases=true|false] [max-txn-ops=N] [max-request-bytes=SIZE] \
@@ -215,6 +223,10 @@ impl Flags for Settings {
                 let most = u64::from(COMPACTION_BATCH_MAX);
                 self.compaction_batch =
                     small(value.number_in(1, most, text!("a number of revisions"))?);
+            }
+            "max-wals" => self.max_wals = value.number(text!("expected" => "a number"))?,
+            "max-snapshots" => {
+                self.max_snapshots = value.number(text!("expected" => "a number"))?;
             }
             "quota" if value.text == "none" => self.quota_bytes = NO_QUOTA,
             "quota" => self.quota_bytes = value.size_in(1, QUOTA_BYTES_MAX)?,
@@ -270,6 +282,8 @@ impl Flags for Settings {
                 ),
             ),
             ("snapshot-count", count.map(|count| count.to_string()).unwrap_or_default()),
+            ("max-wals", self.max_wals.to_string()),
+            ("max-snapshots", self.max_snapshots.to_string()),
             ("catch-up", self.catch_up_entries.to_string()),
             ("batch-interval", print_time(self.batch_interval_ns)),
             ("compaction-batch", self.compaction_batch.to_string()),

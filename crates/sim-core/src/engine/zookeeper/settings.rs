@@ -5,8 +5,8 @@ use ::zookeeper::server::quorum::{EnsembleConfig, Members};
 use phrase::{say, text};
 
 use super::ensemble::member;
-use crate::base::{MILLISECOND_NS, Node, SECOND_NS, print_size, print_time};
-use crate::engine::Flags;
+use crate::base::{MILLISECOND_NS, Node, SECOND_NS, TIME_MAX_NS, print_size, print_time};
+use crate::engine::{Autopurge, Flags};
 use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
 use crate::scenario::{ClusterSpec, small, time_or_milliseconds, yes_or_no};
@@ -19,6 +19,10 @@ pub struct Settings {
     pub snapshot_count: u64,
     /// `preAllocSize`: the increment by which a log file grows.
     pub preallocation_bytes: u64,
+    /// `autopurge.snapRetainCount`: the number of snapshots that autopurge keeps.
+    pub retained_snapshots: u32,
+    /// `autopurge.purgeInterval`; `None` if autopurge is disabled.
+    pub purge_interval_ns: Option<u64>,
     /// `minSessionTimeout`; two ticks by default.
     pub session_timeout_min_ns: Option<u64>,
     /// `maxSessionTimeout`; 20 ticks by default.
@@ -60,6 +64,8 @@ impl Default for Settings {
         Settings {
             snapshot_count: 1_000,
             preallocation_bytes: 64 << 10,
+            retained_snapshots: Autopurge::SNAPSHOTS_MIN,
+            purge_interval_ns: None,
             session_timeout_min_ns: None,
             session_timeout_max_ns: None,
             force_sync: true,
@@ -95,6 +101,8 @@ pub(super) const KEYS: &[&str] = &[
     "sync",
     "snapCount",
     "preAllocSize",
+    "autopurge.snapRetainCount",
+    "autopurge.purgeInterval",
     "minSessionTimeout",
     "maxSessionTimeout",
     "forceSync",
@@ -113,6 +121,7 @@ pub(super) const KEYS: &[&str] = &[
 pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N] [observers=N] [tickTime=T] \
                                 [initLimit=N] [syncLimit=N] [cnxTimeout=T] [latency=T|T..T] [sync=T|T..T] \
                                 [snapCount=N] [preAllocSize=SIZE] [minSessionTimeout=T] [maxSessionTimeout=T] \
+                                [autopurge.snapRetainCount=N] [autopurge.purgeInterval=HOURS|T] \
                                 [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
                                 [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false] \
                                 [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS] \
@@ -120,6 +129,7 @@ pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N]
 
 /// Every server of an election talks to every other one, and real ensembles seldom have more than seven voters.
 pub(super) const NODES_MAX: u32 = 25;
+const HOUR_NS: u64 = 3_600 * SECOND_NS;
 const LIMIT_TICKS_MAX: u64 = 1_000;
 const COMMIT_LOG_COUNT_MAX: u64 = 100_000;
 /// The end of the year 9999.
@@ -192,6 +202,16 @@ fn switch(word: &Word) -> Result<bool, Problem> {
     }
 }
 
+/// Parses a time. As in `zoo.cfg`, a bare number means hours, and 0 disables autopurge.
+fn purge_interval(word: &Word) -> Result<Option<u64>, Problem> {
+    let interval_ns = if word.text.bytes().all(|byte| byte.is_ascii_digit()) {
+        word.number_in(0, TIME_MAX_NS / HOUR_NS, text!("expected" => "a number"))? * HOUR_NS
+    } else {
+        word.time_from(SECOND_NS)?
+    };
+    Ok((interval_ns > 0).then_some(interval_ns))
+}
+
 /// Parses a user and a base64 digest. The `cluster` line prints them without quotes.
 fn digest(word: &Word) -> Result<String, Problem> {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "+/=:_-.".contains(letter);
@@ -216,6 +236,12 @@ impl Flags for Settings {
             "maxSessionTimeout" => {
                 self.session_timeout_max_ns = Some(time_or_milliseconds(value)?);
             }
+            "autopurge.snapRetainCount" => {
+                let (least, what) =
+                    (Autopurge::SNAPSHOTS_MIN.into(), text!("expected" => "a number"));
+                self.retained_snapshots = small(value.number_in(least, u32::MAX.into(), what)?);
+            }
+            "autopurge.purgeInterval" => self.purge_interval_ns = purge_interval(value)?,
             "forceSync" => self.force_sync = switch(value)?,
             "syncSnapshots" => self.syncs_snapshots = yes_or_no(value)?,
             "enforceQuota" => self.enforces_quota = yes_or_no(value)?,
@@ -267,6 +293,8 @@ impl Flags for Settings {
         vec![
             ("snapCount", self.snapshot_count.to_string()),
             ("preAllocSize", print_size(self.preallocation_bytes)),
+            ("autopurge.snapRetainCount", self.retained_snapshots.to_string()),
+            ("autopurge.purgeInterval", time(self.purge_interval_ns)),
             ("minSessionTimeout", time(self.session_timeout_min_ns)),
             ("maxSessionTimeout", time(self.session_timeout_max_ns)),
             ("forceSync", self.force_sync.to_string()),
@@ -285,6 +313,10 @@ impl Flags for Settings {
             ("startTime", self.start_time_ms.map(|ms| ms.to_string()).unwrap_or_default()),
             ("containerCheckInterval", time(self.container_check_ns)),
         ]
+    }
+
+    fn autopurge(&self) -> Option<Autopurge> {
+        Some(Autopurge { interval_ns: self.purge_interval_ns?, snapshots: self.retained_snapshots })
     }
 
     fn skips_sync(&self, purpose: disk::Purpose) -> bool {

@@ -70,7 +70,7 @@ fn cluster(random: &mut ChaCha8Rng, seed: u64) -> String {
         etcd(1),
         etcd(5),
         etcd(3)
-            .replace("segment=1MB", "segment=4KB")
+            .replace("segment=32KiB", "segment=4KB")
             .replace("snapshot-count=250", "snapshot-count=5"),
         zookeeper(3),
         zookeeper(3),
