@@ -71,10 +71,11 @@ fn count_files(world: &World, directory: &str, part: &str) -> usize {
 
 #[test]
 fn purge_of_etcd_keeps_as_many_files_as_the_settings_or_the_flags_say() {
+    // Startup takes one more snapshot, so the run lasts until the second purge.
     let kept = |settings: &str, start: &str| {
         let world = played(&format!(
             "cluster etcd nodes=1 segment=4KiB snapshot-count=1 {settings}\n\
-             2s load put value=1KB rate=20/s count=40\n5s kill n1\n6s {start}"
+             2s load put value=1KB rate=20/s count=40\n5s kill n1\n6s {start}\n37s heal"
         ));
         let layout = &world.spec().engine.engine().layout;
         [(layout.log_dir, ".wal"), (sim::engine::etcd::SNAP_DIR, ".snap")]
