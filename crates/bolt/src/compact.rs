@@ -129,8 +129,7 @@ impl Compact {
         let mut tx = self.copy.begin();
         let mut left = ITEMS_PER_TX;
         let is_last = self.copy_items(&source, &mut tx, &mut left);
-        // Small steps would add syncs to a copy of several transactions, and so change released runs.
-        self.copy.has_small_map = is_last;
+        self.copy.has_small_map = is_last || self.copy.options.doubles_copies;
         let commit = self.copy.commit(tx, disk)?;
         Ok(Phase::Commit { commit, is_last })
     }

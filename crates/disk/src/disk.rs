@@ -136,6 +136,26 @@ impl Disk {
 
     /// Writes `data` at `offset`. Writing past the end of the file leaves a hole.
     pub fn write(&mut self, file: FileId, offset: u64, data: &[u8]) -> Result<(), DiskError> {
+        self.write_with_reserve(file, offset, data, self.len(file))
+    }
+
+    /// Like [`Disk::write`], for a file that was extended without `fallocate`. On a full disk, it cannot fill a hole.
+    pub fn write_sparse(
+        &mut self,
+        file: FileId,
+        offset: u64,
+        data: &[u8],
+    ) -> Result<(), DiskError> {
+        self.write_with_reserve(file, offset, data, 0)
+    }
+
+    fn write_with_reserve(
+        &mut self,
+        file: FileId,
+        offset: u64,
+        data: &[u8],
+        reserved_bytes: u64,
+    ) -> Result<(), DiskError> {
         self.operate(Operation::Write, &OperationTarget::File(file))?;
         let end = offset.checked_add(data.len() as u64);
         if let Some(recorded) = self.last_recorded() {
@@ -148,7 +168,7 @@ impl Disk {
         if needed > 0 && self.used_bytes() + bytes_of_pages(needed) > self.capacity_bytes {
             return Err(DiskError::NoSpace);
         }
-        if needed > 0 && end.is_some_and(|end| end > self.len(file)) {
+        if needed > 0 && end.is_some_and(|end| end > reserved_bytes) {
             self.check_space()?;
         }
         self.wrote(file, offset, data.len());

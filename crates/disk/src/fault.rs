@@ -11,6 +11,7 @@
 //! After a failing or lying sync, the cached pages count as clean, as on Linux, so later syncs do not write them.
 //!
 //! [`Disk::set_len`] reserves space like `fallocate`, so writes within a file's length still succeed on a full disk.
+//! [`Disk::write_sparse`] does without that reserve.
 //! Faults persist across a power loss until [`Disk::clear_faults`] clears them.
 
 use ordered::Set;

@@ -9,8 +9,12 @@ use etcd_datadir::DataDir;
 use proptest::prelude::*;
 
 const DIRECTORY: &str = "/data/member/wal";
-const OPTIONS: WalOptions =
-    WalOptions { segment_bytes: 3000, skips_overwrites: false, bugs: Bugs::NONE };
+const OPTIONS: WalOptions = WalOptions {
+    segment_bytes: 3000,
+    is_buffered: false,
+    skips_overwrites: false,
+    bugs: Bugs::NONE,
+};
 
 fn new_disk() -> Disk {
     let mut disk = Disk::new(1 << 30);

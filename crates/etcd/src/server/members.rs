@@ -9,6 +9,7 @@
 //!
 //! Source: etcd release-3.4, `etcdserver/{server,api/membership/cluster}.go`.
 
+use disk::Disk;
 use raft::{ConfChange, ConfChangeType};
 
 use super::running::{Running, unless_fatal};
@@ -283,9 +284,9 @@ impl Running {
     }
 
     /// Exits once the delay after this server's removal has elapsed.
-    pub(super) fn stop_if_removed(&self, now_ns: u64) -> Result<(), Fatal> {
+    pub(super) fn stop_if_removed(&mut self, now_ns: u64, disk: &mut Disk) -> Result<(), Fatal> {
         if self.removed_at_ns.is_some_and(|at_ns| at_ns <= now_ns) {
-            return Err(Fatal::removed());
+            return Err(self.exit_removed(disk));
         }
         Ok(())
     }

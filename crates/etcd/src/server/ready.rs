@@ -30,7 +30,11 @@ pub(super) struct Saving {
 enum PendingWrite {
     /// The `.snap` file of a snapshot from the leader, which is saved before the WAL is written.
     Snapshot(SaveFile),
-    /// The WAL write.
+    /// That snapshot's WAL record.
+    SnapshotRecord(SaveId),
+    /// The entries and the hard state that follow that record.
+    AfterSnapshot(SaveId),
+    /// The last WAL write.
     Log(SaveId),
 }
 
@@ -88,7 +92,7 @@ impl Running {
     }
 
     /// Handles a completed fsync for the `.snap` file of a snapshot from the leader. Once the file is durable, writes
-    /// the snapshot record, entries and hard state to the WAL.
+    /// the snapshot record to the WAL.
     pub(super) fn received_synced(
         &mut self,
         ticket: Ticket,
@@ -106,13 +110,27 @@ impl Running {
         let mut saving = self.saving.take().expect("it was there");
         let snapshot = saving.ready.snapshot.as_ref().expect("the stage is of a snapshot");
         let failed = |error: WalError| Fatal::of_wal(SNAPSHOT_FAILED, &error);
-        self.wal.save_snapshot(disk, &mark_of(&self.config, snapshot)).map_err(failed)?;
-        self.save_log(&saving.ready, disk)?;
-        // The commit index must be durable before the data that the snapshot replaces is discarded.
-        let synced = self.wal.sync(disk).map_err(|error| save_failed(&error))?;
-        saving.write = PendingWrite::Log(synced);
+        let record = self.wal.save_snapshot(disk, &mark_of(&self.config, snapshot));
+        saving.write = PendingWrite::SnapshotRecord(record.map_err(failed)?);
         self.saving = Some(saving);
         Ok(true)
+    }
+
+    /// Writes the entries and the hard state after a received snapshot's record. etcd waits for each write's fsync.
+    pub(super) fn continue_received(&mut self, disk: &mut Disk) -> Result<(), Fatal> {
+        let Some(Saving { ready, write, .. }) = &mut self.saving else { return Ok(()) };
+        let waits = self.config.has_upstream_io;
+        if matches!(*write, PendingWrite::SnapshotRecord(save) if !waits || save <= self.wal.saved())
+        {
+            let save = self.wal.save(disk, &ready.entries, ready.hard_state.as_ref());
+            *write = PendingWrite::AfterSnapshot(save.map_err(|error| save_failed(&error))?);
+        }
+        if matches!(*write, PendingWrite::AfterSnapshot(save) if !waits || save <= self.wal.saved())
+        {
+            // The commit index must be durable before the data that the snapshot replaces is discarded.
+            *write = PendingWrite::Log(self.wal.sync(disk).map_err(|error| save_failed(&error))?);
+        }
+        Ok(())
     }
 
     /// Finishes the `Ready` if its WAL write is durable: installs its snapshot, sends the remaining messages, and

@@ -207,7 +207,7 @@ impl Running {
         disk: &mut Disk,
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
-        if matches!(self.stopping, Some(Stopping::Closing)) {
+        if matches!(self.stopping, Some(Stopping::Closing { .. })) {
             return self.close(input, disk);
         }
         match input {
@@ -239,7 +239,7 @@ impl Running {
             }
             Input::Watch { stream, request } => self.watch(now_ns, stream, request, effects),
             Input::Dialed(from) => self.dialed(from, effects),
-            Input::Removed => return Err(Fatal::removed()),
+            Input::Removed => return Err(self.exit_removed(disk)),
             Input::Unreachable(id) => {
                 self.connections.lost(id, now_ns);
                 self.node.report_unreachable(id).or_else(unless_fatal)?;
@@ -303,7 +303,7 @@ impl Running {
         disk: &mut Disk,
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
-        self.stop_if_removed(now_ns)?;
+        self.stop_if_removed(now_ns, disk)?;
         self.expire(now_ns, effects);
         self.check_leases(now_ns);
         self.end_leaderless_watches(now_ns, effects);
@@ -353,6 +353,7 @@ impl Running {
             || self.purge_synced(ticket, disk, effects)?
             || self.backend_synced(now_ns, ticket, disk, effects)?;
         if is_taken {
+            self.continue_received(disk)?;
             self.report_wal_events(effects);
             self.finish_if_saved(now_ns, disk, effects)?;
             self.finish_snapshot(disk, effects)?;

@@ -18,7 +18,6 @@ use crate::Zxid;
 use crate::database::Database;
 use crate::snapshot::ZxidDigest;
 use crate::txn::Logged;
-use crate::txnlog::TxnLog;
 
 /// A request from a client or from the server itself.
 #[derive(Debug, Clone)]
@@ -135,7 +134,7 @@ impl Running {
     pub(super) fn replace(&mut self, database: Database) {
         self.database = database;
         self.note_digest();
-        self.log = TxnLog::new(self.config.log_dir(), self.config.preallocation_bytes);
+        self.log = self.config.new_log();
     }
 
     fn note_digest(&mut self) {

@@ -71,7 +71,7 @@ impl Running {
             .with_ids_from(config.server_id, started_ms + config.session_id_offset_ms),
             connections: Connections::default(),
             watches: Watches::default(),
-            log: TxnLog::new(config.log_dir(), config.preallocation_bytes),
+            log: config.new_log(),
             syncing: Syncing::default(),
             snapshot_rule: SnapshotRule::new(&config, seed),
             saving: None,
@@ -147,7 +147,7 @@ impl Running {
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
         if self.syncing.waits_for(ticket) {
-            self.batch_synced(ticket, effects);
+            self.batch_synced(ticket, disk, effects)?;
             return Ok(());
         }
         if let Some(saving) = &mut self.saving {

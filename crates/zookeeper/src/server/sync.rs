@@ -41,6 +41,8 @@ pub(super) struct Syncing {
     batch: Vec<(Caller, Work)>,
     /// The batch's pending syncs.
     tickets: Vec<Ticket>,
+    /// Whether another log file must be synced after them.
+    has_next_file: bool,
     /// When the syncs started.
     since_ns: u64,
     /// Number of slow syncs.
@@ -193,16 +195,32 @@ impl Running {
             self.finish_batch(effects);
             return Ok(());
         }
-        self.syncing.tickets = self.log.commit(disk).map_err(|error| failed(&error))?;
         self.syncing.since_ns = self.now_ns;
+        self.sync_log(disk).map_err(|error| failed(&error))
+    }
+
+    fn sync_log(&mut self, disk: &mut Disk) -> Result<(), DiskError> {
+        if self.config.has_upstream_io {
+            (self.syncing.tickets, self.syncing.has_next_file) = self.log.commit_next(disk)?;
+        } else {
+            self.syncing.tickets = self.log.commit(disk)?;
+        }
         Ok(())
     }
 
     /// Records a completed sync. Applies the batch after its last sync.
-    pub(super) fn batch_synced(&mut self, ticket: Ticket, effects: &mut Effects) {
+    pub(super) fn batch_synced(
+        &mut self,
+        ticket: Ticket,
+        disk: &mut Disk,
+        effects: &mut Effects,
+    ) -> Result<(), Fatal> {
         self.syncing.tickets.retain(|waited| *waited != ticket);
         if self.syncing.is_under_way() {
-            return;
+            return Ok(());
+        }
+        if self.syncing.has_next_file {
+            return self.sync_log(disk).map_err(|error| failed(&error));
         }
         let last = self.syncing.batch.iter().rev().find_map(|(_, work)| match work {
             Work::Write(logged) => Some(logged.header.zxid),
@@ -211,6 +229,7 @@ impl Running {
         effects.trace.extend(last.map(|zxid| ServerEvent::Synced { zxid }));
         self.report_slow_sync(effects);
         self.finish_batch(effects);
+        Ok(())
     }
 
     fn report_slow_sync(&mut self, effects: &mut Effects) {

@@ -33,6 +33,7 @@ const MARGIN_BYTES: u64 = 4096;
 pub struct TxnLog {
     directory: String,
     preallocation_bytes: u64,
+    is_sparse: bool,
     /// The highest zxid that this writer has appended.
     last: Zxid,
     current: Option<Current>,
@@ -53,6 +54,7 @@ struct Current {
     position: u64,
     /// The preallocated file length.
     reserved: u64,
+    is_sparse: bool,
     buffer: Vec<u8>,
 }
 
@@ -76,12 +78,19 @@ impl TxnLog {
         TxnLog {
             directory,
             preallocation_bytes,
+            is_sparse: false,
             last: Zxid::ZERO,
             current: None,
             unsynced: Vec::new(),
             has_new_name: false,
             rolled_bytes: 0,
         }
+    }
+
+    /// Chooses whether the padding is a hole, as upstream's is. A full disk then fails the first write to a new block.
+    #[must_use]
+    pub fn with_sparse_padding(self, is_sparse: bool) -> TxnLog {
+        TxnLog { is_sparse, ..self }
     }
 
     /// The name of the file that is being written.
@@ -125,6 +134,10 @@ impl TxnLog {
     /// Flushes and starts syncing everything that was appended.
     pub fn commit(&mut self, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError> {
         self.flush(disk)?;
+        self.sync_all(disk)
+    }
+
+    fn sync_all(&mut self, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError> {
         let mut tickets = Vec::new();
         for file in std::mem::take(&mut self.unsynced) {
             tickets.push(disk.sync_file_for(file, Purpose::Log)?);
@@ -135,6 +148,22 @@ impl TxnLog {
         // The next transactions also go to the current file.
         self.unsynced.extend(self.current.as_ref().map(|current| current.file));
         Ok(tickets)
+    }
+
+    /// Like [`TxnLog::commit`], but syncs one file at a time, oldest first, as upstream does. Also returns whether the
+    /// commit needs another call after these tickets.
+    pub fn commit_next(&mut self, disk: &mut Disk) -> Result<(Vec<Ticket>, bool), DiskError> {
+        if self.current.as_ref().is_some_and(|current| !current.buffer.is_empty()) {
+            self.flush(disk)?;
+        }
+        if self.unsynced.len() > 1 {
+            return Ok((vec![disk.sync_file_for(self.unsynced.remove(0), Purpose::Log)?], true));
+        }
+        let last = self.unsynced.clone();
+        let tickets = self.sync_all(disk)?;
+        // Upstream keeps its last file open even after a roll, so the next commit syncs that file once more.
+        self.unsynced = last;
+        Ok((tickets, false))
     }
 
     /// Writes the buffer to the disk. Process exit does not do this.
@@ -165,7 +194,14 @@ impl TxnLog {
         self.unsynced.push(file);
         self.has_new_name = true;
         let (position, reserved) = (HEADER_BYTES, HEADER_BYTES);
-        Ok(Current { name, file, position, reserved, buffer: Vec::new() })
+        Ok(Current {
+            name,
+            file,
+            position,
+            reserved,
+            is_sparse: self.is_sparse,
+            buffer: Vec::new(),
+        })
     }
 }
 
@@ -193,7 +229,11 @@ impl Current {
     }
 
     fn flush(&mut self, disk: &mut Disk) -> Result<(), DiskError> {
-        disk.write(self.file, self.position, &self.buffer)?;
+        if self.is_sparse {
+            disk.write_sparse(self.file, self.position, &self.buffer)?;
+        } else {
+            disk.write(self.file, self.position, &self.buffer)?;
+        }
         self.position += self.buffer.len() as u64;
         self.buffer.clear();
         Ok(())

@@ -377,6 +377,7 @@ fn repair(
 fn options(config: &ServerConfig) -> WalOptions {
     WalOptions {
         segment_bytes: config.segment_bytes,
+        is_buffered: config.has_upstream_io,
         skips_overwrites: config.skips_overwrites(),
         bugs: config.bugs,
     }

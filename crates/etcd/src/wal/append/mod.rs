@@ -1,6 +1,6 @@
 //! Appends to the WAL, as a state machine that advances when each fsync completes.
 //!
-//! Every call writes to the disk's live image immediately and leaves its fsyncs pending. The owner passes each
+//! A call writes to the disk's live image immediately and leaves its fsyncs pending. The owner passes each
 //! completed ticket to [`Wal::on_synced`], which runs the next step:
 //!
 //! ```text
@@ -20,6 +20,9 @@
 //! Saves that arrive while the WAL is being opened, created or cut are queued in memory, so that no entry is written
 //! before its segment's header. As in etcd, a save is never split across segments, and a change to only the commit
 //! index is appended without an fsync.
+//!
+//! With [`WalOptions::is_buffered`], that record stays in memory until the next fsync, so `kill -9` loses it. A segment
+//! is then full only once its file is: the save after the one that fills it is usually its last.
 //!
 //! There are three safeguards that etcd lacks:
 //!
@@ -55,8 +58,10 @@ pub const SEGMENT_BYTES: u64 = 64_000_000;
 /// WAL configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WalOptions {
-    /// The preallocated length of a segment. The save that reaches this length is the segment's last.
+    /// The preallocated length of a segment. The WAL cuts a segment that has reached it.
     pub segment_bytes: u64,
+    /// Whether records wait in memory for the next fsync, as in etcd's `PageWriter`.
+    pub is_buffered: bool,
     /// Whether to replay the log like [`super::replay_as_released`].
     pub skips_overwrites: bool,
     /// The injected bugs. They have no effect without the cargo feature `bugs`.
@@ -65,7 +70,12 @@ pub struct WalOptions {
 
 impl Default for WalOptions {
     fn default() -> WalOptions {
-        WalOptions { segment_bytes: SEGMENT_BYTES, skips_overwrites: false, bugs: Bugs::default() }
+        WalOptions {
+            segment_bytes: SEGMENT_BYTES,
+            is_buffered: false,
+            skips_overwrites: false,
+            bugs: Bugs::default(),
+        }
     }
 }
 
@@ -132,6 +142,8 @@ pub struct Wal {
     file: FileId,
     /// Where the next frame begins.
     end: u64,
+    /// The bytes before `end` that are not in the file yet. Empty outside `Phase::Ready`.
+    buffer: Vec<u8>,
     encoder: Encoder,
     phase: Phase,
     waiting: Set<Ticket>,
@@ -175,8 +187,7 @@ impl Wal {
         wal.encoder.metadata(&wal.metadata, &mut frames);
         wal.encoder.snapshot(&SnapshotMark::default(), &mut frames);
         wal.append(disk, &frames)?;
-        wal.waiting =
-            Set::from([disk.sync_file_for(file, Purpose::Log)?, disk.sync_dir(&temporary)?]);
+        wal.waiting = Set::from([wal.sync_segment(disk)?, disk.sync_dir(&temporary)?]);
         Ok(wal)
     }
 
@@ -265,6 +276,11 @@ impl Wal {
         Ok(self.queue(Save::Sync))
     }
 
+    /// Writes the buffered records before the process exits. Returns their fsync, if there are any.
+    pub fn close(&mut self, disk: &mut Disk) -> Result<Option<Ticket>, WalError> {
+        (!self.buffer.is_empty()).then(|| self.sync_segment(disk)).transpose()
+    }
+
     /// Handles a completed fsync and resumes the work that was waiting for it. Returns `false` if the ticket is
     /// unrelated.
     pub fn on_synced(&mut self, disk: &mut Disk, ticket: Ticket) -> Result<bool, WalError> {
@@ -302,6 +318,11 @@ impl Wal {
     /// The segment that is written to, and where its next frame begins.
     pub fn tail(&self) -> (SegmentName, u64) {
         (self.segment, self.end)
+    }
+
+    /// The length of the current segment's records in its file. Buffered records follow, up to [`Wal::tail`].
+    pub fn written_bytes(&self) -> u64 {
+        self.end - self.buffer.len() as u64
     }
 
     /// Releases the segments that a restart from a snapshot at `index` would not read, like etcd's `ReleaseLockTo`. It
@@ -353,6 +374,7 @@ impl Wal {
             segment,
             file,
             end: 0,
+            buffer: Vec::new(),
             encoder,
             phase: Phase::Ready,
             waiting: Set::new(),

@@ -35,8 +35,9 @@ impl Wal {
     }
 
     pub(super) fn begin_cut(&mut self, disk: &mut Disk) -> Result<(), WalError> {
-        disk.set_len(self.file, self.end)?;
-        self.waiting.insert(disk.sync_file_for(self.file, Purpose::Log)?);
+        disk.set_len(self.file, self.written_bytes())?;
+        let ticket = self.sync_segment(disk)?;
+        self.waiting.insert(ticket);
         self.phase = Phase::CutOldSync;
         Ok(())
     }

@@ -1,12 +1,14 @@
 //! Writes a save to the disk's live image, and tracks which saves are durable.
 
-use disk::{Disk, Purpose};
+use disk::{Disk, PAGE_BYTES, Purpose, Ticket};
 
 use super::{Save, SaveId, Unsaved, Wal};
 use crate::wal::{SnapshotMark, WalError, WalEvent};
 
 /// The approximate overhead of a record, excluding its data.
 const FRAME_BYTES: usize = 64;
+/// The capacity of etcd's `PageWriter`.
+const BUFFER_BYTES: usize = 128 << 10;
 
 impl Wal {
     pub(super) fn next_save(&mut self) -> SaveId {
@@ -40,12 +42,11 @@ impl Wal {
             self.state = state;
         }
         self.append_save(disk, save, &frames)?;
-        if self.end >= self.options.segment_bytes {
+        if self.written_bytes() >= self.options.segment_bytes {
             self.unsaved.push_back(Unsaved { save, ticket: None, is_cutting: true });
             return self.begin_cut(disk);
         }
-        let ticket =
-            if is_synced { Some(disk.sync_file_for(self.file, Purpose::Log)?) } else { None };
+        let ticket = if is_synced { Some(self.sync_segment(disk)?) } else { None };
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         self.settle();
         Ok(())
@@ -61,13 +62,13 @@ impl Wal {
         self.encoder.snapshot(mark, &mut frames);
         self.last_index = self.last_index.max(mark.index);
         self.append_save(disk, save, &frames)?;
-        let ticket = Some(disk.sync_file_for(self.file, Purpose::Log)?);
+        let ticket = Some(self.sync_segment(disk)?);
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         Ok(())
     }
 
     pub(super) fn write_sync(&mut self, disk: &mut Disk, save: SaveId) -> Result<(), WalError> {
-        let ticket = Some(disk.sync_file_for(self.file, Purpose::Log)?);
+        let ticket = Some(self.sync_segment(disk)?);
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         Ok(())
     }
@@ -85,8 +86,32 @@ impl Wal {
     }
 
     pub(super) fn append(&mut self, disk: &mut Disk, frames: &[u8]) -> Result<(), WalError> {
-        disk.write(self.file, self.end, frames)?;
+        if self.options.is_buffered {
+            self.buffer.extend_from_slice(frames);
+        } else {
+            disk.write(self.file, self.end, frames)?;
+        }
         self.end += frames.len() as u64;
+        if self.buffer.len() > BUFFER_BYTES {
+            // A buffer that overflows writes only whole pages.
+            let rest = usize::try_from(self.end % PAGE_BYTES as u64).expect("less than a page");
+            self.flush(disk, self.buffer.len() - rest)?;
+        }
+        Ok(())
+    }
+
+    /// Writes the buffer, and starts an fsync of the current segment.
+    pub(super) fn sync_segment(&mut self, disk: &mut Disk) -> Result<Ticket, WalError> {
+        if !self.buffer.is_empty() {
+            self.flush(disk, self.buffer.len())?;
+        }
+        Ok(disk.sync_file_for(self.file, Purpose::Log)?)
+    }
+
+    /// Writes the first `count` bytes of the buffer.
+    fn flush(&mut self, disk: &mut Disk, count: usize) -> Result<(), WalError> {
+        disk.write(self.file, self.written_bytes(), &self.buffer[..count])?;
+        self.buffer.drain(..count);
         Ok(())
     }
 
