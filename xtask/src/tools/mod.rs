@@ -71,6 +71,7 @@ pub(crate) enum Tool {
     EtcdSource,
     ZooKeeper,
     Kazoo,
+    Strace,
     Kubernetes,
     Patroni,
     Pifpaf,
@@ -145,6 +146,7 @@ impl Tool {
             Tool::Etcd => "etcd and etcdctl".to_owned(),
             Tool::NewerEtcd => "etcd 3.5".to_owned(),
             Tool::ZooKeeper => "ZooKeeper and Java".to_owned(),
+            Tool::Strace => "strace".to_owned(),
             Tool::Kazoo => "kazoo, a Python client for ZooKeeper".to_owned(),
             Tool::Kubernetes => format!("kube-apiserver, its controllers and kubectl {KUBERNETES}"),
             Tool::Pifpaf => "pifpaf, a test harness".to_owned(),
@@ -162,6 +164,7 @@ impl Tool {
             | Tool::NpmPackages
             | Tool::WasmOpt
             | Tool::Kazoo
+            | Tool::Strace
             | Tool::Pifpaf
             | Tool::Maturin
             | Tool::NewerEtcd => "seconds",
@@ -232,6 +235,7 @@ impl Tool {
                     || (on_path("java").is_some() && Path::new(ZOOKEEPER).exists())
             }
             Tool::NewerEtcd => etcd::path().is_file() || etcd::mirror().is_none(),
+            Tool::Strace => on_path("apt-get").is_none() || on_path("strace").is_some(),
             Tool::Kazoo => on_path("apt-get").is_none() || Path::new(KAZOO).is_dir(),
             // conda-forge has the API server only for Linux. Without it, the test that needs it is skipped.
             Tool::Kubernetes => {
@@ -280,6 +284,7 @@ impl Tool {
             Tool::ChineseFont => install_packages(&["fonts-noto-cjk", "fontconfig"]),
             Tool::Etcd => install_packages(&["etcd-server", "etcd-client"]),
             Tool::NewerEtcd => etcd::install(),
+            Tool::Strace => install_packages(&["strace"]),
             Tool::Kazoo => install_packages(&["python3-kazoo"]),
             Tool::Kubernetes => install_kubernetes(),
             Tool::EtcdSource => install_packages(ETCD_SOURCE),
@@ -385,6 +390,7 @@ impl Tool {
                 "sudo apt-get update && sudo apt-get install -y zookeeper default-jdk-headless"
                     .to_owned()
             }
+            Tool::Strace => "sudo apt-get update && sudo apt-get install -y strace".to_owned(),
             Tool::Kazoo => {
                 "sudo apt-get update && sudo apt-get install -y python3-kazoo".to_owned()
             }

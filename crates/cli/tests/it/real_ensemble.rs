@@ -49,15 +49,25 @@ impl Member {
     /// Starts a member of the ensemble `all`, or a standalone server if that is empty.
     pub(crate) fn start(directory: &Path, address: Ipv4Addr, all: &[Ipv4Addr]) -> Member {
         let line = |(id, address)| format!("server.{id}={address}:2888:3888");
+        let servers: Vec<String> = (1..).zip(all).map(line).collect();
+        Member::spawn(Command::new("java"), directory, address, &servers.join("\n"))
+    }
+
+    /// Starts a server with more lines of `zoo.cfg`. The command lacks only Java's arguments.
+    pub(crate) fn spawn(
+        mut java: Command,
+        directory: &Path,
+        address: Ipv4Addr,
+        lines: &str,
+    ) -> Member {
         let settings = format!(
             "dataDir={}\nclientPortAddress={address}\nclientPort=2181\ntickTime=2000\ninitLimit=30\nsyncLimit=30\n\
-             admin.enableServer=false\npreAllocSize=64\n{}\n",
+             admin.enableServer=false\npreAllocSize=64\n{lines}\n",
             directory.display(),
-            (1..).zip(all).map(line).collect::<Vec<_>>().join("\n"),
         );
         let (config, log) = (directory.with_extension("cfg"), directory.with_extension("log"));
         fs::write(&config, settings).unwrap();
-        let child = Command::new("java")
+        let child = java
             .args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx64m"])
             .args(["-Dzookeeper.jmx.log4j.disable=true", "-cp", &format!("{PROGRAM}:{LOGGER}")])
             .arg("org.apache.zookeeper.server.quorum.QuorumPeerMain")

@@ -12,8 +12,6 @@ use sim::scenario::ClusterSpec;
 pub(crate) struct Durability {
     /// Completes the sentence "The power fails before n1 can …".
     pub(crate) describe: fn(&Operated<'_>) -> Phrase,
-    /// Whether the real server does without this operation.
-    pub(crate) is_extra: fn(&Operated<'_>) -> bool,
     /// Adds what an event of a startup says about the server's files.
     pub(crate) note_recovered: fn(&ServerEvent, &mut Recovered),
     /// Whether a serving server, the first argument, has applied all that the leader has.

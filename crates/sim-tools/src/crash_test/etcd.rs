@@ -15,7 +15,6 @@ use crate::crash_test::durability::{Durability, Operated, Recovered};
 
 pub(super) const DURABILITY: Durability = Durability {
     describe,
-    is_extra,
     note_recovered,
     has_caught_up: |own, leader| own.applied >= leader.last_index,
     delay_ns: |settings| settings.etcd().batch_interval_ns,
@@ -85,9 +84,10 @@ fn wal_write(operated: &Operated<'_>) -> Phrase {
         Some((first, last)) => return say!("write entries {first} to {last} to the WAL"),
         None => {}
     }
-    let is_synced = operated.next.is_some_and(|next| next.purpose == Some(Purpose::Log));
-    match first_record(operated) {
-        Some(RecordKind::State) if is_synced => say!("write its term, vote and commit index"),
+    match main_record(operated) {
+        Some(RecordKind::State) if is_synced(operated) => {
+            say!("write its term, vote and commit index")
+        }
         Some(RecordKind::State) => say!("write the commit index"),
         Some(RecordKind::Snapshot) => say!("record the snapshot in the WAL"),
         Some(RecordKind::Crc | RecordKind::Metadata) => say!("write the WAL's header"),
@@ -95,12 +95,26 @@ fn wal_write(operated: &Operated<'_>) -> Phrase {
     }
 }
 
-/// A record starts with the tag and the value of its type.
-fn first_record(operated: &Operated<'_>) -> Option<RecordKind> {
-    let (disk, at) =
-        (&operated.machine.disk, operated.recorded.bytes.start + FRAME_HEADER_BYTES + 1);
-    let kind = disk.read_range(disk.open(&operated.recorded.path).ok()?, at..at + 1).ok()?;
-    RecordKind::from_number((*kind.first()?).into())
+fn is_synced(operated: &Operated<'_>) -> bool {
+    operated.next.is_some_and(|next| next.purpose == Some(Purpose::Log))
+}
+
+/// Returns the kind of a write's first record, not counting the buffered hard states before another record.
+fn main_record(operated: &Operated<'_>) -> Option<RecordKind> {
+    let disk = &operated.machine.disk;
+    let file = disk.open(&operated.recorded.path).ok()?;
+    let mut at = operated.recorded.bytes.start;
+    while at < operated.recorded.bytes.end {
+        // A frame starts with its record's length, and a record with the tag and the value of its type.
+        let head = disk.read_range(file, at..at + FRAME_HEADER_BYTES + 2).ok()?;
+        let kind = RecordKind::from_number((*head.last()?).into())?;
+        if kind != RecordKind::State {
+            return Some(kind);
+        }
+        // A hard state's length fits one byte. Frames are aligned.
+        at += FRAME_HEADER_BYTES + u64::from(head[0]).next_multiple_of(FRAME_HEADER_BYTES);
+    }
+    Some(RecordKind::State)
 }
 
 fn of_next_segment(operated: &Operated<'_>) -> Option<Phrase> {
@@ -164,20 +178,37 @@ fn of_received(operated: &Operated<'_>) -> Option<Phrase> {
     })
 }
 
-/// etcd syncs a directory only after it has renamed the WAL directory or a segment, and syncs no file that it only opens.
-fn is_extra(operated: &Operated<'_>) -> bool {
-    let (path, previous) =
-        (operated.recorded.path.as_str(), operated.previous.map(|one| one.operation));
+fn follows(operated: &Operated<'_>, operation: Operation) -> bool {
+    operated.previous.is_some_and(|previous| previous.operation == operation)
+}
+
+/// etcd syncs a directory only after it has renamed the WAL directory or a segment.
+pub(super) fn is_extra_directory_sync(operated: &Operated<'_>) -> bool {
+    let path = operated.recorded.path.as_str();
+    let is_upstream = if operated.is_booting() {
+        LOG_DIR.strip_suffix("/wal") == Some(path) && follows(operated, Operation::SetLen)
+    } else {
+        path == LOG_DIR && !follows(operated, Operation::Remove)
+    };
+    operated.recorded.purpose == Some(Purpose::Directory) && !is_upstream
+}
+
+/// etcd syncs no file that it only opens.
+pub(super) fn syncs_opened_file(operated: &Operated<'_>) -> bool {
     match operated.recorded.purpose {
-        Some(Purpose::Directory) if operated.is_booting() => {
-            !(LOG_DIR.strip_suffix("/wal") == Some(path) && previous == Some(Operation::SetLen))
-        }
-        Some(Purpose::Directory) => path != LOG_DIR || previous == Some(Operation::Remove),
-        Some(Purpose::Meta) => previous != Some(Operation::Write),
+        Some(Purpose::Meta) => !follows(operated, Operation::Write),
         // Opening the WAL syncs its directory next. The repair of a torn record does not.
         Some(Purpose::Log) => {
             operated.is_booting() && operated.next.is_some_and(|next| next.path == LOG_DIR)
         }
-        Some(Purpose::Pages | Purpose::Snapshot) | None => false,
+        Some(Purpose::Directory | Purpose::Pages | Purpose::Snapshot) | None => false,
     }
+}
+
+/// etcd writes a hard state only together with an fsync.
+pub(super) fn writes_only_commit_index(operated: &Operated<'_>) -> bool {
+    operated.recorded.operation == Operation::Write
+        && SegmentName::parse(operated.name()).is_some()
+        && !is_synced(operated)
+        && main_record(operated) == Some(RecordKind::State)
 }

@@ -25,6 +25,7 @@
 mod cluster;
 mod control;
 mod cut;
+mod differences;
 mod durability;
 mod etcd;
 mod recovery;
@@ -37,7 +38,7 @@ mod truth;
 mod words;
 mod zookeeper;
 
-use disk::Purpose;
+use disk::{Purpose, Recorded};
 use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::scenario::{Action, Fault, Statement};
@@ -46,6 +47,7 @@ use sim::world::World;
 
 use self::control::Control;
 use self::cut::{Cut, Unsynced};
+pub use self::differences::{Calls, DIFFERENCES, Difference};
 use self::row::Row;
 pub use self::run::Run;
 pub use self::subject::{Subject, is_offered, purpose_of};
@@ -120,6 +122,15 @@ impl CrashTest {
         let grid = &self.grid;
         (grid.conclusion.is_some() && grid.failed_runs == 0 && grid.only.is_none())
             .then_some(Claim::NoWriteLost)
+    }
+
+    /// Returns the rows that have a disk operation, each with its first operation.
+    pub fn operations(&self) -> impl Iterator<Item = (&CrashRow, &Recorded)> {
+        self.grid
+            .rows
+            .iter()
+            .zip(&self.points)
+            .filter_map(|(row, point)| Some((row, point.recorded.as_ref()?)))
     }
 
     /// Returns what is tested.
@@ -292,6 +303,7 @@ fn with_end(mut points: Vec<Point>, end_ns: u64) -> Vec<Point> {
         words,
         fsync: None,
         is_extra: false,
+        recorded: None,
     });
     points
 }

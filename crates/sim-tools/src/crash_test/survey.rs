@@ -14,6 +14,7 @@ use sim::trace::TraceEvent;
 use sim::world::World;
 
 use super::cluster::{best_data, durability, is_calm, working_leader};
+use super::differences::is_extra;
 use crate::crash_test::durability::Operated;
 
 /// The action is over once the cluster has been idle for this long, besides the engine's own delay.
@@ -36,6 +37,7 @@ pub(super) struct Point {
     pub(super) words: Phrase,
     pub(super) fsync: Option<&'static str>,
     pub(super) is_extra: bool,
+    pub(super) recorded: Option<Recorded>,
 }
 
 /// The acknowledgement of the action's request.
@@ -216,7 +218,8 @@ impl Survey {
                 number: ends_ns.is_none().then_some(number),
                 words,
                 fsync: recorded.purpose.and_then(|purpose| engine.layout.fsync_for(purpose)),
-                is_extra: (durability(&self.world).is_extra)(&operated),
+                is_extra: is_extra(engine.name, &operated),
+                recorded: Some(recorded.clone()),
             });
         }
         self.counts.insert(node, (at_ns, number));

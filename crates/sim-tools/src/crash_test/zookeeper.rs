@@ -13,7 +13,6 @@ use crate::crash_test::durability::{Durability, Operated, Recovered};
 
 pub(super) const DURABILITY: Durability = Durability {
     describe,
-    is_extra,
     note_recovered,
     has_caught_up,
     delay_ns: |_| 0,
@@ -101,26 +100,24 @@ fn describe(operated: &Operated<'_>) -> Phrase {
     }
 }
 
-/// ZooKeeper syncs no directory, a log only to commit transactions, and only the snapshot that a leader has sent. It
-/// writes any other snapshot under its final name.
-fn is_extra(operated: &Operated<'_>) -> bool {
+/// ZooKeeper syncs a log only to commit transactions.
+pub(super) fn syncs_log_without_commit(operated: &Operated<'_>) -> bool {
+    let is_truncated = operated.previous.is_some_and(|one| one.operation == Operation::SetLen);
+    operated.recorded.purpose == Some(Purpose::Log) && (operated.is_booting() || is_truncated)
+}
+
+/// ZooKeeper syncs only the snapshot that a leader has sent. It writes any other snapshot under its final name.
+pub(super) fn secures_own_snapshot(operated: &Operated<'_>) -> bool {
     let is_received = |server: &Server| {
         server.zookeeper().server().view().peer().and_then(PeerView::current_sync)
             == Some(SyncKind::Snap)
     };
     let is_own_snapshot = operated.name().starts_with("snapshot.")
         && !operated.machine.server().is_some_and(is_received);
-    match operated.recorded.purpose {
-        Some(Purpose::Directory) => true,
-        Some(Purpose::Snapshot) => is_own_snapshot,
-        Some(Purpose::Log) => {
-            operated.is_booting()
-                || operated.previous.is_some_and(|one| one.operation == Operation::SetLen)
+    is_own_snapshot
+        && match operated.recorded.operation {
+            Operation::SyncFile | Operation::Rename => true,
+            Operation::Create => operated.name().rsplit('.').next() == Some("tmp"),
+            Operation::Write | Operation::SetLen | Operation::Remove | Operation::SyncDir => false,
         }
-        Some(Purpose::Pages | Purpose::Meta) => false,
-        None if operated.recorded.operation == Operation::Create => {
-            is_own_snapshot && operated.name().rsplit('.').next() == Some("tmp")
-        }
-        None => is_own_snapshot && operated.recorded.operation == Operation::Rename,
-    }
 }

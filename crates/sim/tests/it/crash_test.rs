@@ -3,6 +3,7 @@
 mod actions;
 mod cases;
 mod mistakes;
+mod upstream_io;
 
 use sim::view::{CrashGrid, CrashMode, CrashOptions, CrashVerdict};
 use sim::{Node, Scenario, World};

@@ -17,6 +17,7 @@ const TABLES: &[(&str, &str)] = &[
     ("sim-check", "engines.rs"),
     ("sim-tools", "viewer/engine.rs"),
     ("sim-tools", "stages/narrator.rs"),
+    ("sim-tools", "crash_test/differences.rs"),
     ("sim-tools", "crash_test/durability.rs"),
 ];
 

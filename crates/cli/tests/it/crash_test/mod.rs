@@ -4,6 +4,7 @@
 #[expect(dead_code, reason = "only the simulator's tests look at the rows")]
 mod cases;
 mod real;
+mod traced;
 
 use std::fs;
 use std::process::Output;

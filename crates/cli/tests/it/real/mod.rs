@@ -64,11 +64,21 @@ impl Server {
 
     /// Starts `program` without waiting for it, and without reading its directory.
     pub(crate) fn launch(program: &str, directory: &Path, name: &str, flags: &[&str]) -> Server {
+        Server::spawn(Command::new(program), directory, name, flags)
+    }
+
+    /// Like `launch`, with a command that lacks only etcd's flags.
+    pub(crate) fn spawn(
+        mut command: Command,
+        directory: &Path,
+        name: &str,
+        flags: &[&str],
+    ) -> Server {
         let address = reference::own_address();
         let endpoint = format!("http://{address}:2379");
         let peer = format!("http://{address}:2380");
         let log = directory.with_extension("log");
-        let child = Command::new(program)
+        let child = command
             .args(["--name", name, "--data-dir", directory.to_str().unwrap()])
             .args(["--listen-client-urls", &endpoint, "--advertise-client-urls", &endpoint])
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
@@ -136,7 +146,12 @@ impl Server {
     }
 
     pub(crate) fn try_ctl(&self, arguments: &[&str]) -> Output {
+        self.ctl_with_input(arguments, Stdio::null())
+    }
+
+    pub(crate) fn ctl_with_input(&self, arguments: &[&str], input: Stdio) -> Output {
         Command::new("etcdctl")
+            .stdin(input)
             .env("ETCDCTL_API", "3")
             .args(["--endpoints", &self.endpoint, "--command-timeout", "5s", "-w", "json"])
             .args(arguments)

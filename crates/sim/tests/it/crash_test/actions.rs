@@ -11,9 +11,15 @@ pub(super) fn named(name: &str) -> &'static Case {
 }
 
 fn sweep(case: &Case, nodes: u32, only: Option<Node>) {
+    for setting in ["\n", " upstream-io=true\n"] {
+        sweep_text(case, &case.text(nodes).replacen('\n', setting, 1), nodes, only);
+    }
+}
+
+fn sweep_text(case: &Case, text: &str, nodes: u32, only: Option<Node>) {
     let is_first_start = case.name.ends_with("first start");
     let may_tear = is_first_start && nodes > 1;
-    let grid = finished(&case.text(nodes), &CrashOptions { only, skipped: None }, |run| {
+    let grid = finished(text, &CrashOptions { only, skipped: None }, |run| {
         let scenario = run.scenario().unwrap().to_string();
         // The CLI's tests show that real ZooKeeper does not start from a torn first snapshot either.
         let is_as_real = |why: &str| may_tear && why.contains("Not able to find valid snapshots");

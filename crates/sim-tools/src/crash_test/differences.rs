@@ -1,0 +1,150 @@
+//! The table of differences between our servers' disk operations and the real servers'.
+//!
+//! It has three readers. The grid marks the rows that it calls extra. `cli/tests/it/crash_test/traced.rs` allows no other
+//! difference from a trace of the real server. A test compares it with `docs/reference/compatibility.md`.
+
+use disk::Purpose;
+
+use super::durability::Operated;
+use super::{etcd, zookeeper};
+
+/// One difference.
+pub struct Difference {
+    /// The engine's name on the `cluster` line.
+    pub engine: &'static str,
+    /// What the real server does, in Markdown.
+    pub real: &'static str,
+    /// What the simulated server does.
+    pub simulated: &'static str,
+    /// Whether `upstream-io=true` removes the difference.
+    pub is_corrected: bool,
+    /// The system calls that differ, besides those of marked rows.
+    pub calls: Calls,
+    /// Recognizes an operation that only the simulated server makes.
+    marks: fn(&Operated<'_>) -> bool,
+}
+
+/// How a trace of the real server differs from the unmarked rows. A call is a verb and a kind of file.
+#[derive(Clone, Copy)]
+pub enum Calls {
+    /// The traced actions show no difference.
+    Same,
+    /// Only the real server makes these consecutive calls during this command.
+    Missing(&'static str, &'static [&'static str]),
+    /// Another thread makes this call, so it has no fixed position.
+    Concurrent(&'static str),
+}
+
+const ETCD: Difference = Difference {
+    engine: "etcd",
+    real: "",
+    simulated: "",
+    is_corrected: false,
+    calls: Calls::Same,
+    marks: |_| false,
+};
+const ZOOKEEPER: Difference = Difference { engine: "zookeeper", ..ETCD };
+
+/// All known differences.
+pub const DIFFERENCES: &[Difference] = &[
+    Difference {
+        real: "After `kill -9`, the unsynced WAL tail counts as durable. A power cut then loses acknowledged writes.",
+        simulated: "Startup syncs the WAL and the database.",
+        marks: etcd::syncs_opened_file,
+        ..ETCD
+    },
+    Difference {
+        real: "New files and deletions are assumed durable without a directory sync (#22340).",
+        simulated: "Directories are synced, and segments are deleted one by one.",
+        marks: etcd::is_extra_directory_sync,
+        ..ETCD
+    },
+    Difference {
+        real: "A defragmentation always commits the old database, after it has created the copy.",
+        simulated: "It commits first, and only if there are changes.",
+        calls: Calls::Missing("defrag", &["write db", "sync db", "write db", "sync db"]),
+        ..ETCD
+    },
+    Difference {
+        real: "Another thread preallocates the spare WAL segment during a cut.",
+        simulated: "It is preallocated after the rename.",
+        calls: Calls::Concurrent("resize spare"),
+        ..ETCD
+    },
+    Difference {
+        real: "Before 3.6, a cluster's only voter writes an entry together with its commit index.",
+        simulated: "The commit index follows the entry's fsync, as in 3.6.",
+        ..ETCD
+    },
+    Difference {
+        real: "From 3.6, the log in memory is compacted every 100 entries, without a snapshot file.",
+        simulated: "It is compacted only after a snapshot.",
+        ..ETCD
+    },
+    Difference {
+        real: "A change of only the commit index waits in the WAL's buffer until the next sync, so `kill -9` loses it.",
+        simulated: "It is written at once, without a sync.",
+        is_corrected: true,
+        marks: etcd::writes_only_commit_index,
+        ..ETCD
+    },
+    Difference {
+        real: "A segment is cut once its file is full, which is usually one save later. It is trimmed before its last write.",
+        simulated: "The save that fills a segment trims and cuts it.",
+        is_corrected: true,
+        ..ETCD
+    },
+    Difference {
+        real: "A received snapshot's WAL record is synced before the hard state is written.",
+        simulated: "Both are written, and then synced.",
+        is_corrected: true,
+        ..ETCD
+    },
+    Difference {
+        real: "A defragmented file reserves 16 MiB only if it is larger than that.",
+        simulated: "A copy of more than 10,000 rows always reserves it.",
+        is_corrected: true,
+        ..ETCD
+    },
+    Difference {
+        real: "The log is not synced at startup or after a truncation.",
+        simulated: "It is synced.",
+        marks: zookeeper::syncs_log_without_commit,
+        ..ZOOKEEPER
+    },
+    Difference {
+        real: "A batch of transactions can span two log files.",
+        simulated: "An ensemble member syncs its batch when the log rolls.",
+        ..ZOOKEEPER
+    },
+    Difference {
+        real: "No directory is synced.",
+        simulated: "Directories are synced.",
+        marks: |operated| operated.recorded.purpose == Some(Purpose::Directory),
+        ..ZOOKEEPER
+    },
+    Difference {
+        real: "Another thread writes a server's own snapshot under its final name, without a sync.",
+        simulated: "It is written to a temporary file, synced and renamed. See `syncSnapshots`.",
+        calls: Calls::Concurrent("write snapshot"),
+        marks: zookeeper::secures_own_snapshot,
+        ..ZOOKEEPER
+    },
+    Difference {
+        real: "A log's padding reserves no space, so a full disk fails the next new block.",
+        simulated: "Writes succeed until the padding is used up.",
+        is_corrected: true,
+        ..ZOOKEEPER
+    },
+    Difference {
+        real: "After a roll, the old log file is synced again before the new one.",
+        simulated: "It is synced only if it has new records, and both syncs overlap.",
+        is_corrected: true,
+        ..ZOOKEEPER
+    },
+];
+
+/// Whether the real server does without this operation.
+pub(super) fn is_extra(engine: &str, operated: &Operated<'_>) -> bool {
+    DIFFERENCES.iter().any(|one| one.engine == engine && (one.marks)(operated))
+}
