@@ -129,10 +129,10 @@ fn the_released_scenarios_keep_their_fingerprints() {
         let scenarios = released_scenarios(release, false);
         assert_eq!(scenarios.len(), count, "{release}");
         for (name, released) in &scenarios {
-            let start = name.replace(".scn", " ");
+            let story = name.strip_suffix(".scn");
             // The earlier texts of a rewritten story are kept as test inputs. A release has one of them.
             let lines = FINGERPRINTS.lines().filter(|line| {
-                line.trim_start_matches("released/").replacen(".2 ", " ", 1).starts_with(&start)
+                line.trim_start_matches("released/").split(['.', ' ']).next() == story
             });
             let found: Vec<&str> = lines.filter_map(|line| line.rsplit(' ').next()).collect();
             assert!(

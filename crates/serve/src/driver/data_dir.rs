@@ -45,7 +45,8 @@ pub(crate) fn restored_world(
     let mut world = world.map_err(|error| RestoreError::Failed(error.to_string()))?;
     start_first_server(&mut world, "reload")?;
     if forces_new_cluster {
-        execute(&mut world, "kill n1")?;
+        // A killed server would lose its buffered commit index, and the forced start would discard those entries.
+        stop(&mut world, Node(1))?;
         start_first_server(&mut world, "restart n1 force-new-cluster")?;
     }
     if let members @ 2.. = member_count(&world) {
@@ -91,9 +92,15 @@ pub(super) fn stopped_disk(world: &World, peer_urls: &[String]) -> Option<(Disk,
         );
     }
     let revision = world.status(leader)?.revision;
-    execute(&mut world, &format!("stop {leader}")).ok()?;
-    world.run_while(world.now_ns() + STEP_NS, |world| world.machine(leader).is_up());
+    stop(&mut world, leader).ok()?;
     Some((world.machine(leader).disk.clone(), revision))
+}
+
+/// Shuts a server down, and waits for its exit.
+fn stop(world: &mut World, node: Node) -> Result<(), RestoreError> {
+    execute(world, &format!("stop {node}"))?;
+    world.run_while(world.now_ns() + STEP_NS, |world| world.machine(node).is_up());
+    Ok(())
 }
 
 fn has_simulated_url(world: &World, node: Node) -> bool {
