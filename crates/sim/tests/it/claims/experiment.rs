@@ -182,6 +182,12 @@ fn is_in_data(server: &Server, write: &LoggedWrite) -> bool {
         }
         Server::Zookeeper(zookeeper) => {
             let Some(database) = zookeeper.server().view().database() else { return false };
+            // A request without a value, such as `reconfig`, leaves its zxid in the znode that it changes.
+            let mut zxids =
+                database.tree.nodes().map(|(_, znode)| znode.stat.mzxid.0.cast_unsigned());
+            if value_of(write).is_none() && zxids.any(|zxid| zxid == write.index) {
+                return true;
+            }
             // A sequential znode is found by its value.
             let mut values = database.tree.nodes().filter_map(|(_, znode)| znode.data.as_deref());
             if write.key.is_none() && values.any(|value| Some(value) == value_of(write)) {

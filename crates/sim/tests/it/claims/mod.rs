@@ -101,8 +101,7 @@ fn assert_true(seeds: std::ops::Range<u64>) {
 #[test]
 fn claims_of_a_few_users_hold() {
     assert_true(0..4);
-    // These have found a repeated term, an observer's vote, a commit just after a defragmentation, and a sequential znode.
-    for seed in [35, 261, 50_505, 50_537] {
+    for seed in user::REGRESSIONS {
         assert_true(seed..seed + 1);
     }
 }

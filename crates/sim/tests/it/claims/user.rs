@@ -48,6 +48,10 @@ const LINES: &[&str] = &[
     "member add n4 --learner",
 ];
 
+/// These have found a repeated term, an observer's vote, a commit just after a defragmentation, a sequential znode, and
+/// twice a `reconfig` inside a snapshot. They need the clusters that an earlier release has stored.
+pub(super) const REGRESSIONS: [u64; 6] = [35, 261, 50_505, 50_537, 90_407, 90_450];
+
 pub(super) struct User {
     world: World,
     random: ChaCha8Rng,
@@ -79,10 +83,20 @@ fn cluster(random: &mut ChaCha8Rng, seed: u64) -> String {
         with(4, "observers=1"),
         with(pick(random, &[1, 3]), pick(random, &["forceSync=false", "syncSnapshots=false"])),
     ];
-    let text = pick(random, &clusters).replace("seed=42", &format!("seed={seed}"));
+    let mut text = pick(random, &clusters).replace("seed=42", &format!("seed={seed}"));
+    if seed % 4 == 3 || REGRESSIONS.contains(&seed) {
+        text = as_released(&text);
+    }
     let buggy = injected_bugs().map(|bug| format!("{text}0s bug {}\n", bug.id));
     let buggy: Vec<String> = buggy.filter(|text| Scenario::parse(text).is_ok()).collect();
     if random.next_u32().is_multiple_of(4) { pick(random, &buggy) } else { text }
+}
+
+/// Returns a preset as an earlier release has stored it.
+fn as_released(text: &str) -> String {
+    text.replace(" upstream-io=true", "")
+        .replace(" max-wals=2 max-snapshots=2", "")
+        .replace("segment=32KiB", "segment=1MB")
 }
 
 impl User {
