@@ -136,3 +136,11 @@ fn closed_connection_delivers_no_response_after_a_dropped_message() {
     let restless = include_str!("../../../../www/scenarios/zookeeper-restless.scn");
     assert_holds(&restless.replace("seed=1 ", "seed=1365041 "), &[Invariant::Z5]);
 }
+
+#[test]
+fn full_disk_explains_a_failed_repair_of_a_torn_record() {
+    let text = "cluster etcd nodes=1 seed=3\n3s put a 1\n4s crash all torn during wal-append\n\
+                4s load put key=b value=3KiB count=1\n5s disk full n1\n6s restart all";
+    assert_holds(text, &[]);
+    assert!(crate::support::transcript(text).contains("failed to repair WAL"));
+}

@@ -358,13 +358,15 @@ fn repair(
     effects: &mut Effects,
 ) -> Result<Ticket, Fatal> {
     effects.note(|| BootStep::Unreadable(torn.clone()));
-    let repaired = wal::repair(disk, &config.wal_dir(), config.bugs).ok();
-    let cut = repaired.and_then(|repair| {
+    let repaired = wal::repair(disk, &config.wal_dir(), config.bugs);
+    // etcd's message names the torn record even if the disk has failed the repair.
+    let cause = if let Err(error @ WalError::Disk(_)) = &repaired { error } else { torn }.into();
+    let cut = repaired.ok().and_then(|repair| {
         Some((repair.segment, repair.good_bytes, repair.broken?, repair.ticket?))
     });
     let (segment, offset, broken, ticket) = cut.ok_or_else(|| Fatal {
         reason: format!("failed to repair WAL: {}{}", torn.reason(), place(torn)),
-        cause: torn.into(),
+        cause,
     })?;
     effects.note(|| {
         let bytes = length(disk, &broken).saturating_sub(offset);
