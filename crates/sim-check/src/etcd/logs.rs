@@ -184,6 +184,12 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, results: &mut C
     if !(is_founded && knows_all && are_all_here) {
         return;
     }
+    // After a reload, a removed member may start first. The logs that replaced its voters have not been read yet.
+    if shadows.iter().any(|shadow| shadow.is_unknown)
+        && conf.voters.iter().any(|id| shadows.of_member(*id).is_none())
+    {
+        return;
+    }
     let holds_it =
         |shadow: &Shadow| shadow.is_unknown || shadow.holds().agrees(&shadows.committed, index);
     // A member that lost its data directory is in no quorum until it starts again, and an operator replaces it first.
