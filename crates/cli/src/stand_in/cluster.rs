@@ -18,7 +18,14 @@ const LATENCY: &str = "latency=100us..300us";
 
 /// Adds the flags' settings. Call it after [`set_release`], because the release decides their defaults and limits.
 pub(super) fn apply_flags(scenario: &mut Scenario, flags: &Flags) -> Result<(), String> {
-    scenario.cluster = sim::engine::etcd::with_flags(&scenario.cluster, flags)?;
+    let mut cluster = sim::engine::etcd::with_flags(&scenario.cluster, flags)?;
+    // The simulated disk is in memory, so these flags apply only to the files in the data directory.
+    if let (Settings::Etcd(new), Settings::Etcd(old)) =
+        (&mut cluster.engine, &scenario.cluster.engine)
+    {
+        (new.max_wals, new.max_snapshots) = (old.max_wals, old.max_snapshots);
+    }
+    scenario.cluster = cluster;
     Ok(())
 }
 

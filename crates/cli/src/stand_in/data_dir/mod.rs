@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `member`, `lock` | opens and locks etcd's files, and checks that they can be written |
 //! | `broken` | keeps a copy of each file from which startup drops damaged data |
+//! | `purge` | selects the files that the update removes |
 //! | `journal`, `patch` | update the files in place, so that the next startup can complete an interrupted update |
 //! | `tail` | appends to the WAL |
 //! | `owner` | creates files that belong to the directory's owner |
@@ -20,6 +21,7 @@ mod lock;
 mod member;
 mod owner;
 mod patch;
+mod purge;
 mod tail;
 
 use std::error::Error;
@@ -40,6 +42,7 @@ use super::log::Log;
 use broken::Broken;
 use member::{Member, Role};
 pub(super) use owner::Owner;
+pub(super) use purge::Limits;
 use tail::Tail;
 
 /// A data directory that no other server uses.
@@ -108,8 +111,9 @@ impl HostDirectory {
     }
 
     /// Prepares to write the data of a cluster of `nodes` servers.
-    pub(super) fn keeper(self, nodes: u32, log: Arc<Log>) -> Keeper {
-        Keeper { directory: self, nodes, log, tail: None }
+    pub(super) fn keeper(self, nodes: u32, limits: Limits, log: Arc<Log>) -> Keeper {
+        let limits = if nodes == 1 { limits } else { Limits::default() };
+        Keeper { directory: self, nodes, limits, log, tail: None }
     }
 }
 
@@ -117,6 +121,7 @@ impl HostDirectory {
 pub(super) struct Keeper {
     directory: HostDirectory,
     nodes: u32,
+    limits: Limits,
     log: Arc<Log>,
     /// `None` unless the last write has succeeded.
     tail: Option<Tail>,
@@ -144,9 +149,7 @@ impl Keeper {
         }
         broken.drain(..).try_for_each(|broken| broken.keep(member, &self.log))?;
         let files = files_of(disk, self.nodes)?;
-        let mut removed = member.paths();
-        removed.retain(|path| files.iter().all(|file| file.path != *path));
-        journal::write(member, &files, &removed)?;
+        journal::write(member, &files, &purge::removed(&member.paths(), &files, self.limits))?;
         Ok(files)
     }
 

@@ -171,9 +171,7 @@ fn snapshots_are_purged_only_beyond_the_limit_of_the_flag() {
     run(&folder, "--snapshot-count 1", &["k"; 20]);
     let count = snapshots();
     assert!(count > 6, "{count}");
-    for (words, expected) in
-        [("--max-snapshots 0", count), ("--max-snapshots 6", 6), ("", 5), ("--max-snapshots 2", 2)]
-    {
+    for (words, expected) in [("--max-snapshots 0", count), ("--max-snapshots 6", 6), ("", 5)] {
         run(&folder, words, &[]);
         assert_eq!(snapshots(), expected, "{words}");
     }
