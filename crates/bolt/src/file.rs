@@ -103,11 +103,25 @@ impl File {
         &self.meta
     }
 
+    /// Meta pages 0 and 1.
+    pub fn metas(&self) -> [Result<Meta, MetaFault>; 2] {
+        [0, self.page_bytes()].map(|offset| meta_at(&self.image, offset))
+    }
+
+    /// Reads the file as another meta page describes it. The page size must be the same.
+    #[must_use]
+    pub fn with_meta(&self, meta: Meta) -> File {
+        File { meta, ..self.clone() }
+    }
+
     /// The root page of the previous commit, if the other meta page is valid and has another root. A later commit may
     /// have overwritten any page of that tree before a crash.
     pub fn previous_root(&self) -> Option<u64> {
-        let metas = [0, self.page_bytes()].map(|offset| meta_at(&self.image, offset));
-        metas.into_iter().flatten().map(|meta| meta.root).find(|root| *root != self.meta.root)
+        self.metas()
+            .into_iter()
+            .flatten()
+            .map(|meta| meta.root)
+            .find(|root| *root != self.meta.root)
     }
 
     /// The leaves that begin with a bucket, including those in free pages. Each may have been the root of a commit.
@@ -126,7 +140,7 @@ impl File {
     /// Reads the file from another root page.
     #[must_use]
     pub fn with_root(&self, root: u64) -> File {
-        File { meta: Meta { root, freelist: None, ..self.meta }, ..self.clone() }
+        self.with_meta(Meta { root, freelist: None, ..self.meta })
     }
 
     /// The invalid meta pages, each with its page ID and fault.
@@ -203,6 +217,14 @@ impl File {
     pub(super) fn lent(&self, id: u64) -> Option<&[u8]> {
         let is_page = id < self.meta.high_water;
         if is_page { self.image.lent(self.offset(id), self.page_bytes()) } else { None }
+    }
+
+    /// Returns the length of a leaf in pages, from its header alone. `None` for any other page, or a damaged header.
+    pub(super) fn leaf_pages(&self, id: u64) -> Option<u64> {
+        let header = Header::parse(&self.image.head::<HEADER_BYTES>(self.offset(id)).ok()?);
+        let pages = u64::from(header.overflow) + 1;
+        let is_leaf = header.id == id && PageKind::of(header.flags) == Some(PageKind::Leaf);
+        (is_leaf && id.saturating_add(pages) <= self.pages_in_file()).then_some(pages)
     }
 
     /// Reads a page, including its overflow pages.

@@ -77,6 +77,7 @@ mod page_or_node;
 mod rebalance;
 mod remove;
 mod salvage;
+mod shape;
 mod spill;
 mod stream;
 #[cfg(test)]
@@ -102,6 +103,7 @@ pub use meta::{Meta, MetaFault, PAGE_BYTES_MAX, PAGE_BYTES_MIN};
 pub use owners::Owner;
 pub use page::PageKind;
 pub use salvage::{Salvaged, Take};
+pub use shape::{PageContents, Pair, Reached};
 pub use stream::Stream;
 pub use tx::sound;
 pub use tx::{BucketId, Element, FILL_PERCENT, KEY_BYTES_MAX, Tx, TxError, VALUE_BYTES_MAX};

@@ -43,6 +43,12 @@ impl Disk {
         Ok(Mapping { image: Arc::new(live.clone()) })
     }
 
+    /// Returns the offsets of a file's pages that were written since its last sync, in ascending order.
+    pub fn unsynced_pages(&self, file: FileId) -> Vec<u64> {
+        let pages = self.file(file).into_iter().flat_map(|file| file.unsynced.iter());
+        pages.map(|page| u64::from(*page) * PAGE_BYTES as u64).collect()
+    }
+
     /// Like [`Disk::map`], for the contents that would survive a power loss now.
     pub fn map_durable(&self, file: FileId) -> Result<Mapping, DiskError> {
         let durable = &self.file(file)?.durable;

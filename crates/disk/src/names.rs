@@ -67,6 +67,23 @@ impl Disk {
         Ok(directory.live.iter().map(|(name, file)| self.entry(name, *file)).collect())
     }
 
+    /// Returns all files with their absolute paths, sorted by path.
+    pub fn files(&self) -> Vec<(String, DirEntry)> {
+        let (mut files, mut directories) = (Vec::new(), vec![String::new()]);
+        while let Some(directory) = directories.pop() {
+            let root = if directory.is_empty() { "/" } else { &directory };
+            for entry in self.list(root).unwrap_or_default() {
+                let path = format!("{directory}/{}", entry.name);
+                match entry.kind {
+                    EntryKind::Directory => directories.push(path),
+                    EntryKind::File => files.push((path, entry)),
+                }
+            }
+        }
+        ordered::sort_by(&mut files, |one, other| one.0.cmp(&other.0));
+        files
+    }
+
     /// Renames a file or directory, replacing any file or empty directory at the new path.
     pub fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
         self.operate(Operation::Rename, &OperationTarget::Path(to))?;

@@ -24,7 +24,7 @@ use phrase::Phrase;
 pub use agreement::{Agreement, Conflict, ConflictKind, MemberReport};
 pub use bolt::FreedPair;
 pub use export::{Edited, Edits, Export, ExportAs, ExportError, Exported};
-pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces};
+pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces, page_piece};
 use files::Content;
 pub use files::DataFile;
 pub use files::report::{

@@ -5,6 +5,8 @@
 
 mod page;
 
+pub use page::page_piece;
+
 use bytes::Bytes;
 use files::checksum::crc32c;
 use files::report::{Field, Piece};

@@ -151,6 +151,19 @@ impl Pages {
     }
 }
 
+/// Names the fields of a branch or leaf of `bucket`, or without a bucket those of a meta page. `bytes` start at `offset`.
+pub fn page_piece(bytes: &[u8], offset: u64, bucket: Option<&str>) -> Piece {
+    let mut piece = Piece {
+        offset,
+        length: bytes.len() as u64,
+        bucket: bucket.map(str::to_owned),
+        ..Piece::default()
+    };
+    let mut page = Page { bytes, start: offset, prefix: "", out: &mut piece.fields };
+    let kind = if let Some(bucket) = bucket { page.tree(bucket) } else { page.meta() };
+    Piece { kind: kind.as_str().into(), summary: summary(kind, &piece), ..piece }
+}
+
 /// A page, or the page of an inline bucket.
 struct Page<'a> {
     bytes: &'a [u8],
