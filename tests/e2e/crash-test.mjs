@@ -104,14 +104,14 @@ async function threeServers(visitor, context) {
   await visitor.choose("victims", "n2");
   await page.getByRole("columnheader", { name: "The power fails before n2 can" }).waitFor();
   await filled(page);
-  await page.locator(".crash-test td button").nth(4).click();
-  await page.locator(".crash-test td button").nth(4).and(page.locator("[aria-pressed=true]")).waitFor();
+  await page.locator(".crash-test tbody td button").nth(4).click();
+  await page.locator(".crash-test tbody td button").nth(4).and(page.locator("[aria-pressed=true]")).waitFor();
 
   await fromTopBar(visitor, "Share");
   const other = await Visitor.arrive(context, await page.getByLabel("Link", { exact: true }).inputValue());
   await filled(other.page);
   same(await cells(other.page), await cells(page), "the grid in a link");
-  await other.page.locator(".crash-test td button").nth(4).and(other.page.locator("[aria-pressed=true]")).waitFor();
+  await other.page.locator(".crash-test tbody td button").nth(4).and(other.page.locator("[aria-pressed=true]")).waitFor();
   await click(other.page, "Watch this recovery");
   await click(other.page, "Back to the crash test");
   await filled(other.page);

@@ -8,7 +8,7 @@ import { visit } from "./session.mjs";
 async function choose(visitor, servers) {
   await visitor.leader();
   await visitor.choose("cluster", `ZooKeeper, ${servers} servers`);
-  await visitor.page.getByRole("tab", { name: "Ensemble" }).waitFor();
+  await visitor.page.locator("#internals-menu button", { hasText: "Ensemble" }).waitFor({ state: "attached" });
   await visitor.hurry();
   await visitor.drawer("console");
   await until("the ensemble to serve", async () => (await visitor.state()).virtual_ns > 700_000_000n);
@@ -70,7 +70,7 @@ async function screens(visitor, screen) {
   await choose(visitor, 5);
   await visitor.output("create /greeting hello");
   await visitor.call("pause");
-  for (const panel of ["Transactions", "Sessions", "Leader and quorum", "Ensemble"]) {
+  for (const panel of ["Recent writes", "Sessions", "Leader and quorum", "Ensemble"]) {
     await visitor.show(panel);
     await moment(300);
     await picture(visitor, screen, `ensemble-1-${panel.split(" ")[0].toLowerCase()}`);

@@ -319,7 +319,7 @@ export class Visitor {
     return this.page.locator(".play-stages .sentence", { hasText }).waitFor({ timeout: PATIENCE_MS });
   }
 
-  /** Chooses an item of a menu: `cluster`, `page`, `speed`, `server`, `internals` or `faults`. */
+  /** Chooses an item of a menu: `cluster`, `page`, `speed`, `server`, `internals` or `damage`. */
   async choose(menu, name) {
     await this.page.locator(`[popovertarget=${menu}-menu]`).click();
     await this.page.locator(`#${menu}-menu`).getByRole("button", { name, exact: true }).click();
@@ -330,11 +330,23 @@ export class Visitor {
     return this.page.locator("[popovertarget=cluster-menu]").getByText(text).waitFor();
   }
 
-  /** Shows a panel of the selected server, whether it is a tab or among the internals. */
+  /** Shows the selected server's `Storage`, one of its boxes, or one of the internals. */
   async show(name) {
-    await this.page.getByRole("tab").first().waitFor();
-    const tab = this.page.getByRole("tab", { name, exact: true });
-    await ((await tab.count()) > 0 ? tab.click() : this.choose("internals", name));
+    const head = this.page.locator(".server-head");
+    await head.locator("[popovertarget=internals-menu]").waitFor();
+    if (await head.locator("#internals-menu").getByText(name, { exact: true }).count()) return this.choose("internals", name);
+    if (name === "Storage") {
+      if (await head.locator(".crumb").count()) await head.locator(".who > button").click();
+      return this.page.locator(".server-body[data-tab=storage]").waitFor();
+    }
+    await this.page.locator(".small-boxes, .inside h3").getByRole("button", { name, exact: true }).click();
+    await head.locator(".crumb", { hasText: name }).waitFor();
+  }
+
+  /** Shows the records of the selected server's log as a table. */
+  async showRecords(log = "Write-ahead log") {
+    await this.show(log);
+    await this.press("As a table");
   }
 
   /** Types a line into the console and returns its output. */

@@ -44,7 +44,8 @@ async function looked(visitor, screen, state) {
 
 async function tabs(visitor, screen, names) {
   for (const [state, name] of Object.entries(names)) {
-    await visitor.show(name);
+    const tab = visitor.page.locator(".reading").getByRole("tab", { name, exact: true });
+    await ((await tab.count()) > 0 ? tab.click() : visitor.show(name));
     await moment(300);
     await visitor.page.evaluate(() => document.querySelector(".explain")?.setAttribute("open", ""));
     await looked(visitor, screen, state);
@@ -72,7 +73,7 @@ async function etcd(visitor, screen) {
   await visitor.call("pause");
   await page.locator("#server-n1").click();
   check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
-  await tabs(visitor, screen, { logs: "日志对比", raft: "Raft", loop: "Ready 循环", wal: "WAL", keys: "键值", recovery: "启动恢复" });
+  await tabs(visitor, screen, { logs: "日志对比", raft: "raft 日志", loop: "Ready 循环", wal: "预写日志", database: "数据库", keys: "key 索引", recovery: "启动恢复" });
   for (const drawer of ["console", "events", "invariants"]) {
     await visitor.drawer(drawer);
     await looked(visitor, screen, drawer);
@@ -113,7 +114,7 @@ async function zookeeper(visitor, screen) {
   await visitor.hurry();
   await visitor.output("create /greeting hello");
   await visitor.call("pause");
-  await tabs(visitor, screen, { ensemble: "集群", transactions: "事务", log: "事务日志", tree: "数据树", "zookeeper-sessions": "会话", restore: "启动恢复", leader: "leader 与 quorum" });
+  await tabs(visitor, screen, { ensemble: "集群", transactions: "最近的写入", log: "事务日志", tree: "数据树", "zookeeper-sessions": "会话", restore: "启动恢复", leader: "leader 与 quorum" });
   await fromTopBar(visitor, "打开数据目录");
   await button(page.getByRole("group", { name: "ZooKeeper" }), "末尾只写了一半").click();
   await page.locator(".hero h1:not(.quiet)").waitFor();
@@ -142,7 +143,7 @@ async function switching(context, address) {
   await visitor.drawer("events");
   await reads(page, ".log li", "当选");
   same(await page.evaluate(english), [], "English that is left among the events");
-  await visitor.show("键值");
+  await visitor.show("key 索引");
   await reads(page, ".keys-table", /Play\s*Pause/);
   check(/^crash/.test((await visitor.run("help crash")).output) && !/\p{Script=Han}/u.test((await visitor.run("crsh")).error), "the API stays English");
   await page.getByRole("searchbox").fill("发起选举，任期2");

@@ -188,7 +188,7 @@ async function restored(visitor) {
   await visitor.type("get greeting");
   await visitor.call("pause");
   await page.locator("#server-n3").click();
-  await visitor.show("WAL");
+  await visitor.show("Write-ahead log");
   await button(page, "Share").click();
   await page.getByLabel("Title").fill("The last record");
   const first = await until("the link", () => page.getByLabel("Link", { exact: true }).inputValue());
@@ -198,8 +198,8 @@ async function restored(visitor) {
     await until("the console", async () => (await reader.page.locator(".transcript .said").count()) === 2);
     await reader.page.locator(".server-body .inside").waitFor({ state: "detached" });
     const texts = (selector) => reader.page.locator(selector).allInnerTexts();
-    const seen = [await texts(".server .who"), await texts("[role=tab][aria-selected=true]"), await texts(".transcript .said")];
-    same([...seen, (await reader.state()).event], [["Inside n3"], ["WAL"], ["OK", "greeting\nhello"], event], "what the link restores");
+    const seen = [await texts(".server .who"), await texts(".server .crumb"), await texts(".transcript .said")];
+    same([...seen, (await reader.state()).event], [["Inside n3"], ["Write-ahead log"], ["OK", "greeting\nhello"], event], "what the link restores");
   });
 }
 

@@ -68,7 +68,7 @@ function misplaced() {
   // The hit test passes through a cluster view that takes no clicks.
   const pictures = seen(".stage > .picture");
   for (const one of pictures) one.style.pointerEvents = "auto";
-  const fixed = [".top :is(button, a)", ".timeline > button", ".acts button", "[role=tab]", "#prompt"];
+  const fixed = [".top :is(button, a)", ".timeline > button", ".acts button", ".server-head > button", ".small-boxes > button", "#prompt"];
   for (const one of [...seen(fixed.join()), ...seen(".node .name, .node .under")]) {
     // A narrow page is one column that scrolls. Its prompt stays on the screen, except on a phone on its side.
     scrollTo(0, 0);
@@ -133,12 +133,12 @@ async function mainStates(visitor, screen, context, address) {
   await page.locator(`#server-${leader}`).click();
   await picture(visitor, screen, "2-written");
   await accessible(visitor, "written");
-  for (const panel of ["Logs", "WAL", "Keys", "Raft"]) {
-    await visitor.show(panel);
+  for (const panel of ["Logs", "Write-ahead log", "Database", "Key index", "Raft log"]) {
+    await (panel === "Write-ahead log" ? visitor.showRecords() : visitor.show(panel));
     await moment(200);
     const stops = page.locator(":is(.strip, .wal-list) button:not([tabindex='-1'])");
     // The rows of a long list are drawn in turns.
-    const wanted = ["WAL", "Raft"].includes(panel) ? 1 : 0;
+    const wanted = ["Write-ahead log", "Raft log"].includes(panel) ? 1 : 0;
     await until(`${wanted} stops of the tab key in the log (${panel})`, async () => (await stops.count()) === wanted);
     await picture(visitor, screen, `3-${panel.toLowerCase()}`);
     await accessible(visitor, panel);

@@ -13,7 +13,7 @@ export const panels = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await visitor.hurry();
-        await visitor.show("Raft");
+        await visitor.show("Raft log");
         await visitor.output("load put key=user/{0..99} value=16B rate=50/s");
         for (const [commit, height] of [[60n, 860], [120n, 600], [180n, 1100]]) {
           await page.setViewportSize({ width: 1366, height });
@@ -54,8 +54,8 @@ export const panels = [
         await visitor.call("pause");
         for (const height of [720, 1000, 640]) {
           await page.setViewportSize({ width: 1280, height });
-          await visitor.show("Keys");
-          await visitor.show("WAL");
+          await visitor.show("Key index");
+          await visitor.showRecords();
           await endsInView(`at ${height} pixels`);
         }
         same(await page.locator(".wal-table tr.damaged .pick").innerText(), "torn", "the last record");
@@ -72,7 +72,7 @@ export const panels = [
         await visitor.hurry();
         await visitor.output("put greeting hello");
         await visitor.call("pause");
-        await visitor.show("Raft");
+        await visitor.show("Raft log");
         const colours = await visitor.page.locator(".strip .entry").last().evaluate(async (cell) => {
           const colour = () => [getComputedStyle(cell).backgroundColor, getComputedStyle(cell).opacity].join();
           const before = colour();
@@ -91,7 +91,7 @@ export const panels = [
         const { page } = visitor;
         await visitor.hurry();
         await visitor.type("put greeting hello");
-        await visitor.show("Raft");
+        await visitor.show("Raft log");
         const entry = page.locator(".strip .entry").last();
         for (const [name, state] of [["Written", "unstable"], ["Applied", "applied"], ["Synced", "stable"], ["In the database", "applied"]]) {
           await visitor.stage(name);
@@ -118,7 +118,7 @@ export const panels = [
         await page.keyboard.press("r");
         await visitor.node(leader, "up", (node) => node.up);
         const other = leader === "n2" ? "n3" : "n2";
-        await page.getByRole("tab", { name: "WAL", exact: true }).click();
+        await visitor.showRecords();
         await page.keyboard.press(other.slice(1));
         await page.locator(`#server-${other}[aria-selected=true]`).waitFor();
         await page.keyboard.press("c");
@@ -202,18 +202,11 @@ export const panels = [
         const { page } = visitor;
         await page.setViewportSize({ width: 1280, height: 720 });
         await visitor.call("load", await readFile("crates/sim/tests/released/power-cut.scn", "utf8"));
-        for (const [step, kind] of [[1, "entry"], [2, "torn"], [5, "damaged"]]) {
+        for (const [step, kind] of [[1, "entry"], [2, "torn"], [5, "corrupt"]]) {
           await page.locator(`.way li:nth-child(${step}) button`).click();
-          await until(`the ${kind} record in view`, () =>
-            page.evaluate((kind) => {
-              const list = document.querySelector(".worlds[data-arrived=true] .wal-list");
-              const row = list?.querySelector("tr[aria-selected=true]");
-              // A list that has 64 rows has not settled yet.
-              if (row?.querySelector(".pick").innerText !== kind || list.querySelectorAll("tr").length > 64) return false;
-              const [inner, outer] = [row, list].map((one) => one.getBoundingClientRect());
-              return inner.top >= outer.top && inner.bottom <= outer.bottom + 1;
-            }, kind),
-          );
+          const record = page.locator(".worlds[data-arrived=true] .magnified [aria-pressed=true]", { hasText: kind });
+          const { y, height } = await record.boundingBox();
+          check(y > 0 && y + height <= 720, `the ${kind} record is in view`);
         }
       }),
   },

@@ -57,9 +57,9 @@ async function looks(visitor, screen) {
   const { page } = visitor;
   await at(visitor, BEHIND, 10);
   await page.locator("#server-n3").click();
-  await visitor.show("Raft");
+  await visitor.show("Raft log");
   await page.locator(".went").waitFor();
-  for (const tab of ["Raft", "WAL", "Keys", "Recovery"]) {
+  for (const tab of ["Raft log", "Write-ahead log", "Database", "Key index", "Recovery"]) {
     await visitor.show(tab);
     if (tab === "Recovery") {
       await at(visitor, POWER_CUT, 10);
@@ -67,7 +67,7 @@ async function looks(visitor, screen) {
       // The story shows what it talks about.
       await visitor.show(tab);
     }
-    await page.locator({ Raft: ".ents", WAL: ".directory", Keys: ".room", Recovery: ".boot-steps" }[tab]).waitFor();
+    await page.locator({ "Raft log": ".ents", "Write-ahead log": ".magnified", Database: ".page-tree", "Key index": ".room", Recovery: ".boot-steps" }[tab]).waitFor();
     await picture(visitor, screen, `pictures-${tab}`);
     await accessible(visitor, `picture of ${tab}`);
     await page.getByText("Explain", { exact: true }).click();
@@ -75,7 +75,7 @@ async function looks(visitor, screen) {
     await accessible(visitor, `${tab} explained`);
   }
   await at(visitor, COMPACTION, 4);
-  await visitor.show("Keys");
+  await visitor.show("Key index");
   await page.getByRole("slider", { name: "Drag to preview" }).press("ArrowLeft");
   await page.locator(".revisions .ring").first().waitFor();
   await picture(visitor, screen, "pictures-cut");
@@ -90,7 +90,7 @@ export const pictures = [
         const { page } = visitor;
         await visitor.hurry();
         for (const value of ["one", "two", "three"]) await visitor.output(`put greeting ${value}`);
-        await visitor.show("Raft");
+        await visitor.show("Raft log");
         await visitor.output(`snapshot take ${await page.locator(".server").getAttribute("aria-label")}`);
         await page.locator(".ents .entry.covered").last().click();
         const compact = page.getByRole("button", { name: /^Compact to [1-9]/ });
@@ -108,13 +108,13 @@ export const pictures = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await at(visitor, COMPACTION, 4);
-        await visitor.show("Keys");
+        await visitor.show("Key index");
         const line = page.getByRole("slider", { name: "Drag to preview" });
         await line.press("End");
         await line.press("ArrowLeft");
-        const compact = page.locator(".cutting button", { hasText: /^compact/ });
+        const compact = page.getByRole("button", { name: "Compact up to here" });
         await until("what would go", async () => (await page.locator(".revisions .put.goes").count()) > 0);
-        const revision = Number((await compact.innerText()).split(" ")[1]);
+        const revision = Number((await page.locator(".revision-buttons > b").innerText()).split(" ")[1]);
         same(revision, 11, "the revision before the last");
         await compact.click();
         await visitor.call("play", 1);
@@ -138,7 +138,7 @@ export const pictures = [
         await page.getByText("The server is starting and has not loaded its data yet").waitFor();
         await visitor.show("Recovery");
         await page.locator(".step > p", { hasText: "finds scheduledCompactRev 11" }).waitFor();
-        await visitor.show("Keys");
+        await visitor.show("Key index");
         await find(visitor, "revision 12");
         await page.locator(".room", { hasText: "No compaction" }).waitFor();
         check((await page.locator(".revisions .tombstone").count()) > 0, "the first generation is back");
@@ -151,7 +151,7 @@ export const pictures = [
         const { page } = visitor;
         await at(visitor, BEHIND, 10);
         await page.locator("#server-n3").click();
-        await visitor.show("Raft");
+        await visitor.show("Raft log");
         const went = page.locator(".went", { hasText: "ApplySnapshot" });
         await went.waitFor();
         const sentinel = () => page.locator(".sentinel .index").innerText();
@@ -172,16 +172,14 @@ export const pictures = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await at(visitor, COMPACTION, 4);
-        await visitor.show("WAL");
-        const segment = page.locator(".segment svg").first();
-        const { height } = await segment.boundingBox();
-        await segment.click({ position: { x: 2, y: height / 2 } });
-        await page.locator(".record h3", { hasText: /^crc|^metadata/ }).waitFor();
-        await page.locator(".pages svg").click({ position: { x: 4, y: 4 } });
-        await page.locator(".record h3", { hasText: "meta" }).waitFor();
-        await page.getByRole("button", { name: "Back to the cluster" }).click();
+        await visitor.show("Database");
+        await page.locator(".page-file > svg").click({ position: { x: 4, y: 4 } });
+        await page.locator(".named-fields", { hasText: /magic.*ed da 0c ed/ }).waitFor();
+        await visitor.show("Write-ahead log");
+        await page.locator(".file-bar > svg").first().click({ position: { x: 2, y: 6 } });
+        await page.locator(".piece-title h3", { hasText: /^crc|^metadata/ }).waitFor();
 
-        await visitor.choose("faults", "Flip a bit");
+        await visitor.press("Flip a bit here");
         await visitor.choose("server", "Open data directory");
         await page.getByText("disk of n1").first().waitFor();
         await page.locator(".reading").getByRole("tab", { name: /^Overview/ }).click();
@@ -190,10 +188,10 @@ export const pictures = [
 
         await visitor.show("Storage");
         await visitor.choose("damage", "Next fsync lies");
-        await visitor.choose("damage", "Torn write and power cut");
+        await visitor.choose("damage", "Tear a write");
         await until("a server without power", async () => (await visitor.state()).nodes.every(({ up }) => !up));
         const done = (await visitor.call("marks")).map(({ text }) => text);
-        check(done.includes("disk lie n1") && done.includes("crash n1 torn"), `what is recorded: ${done.join("; ")}`);
+        check(done.includes("disk lie n1") && done.some((line) => line.startsWith("crash n1 keep")), `what is recorded: ${done.join("; ")}`);
       }),
   },
   {

@@ -14,7 +14,7 @@ const shows = (page, selector, hasText) => page.locator(selector, { hasText }).f
 const width = async (page, selector) => (await page.locator(`.inside ${selector}`).boundingBox()).width;
 
 /** Clicks a button, which may be in a menu, and waits until its action has begun. */
-async function press(visitor, name) {
+export async function press(visitor, name) {
   const bar = visitor.page.locator(".play-stages");
   const before = await bar.getAttribute("data-action");
   await visitor.press(name);
@@ -140,13 +140,13 @@ async function shrink(visitor) {
   await press(visitor, "Compact the log");
   await walk(visitor);
   check((await width(page, ".memory-log .used")) < log / 10, "the log has shrunk");
-  const [file, used] = [await width(page, ".database .whole"), await width(page, ".database .used")];
+  const [file, used] = [await width(page, ".database .page-file g"), await page.locator(".page-file g > :not(.is-free)").count()];
   await press(visitor, "Compact keys");
   await walk(visitor);
-  check((await width(page, ".database .whole")) >= file && (await width(page, ".database .used")) < used / 2, "the file has free space, and is no shorter");
+  check((await width(page, ".database .page-file g")) >= file && (await page.locator(".page-file g > :not(.is-free)").count()) < used / 2, "the file has free space, and is no shorter");
   await press(visitor, "Defragment");
   await walk(visitor);
-  check((await width(page, ".database .whole")) < file / 2, "the file is shorter");
+  check((await width(page, ".database .page-file g")) < file / 2, "the file is shorter");
 }
 
 async function purge(visitor) {
@@ -158,7 +158,7 @@ async function purge(visitor) {
   await visitor.says("That writes the extra key /filler.");
   await press(visitor, "Write /filler and continue");
   await walk(visitor);
-  await shows(visitor.page, ".inside .logfile .gauge.fallen", "down from");
+  await shows(visitor.page, ".inside .logfile .is-removed", "deleted");
 }
 
 async function nextSnapshot(visitor) {

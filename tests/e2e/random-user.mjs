@@ -32,7 +32,7 @@ const DELETED = "a confirmed deletion";
 /** Clicks the control that `roll` selects, and returns its text. Runs in the page, so the layout cannot change meanwhile. */
 function clickAny({ controls, roll, isCareful, DELETED }) {
   const seesSaved = document.querySelector("[data-layout=workbench] .clock")?.textContent && !document.querySelector("[data-state=memory]");
-  const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Storage|Logs|WAL|Keys|Open|Discard)/;
+  const harmless = /^(Pause|Play|Read|Crash|Restart|Course|Quorarium|Share|Close|Console|Events|Invariants|Inside|Write-ahead log|Database|Key index|Open|Discard)/;
   // A stage can be named "Read", and a click on it goes back in time.
   const rewinds = ".cut, .play-stages li button";
   const deletes = (one) => one.matches("[data-doomed=true][aria-label$=' 1'] button:first-child") || (seesSaved && one.matches(".branches-card b + button"));

@@ -266,12 +266,15 @@ async function screensOpen({ address }, { file }) {
     inWindow(async (context) => {
       const { page, noise } = await Visitor.arrive(context, address + link);
       await page.locator(".notice", { hasText: "shared run" }).waitFor();
-      await find(page).waitFor({ timeout: 120_000 });
+      await (await find(page)).waitFor({ timeout: 120_000 });
       same(noise, [], "errors in the browser's console");
     });
-  for (const [name, link] of Object.entries(panels)) await shows(link, (page) => page.getByRole("tab", { name, selected: true }));
+  for (const [name, link] of Object.entries(panels)) await shows(link, (page) => page.locator(`.server-body[data-tab=${name.toLowerCase()}] > :is(.opened-box, .storage-frame, .logs)`));
   await shows(crash_test, (page) => page.locator(".crash-test[data-done=true]", { hasText: "put pet cat" }));
-  await shows(cell.link, (page) => page.locator(".crash-test td button").nth(cell.number).and(page.locator("[aria-pressed=true]")));
+  await shows(cell.link, async (page) => {
+    await page.getByRole("button", { name: /^Show all \d+ rows/ }).click();
+    return page.locator(".crash-test tbody td button").nth(cell.number).and(page.locator("[aria-pressed=true]"));
+  });
 }
 
 export const releases = [

@@ -15,6 +15,7 @@ import { tutorial } from "./tutorial.mjs";
 import { crashTest } from "./crash-test.mjs";
 import { exercises } from "./exercises.mjs";
 import { damage } from "./damage.mjs";
+import { disk } from "./disk.mjs";
 import { ensemble } from "./ensemble.mjs";
 import { kubernetes } from "./kubernetes.mjs";
 import { languages } from "./languages.mjs";
@@ -53,7 +54,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [browsers, tutorial, stories, randomUsers, arrival, usersWork, course, tryIt, exercises, play, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [browsers, tutorial, stories, randomUsers, arrival, usersWork, course, tryIt, exercises, play, disk, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

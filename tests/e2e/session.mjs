@@ -203,7 +203,7 @@ export const session = [
         await until("a long log", async () => (await visitor.state()).nodes[2].commit > 2500n);
         await visitor.call("play", 1);
         await page.locator("#server-n3").click();
-        await page.getByRole("tab", { name: "WAL", exact: true }).click();
+        await visitor.showRecords();
         const offsets = page.locator(".wal-table td.offset");
         await until("the newest records", async () => Number(await offsets.last().innerText()) > 100_000);
         await until("the first record", async () => {

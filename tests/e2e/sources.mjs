@@ -47,7 +47,7 @@ async function toTheSource(visitor, screen) {
   const turn = await page.locator(".turn:last-child h3").innerText();
   await button(page, "Next Ready").click();
   await reads(page, `.turn:has(h3:text-is("${turn}"))`, "Advance done");
-  await visitor.show("Raft");
+  await visitor.show("Raft log");
   await page.locator(".strip-wrap summary").click();
   await button(page, "Open the MemoryStorage playground").click();
   await button(page, "Compact").click();
@@ -115,14 +115,14 @@ async function samples(visitor, screen) {
   await repaired(visitor, "ZooKeeper");
   await reads(page, ".reading-head h2", "repaired");
   await button(page, "Boot the repaired copy").click();
-  await page.getByRole("tab", { name: "Tree" }).waitFor();
+  await page.getByRole("heading", { name: "Data tree" }).waitFor();
   same(await visitor.output("get -w /greeting").then((said) => said.trim()), "hello", "the repaired node");
   await reads(page, ".stage .guest", "watches /greeting");
   await visitor.show("Recovery");
   await button(page, "First step").click();
   await reads(page, ".step", "the newest readable snapshot");
   await looked(visitor, screen, "zookeeper-recovery");
-  await visitor.show("Log");
+  await visitor.showRecords("Transaction log");
   await reads(page, ".wal-table .segment", "log.1f");
   await page.locator(".wal-table button", { hasText: "header" }).last().click();
   await reads(page, ".fields", /magic.*ZKLG.*version2.*dbid0/);

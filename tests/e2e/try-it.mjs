@@ -61,25 +61,25 @@ const TASKS = {
     await power(page, "n1", "Restart");
     await shows(page, ".inside .sentinel", "1001");
   },
-  async "far-behind"(page) {
+  async "far-behind"(page, visitor) {
     await power(page, "n2", "Crash");
     await write(page, "green");
     await shows(page, "#server-n3", "green");
     await power(page, "n2", "Restart");
     await shows(page, "#server-n2", "green");
-    await page.getByRole("tab", { name: "Storage" }).click();
+    await visitor.show("Storage");
     // An installed snapshot would have taken the place of this entry.
     await shows(page, ".inside .logfile .tile", "pet=green");
   },
   async compaction(page) {
-    const size = async () => parseFloat(await page.locator(".database .gauge > p").textContent());
+    const size = async () => Number(await page.locator(".database [data-pages]").getAttribute("data-pages"));
     await button(page, "Write 100").click();
     await shows(page, ".index .gauge", "102 revisions");
     await button(page, "Compact keys").click();
-    await page.locator(".database .tile", { hasText: "rows" }).waitFor({ state: "detached", timeout: 60_000 });
+    await shows(page, ".play-stages .sentence", "has deleted the old rows");
     const before = await size();
     await button(page, "Defragment").click();
-    await shows(page, ".database .gauge", "down from");
+    await page.locator(".database .page-file rect.is-removed").waitFor();
     same((await size()) < before, true, "the database shrinks");
   },
 };

@@ -46,10 +46,10 @@ async function breakThird(visitor) {
   await visitor.call("load", "cluster etcd nodes=3 seed=42\n2s put a 1\n8s put b 2\n");
   await visitor.goTo(9_000);
   await page.locator("#server-n3").click();
-  await visitor.show("WAL");
+  await visitor.showRecords();
   await page.locator(".wal-list tr", { hasText: "put a = 1" }).click();
   await page.locator(".record", { hasText: "put a = 1" }).waitFor();
-  await visitor.choose("faults", "Flip a bit");
+  await visitor.press("Flip a bit here");
   await visitor.call("play", 10);
   await page.locator(".record .bytes .flipped").waitFor();
   await visitor.output("crash n3");
@@ -77,16 +77,18 @@ async function wayBack(visitor) {
   await page.locator("#server-n3 .value", { hasText: "2" }).waitFor();
 }
 
-async function storyBetween({ page }) {
+async function storyBetween(visitor) {
+  const { page } = visitor;
   await page.locator(".node.leader").waitFor();
   await enter(page, "crash n1");
   await enter(page, "put a 1");
   await page.locator(".client-card .good").waitFor();
   await page.locator("#server-n3").click();
-  await page.getByRole("tab", { name: "WAL" }).click();
+  await visitor.showRecords();
   await page.evaluate(() => (location.hash = "#stale-read/3"));
   await page.locator("[data-arrived=true]").waitFor();
   await page.evaluate(() => (location.hash = "#workbench"));
+  await visitor.press("As a table");
   await page.locator(".server-body[data-tab=wal] .wal-list", { hasText: "put a = 1" }).waitFor();
   same([await page.locator(".server .who").innerText(), await page.locator("#server-n1.down").count()], ["Inside n3", 1], "the selected and the crashed server");
   same(await page.locator(".notice").count(), 0, "notices");

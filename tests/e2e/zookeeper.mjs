@@ -7,7 +7,7 @@ import { visit } from "./session.mjs";
 /** Begins a session of ZooKeeper, as people do. */
 async function choose(visitor) {
   await visitor.choose("cluster", "ZooKeeper, 1 server");
-  await visitor.page.getByRole("tab", { name: "Tree" }).waitFor();
+  await visitor.page.getByRole("heading", { name: "Data tree" }).waitFor();
   await visitor.hurry();
 }
 
@@ -19,7 +19,7 @@ async function panels(visitor, screen) {
     await visitor.output(line);
   }
   await visitor.output("set /config off");
-  for (const panel of ["Transactions", "Log", "Tree", "Sessions"]) {
+  for (const panel of ["Queued writes", "Transaction log", "Snapshot files", "Data tree", "Sessions"]) {
     await visitor.show(panel);
     await moment(300);
     await picture(visitor, screen, `zookeeper-2-${panel.toLowerCase()}`);

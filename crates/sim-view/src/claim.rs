@@ -60,6 +60,10 @@ pub enum Claim {
         /// Whether its file is shorter.
         is_shorter: bool,
     },
+    /// Whether the server has a file of this name.
+    HasFile(Node, String, bool),
+    /// After a power cut, the server's database is undamaged, and is that of this transaction.
+    DatabaseAt(Node, u64),
     /// No write can commit.
     NoQuorum,
     /// Wherever all servers lose power during the action, every acknowledged write is there after their restart.

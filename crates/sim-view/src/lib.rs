@@ -16,11 +16,13 @@ mod cluster;
 mod crash_test;
 mod diagram;
 mod directory;
+mod disk_files;
 mod ensemble;
 pub mod exercise;
 mod external;
 mod history;
 mod logs;
+mod pages;
 mod recovery;
 mod server;
 mod side;
@@ -51,6 +53,7 @@ pub use crash_test::{
 };
 pub use diagram::{DiagramView, Fate, Hop, MessageCard, Party, Tag};
 pub use directory::{DirectoryView, PageUse, PagesView, SnapshotMark, TickKind, TickView};
+pub use disk_files::{DiskFile, FileRole, LogFile, Mark, OpenedRecord, RecordSlice, short_name};
 pub use ensemble::{Remark, Sheet, SheetKind, ZabPhase};
 pub use external::{ExternalClientView, LeaseView};
 pub use history::{
@@ -58,22 +61,26 @@ pub use history::{
     SpaceView,
 };
 pub use logs::{Content, LogView};
+pub use pages::{
+    MetaPage, OpenedPage, PagePick, PageRow, PageStrip, PageTree, TreeLevel, TreePage,
+};
 pub use recovery::{Rebuilt, RebuiltLog, RebuiltTree, Recovered, RecoveryView, StepKind, StepView};
 pub use server::{
     DamageView, DiskView, DroppedBy, DroppedView, EntryState, EntryView, EtcdView, FileView,
     Inside, KeyRevision, KeyView, RaftView, SegmentView, ServerView, StoreView, WalRow, WalView,
 };
 pub use side::SideView;
-pub use stages::{ActionView, Call, Offer, Picture, Remedy, StageView};
+pub use stages::{ActionView, Call, Offer, Picture, Remedy, Scope, StageView};
 pub use storage::{
-    DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Revisions, Stage,
-    StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample, Trees,
+    DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Opened, Quota,
+    Revisions, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,
+    Trees,
 };
 pub use story::{GuessView, HighlightView, NarrationView, Staging, TryView};
 pub use task::{Task, TaskOptions};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
-pub use writes::{Color, Label, WriteView};
+pub use writes::{Color, ITEM, Label, WriteView};
 pub use znodes::{
     QueueView, SessionClient, SessionView, SessionsView, SnapshotView, SnapshotsView,
     TransactionsView, TreeView, ZnodeView, ZookeeperView,
@@ -124,6 +131,8 @@ pub struct Query {
     pub has_loop: bool,
     /// Whether to include where the server keeps its data.
     pub has_storage: bool,
+    /// The box of that picture that is open.
+    pub opened: Option<Opened>,
     /// The stage of the last startup to show there, instead of the current state.
     pub stage: Option<Stage>,
     /// The window of Raft log entries.

@@ -5,7 +5,7 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::cluster::NodeView;
-use super::directory::{DirectoryView, TickView};
+use super::directory::TickView;
 use super::history::HistoryView;
 use super::recovery::RecoveryView;
 use super::turns::LoopView;
@@ -176,8 +176,6 @@ pub struct WalView {
     pub flipped: Vec<u64>,
     /// The damage that stopped reading before the end of the log.
     pub damage: Option<DamageView>,
-    /// For an etcd server, the other files in the data directory.
-    pub directory: Option<DirectoryView>,
 }
 
 /// The location at which reading a log failed.
@@ -204,7 +202,7 @@ pub struct SegmentView {
     pub bytes: u64,
     /// Bytes that hold records.
     pub used_bytes: u64,
-    /// A sample of the records, spread evenly over the used bytes.
+    /// In an opened data directory: a sample of the records, spread evenly over the used bytes.
     pub ticks: Vec<TickView>,
 }
 

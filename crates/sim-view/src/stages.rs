@@ -23,6 +23,20 @@ pub struct StageView {
     pub node: Option<Node>,
     /// What the pictures show.
     pub picture: Picture,
+    /// Where the stage is told.
+    pub scope: Scope,
+}
+
+/// Where a stage is told. The opened database has finer stages.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Scope {
+    /// In every picture.
+    Everywhere,
+    /// Unless the database is open.
+    #[default]
+    Overview,
+    /// Only while the database is open.
+    Database,
 }
 
 /// A call of an upstream function.
@@ -47,6 +61,8 @@ pub enum Picture {
     BeforeWrite,
     /// That server, with its keys as they were before the event.
     BeforeApply,
+    /// That server, with its meta pages as they were before the event.
+    BeforeMeta,
     /// That server at a stage of its startup.
     Startup(Stage),
 }
@@ -62,7 +78,16 @@ impl StageView {
     #[must_use]
     pub fn of_cluster(node: Option<Node>, name: Text, sentence: Phrase) -> StageView {
         let (name, picture) = (name.into(), Picture::Cluster);
-        StageView { name, sentence, claims: Vec::new(), label: None, call: None, node, picture }
+        StageView {
+            name,
+            sentence,
+            claims: Vec::new(),
+            label: None,
+            call: None,
+            node,
+            picture,
+            scope: Scope::Everywhere,
+        }
     }
 
     /// Adds the upstream call.
@@ -82,6 +107,12 @@ impl StageView {
     pub fn claiming(mut self, claims: impl IntoIterator<Item = Claim>) -> StageView {
         self.claims.extend(claims);
         self
+    }
+
+    /// Tells the stage only in one scope.
+    #[must_use]
+    pub fn only_in(self, scope: Scope) -> StageView {
+        StageView { scope, ..self }
     }
 
     /// Chooses another picture.

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::Label;
+use crate::{DiskFile, Label, LogFile, OpenedRecord, PagePick, PageStrip, PageTree};
 
 /// Where a server keeps its data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +16,10 @@ pub struct StorageView {
     pub wal: DiskLog,
     /// The keys and values.
     pub state: StateView,
+    /// The files, and those that were just deleted, by path.
+    pub files: Vec<DiskFile>,
+    /// The kinds of fsync that `skip-sync` can switch off: each name, its description, and whether it is off.
+    pub fsyncs: Vec<(String, phrase::Phrase, bool)>,
     /// What moves between the places.
     pub transfer: Option<Transfer>,
     /// What has changed within the last half second.
@@ -24,6 +28,31 @@ pub struct StorageView {
     pub stages: Vec<Stage>,
     /// The stage that this view shows, or `None` for the current state.
     pub stage: Option<Stage>,
+}
+
+/// A box on the disk that is open, and needs more detail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Opened {
+    /// The log files.
+    Log,
+    /// The database, and perhaps one page.
+    Database(Option<PagePick>),
+}
+
+/// The size limit of a running server's database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Quota {
+    /// The limit.
+    pub bytes: u64,
+    /// Whether the NOSPACE alarm is raised.
+    pub has_alarm: bool,
+}
+
+impl Quota {
+    /// Whether a button may fill it. Every server keeps those writes in its log and its database.
+    pub fn is_small(self) -> bool {
+        self.bytes <= 4 << 20
+    }
 }
 
 /// The size of a place, in entries, revisions, nodes or bytes.
@@ -85,6 +114,8 @@ pub enum TileState {
     Lost,
     /// Not synced when the power failed, but it reached the disk.
     Kept,
+    /// An entry that is still in its file, although a later record replaces it.
+    Overwritten,
 }
 
 /// The log in memory.
@@ -113,14 +144,16 @@ pub struct DiskLog {
     pub at_power_cut: Vec<Tile>,
     /// The record at which a startup would stop reading.
     pub damaged: Option<Tile>,
-    /// The number of log files.
-    pub files: u64,
+    /// The log files, oldest first, up to the first one whose records cannot be followed.
+    pub files: Vec<LogFile>,
+    /// The selected record, while the log is open.
+    pub opened: Option<Box<OpenedRecord>>,
     /// The last entry that the newest snapshot file covers.
     pub snapshot: Option<u64>,
     /// The entry that triggers the next snapshot, if the server is running and does not choose it at random.
     pub next_snapshot: Option<u64>,
-    /// The bytes of the records in all log files.
-    pub gauge: Gauge,
+    /// The commit index in the synced records, if the log stores one.
+    pub commit: Option<u64>,
 }
 
 /// The keys and values of a server.
@@ -143,8 +176,6 @@ pub struct Trees {
     pub snapshot: Option<TreeSample>,
     /// The number of snapshot files.
     pub files: u64,
-    /// The size of those files.
-    pub bytes: Gauge,
 }
 
 /// The revisions of a key-value store.
@@ -160,6 +191,12 @@ pub struct Revisions {
     pub unsynced: Vec<Tile>,
     /// The database as a power cut would leave it; `None` if it is missing or unreadable.
     pub database: Option<DatabaseView>,
+    /// Its pages; `None` if it has no valid meta page.
+    pub tree: Option<Box<PageTree>>,
+    /// The name and the pages of the file that is to replace it.
+    pub next_file: Option<(String, PageStrip)>,
+    /// The quota, while the server runs.
+    pub quota: Option<Quota>,
 }
 
 /// A key index.
@@ -193,8 +230,6 @@ pub struct DatabaseView {
     pub consistent_index: u64,
     /// The size in bytes, including free pages.
     pub gauge: Gauge,
-    /// The size of the free pages.
-    pub free_bytes: u64,
 }
 
 /// The newest nodes of a tree.

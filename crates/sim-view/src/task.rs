@@ -21,6 +21,18 @@ pub enum Task {
     Delete(String),
     /// Writes a key or znode 100 times.
     WriteMany(String),
+    /// Writes 100 distinct keys or znodes, whose names start with this one.
+    WriteDistinct(String),
+    /// Reads the key that a revision has changed, as it was at that revision.
+    ReadRevision(Node, u64),
+    /// Writes until a server starts a new log file.
+    FillLog(Node),
+    /// Writes until a server's database is over its quota.
+    FillQuota(Node),
+    /// Defragments every running server.
+    DefragmentAll,
+    /// Cuts the power so that only the first sectors of a log record reach the disk.
+    Tear(Node),
     /// Makes a server save a snapshot.
     Snapshot(Node),
     /// Moves an etcd server's next snapshot to this many entries from now.
@@ -52,7 +64,14 @@ pub enum Task {
 impl Task {
     /// Whether the task is a request of the client bar.
     pub fn is_request(&self) -> bool {
-        matches!(self, Task::Write { .. } | Task::Read(_) | Task::Delete(_) | Task::WriteMany(_))
+        matches!(
+            self,
+            Task::Write { .. }
+                | Task::Read(_)
+                | Task::Delete(_)
+                | Task::WriteMany(_)
+                | Task::WriteDistinct(_)
+        )
     }
 }
 

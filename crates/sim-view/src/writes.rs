@@ -6,6 +6,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{Node, Outcome};
 
+/// The start of a workload's value with `values=text`. A number and dots follow.
+pub const ITEM: &str = "item ";
+
+/// Returns such a value without its dots.
+fn item(value: &[u8]) -> Option<&[u8]> {
+    let digits = value
+        .strip_prefix(ITEM.as_bytes())?
+        .iter()
+        .take_while(|byte| byte.is_ascii_digit())
+        .count();
+    let (text, padding) = value.split_at(ITEM.len() + digits);
+    (digits > 0 && padding.iter().all(|byte| *byte == b'.')).then_some(text)
+}
+
 /// A command or log entry, short enough for a tile. Unprintable bytes are escaped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Label {
@@ -36,7 +50,7 @@ impl Label {
             Some(end) if value.len() > 8 && value.starts_with(b"0000") => {
                 format!("…{}", files::report::excerpt(end))
             }
-            _ => files::report::excerpt(value),
+            _ => files::report::excerpt(item(value).unwrap_or(value)),
         }
     }
 
@@ -93,7 +107,7 @@ impl Color {
     /// Returns the color of a value in the form of [`Label::value`].
     pub fn of(value: &str) -> Color {
         // A workload's counters would flash through all colors, and hide the writes between them.
-        if value.starts_with('…') {
+        if value.starts_with('…') || item(value.as_bytes()).is_some() {
             return Color::Slate;
         }
         // These numbers give the values of each lesson different colors.

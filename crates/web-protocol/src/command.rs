@@ -289,6 +289,15 @@ pub enum Command {
         /// The step, counted from 1.
         number: u32,
     },
+    /// Asks for [`Answer::File`](crate::Answer::File): a server's files as a `.tar.gz` archive.
+    Archive {
+        /// Identifies the reply.
+        id: RequestId,
+        /// The server whose disk is read.
+        node: Node,
+        /// The files' modification time, in seconds since the Unix epoch.
+        modified: u64,
+    },
     /// Asks for [`Answer::Disk`](crate::Answer::Disk): the current contents of a server's disk.
     Disk {
         /// Identifies the reply.
@@ -407,6 +416,8 @@ pub struct Selection {
     pub has_loop: bool,
     /// Whether the server's storage is shown.
     pub has_storage: bool,
+    /// The box of that picture that is open.
+    pub opened: Option<sim_view::Opened>,
     /// The stage of the last startup that the storage is shown at. `None` selects the current state.
     pub stage: Option<sim_view::Stage>,
     /// Rows of the WAL list.

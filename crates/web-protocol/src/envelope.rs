@@ -137,6 +137,7 @@ impl Command {
             | Command::Rehearse { id, .. }
             | Command::StoryStep { id, .. }
             | Command::Disk { id, .. }
+            | Command::Archive { id, .. }
             | Command::State { id }
             | Command::Trail { id }
             | Command::Fingerprint { id }

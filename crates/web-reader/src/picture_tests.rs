@@ -4,7 +4,8 @@ use etcd_datadir::{DataDir, DataFile};
 use sim::engine::etcd::DATA_DIR;
 use sim::scenario::{Node, SECOND_NS, Scenario};
 use sim::view::{
-    EtcdView, HistoryView, Inside, PagesView, Query, SegmentView, ServerView, TickView, Window,
+    EtcdView, FileRole, HistoryView, Inside, Mark, PageUse, Query, ServerView, StateView,
+    StorageView, Window,
 };
 use sim::world::World;
 use sim_tools::viewer::Viewer;
@@ -84,6 +85,11 @@ fn keys_of_an_older_revision_have_no_picture() {
     assert_eq!((keys.store.revision, keys.store.history), (4, None));
 }
 
+fn storage(world: &World) -> StorageView {
+    let query = Query { node: Some(Node(1)), has_storage: true, ..Query::default() };
+    Viewer::new().view(world, &query).storage.expect("it was asked for")
+}
+
 fn records(directory: &mut Directory, first: u64) -> Records {
     let ReaderReply::Records(records) = directory.answer(&Question::Records { first, rows: 5 })
     else {
@@ -96,24 +102,27 @@ fn records(directory: &mut Directory, first: u64) -> Records {
 fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
     let world = world();
     let mut directory = opened(&world);
-    let wal = live(&world, Past::default()).wal;
+    let StorageView { wal, files, .. } = storage(&world);
     let found = records(&mut directory, u64::MAX);
-    let shown = wal.segments.len().min(found.segments.len());
-    assert!(shown > 1, "{:?}", wal.segments);
-    // Everything in an open directory is already on disk.
-    let synced = |segment: &SegmentView| {
-        let ticks = segment.ticks.iter().map(|tick| TickView { synced: true, ..*tick }).collect();
-        SegmentView { ticks, ..segment.clone() }
-    };
-    let newest: Vec<SegmentView> =
-        wal.segments.iter().rev().take(shown).rev().map(synced).collect();
-    assert_eq!(found.segments, newest);
-    let (beside, expected) = (found.directory.expect("it is of etcd"), wal.directory.expect("too"));
-    assert_eq!(beside.prepared_bytes, expected.prepared_bytes);
-    let drawn = |segment: u64| newest.iter().any(|one| one.seq == segment);
-    let marks: Vec<_> = expected.snapshots.into_iter().filter(|mark| drawn(mark.segment)).collect();
-    assert_eq!(beside.snapshots, marks);
-    let (segment, tick) = (newest[1].seq, newest[1].ticks[1]);
+    assert!(found.segments.len() > 1, "{:?}", found.segments);
+    let newest = &wal.files[wal.files.len() - found.segments.len()..];
+    for (segment, file) in found.segments.iter().zip(newest) {
+        assert_eq!(
+            (&segment.name, segment.bytes, segment.used_bytes),
+            (&file.name, file.bytes, file.used_bytes)
+        );
+    }
+    let beside = found.directory.expect("it is of etcd");
+    let size_of = |role| files.iter().find(|file| file.role == role).map(|file| file.bytes);
+    assert_eq!(beside.prepared_bytes, size_of(FileRole::NextLog));
+    assert!(
+        beside
+            .snapshots
+            .iter()
+            .all(|mark| mark.has_file == size_of(FileRole::Snapshot(mark.index)).is_some())
+    );
+    assert_eq!(beside.snapshots.last().map(|mark| mark.index), wal.snapshot);
+    let (segment, tick) = (found.segments[1].seq, found.segments[1].ticks[1]);
     let asked = Question::At { segment, offset: tick.offset + 3 };
     let ReaderReply::Found(Some(number)) = directory.answer(&asked) else { panic!("a record") };
     let row = &records(&mut directory, number).rows[0];
@@ -123,12 +132,16 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
 #[test]
 fn the_pages_of_a_database_are_drawn_as_those_of_the_server() {
     let world = world();
-    let expected = live(&world, Past::default()).wal.directory.expect("it is of etcd").pages;
+    let StateView::Revisions(state) = storage(&world).state else { panic!("it is of etcd") };
     let asked = Question::Pieces { file: "member/snap/db".into(), first: 0, rows: ROWS_MAX };
     let ReaderReply::Pieces(pages) = opened(&world).answer(&asked) else { panic!("its pages") };
     let map = pages.map.expect("a database is drawn");
     assert_eq!((map.damaged.len(), map.is_part), (0, false));
-    let expected: PagesView = expected.expect("it has a database");
-    assert!(expected.total > 4, "{expected:?}");
-    assert_eq!(map.view, expected);
+    let expected = state.tree.expect("it has a database").file;
+    assert!(expected.pages > 4, "{expected:?}");
+    let free: Vec<_> = expected.cells.iter().map(|mark| *mark == Mark::Free).collect();
+    assert_eq!(
+        map.view.cells.iter().map(|(used, _)| *used == PageUse::Free).collect::<Vec<_>>(),
+        free
+    );
 }

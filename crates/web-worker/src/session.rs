@@ -279,14 +279,15 @@ impl Session {
                 self.reply((id, self.run.share(screen).map(Answer::Link)));
             }
             Command::Disk { id, node } => self.answer(vec![(id, self.run.disk(node))]),
+            Command::Archive { id, node, modified } => {
+                self.answer(vec![(id, self.run.archive(node, modified))]);
+            }
             Command::State { id } => self.reply((id, Ok(Answer::State(self.run.state().into())))),
             Command::Trail { id } => {
-                let trail = self.run.trail().cloned().map(Box::new);
-                self.answer(vec![(id, Ok(Answer::Trail(trail)))]);
+                self.answer(vec![(id, Ok(Answer::Trail(self.run.trail().cloned().map(Box::new))))]);
             }
             Command::Fingerprint { id } => {
-                let fingerprint = Answer::Fingerprint(self.run.fingerprint());
-                self.reply((id, Ok(fingerprint)));
+                self.reply((id, Ok(Answer::Fingerprint(self.run.fingerprint()))));
             }
             Command::Flushed { id } => self.flush(id),
             Command::Save { id } => self.reply_with(id, save),

@@ -30,6 +30,10 @@ pub fn welcome(name: &str) -> Option<&'static str> {
         ),
         "ensemble-3" => Some(ensemble!(3)),
         "ensemble-5" => Some(ensemble!(5)),
+        "small-quota" => Some(
+            "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=128KiB \
+            version=3.6.14 snapshot-count=250 catch-up=50 quota=128KiB upstream-io=true\n",
+        ),
         _ => None,
     }
 }

@@ -86,8 +86,8 @@ pub struct Engine {
     pub data: fn(&Server) -> Option<Data>,
     /// Measures the log and the state in memory, once they are loaded. This runs after most events.
     pub memory_sizes: fn(&Server) -> Option<[u64; 2]>,
-    /// Measures the log and the state on a disk.
-    pub file_sizes: fn(&Disk) -> [u64; 2],
+    /// Returns the size of the database, or 0 if there is none.
+    pub database_bytes: fn(&Disk) -> u64,
 }
 
 /// A client's error messages for a request that got no response.

@@ -95,7 +95,7 @@ disk_faults! {
     /// The next file fsync writes one sector to a later offset in the file.
     DiskMisdirect(target: Target, by_sectors: Times) in misdirect {
         line: "disk misdirect" "SERVER|leader|all [N]",
-        help: text!("writes the next fsync's first sector N sectors too far (default 1); detected on the next read"),
+        help: text!("writes the next fsync's first sector N sectors too far (default 1); a read may detect it"),
         example: "n2",
         survival: Survival::NotSurvived("acknowledged data overwrote other data"),
         draw: None,
@@ -132,7 +132,7 @@ disk_faults! {
     DiskRot(node: Node, record: RecordNumber) in rot {
         line: "disk rot" "SERVER RECORD",
         help: text!("flips a bit in a record of the newest log segment until `disk repair` (RECORD wraps around); \
-            detected on the next read"),
+            a read may detect it"),
         example: "n2 7",
         survival: Survival::Survived,
         draw: Some(draw_rot),

@@ -34,7 +34,7 @@ pub(super) static KIND: Kind = Kind {
         name: "flip",
         group: Group::Disks,
         usage: "flip SERVER PATH OFFSET [BIT]",
-        help: text!("flips one bit in a file (bit rot); detected on the next read"),
+        help: text!("flips one bit in a file (bit rot); a read may detect it"),
         example: "flip n1 member/wal/0000000000000000-0000000000000000.wal 424",
         parse,
     }),

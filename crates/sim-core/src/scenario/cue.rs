@@ -17,7 +17,7 @@ use super::word::{Words, quoted};
 use crate::view::{Stage, Staging};
 
 /// The web app's panels that a remark can refer to.
-const PANELS: [&str; 12] = [
+const PANELS: [&str; 13] = [
     "storage",
     "messages",
     "logs",
@@ -30,6 +30,7 @@ const PANELS: [&str; 12] = [
     "ensemble",
     "console",
     "crash-test",
+    "database",
 ];
 
 /// The clauses that can follow `look`, in any order.

@@ -49,7 +49,7 @@ pub trait Workload: fmt::Display + Sized {
     type Running: Stored;
 
     /// Parses the arguments after the kind's name.
-    fn parse(words: &mut Words) -> Result<Self, Problem>;
+    fn parse(words: &mut Words, context: Context) -> Result<Self, Problem>;
 
     /// Returns the number of clients.
     fn clients(&self) -> u32 {
@@ -156,8 +156,8 @@ macro_rules! workloads {
             }
             let command = match word.text.as_str() {
                 "stop" => LoadCommand::Stop,
-                stringify!($first_module) => LoadCommand::$first(Workload::parse(words)?),
-                $(stringify!($module) => LoadCommand::$variant(Workload::parse(words)?),)*
+                stringify!($first_module) => LoadCommand::$first(Workload::parse(words, context)?),
+                $(stringify!($module) => LoadCommand::$variant(Workload::parse(words, context)?),)*
                 _ => {
                     let problem = word.problem(text!("problem" => "unknown workload"), or_stop(LOADS));
                     return Err(problem.suggest(&word.text, NAMES.iter().copied()));
@@ -251,7 +251,7 @@ workloads! {
          `sessions` (ZooKeeper clients that come and go)"
     ),
     /// Starts a workload that puts keys at a constant rate.
-    Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N] [on=leader]",
+    Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N] [on=leader|SERVER] [values=text] [keys=in-order]",
     /// Starts a workload of mixed operations.
     Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
         [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \

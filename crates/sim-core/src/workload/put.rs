@@ -2,7 +2,7 @@
 //! operation's number.
 //!
 //! ```text
-//! load put key=user/{0..99} value=16B rate=200/s [for=10s | count=500] [on=leader]
+//! load put key=user/{0..99} value=16B rate=200/s [for=10s | count=500] [on=leader|SERVER] [values=text] [keys=in-order]
 //! ```
 
 use std::fmt;
@@ -11,12 +11,14 @@ use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Host, LoadCommand, LoadEnd, Quota, Running, Stored, Workload};
-use crate::base::{SECOND_NS, print_size};
+use crate::base::{Node, SECOND_NS, print_size};
 use crate::engine::PATIENCE_NS;
 use crate::rng::Stream;
 use crate::scenario::error::Problem;
+use crate::scenario::node::Context;
 use crate::scenario::word::{Word, Words, quoted};
 use crate::scenario::{KeyPattern, VALUE_BYTES_MAX, small};
+use crate::view::ITEM;
 
 /// The maximum rate, in operations per second.
 pub const RATE_MAX: u64 = 100_000;
@@ -42,31 +44,49 @@ pub struct Load {
     /// older runs keep their fingerprints.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_on_leader: bool,
+    /// The only server that gets writes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub server: Option<Node>,
+    /// Whether a value reads `item 7` and is padded with dots.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_text: bool,
+    /// Whether the keys are used in turn, and not drawn.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_order: bool,
 }
 
-const SETTINGS: [&str; 6] = ["key", "value", "rate", "for", "count", "on"];
+const SETTINGS: [&str; 8] = ["key", "value", "rate", "for", "count", "on", "values", "keys"];
 
 impl Workload for Load {
     type Running = RunningLoad;
 
-    fn parse(words: &mut Words) -> Result<Load, Problem> {
+    fn parse(words: &mut Words, context: Context) -> Result<Load, Problem> {
         let mut load = Load {
             key: KeyPattern { prefix: "key/".into(), range: Some((0, 99)), suffix: String::new() },
             value_bytes: 16,
             rate: 100,
             until: LoadEnd::Never,
             is_on_leader: false,
+            server: None,
+            has_text: false,
+            is_in_order: false,
         };
         for (name, value, word) in words.settings("`rate=200/s`")? {
+            let unknown = |expected| value.problem(text!("problem" => "unknown value"), expected);
             match name.as_str() {
                 "key" => load.key = KeyPattern::parse(&value)?,
                 "value" => load.value_bytes = small(value.size(VALUE_BYTES_MAX)?),
                 "rate" => load.rate = parse_rate(&value)?,
                 "for" | "count" => load.until.set(&name, &value, &word)?,
-                "on" if value.text == "leader" => load.is_on_leader = true,
-                "on" => {
-                    return Err(value.problem(text!("problem" => "unknown value"), "`on=leader`"));
+                "on" if value.text == "leader" => (load.is_on_leader, load.server) = (true, None),
+                "on" if value.is_node_name() => {
+                    (load.is_on_leader, load.server) = (false, Some(value.node(context)?));
                 }
+                "on" => return Err(unknown("`on=leader`, `on=n1`")),
+                "values" if value.text == "text" => load.has_text = true,
+                "values" => return Err(unknown("`values=text`")),
+                "keys" if value.text == "in-order" => load.is_in_order = true,
+                "keys" => return Err(unknown("`keys=in-order`")),
                 _ => return Err(word.unknown_setting(&name, &SETTINGS)),
             }
         }
@@ -95,6 +115,31 @@ impl Load {
     fn interval_ns(&self) -> u64 {
         SECOND_NS / u64::from(self.rate)
     }
+
+    fn key(&self, number: u64, host: &mut dyn Host) -> String {
+        let KeyPattern { prefix, range, suffix } = &self.key;
+        match range.filter(|_| self.is_in_order) {
+            Some((low, high)) => {
+                format!("{prefix}{}{suffix}", low + (number - 1) % (high - low).saturating_add(1))
+            }
+            None => fill(&self.key, host.shared_stream()),
+        }
+    }
+
+    fn value(&self, number: u64) -> String {
+        let bytes = self.value_bytes as usize;
+        if !self.has_text {
+            return value_text(number, bytes);
+        }
+        format!("{ITEM}{number}").chars().chain(std::iter::repeat('.')).take(bytes).collect()
+    }
+
+    fn target(&self, host: &mut dyn Host) -> Option<Node> {
+        if let Some(server) = self.server {
+            return (server.index() < host.machines().len()).then_some(server);
+        }
+        self.is_on_leader.then(|| host.leader()).flatten().or_else(|| host.next_server())
+    }
 }
 
 impl fmt::Display for Load {
@@ -103,7 +148,18 @@ impl fmt::Display for Load {
         let value = print_size(u64::from(self.value_bytes));
         write!(f, "load put {key} value={value} rate={}/s", self.rate)?;
         self.until.print(f)?;
-        f.write_str(if self.is_on_leader { " on=leader" } else { "" })
+        if let Some(server) = self.server {
+            write!(f, " on={server}")?;
+        }
+        let options = [
+            (self.is_on_leader, "on=leader"),
+            (self.has_text, "values=text"),
+            (self.is_in_order, "keys=in-order"),
+        ];
+        options
+            .iter()
+            .filter(|(is_set, _)| *is_set)
+            .try_for_each(|(_, option)| write!(f, " {option}"))
     }
 }
 
@@ -137,10 +193,9 @@ impl Running for RunningLoad {
         if under_way >= PENDING_MAX || under_way * bytes >= PENDING_BYTES_MAX {
             return;
         }
-        let value = value_text(self.quota.begin(), bytes);
-        let key = fill(&self.load.key, host.shared_stream());
-        let leader = self.load.is_on_leader.then(|| host.leader()).flatten();
-        if let Some(node) = leader.or_else(|| host.next_server()) {
+        let number = self.quota.begin();
+        let (key, value) = (self.load.key(number, host), self.load.value(number));
+        if let Some(node) = self.load.target(host) {
             let has_many = host.spec().context().has_connections() && !self.load.is_on_leader;
             let session = has_many.then_some(node);
             let put = (host.spec().engine.engine().write)(key, value, session);

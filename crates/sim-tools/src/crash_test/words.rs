@@ -94,7 +94,7 @@ impl Words<'_> {
             _ if !self.control.changes_data() => text!("no data lost"),
             Progress::NotBegun if run.is_acknowledged => EXPIRED,
             Progress::NotBegun if is_exact && run.log_end >= changed_at => DISCARDED,
-            Progress::NotBegun => text!("not written"),
+            Progress::NotBegun => text!("not on disk"),
             Progress::Done if run.is_late => text!("sent after the restart"),
             Progress::Done if is_exact && run.recovered.state >= changed_at => {
                 durability.from_state

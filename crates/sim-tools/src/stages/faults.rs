@@ -21,7 +21,7 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
     let has = |is_so: fn(&TraceEvent) -> bool| records.iter().any(|record| is_so(&record.what));
     let flipped = |node: Node| {
         let sentence = say!(
-            "One bit on the disk of {node} is flipped. The server finds out only when it reads it."
+            "One bit on the disk of {node} is flipped. The server notices only if it reads and checks it."
         );
         StageView::inside(node, text!("stage" => "Bit flipped"), sentence)
     };

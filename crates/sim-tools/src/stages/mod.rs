@@ -13,6 +13,7 @@ mod durability;
 mod etcd;
 mod faults;
 mod last_write;
+mod load;
 mod narrator;
 mod observer;
 mod request;
@@ -21,7 +22,7 @@ mod zookeeper;
 
 use sim::base::{Node, SECOND_NS};
 use sim::console;
-use sim::view::{Picture, StageView};
+use sim::view::{Picture, Scope, StageView};
 use sim::world::World;
 
 use self::observer::Observer;
@@ -50,7 +51,9 @@ pub struct Preview {
     start: World,
     /// The lines that the real world must still get.
     pub steps: Vec<Step>,
-    /// The stages, in order. A load has none.
+    /// The stages of every scope.
+    all: Vec<Stage>,
+    /// The stages of the chosen scope, in order.
     pub stages: Vec<Stage>,
     /// The event at which the action is over, and its time.
     pub end: (u64, u64),
@@ -76,9 +79,17 @@ impl Preview {
         let is_near = |world: &World| world.event() < limit.0 && world.now_ns() < limit.1;
         observer.await_action();
         while observer.is_busy() && is_near(observer.world()) && observer.step() {}
-        let (mut stages, end) = observer.finish();
-        show_whole_events(&mut stages);
-        Preview { start: start.clone(), steps, stages, end }
+        let (all, end) = observer.finish();
+        let mut preview = Preview { start: start.clone(), steps, all, stages: Vec::new(), end };
+        preview.set_scope(Scope::Overview);
+        preview
+    }
+
+    /// Chooses the stages for a picture.
+    pub fn set_scope(&mut self, scope: Scope) {
+        let is_told = |stage: &&Stage| [scope, Scope::Everywhere].contains(&stage.view.scope);
+        self.stages = self.all.iter().filter(is_told).cloned().collect();
+        show_whole_events(&mut self.stages);
     }
 
     /// Returns the event after which the action begins.

@@ -71,6 +71,20 @@ pub(crate) trait Narrator: Sync {
     /// Describes an event of a server, if it can be a stage.
     fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)>;
 
+    /// Describes the start of a new log file.
+    fn new_log_file(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView>;
+
+    /// Describes what a server does to its files unasked, during a load.
+    fn under_load(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView>;
+
+    /// Says why a running server still has its oldest log file, if it has several.
+    fn retention(&self, world: &World, node: Node) -> Option<StageView>;
+
+    /// Describes the work on a file that the power cut of this event has interrupted.
+    fn interrupted_work(&self, _world: &World, _node: Node) -> Option<StageView> {
+        None
+    }
+
     /// Says what the command `campaign` has just done to a server.
     fn timeout(&self, world: &World, node: Node) -> Phrase;
 

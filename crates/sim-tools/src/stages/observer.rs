@@ -2,21 +2,20 @@
 //! server's way back into its cluster.
 
 use phrase::{Phrase, say, text};
-use sim::base::{ClientId, Node, SECOND_NS};
+use sim::base::{ClientId, Node};
 use sim::engine::Operation;
 use sim::scenario::{Action, Fault};
 use sim::trace::TraceEvent;
 use sim::view::{StageView, StorageChange};
+use sim::workload::LoadCommand;
 use sim::world::World;
 
 use super::consequences::Consequences;
 use super::last_write::{Interrupted, LastWrite, last_written};
+use super::load::Load;
 use super::narrator::{Topic, narrator};
 use super::request::Request;
 use super::{Stage, faults};
-
-/// A load that lasts longer goes on at the speed of an idle cluster.
-const LOAD_NS_MAX: u64 = 3 * SECOND_NS;
 
 pub(super) struct Observer {
     world: World,
@@ -47,8 +46,7 @@ pub(super) struct Observer {
     outage_ns: Option<u64>,
     /// The running servers that reach no majority.
     cut_off: Vec<Node>,
-    /// The number of loads before the action started one, and the time until which to wait for its end.
-    load: Option<(usize, u64)>,
+    load: Option<Load>,
 }
 
 /// A server that is rejoining the cluster.
@@ -194,7 +192,11 @@ impl Observer {
         for record in &records {
             self.observe(record, loads);
         }
-        self.add_new(faults::outage(&self.world, &records, self.selected));
+        let outage = faults::outage(&self.world, &records, self.selected);
+        let work = outage
+            .as_ref()
+            .and_then(|stage| narrator(&self.world).interrupted_work(&self.world, stage.node?));
+        self.add_new(outage.into_iter().chain(work));
         self.follow_interrupted();
         self.follow_joining();
         self.follow_load();
@@ -205,6 +207,8 @@ impl Observer {
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "most records are no stage")]
     fn observe(&mut self, record: &TraceEvent, loads: usize) {
+        let of_load = self.load.as_mut().and_then(|load| load.observe(&self.world, record));
+        self.add_new(of_load);
         match record {
             TraceEvent::Acted(action) => self.acted(action, loads),
             TraceEvent::Booted(node, _) => self.booted(*node),
@@ -215,6 +219,9 @@ impl Observer {
                         event.storage_change() == Some(StorageChange::SnapshotInstalled);
                 }
                 self.offer(narrator(&self.world).event(event, &self.world, *node));
+                if self.request.is_some() && self.world.leader() == Some(*node) {
+                    self.add_new(narrator(&self.world).new_log_file(event, &self.world, *node));
+                }
             }
             _ => {}
         }
@@ -246,7 +253,10 @@ impl Observer {
         } else if matches!(action, Action::Client(_)) {
             self.requested();
         } else if self.world.clients().workloads().count() > loads {
-            self.load = Some((loads, self.world.now_ns() + LOAD_NS_MAX));
+            let is_told =
+                !self.is_preparation && matches!(action, Action::Load(LoadCommand::Start(_)));
+            let watched = self.selected.or(self.world.leader()).filter(|_| is_told);
+            self.load = Some(Load::begin(&self.world, loads, watched));
         }
     }
 
@@ -422,14 +432,11 @@ impl Observer {
     }
 
     fn follow_load(&mut self) {
-        let Some((before, until_ns)) = self.load else { return };
-        let clients = self.world.clients();
-        if clients.workloads().count() <= before && clients.all_pending().next().is_none() {
-            self.load = None;
+        if let Some(load) = self.load.take_if(|load| load.has_ended(&self.world)) {
+            self.add_new(load.ending(&self.world));
             self.extend_to_now();
-        } else if self.world.now_ns() > until_ns {
-            self.load = None;
         }
+        self.load.take_if(|load| load.is_overdue(&self.world));
     }
 }
 

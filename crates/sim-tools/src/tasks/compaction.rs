@@ -5,6 +5,7 @@
 use phrase::say;
 use sim::base::Node;
 use sim::engine::Retained;
+use sim::world::World;
 
 use super::SideEffect;
 use super::trial::{Planned, Trial};
@@ -78,6 +79,22 @@ impl Trial {
         self.free_and_shorten(node)
     }
 
+    /// Every server checks its own size against the quota, so one large file raises the alarm again.
+    pub(super) fn defragment_all(&mut self) -> Planned {
+        self.require_etcd()?;
+        self.await_leader()?;
+        let running: Vec<Node> =
+            self.world.up().filter(|node| self.world.is_running(*node)).collect();
+        for node in running {
+            self.run_until(&|world| !is_compacting(world, node));
+            self.because(say!(
+                "Each server has its own file, so they are defragmented one after another."
+            ));
+            self.ask(&format!("on {node} defrag"))?;
+        }
+        Ok(())
+    }
+
     /// Sends the request to the server that the user watches, if that server can commit it.
     fn compact_history(&mut self, node: Node) -> Planned {
         let leader = self.await_leader()?;
@@ -103,7 +120,7 @@ impl Trial {
 
     fn shorten_file(&mut self, node: Node) -> Planned {
         self.wait(say!("{node} is still deleting old revisions, so this waits."), &|world| {
-            world.machine(node).server().is_none_or(|server| !server.etcd().is_compacting())
+            !is_compacting(world, node)
         });
         let before = self.retained(node)?.database_bytes;
         self.ask(&format!("on {node} defrag"))?;
@@ -121,10 +138,14 @@ impl Trial {
             .ok_or_else(|| say!("{node} is down. Restart it first."))
     }
 
-    fn require_etcd(&self) -> Planned {
+    pub(super) fn require_etcd(&self) -> Planned {
         let other = || {
             say!("ZooKeeper has no compaction. Take a snapshot and purge the old files instead.")
         };
         self.is_etcd().then_some(()).ok_or_else(other)
     }
+}
+
+fn is_compacting(world: &World, node: Node) -> bool {
+    world.machine(node).server().is_some_and(|server| server.etcd().is_compacting())
 }

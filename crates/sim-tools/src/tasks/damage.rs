@@ -6,8 +6,49 @@ use sim::base::Node;
 use super::SideEffect;
 use super::trial::{Planned, Trial};
 use super::waits::{has_failed, no_member};
+use crate::viewer::{has_torn, storage_of};
+
+/// A part of the value that *Tear* writes. With its repeats, a record covers a whole sector, and has bytes on both sides.
+const LONG_VALUE: (&str, usize) = ("abcdefghij", 110);
+/// The most unsynced sectors and names that a tear keeps.
+const KEPT_MAX: u32 = 32;
 
 impl Trial {
+    /// Tears the record that is being written if it spans sectors, or else writes a long value and tears that.
+    pub(super) fn tear(&mut self, node: Node) -> Planned {
+        self.await_serving(node)?;
+        if self.attempt(|trial| trial.tear_unsynced(node)).is_ok() {
+            return Ok(());
+        }
+        self.await_leader()?;
+        self.run_until(&|world| world.machine(node).syncs() == 0);
+        let (key, value) = (self.own_key("long", LONG_VALUE.0), LONG_VALUE.0.repeat(LONG_VALUE.1));
+        let wanted = self.log_file_sizes(node).iter().sum::<u64>() + value.len() as u64;
+        self.because(say!("A write tears only between 512-byte sectors, so the client writes a long value to the key {key}."));
+        self.write(None, &key, &value)?;
+        let layout = &self.world.spec().engine.engine().layout;
+        self.run_until(&|world| layout.log_sizes(world.disk(node)).sum::<u64>() >= wanted);
+        self.tear_unsynced(node)
+    }
+
+    /// Keeps more and more of the first unsynced writes, until they end inside a record.
+    fn tear_unsynced(&mut self, node: Node) -> Planned {
+        let whole = || say!("{node} writes no record that can tear. Check that writes succeed.");
+        let (before, mut kept) = (self.world.disk(node).clone(), Vec::new());
+        if storage_of(&self.world, node).wal.unsynced.is_empty() {
+            return Err(whole());
+        }
+        let is_torn = (1..=KEPT_MAX).any(|number| {
+            kept.push(number.to_string());
+            let torn = self.attempt(|trial| {
+                trial.act(&format!("crash {node} keep {}", kept.join(",")))?;
+                has_torn(&trial.world, node, &before).then_some(()).ok_or_else(whole)
+            });
+            torn.is_ok()
+        });
+        is_torn.then_some(()).ok_or_else(whole)
+    }
+
     pub(super) fn flip_bit(&mut self, node: Node) -> Planned {
         self.await_startup_end(node)?;
         if self.world.is_outside(node) {

@@ -10,14 +10,31 @@ use sim::world::World;
 
 use super::SideEffect;
 use super::trial::{Planned, Trial};
+use crate::viewer;
 use crate::viewer::readers::FILLER_KEY;
 
 /// The limit of a workload's key, so that all tasks accept the same keys.
 const KEY_BYTES_MAX: usize = 1_024;
 /// A line is kept in the run's link and shown in the console.
 const VALUE_BYTES_MAX: usize = 65_536;
+
+/// A load of 100 writes.
+pub(super) struct Many {
+    /// What follows the user's key.
+    range: &'static str,
+    settings: &'static str,
+}
+
 /// The values fill several database pages, so that compaction and defragmentation change the sizes.
-const MANY: &str = "value=256B rate=100/s count=100";
+pub(super) const REPEATED: Many = Many {
+    range: "-{1..5}",
+    settings: "value=256B rate=100/s count=100 values=text keys=in-order",
+};
+/// The writes arrive faster than an fsync ends, so that several share one.
+pub(super) const DISTINCT: Many = Many {
+    range: "-{1..100}",
+    settings: "value=256B rate=1000/s count=100 values=text keys=in-order",
+};
 /// The value of a write that only prepares another step. A workload's values start like this too.
 const FILLER: &str = "0000";
 
@@ -36,17 +53,32 @@ impl Trial {
         self.send_for_key(server, "get", key)
     }
 
+    pub(super) fn read_revision(&mut self, node: Node, revision: u64) -> Planned {
+        self.require_etcd()?;
+        self.await_serving(node)?;
+        let key = viewer::key_of_revision(&self.world, node, revision)
+            .ok_or_else(|| say!("{node} no longer has revision {revision}."))?;
+        let key = String::from_utf8(key).map_err(|_| {
+            say!("The key of revision {revision} is not text, so a command cannot name it.")
+        })?;
+        self.send_for_key(Some(node), &format!("get --rev={revision}"), &key)
+    }
+
     pub(super) fn delete(&mut self, server: Option<Node>, key: &str) -> Planned {
         self.send_for_key(server, if self.is_etcd() { "del" } else { "delete" }, key)
     }
 
-    pub(super) fn write_many(&mut self, server: Option<Node>, key: &str) -> Planned {
+    pub(super) fn write_many(&mut self, server: Option<Node>, key: &str, many: &Many) -> Planned {
         let key = self.checked_key(key)?;
         if key.contains('{') {
             return Err(say!(
                 "A load reads a brace as the start of a range. Choose a key without braces."
             ));
         }
+        self.load(server, &format!("{key}{}", many.range), many.settings)
+    }
+
+    fn load(&mut self, server: Option<Node>, key: &str, settings: &str) -> Planned {
         if !self.world.clients().workloads.has_capacity() {
             return Err(say!("The cluster is too busy for this. Stop the load first."));
         }
@@ -54,7 +86,7 @@ impl Trial {
             Some(node) => node.to_string(),
             None => self.await_leader().map(|_| "leader".to_owned())?,
         };
-        self.act(&format!("load put {} {MANY} on={on}", quoted(&format!("key={key}"))))
+        self.act(&format!("load put {} {settings} on={on}", quoted(&format!("key={key}"))))
     }
 
     /// Writes once, to prepare another step, and waits until `node` has applied the write.
@@ -68,13 +100,19 @@ impl Trial {
 
     /// Writes 100 times, to prepare another step, and waits for the responses.
     pub(super) fn write_many_fillers(&mut self) -> Planned {
+        let key = self.load_fillers("value=256B rate=100/s count=100")?;
+        self.note_side_effect(SideEffect::Writes(key));
+        Ok(())
+    }
+
+    /// Runs a load on a key that has none of the user's data, to its end. Returns that key.
+    pub(super) fn load_fillers(&mut self, settings: &str) -> Planned<String> {
         self.await_leader()?;
         let key = self.filler_key();
-        self.write_many(None, &key)?;
-        self.note_side_effect(SideEffect::Writes(key));
+        self.load(None, &key, settings)?;
         let own = self.world.clients().workloads().last().map(|load| load.client);
         self.run_until(&|world| own.is_none_or(|client| has_finished(world, client)));
-        Ok(())
+        Ok(key)
     }
 
     /// Waits until a server has applied what the leader has applied now.
@@ -128,8 +166,13 @@ impl Trial {
 
     /// Returns a key that has none of the user's data.
     fn filler_key(&self) -> String {
-        let mut key = format!("{}{FILLER_KEY}", if self.is_etcd() { "" } else { "/" });
-        while self.value(&key).is_some_and(|value| !value.starts_with(FILLER.as_bytes())) {
+        self.own_key(FILLER_KEY, FILLER)
+    }
+
+    /// Extends a name until it is a key that is missing, or has a value with this start.
+    pub(super) fn own_key(&self, name: &str, start: &str) -> String {
+        let mut key = format!("{}{name}", if self.is_etcd() { "" } else { "/" });
+        while self.value(&key).is_some_and(|value| !value.starts_with(start.as_bytes())) {
             key.push('_');
         }
         key

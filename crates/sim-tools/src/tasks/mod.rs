@@ -10,6 +10,7 @@
 mod compaction;
 mod damage;
 mod election;
+mod fill;
 mod keys;
 mod members;
 mod offer;
@@ -50,7 +51,13 @@ pub fn plan_at(world: &World, task: &Task, server: Option<Node>) -> Result<Vec<S
         Task::Write { key, value } => trial.write(server, key, value),
         Task::Read(key) => trial.read(server, key),
         Task::Delete(key) => trial.delete(server, key),
-        Task::WriteMany(key) => trial.write_many(server, key),
+        Task::WriteMany(key) => trial.write_many(server, key, &keys::REPEATED),
+        Task::WriteDistinct(key) => trial.write_many(server, key, &keys::DISTINCT),
+        Task::ReadRevision(node, revision) => trial.read_revision(*node, *revision),
+        Task::FillLog(node) => trial.fill_log(*node),
+        Task::FillQuota(node) => trial.fill_quota(*node),
+        Task::DefragmentAll => trial.defragment_all(),
+        Task::Tear(node) => trial.tear(*node),
         Task::Snapshot(node) if trial.is_etcd() => trial.snapshot(*node),
         Task::Snapshot(node) => trial.snapshot_tree(*node),
         Task::SnapshotAfter(node, entries) => trial.snapshot_after(*node, *entries),

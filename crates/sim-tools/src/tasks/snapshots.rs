@@ -45,7 +45,7 @@ impl Trial {
             self.because(say!("A purge deletes only whole files, and {node} has one log file. So 100 writes come first."));
             self.write_many_fillers()?;
         }
-        // A smaller change would not show in the gauge.
+        // A smaller change would be hard to see.
         self.purge_to(node, self.log_file_sizes(node).iter().sum::<u64>() / 4 * 3)
     }
 
@@ -75,7 +75,7 @@ impl Trial {
         self.act(&format!("purge {node}"))
     }
 
-    fn log_file_sizes(&self, node: Node) -> Vec<u64> {
+    pub(super) fn log_file_sizes(&self, node: Node) -> Vec<u64> {
         self.world.spec().engine.engine().layout.log_sizes(self.world.disk(node)).collect()
     }
 

@@ -7,6 +7,7 @@ use sim::base::{ClientId, Node, SECOND_NS};
 use sim::console;
 use sim::console::Entered;
 use sim::engine::Settings;
+use sim::machine::Power;
 use sim::scenario::{Action, parse_command};
 use sim::world::World;
 
@@ -121,11 +122,22 @@ impl Trial {
 
     /// Adds a request, and runs until it has succeeded.
     pub(super) fn ask(&mut self, line: &str) -> Planned {
+        let running: Vec<Node> = self.world.up().collect();
         let Entered::Asked(performed) = self.enter(line)? else { return Ok(()) };
         self.run_until(&|world| console::answer(world, performed).is_some());
         match console::answer(&self.world, performed).map(|answer| answer.error) {
             Some(None) => Ok(()),
-            Some(Some(error)) => Err(say!("`{line}` would fail. {error}")),
+            Some(Some(error)) => {
+                // The client of a server that exits sees only a closed connection.
+                let exit = running.into_iter().find_map(|node| {
+                    let Power::Failed(fatal) = self.world.machine(node).power() else {
+                        return None;
+                    };
+                    Some(say!("{node} exits: {}", fatal.reason))
+                });
+                let error = exit.unwrap_or(error);
+                Err(say!("`{line}` would fail. {error}"))
+            }
             None => Err(say!("`{line}` would get no response. Clear the faults first.")),
         }
     }

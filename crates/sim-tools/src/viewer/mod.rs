@@ -8,6 +8,7 @@ mod clients;
 mod diagram;
 mod engine;
 pub mod etcd;
+mod log_files;
 mod messages;
 pub(crate) mod readers;
 mod recovery;
@@ -33,7 +34,8 @@ use self::messages::{losses, messages};
 
 pub use self::diagram::{card, diagram};
 pub use self::messages::describe_message;
-pub use self::server::contents;
+pub use self::server::{archive, contents};
+pub(crate) use self::storage::{has_torn, key_of_revision, storage_of};
 
 const LOG_LINES_SHOWN: usize = 40;
 
@@ -45,6 +47,8 @@ pub struct Viewer {
     /// The key whose values the servers show, whatever was written last.
     key: Option<String>,
     is_challenge: bool,
+    /// The branch of the timeline that the caches are about.
+    branch: u32,
 }
 
 impl Viewer {
@@ -58,6 +62,13 @@ impl Viewer {
         (self.key, self.is_challenge) = (key.map(str::to_owned), true);
     }
 
+    /// Empties the caches if the next world is on another branch, whose files can differ in any byte.
+    pub fn enter_branch(&mut self, branch: u32) {
+        if std::mem::replace(&mut self.branch, branch) != branch {
+            (self.caches, self.storage) = Default::default();
+        }
+    }
+
     /// Builds the view that the query asks for.
     pub fn view(&mut self, world: &World, query: &Query) -> View {
         let cluster = cluster_view(world);
@@ -69,15 +80,6 @@ impl Viewer {
         let logs = if query.has_logs { self.logs(world, query.entry) } else { Vec::new() };
         let trail = world.trails().changes().last().cloned();
         let writes = world.trails().followed(&|proposal| unwritten(world, proposal));
-        let storage = node.filter(|_| query.has_storage).map(|node| {
-            self.storage.view(
-                &mut self.caches,
-                world,
-                node,
-                query,
-                writes.last().map(|write| &write.view),
-            )
-        });
         let named = self.key.as_deref().or_else(|| {
             let story = cluster.narration.as_ref()?;
             story.staging.follow.as_deref().or(story.look.as_ref()?.key.as_deref())
@@ -86,7 +88,10 @@ impl Viewer {
         let annotations = annotations(world, &cluster.nodes, &writes, named, is_guided);
         let diagram = query.has_diagram.then(|| diagram(world));
         let card = query.message.and_then(|id| card(world, id));
-        let writes = writes.into_iter().map(|write| write.view).collect();
+        let writes: Vec<_> = writes.into_iter().map(|write| write.view).collect();
+        let storage = node
+            .filter(|_| query.has_storage)
+            .map(|node| self.storage.view(&mut self.caches, world, node, query, &writes));
         View {
             cluster,
             challenge: None,

@@ -1,10 +1,13 @@
 //! What the engines share to describe where a server keeps its data. They read only its memory and its disk.
 
 use disk::Disk;
-use sim::activity::{Level, Levels};
+use sim::activity::{Level, Levels, PowerCut};
 use sim::base::Node;
 use sim::engine::Server;
-use sim::view::{Gauge, Label, Stage, StorageView, Tile, TileState};
+use sim::view::{
+    Color, DiskFile, FileRole, Gauge, Label, Mark, Query, Stage, StorageView, Tile, TileState,
+    WriteView,
+};
 
 use crate::viewer::engine::{Caches, Outline};
 
@@ -23,6 +26,11 @@ pub(crate) fn is_filler(key: &[u8]) -> bool {
     rest.is_some_and(|rest| rest.iter().all(|byte| *byte == b'_'))
 }
 
+/// Whether a command looks like a person's write. A workload's values have no color.
+pub(crate) fn is_by_hand(label: &Label) -> bool {
+    label.color() != Color::Slate || label.is_deletion()
+}
+
 /// An engine's functions that read a server's storage.
 pub(crate) struct Readers {
     /// Builds the view. The caller adds what only the run knows.
@@ -33,6 +41,8 @@ pub(crate) struct Readers {
     pub(crate) fates: fn(&Disk, &Disk) -> Vec<Tile>,
     /// Returns the key that changed last, if possible not a [filler](is_filler).
     pub(crate) newest_key: fn(&Server) -> Option<Vec<u8>>,
+    /// Returns the first key that a revision has changed.
+    pub(crate) key_of_revision: fn(&Server, u64) -> Option<Vec<u8>>,
 }
 
 /// The server whose storage an engine describes.
@@ -43,8 +53,14 @@ pub(crate) struct Subject<'a> {
     pub(crate) disk: &'a Disk,
     /// The number of startups, and whether the machine has power. If either changes, so may written bytes.
     pub(crate) power: (u32, bool),
-    /// An entry that gets a label however old it is.
-    pub(crate) selected: Option<u64>,
+    /// What the user has selected. That entry gets a label however old it is.
+    pub(crate) query: &'a Query,
+    /// The followed writes, which stand out however old they are.
+    pub(crate) writes: &'a [WriteView],
+    /// The paths and lengths of the files that were just deleted.
+    pub(crate) deleted: &'a [(&'a str, u64)],
+    /// The power cut that has ended the last process, if that is what ended it.
+    pub(crate) power_cut: Option<&'a PowerCut>,
     pub(crate) now_ns: u64,
     /// The earlier sizes.
     pub(crate) levels: Levels,
@@ -56,6 +72,34 @@ pub(crate) struct Subject<'a> {
 impl Subject<'_> {
     pub(crate) fn stage(&self) -> Option<Stage> {
         self.startup.map(|(stage, _)| stage)
+    }
+
+    /// Lists the files on one of the server's disks. `role` gets a file's name.
+    pub(crate) fn files(
+        &self,
+        disk: &Disk,
+        data_dir: &str,
+        role: fn(&str) -> FileRole,
+    ) -> Vec<DiskFile> {
+        let file = |path: &str, bytes, mark, is_name_synced| {
+            let path = path.strip_prefix(data_dir).unwrap_or(path).trim_start_matches('/');
+            let name = path.rsplit('/').next().unwrap_or(path);
+            DiskFile { path: path.to_owned(), bytes, role: role(name), mark, is_name_synced }
+        };
+        let is_lost = |path: &str| {
+            self.power_cut.is_some_and(|cut| cut.before.exists(path) && !cut.after.exists(path))
+        };
+        let deleted = self.deleted.iter().filter(|(path, _)| !disk.exists(path));
+        let mut files: Vec<_> = deleted
+            .map(|(path, bytes)| file(path, *bytes, Mark::Removed, !is_lost(path)))
+            .collect();
+        files.extend(disk.files().iter().map(|(path, entry)| {
+            let has_name = disk.is_name_durable(path);
+            let is_synced = has_name && disk.is_durable(entry.file, 0..entry.len);
+            file(path, entry.len, if is_synced { Mark::Durable } else { Mark::Unsynced }, has_name)
+        }));
+        ordered::sort_by(&mut files, |one, other| one.path.cmp(&other.path));
+        files
     }
 
     /// Returns the gauge of a place that has this size now.

@@ -1,6 +1,8 @@
 //! Builds the detailed view of one server.
 
-use disk::{Disk, DiskError, EntryKind};
+use disk::{DirEntry, Disk, DiskError};
+use files::DataFile;
+use phrase::Phrase;
 use sim::activity::Flipped;
 use sim::base::Node;
 use sim::machine::Machine;
@@ -22,7 +24,10 @@ pub(super) fn server(
 ) -> ServerView {
     let machine = world.machine(node);
     let (wal, inside) = inside(caches, world, machine, query);
-    let disk = DiskView { files: files(&machine.disk), syncs: machine.syncs() };
+    let disk = DiskView {
+        files: files(&machine.disk).into_iter().take(FILES_SHOWN).collect(),
+        syncs: machine.syncs(),
+    };
     let wal = WalView { flipped: flipped(world, node, &wal), ..wal };
     ServerView { node, summary, wal, disk, inside }
 }
@@ -79,25 +84,23 @@ pub fn contents(world: &World, node: Node) -> Result<Vec<(String, u64, Vec<u8>)>
     files(disk).into_iter().map(read).collect()
 }
 
+/// Packs a server's files as they are into a `.tar.gz` archive, in a folder with its name.
+pub fn archive(world: &World, node: Node, modified: u64) -> Result<Vec<u8>, Phrase> {
+    let contents = contents(world, node).map_err(|error| error.to_string())?.into_iter();
+    let files: Vec<_> =
+        contents.map(|(path, length, bytes)| DataFile::new(path, bytes, length)).collect();
+    let mut packed = Vec::new();
+    files::archive::write(&files, &node.to_string(), modified, &mut packed)
+        .map_err(|error| error.to_string())?;
+    Ok(packed)
+}
+
 /// Lists all files, sorted by path.
 fn files(disk: &Disk) -> Vec<FileView> {
-    let mut files = Vec::new();
-    let mut directories = vec![String::new()];
-    while let Some(directory) = directories.pop() {
-        let root = if directory.is_empty() { "/" } else { &directory };
-        for entry in disk.list(root).unwrap_or_default() {
-            let path = format!("{directory}/{}", entry.name);
-            match entry.kind {
-                EntryKind::Directory => directories.push(path),
-                EntryKind::File if files.len() < FILES_SHOWN => files.push(FileView {
-                    path,
-                    bytes: entry.len,
-                    written_bytes: disk.data_end(entry.file),
-                }),
-                EntryKind::File => {}
-            }
-        }
-    }
-    ordered::sort_by(&mut files, |one, other| one.path.cmp(&other.path));
-    files
+    let view = |(path, entry): (String, DirEntry)| FileView {
+        path,
+        bytes: entry.len,
+        written_bytes: disk.data_end(entry.file),
+    };
+    disk.files().into_iter().map(view).collect()
 }

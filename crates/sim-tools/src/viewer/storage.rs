@@ -28,7 +28,7 @@ const RECENT_NS: u64 = 500 * MILLISECOND_NS;
 /// What was built last from a copy of a disk. That takes too long for every frame.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    startup: Option<(Arc<Started>, Option<u64>, StorageView)>,
+    startup: Option<(Arc<Started>, Query, StorageView)>,
     power_cut: Option<(Arc<PowerCut>, Vec<Tile>)>,
 }
 
@@ -40,11 +40,14 @@ impl Cache {
         world: &World,
         node: Node,
         query: &Query,
-        write: Option<&WriteView>,
+        writes: &[WriteView],
     ) -> StorageView {
-        let subject = subject(world, node, query.entry);
+        let past = world.activity.iter().map(|past| &past.storage);
+        let deleted: Vec<_> = past.flat_map(|past| past.deleted(node, world.now_ns())).collect();
+        let subject = Subject { writes, deleted: &deleted, ..subject(world, node, query) };
         let stage = query.stage.and_then(|stage| self.stage(world, &subject, stage));
-        let mut view = stage.unwrap_or_else(|| current(caches, world, &subject, write));
+        let mut view = stage.unwrap_or_else(|| current(caches, world, &subject, writes.last()));
+        view.fsyncs = fsyncs(world);
         view.stages = stages(world, world.machine(node)).to_vec();
         if subject.server.is_none() || view.stage == Some(Stage::Load) {
             self.show_power_cut(world, world.machine(node), &mut view.wal);
@@ -55,29 +58,23 @@ impl Cache {
     fn stage(&mut self, world: &World, now: &Subject<'_>, stage: Stage) -> Option<StorageView> {
         let machine = world.machine(now.node);
         let started = machine.started().filter(|_| stages(world, machine).contains(&stage))?;
-        if let Some((of, selected, view)) = &self.startup
+        if let Some((of, query, view)) = &self.startup
             && Arc::ptr_eq(of, started)
-            && (view.stage, *selected) == (Some(stage), now.selected)
+            && query == now.query
         {
             return Some(view.clone());
         }
         let (server, disk) = start_again(started)?;
         let startup = Some((stage, &started.disk));
-        let subject = Subject { server: Some(&server), disk: &disk, startup, ..*now };
+        let subject = Subject { server: Some(&server), disk: &disk, startup, deleted: &[], ..*now };
         let view = (Views::of(world.spec()).storage.view)(&mut Caches::default(), &subject);
-        self.startup = Some((Arc::clone(started), now.selected, view.clone()));
+        self.startup = Some((Arc::clone(started), *now.query, view.clone()));
         Some(view)
     }
 
     /// Adds the entries that were not synced when the power failed. A torn record keeps its label until a startup reads it.
     fn show_power_cut(&mut self, world: &World, machine: &Machine, wal: &mut DiskLog) {
-        let cut =
-            world.activity.as_ref().and_then(|past| past.storage.last_power_cut(machine.node()));
-        let Some(cut) =
-            cut.filter(|cut| cut.boots + u32::from(machine.has_power()) == machine.boots())
-        else {
-            return;
-        };
+        let Some(cut) = power_cut(world, machine) else { return };
         self.power_cut.take_if(|(known, _)| !Arc::ptr_eq(known, cut));
         let compare = Views::of(world.spec()).storage.fates;
         let (_, fates) = self
@@ -95,14 +92,45 @@ impl Cache {
     }
 }
 
-fn subject(world: &World, node: Node, selected: Option<u64>) -> Subject<'_> {
+/// Describes a server's storage without a cache.
+pub(crate) fn storage_of(world: &World, node: Node) -> StorageView {
+    current(&mut Caches::default(), world, &subject(world, node, &Query::default()), None)
+}
+
+/// Whether a power cut has torn a log record of the disk as it was `before`.
+pub(crate) fn has_torn(world: &World, node: Node, before: &Disk) -> bool {
+    let fates = (Views::of(world.spec()).storage.fates)(before, world.disk(node));
+    fates.iter().any(|tile| tile.state == TileState::Torn)
+}
+
+/// Returns the first key that a revision has changed, if a running server still has it.
+pub(crate) fn key_of_revision(world: &World, node: Node, revision: u64) -> Option<Vec<u8>> {
+    (Views::of(world.spec()).storage.key_of_revision)(world.machine(node).server()?, revision)
+}
+
+/// Returns the power cut that has ended a machine's last process.
+fn power_cut<'a>(world: &'a World, machine: &Machine) -> Option<&'a Arc<PowerCut>> {
+    let cut = world.activity.as_ref()?.storage.last_power_cut(machine.node());
+    cut.filter(|cut| cut.boots + u32::from(machine.has_power()) == machine.boots())
+}
+
+fn fsyncs(world: &World) -> Vec<(String, phrase::Phrase, bool)> {
+    let is_off = |name: &str| world.skipped_syncs().iter().any(|skipped| skipped == name);
+    let all = world.spec().engine.engine().layout.fsyncs.iter();
+    all.map(|fsync| (fsync.name.to_owned(), fsync.noun.into(), is_off(fsync.name))).collect()
+}
+
+fn subject<'a>(world: &'a World, node: Node, query: &'a Query) -> Subject<'a> {
     let machine = world.machine(node);
     Subject {
         node,
         server: machine.server().filter(|server| !server.is_booting()),
         disk: &machine.disk,
         power: (machine.boots(), machine.has_power()),
-        selected,
+        query,
+        writes: &[],
+        deleted: &[],
+        power_cut: power_cut(world, machine).map(Arc::as_ref),
         now_ns: world.now_ns(),
         levels: world.activity.as_ref().map(|past| past.storage.levels(node)).unwrap_or_default(),
         startup: None,

@@ -2,6 +2,7 @@
 //! [`ensemble`] has the ensemble-wide tables.
 
 mod ensemble;
+mod records;
 mod recovery;
 mod sessions;
 mod state;
@@ -77,6 +78,7 @@ struct KnownFile {
     name: String,
     first: Zxid,
     file: FileId,
+    is_name_synced: bool,
     /// The offset of the file's next record.
     end: u64,
 }
@@ -171,8 +173,9 @@ impl Log {
 
     fn read(&mut self, disk: &Disk, found: Vec<KnownFile>) {
         for (at, part) in found.into_iter().enumerate() {
-            if at == self.files.len() {
-                self.files.push(part);
+            match self.files.get_mut(at) {
+                Some(known) => known.is_name_synced = part.is_name_synced,
+                None => self.files.push(part),
             }
             if at + 1 >= self.files.len() {
                 self.read_on(disk, at);
@@ -219,6 +222,11 @@ impl Log {
         }
     }
 
+    fn survives(&self, disk: &Disk, place: &TxnPosition) -> bool {
+        let part = &self.files[place.part];
+        part.is_name_synced && disk.is_durable(part.file, place.offset..place.offset + place.length)
+    }
+
     fn record<T>(
         &self,
         disk: &Disk,
@@ -250,9 +258,7 @@ impl Log {
             let queued = number(view.last_prepared()).saturating_sub(number(applied) + written);
             return QueueView { queued, written };
         };
-        let is_durable = |place: &TxnPosition| {
-            disk.is_durable(self.files[place.part].file, place.offset..place.offset + place.length)
-        };
+        let is_durable = |place: &TxnPosition| self.survives(disk, place);
         let last = self.transactions.last().and_then(|place| place.zxid);
         let queued = peer.uncommitted().filter(|one| Some(one.header.zxid) > last).count() as u64;
         QueueView { queued, written: newest.take_while(|place| !is_durable(place)).count() as u64 }
@@ -363,7 +369,7 @@ impl Log {
         let shown = place.offset..range.end.min(place.offset + ROW_BYTES_MAX);
         let bytes = disk.read_range(part.file, shown).ok()?;
         if place.offset == 0 {
-            let (segment, synced) = (number(part.first), disk.is_durable(part.file, range));
+            let (segment, synced) = (number(part.first), self.survives(disk, place));
             return Some(WalRow {
                 segment,
                 synced,
@@ -400,7 +406,7 @@ impl Log {
                 crc_ok: record.what.is_ok(),
                 is_header: false,
                 is_torn: record.what.as_ref().is_err_and(is_torn),
-                synced: disk.is_durable(part.file, range),
+                synced: self.survives(disk, place),
                 piece: Piece {
                     offset: place.offset,
                     length: place.length,
@@ -441,8 +447,9 @@ fn parts(disk: &Disk) -> Vec<KnownFile> {
         .iter()
         .filter_map(|entry| {
             let first = FileKind::Log.zxid(&entry.name)?;
-            let file = disk.open(&format!("{LOG_DIR}/{}", entry.name)).ok()?;
-            Some(KnownFile { name: entry.name.clone(), first, file, end: 0 })
+            let path = format!("{LOG_DIR}/{}", entry.name);
+            let (file, is_name_synced) = (disk.open(&path).ok()?, disk.is_name_durable(&path));
+            Some(KnownFile { name: entry.name.clone(), first, file, is_name_synced, end: 0 })
         })
         .collect();
     ordered::sort_by_key(&mut parts, |part| part.first);

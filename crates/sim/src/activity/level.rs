@@ -7,17 +7,15 @@ use crate::view::Gauge;
 
 const OUTLINE_NS: u64 = 1_000 * MILLISECOND_NS;
 
-/// The levels of a server's four places.
+/// The levels of a server's places.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Levels {
     /// The log in memory.
     pub log: Level,
     /// The state in memory.
     pub state: Level,
-    /// The log on the disk.
-    pub log_files: Level,
-    /// The database or the snapshots on the disk.
-    pub state_files: Level,
+    /// The database.
+    pub database: Level,
 }
 
 /// A gauge, and the time at which it last fell.

@@ -1,4 +1,4 @@
-//! What a server's state does not tell about its storage: its earlier sizes, and its disk before the last power cut.
+//! What a server's state does not tell about its storage: its earlier sizes and files, and its disk before the last power cut.
 //!
 //! This is part of the world and not of a viewer, so it rewinds with the run, and does not depend on which frames were
 //! drawn. Memory is measured after every event that may change it. Listing files takes longer, so they are measured at
@@ -7,14 +7,17 @@
 use std::fmt;
 use std::sync::Arc;
 
-use disk::Disk;
+use disk::{DirEntry, Disk};
 use ordered::Map;
 
 use super::Levels;
-use crate::base::Node;
+use crate::base::{Node, SECOND_NS};
 use crate::engine::Engine;
 use crate::machine::Machine;
 use crate::trace::TraceEvent;
+
+/// How long a deleted file is remembered.
+const DELETED_NS: u64 = 5 * SECOND_NS;
 
 /// The past of each server's storage.
 #[derive(Clone, Debug, Default)]
@@ -32,6 +35,10 @@ struct ServerPast {
     power_cut: Option<Arc<PowerCut>>,
     /// When an fsync last failed.
     failed_sync_ns: Option<u64>,
+    /// The files when they were last measured.
+    files: Arc<Vec<(String, DirEntry)>>,
+    /// The files that were missing at a measurement: its time, their path and their length.
+    deleted: Vec<(u64, String, u64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,6 +74,14 @@ impl StoragePast {
         self.servers.get(&node)?.power_cut.as_ref()
     }
 
+    /// Returns the path and the length of each file that was deleted a moment ago.
+    pub fn deleted(&self, node: Node, now_ns: u64) -> impl Iterator<Item = (&str, u64)> {
+        let files = self.servers.get(&node).into_iter().flat_map(|past| &past.deleted);
+        files
+            .filter(move |(at_ns, ..)| now_ns < at_ns + DELETED_NS)
+            .map(|(_, path, bytes)| (&**path, *bytes))
+    }
+
     /// Returns when an fsync of the server last failed.
     pub fn failed_sync_ns(&self, node: Node) -> Option<u64> {
         self.servers.get(&node)?.failed_sync_ns
@@ -85,7 +100,8 @@ impl StoragePast {
         machine: &Machine,
     ) {
         let past = self.servers.get_or_default(machine.node());
-        past.set_files(now_ns, (engine.file_sizes)(&before));
+        past.set_database(now_ns, (engine.database_bytes)(&before));
+        past.note_deletions(now_ns, before.files());
         let cut = PowerCut { before, after: machine.disk.clone(), boots: machine.boots() };
         past.power_cut = Some(Arc::new(cut));
     }
@@ -122,7 +138,10 @@ impl StoragePast {
                 Medium::Memory => {
                     past.set_memory(now_ns, machine.server().and_then(engine.memory_sizes));
                 }
-                Medium::Files => past.set_files(now_ns, (engine.file_sizes)(&machine.disk)),
+                Medium::Files => {
+                    past.set_database(now_ns, (engine.database_bytes)(&machine.disk));
+                    past.note_deletions(now_ns, machine.disk.files());
+                }
             }
         }
     }
@@ -140,9 +159,17 @@ impl ServerPast {
         }
     }
 
-    fn set_files(&mut self, now_ns: u64, [log, state]: [u64; 2]) {
+    fn note_deletions(&mut self, now_ns: u64, files: Vec<(String, DirEntry)>) {
+        let exists = |path: &String| files.binary_search_by(|(own, _)| own.cmp(path)).is_ok();
+        let is_renamed = |entry: &DirEntry| files.iter().any(|(_, own)| own.file == entry.file);
+        self.deleted.retain(|(at_ns, path, _)| now_ns < at_ns + DELETED_NS && !exists(path));
+        let missing = self.files.iter().filter(|(path, entry)| !exists(path) && !is_renamed(entry));
+        self.deleted.extend(missing.map(|(path, entry)| (now_ns, path.clone(), entry.len)));
+        self.files = Arc::new(files);
+    }
+
+    fn set_database(&mut self, now_ns: u64, bytes: u64) {
         self.has_worked = false;
-        self.levels.log_files.set(now_ns, log);
-        self.levels.state_files.set(now_ns, state);
+        self.levels.database.set(now_ns, bytes);
     }
 }

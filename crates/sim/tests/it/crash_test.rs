@@ -64,8 +64,8 @@ fn write_on_one_server_has_the_rows_of_a_wal_append_and_a_commit() {
     assert_eq!(
         lines(&grid),
         [
-            "write entry 6 to the WAL: cat, not written | cat, all 8 subsets | cat, not written",
-            "fsync the WAL: cat, not written | cat or dog, all 8 subsets | dog, from the WAL",
+            "write entry 6 to the WAL: cat, not on disk | cat, all 8 subsets | cat, not on disk",
+            "fsync the WAL: cat, not on disk | cat or dog, all 8 subsets | dog, from the WAL",
             "write the commit index: dog, from the WAL | dog, all 4 subsets | dog, from the WAL",
             "write the database's pages: dog, from the WAL | dog, all 8 subsets | dog, from the WAL",
             "fsync those pages: dog, from the WAL | dog, 8 samples | dog, from the WAL",

@@ -11,6 +11,7 @@ mod claims;
 mod console_lines;
 mod corruption;
 mod crash_test;
+mod disk_picture;
 mod ensemble;
 mod ensemble_invariants;
 mod ensemble_views;

@@ -250,6 +250,9 @@ fn load() -> impl Strategy<Value = LoadCommand> {
         (pattern, 0..1_000_000_u32, 1..1_000_u32, until).prop_map(
             |(key, value_bytes, rate, until)| LoadCommand::Start(Load {
                 is_on_leader: rate % 2 == 0,
+                server: (rate % 4 == 1).then_some(sim::Node(1)),
+                has_text: rate % 3 == 0,
+                is_in_order: rate % 5 == 0,
                 key,
                 value_bytes,
                 rate,

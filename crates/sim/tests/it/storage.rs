@@ -2,7 +2,8 @@
 
 use sim::scenario::SECOND_NS;
 use sim::view::{
-    CompactionEffect, CompactionPhase, HistoryView, PageUse, Query, ServerView, TrailKind,
+    CompactionEffect, CompactionPhase, FileRole, HistoryView, Query, ServerView, StateView,
+    TrailKind,
 };
 use sim::{Node, World};
 use sim_tools::viewer::{Viewer, contents};
@@ -168,17 +169,21 @@ fn a_key_shows_the_generation_that_a_compaction_picks_and_the_walk_from_its_end(
 fn the_data_directory_is_shown_as_it_would_be_read() {
     let mut world = two_keys();
     assert!(typed(&mut world, "snapshot take n1").ok);
-    let wal = server(&world, Query::default()).wal;
-    let directory = wal.directory.expect("etcd has one");
-    let [mark] = directory.snapshots[..] else { panic!("one snapshot") };
-    assert!(mark.has_file && mark.index > 11, "{mark:?}");
-    assert!(directory.prepared_bytes.is_some(), "the next segment is prepared");
-    assert_eq!(wal.segments[0].ticks.first().expect("records").offset, 0);
+    let query = Query { node: Some(Node(1)), has_storage: true, ..Query::default() };
+    let view = Viewer::new().view(&world, &query).storage.unwrap();
+    let roles: Vec<_> = view.files.iter().map(|file| file.role).collect();
+    assert!(
+        matches!(
+            roles[..],
+            [FileRole::Snapshot(12..), FileRole::Database, FileRole::NextLog, FileRole::Log]
+        ),
+        "{roles:?}"
+    );
+    assert!(view.wal.files[0].replay_from.is_some() && view.wal.files[0].starts[0] == 0);
 
-    let pages = directory.pages.expect("a database");
-    assert_eq!(pages.counts.iter().sum::<u64>(), pages.total);
-    assert_eq!((pages.counts[0], pages.cells[0].0), (2, PageUse::Meta));
-    assert_eq!(pages.counts[1..4], [0, 0, 1], "buckets this small are all on one page");
+    let StateView::Revisions(state) = view.state else { panic!("etcd has revisions") };
+    let tree = state.tree.expect("a database");
+    assert_eq!(tree.file.pages - tree.file.free, 3, "buckets this small are all on one page");
 
     let files = contents(&world, Node(1)).expect("the disk is sound");
     let database = files.iter().find(|(path, ..)| path == "member/snap/db").expect("it is there");

@@ -436,7 +436,8 @@ fn storage_reports_compactions_snapshots_and_defragmentation() {
             .flat_map(|file| &file.rows)
             .any(|tile| tile.state == TileState::Compacted);
         was_defragmented |= third.transfer == Some(Transfer::Defragment);
-        sizes.extend(database.map(|file| (file.gauge.size, file.free_bytes)));
+        let free = revisions(&third).tree.iter().map(|tree| tree.file.free * tree.file.page_bytes);
+        sizes.extend(database.map(|file| file.gauge.size).zip(free));
     }
     for change in
         [StorageChange::SnapshotSaved, StorageChange::LogCompacted, StorageChange::FileDeleted]
@@ -587,13 +588,12 @@ fn storage_marks_an_armed_server_and_then_the_fate_of_its_unsynced_record() {
     }
 }
 
-/// Returns the gauges of the log, the index, the WAL and the database.
-fn gauges(view: &StorageView) -> [Gauge; 4] {
+/// Returns the gauges of the log, the index and the database.
+fn gauges(view: &StorageView) -> [Gauge; 3] {
     let state = revisions(view);
     [
         view.log.as_ref().unwrap().gauge,
         state.index.as_ref().unwrap().gauge,
-        view.wal.gauge,
         state.database.as_ref().unwrap().gauge,
     ]
 }
@@ -612,13 +612,8 @@ fn storage_gauges_fall_only_in_the_place_that_was_compacted() {
     );
     assert_eq!(log[0], Gauge { size: full[0].size - 100, before: Some(full[0].size), ..full[0] });
     assert_eq!(keys[1], Gauge { size: 1, before: Some(100), largest: 100 });
-    assert_eq!(
-        [log[1], log[2], log[3], keys[0], keys[2], keys[3]].map(|gauge| gauge.before),
-        [None; 6]
-    );
-    assert!(file[3].before == Some(keys[3].size) && file[3].size * 2 < file[3].largest, "{file:?}");
-    let segments = view_at(&mut world, 9_000).server.unwrap().wal.segments;
-    assert_eq!(file[2].size, segments.iter().map(|segment| segment.used_bytes).sum::<u64>());
+    assert_eq!([log[1], log[2], keys[0], keys[2]].map(|gauge| gauge.before), [None; 4]);
+    assert!(file[2].before == Some(keys[2].size) && file[2].size * 2 < file[2].largest, "{file:?}");
 }
 
 #[test]

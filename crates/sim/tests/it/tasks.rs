@@ -63,7 +63,7 @@ fn tasks_keep_any_key_and_value_as_text_or_refuse() {
             let mut loaded = world.clone();
             begin(&mut loaded, &Task::WriteMany(key.clone())).unwrap();
             loaded.run_until(loaded.now_ns() + 100_000_000);
-            assert_eq!(value(&loaded, &key).unwrap().len(), 256);
+            assert_eq!(value(&loaded, &format!("{key}-1")).unwrap().len(), 256);
             play(&mut world, &Task::Delete(key.clone()));
             assert_eq!(value(&world, &key), None);
         }
@@ -108,8 +108,11 @@ fn tasks_write_exactly_100_times_past_an_isolated_follower_and_leave_no_client()
         play(&mut world, &many());
         assert_eq!(world.clients().watchers().filter(|one| one.ended.is_none()).count(), 0);
         if preset.contains("zookeeper") {
-            let stat = typed(&mut world, &format!("on {leader} stat /pet")).output.to_string();
-            assert!(stat.contains("dataVersion = 99\n"), "{stat}");
+            for key in 1..=5 {
+                let stat =
+                    typed(&mut world, &format!("on {leader} stat /pet-{key}")).output.to_string();
+                assert!(stat.contains("dataVersion = 19\n"), "{stat}");
+            }
         } else {
             assert_eq!(world.status(leader).unwrap().revision, 101);
         }

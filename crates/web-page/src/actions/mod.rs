@@ -286,8 +286,8 @@ impl Actions {
         });
     }
 
-    /// Opens a server's current disk in the Directory layout, optionally at a database page.
-    pub(crate) fn open_disk(&self, node: Node, page: Option<u64>) {
+    /// Opens a server's current disk in the Directory layout.
+    pub(crate) fn open_disk(&self, node: Node) {
         let actions = self.clone();
         self.spawn(async move {
             let files = match actions.request(|id| Command::Disk { id, node }).await {
@@ -300,8 +300,22 @@ impl Actions {
             };
             let files: Result<Vec<_>, JsValue> = files.into_iter().map(file).collect();
             match files {
-                Ok(files) => actions.reader.open_disk(node, files, page).await,
+                Ok(files) => actions.reader.open_disk(node, files).await,
                 Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}").into())),
+            }
+        });
+    }
+
+    /// Downloads a server's files as they are.
+    pub(crate) fn download_disk(&self, node: Node) {
+        let actions = self.clone();
+        let modified =
+            std::time::Duration::from_secs_f64(js_sys::Date::now().max(0.0) / 1_000.0).as_secs();
+        self.spawn(async move {
+            match actions.request(|id| Command::Archive { id, node, modified }).await {
+                Ok(Answer::File(bytes)) => actions.download(&format!("{node}.tar.gz"), &bytes),
+                Ok(_) => {}
+                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
             }
         });
     }

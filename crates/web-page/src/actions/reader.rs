@@ -18,7 +18,7 @@ use yew::UseReducerDispatcher;
 
 use crate::actions::api::{Imported, content};
 use crate::bridge::{self, Bridge, Scope};
-use crate::model::directory::{Look, ROWS, ReadingEvent};
+use crate::model::directory::{ROWS, ReadingEvent};
 use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
 use crate::words;
@@ -31,9 +31,6 @@ use web_protocol::{MAGIC, UNPACKED_BYTES_MAX};
 
 use super::browser;
 use super::decoder::Decoder;
-
-/// The database's path within a data directory.
-const DATABASE: &str = "member/snap/db";
 
 /// A file and its relative path in the selection.
 pub(crate) type PathAndFile = (String, File);
@@ -131,19 +128,12 @@ impl Reader {
         self.inner.server.set(None);
     }
 
-    /// Opens the files of a simulated server and shows a database page.
-    pub(crate) async fn open_disk(&self, node: Node, files: Vec<PathAndFile>, page: Option<u64>) {
+    /// Opens the files of a simulated server.
+    pub(crate) async fn open_disk(&self, node: Node, files: Vec<PathAndFile>) {
         self.hold(words::disk_of(node), files);
         self.inner.server.set(Some(node));
         // The UI shows the result or the error.
-        let is_open = self.open_below("").await.is_ok();
-        if let Some(number) = page.filter(|_| is_open) {
-            self.dispatch(ReadingEvent::Look(Look::Pages));
-            let file = DATABASE.to_owned();
-            let first = window_of(number);
-            self.ask(Question::Pieces { file: file.clone(), first, rows: ROWS });
-            self.ask(Question::Piece { file, number });
-        }
+        let _ = self.open_below("").await;
     }
 
     /// Opens one data directory from the last selection.

@@ -500,7 +500,12 @@ fn close(Now { actions, page, .. }: &Now) {
         Page { reading, .. } if reading.covers() => actions.reader().close(),
         Page { refusal: Some(_), .. } => actions.dispatch(PageEvent::RefusalRead),
         Page { picked: Some(_), .. } => actions.dispatch(PageEvent::Pick(None)),
-        Page { marked, .. } if marked.is_empty() => actions.dispatch(PageEvent::Drawer(None)),
+        Page { marked, drawer, inspected, navigation, .. } if marked.is_empty() => {
+            let parent = inspected
+                .parent()
+                .filter(|_| drawer.is_none() && navigation.layout == Layout::Workbench);
+            actions.dispatch(parent.map_or(PageEvent::Drawer(None), PageEvent::OpenDetail));
+        }
         Page { marked, .. } => {
             marked.iter().for_each(|node| actions.dispatch(PageEvent::Mark(*node)));
         }

@@ -1,7 +1,7 @@
 //! The state of the server panel: the selected tab, the list window and the selected row.
 
 use ordered::Set;
-use sim_view::{Stage, Window};
+use sim_view::{Opened, PagePick, Stage, Window};
 
 use web_protocol::Selection;
 
@@ -11,7 +11,7 @@ use super::view_model::Depth;
 /// Rows to request before the UI has measured how many fit on the screen.
 pub(crate) const ROWS: u32 = 64;
 
-/// A tab of the server panel.
+/// What the server panel shows: the picture of its storage, one opened box of that picture, or one of the internals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Panel {
     /// Where the server keeps its data.
@@ -32,6 +32,8 @@ pub(crate) enum Panel {
     Wal,
     /// The keys, or the node tree.
     Keys,
+    /// The database, or the snapshot files of a tree.
+    Database,
     /// The client sessions, if the engine has sessions.
     Sessions,
     /// The steps of the last startup.
@@ -39,6 +41,14 @@ pub(crate) enum Panel {
 }
 
 impl Panel {
+    /// The boxes of the storage picture, row by row.
+    pub(crate) const BOXES: [Panel; 4] = [Panel::Raft, Panel::Keys, Panel::Wal, Panel::Database];
+
+    /// Whether it is the storage picture at any depth.
+    pub(crate) fn is_storage(self) -> bool {
+        self == Panel::Storage || Panel::BOXES.contains(&self)
+    }
+
     /// Returns the panel's key in the source link table.
     pub(crate) fn source(self) -> &'static str {
         match self {
@@ -49,7 +59,7 @@ impl Panel {
             Panel::Leader => "@tab-leader",
             Panel::Raft => "@tab-entries",
             Panel::Loop => "@tab-loop",
-            Panel::Wal => "@tab-files",
+            Panel::Wal | Panel::Database => "@tab-files",
             Panel::Keys => "@tab-keys",
             Panel::Sessions => "@tab-sessions",
             Panel::Recovery => "@tab-recovery",
@@ -68,6 +78,7 @@ impl Panel {
             Panel::Loop => "loop",
             Panel::Wal => "wal",
             Panel::Keys => "keys",
+            Panel::Database => "database",
             Panel::Sessions => "sessions",
             Panel::Recovery => "recovery",
         }
@@ -98,6 +109,25 @@ pub(crate) struct Detail {
     pub(crate) entry: Option<u64>,
     /// The position of a key, and its name if that is known.
     pub(crate) key: Option<(u64, Option<String>)>,
+    pub(crate) record: Option<RecordPick>,
+    /// A page of the database, or a revision.
+    pub(crate) page: Option<PagePick>,
+}
+
+impl Detail {
+    /// Selects nothing in a panel.
+    pub(crate) fn of(panel: Panel) -> Detail {
+        Detail { panel, entry: None, key: None, record: None, page: None }
+    }
+}
+
+/// How a record or a page is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Form {
+    Fields,
+    Bytes,
+    /// As one row in a table of all records.
+    Table,
 }
 
 /// The user's selection in the server panel.
@@ -110,6 +140,9 @@ pub(crate) struct Inspected {
     pub(crate) record: Option<RecordPick>,
     /// The log entry whose details are shown. `None` selects the newest.
     pub(crate) entry: Option<u64>,
+    /// The selected page or revision.
+    pub(crate) page: Option<PagePick>,
+    pub(crate) form: Form,
     /// The highlighted key.
     pub(crate) key: Option<String>,
     /// The row of keys to scroll to.
@@ -134,6 +167,8 @@ impl Inspected {
             window: first_window(tab),
             record: None,
             entry: None,
+            page: None,
+            form: Form::Fields,
             key: None,
             key_row: None,
             stage: None,
@@ -157,18 +192,57 @@ impl Inspected {
     }
 
     /// Shows a detailed panel at one of its rows.
-    pub(crate) fn open(&mut self, Detail { panel, entry, key }: Detail) {
+    pub(crate) fn open(&mut self, Detail { panel, entry, key, record, page }: Detail) {
         self.show(panel);
         self.release();
-        self.entry = entry;
+        (self.entry, self.record, self.page) = (entry, record, page);
         if let Some((row, key)) = key {
             (self.key_row, self.key) = (Some(row), key);
         }
     }
 
+    /// Whether a record or a page is selected, which is the picture's third depth.
+    pub(crate) fn has_detail(&self) -> bool {
+        self.tab == Panel::Wal && (self.record.is_some() || self.entry.is_some())
+            || self.tab == Panel::Database && self.page.is_some()
+    }
+
+    /// Returns the depth above, unless this is the whole server.
+    pub(crate) fn parent(&self) -> Option<Detail> {
+        (self.tab != Panel::Storage)
+            .then(|| Detail::of(if self.has_detail() { self.tab } else { Panel::Storage }))
+    }
+
+    /// Describes the selected record or page for a link.
+    pub(crate) fn detail_id(&self) -> Option<String> {
+        match (self.record, self.entry, self.page) {
+            _ if !self.has_detail() => None,
+            (_, _, Some(PagePick::Id(id))) => Some(format!("page:{id}")),
+            (_, _, Some(PagePick::Revision(revision))) => Some(format!("revision:{revision}")),
+            (Some(RecordPick { segment, offset }), ..) => {
+                Some(format!("record:{segment}:{offset}"))
+            }
+            (None, entry, None) => entry.map(|index| format!("entry:{index}")),
+        }
+    }
+
+    /// Restores what [`Inspected::detail_id`] wrote.
+    pub(crate) fn restore_detail(&mut self, id: &str) {
+        let (kind, numbers) = id.split_once(':').unwrap_or_default();
+        let numbers: Vec<u64> =
+            numbers.split(':').map_while(|number| number.parse().ok()).collect();
+        match (kind, &numbers[..]) {
+            ("page", &[id]) => self.page = Some(PagePick::Id(id)),
+            ("revision", &[revision]) => self.page = Some(PagePick::Revision(revision)),
+            ("record", &[segment, offset]) => self.record = Some(RecordPick { segment, offset }),
+            ("entry", &[index]) => self.entry = Some(index),
+            _ => {}
+        }
+    }
+
     /// Clears the selection, after the server or the point in time has changed.
     pub(crate) fn release(&mut self) {
-        (self.record, self.entry, self.step) = (None, None, None);
+        (self.record, self.entry, self.step, self.page) = (None, None, None, None);
         (self.key, self.key_row, self.stage) = (None, None, None);
         self.window = first_window(self.tab);
     }
@@ -210,9 +284,12 @@ impl Inspected {
             has_stages: false,
             is_by_hand: false,
             has_loop: self.tab == Panel::Loop,
-            has_storage: self.tab == Panel::Storage,
+            has_storage: self.tab.is_storage(),
+            opened: (self.tab == Panel::Wal)
+                .then_some(Opened::Log)
+                .or((self.tab == Panel::Database).then_some(Opened::Database(self.page))),
             stage: self.stage,
-            wal: window(Panel::Wal),
+            wal: if self.form == Form::Table { window(Panel::Wal) } else { hidden },
             record: self.record.map(|record| (record.segment, record.offset)),
             log: window(Panel::Raft),
             entry: self.entry,

@@ -243,7 +243,12 @@ impl Page {
     /// Describes the selected server, its panel and a drawer.
     pub(crate) fn workbench_screen(&self, drawer: Option<Drawer>) -> String {
         let server = self.looked_at().map_or("", |server| &server.name);
-        format!("workbench {server} {} {}", self.inspected.tab.id(), drawer.map_or("", Drawer::id))
+        let detail = self.inspected.detail_id().map(|id| format!(" {id}")).unwrap_or_default();
+        format!(
+            "workbench {server} {} {}{detail}",
+            self.inspected.tab.id(),
+            drawer.map_or("", Drawer::id)
+        )
     }
 
     /// Restores what [`Page::screen`] wrote, as far as this run has it.
@@ -258,6 +263,7 @@ impl Page {
         self.selected = server.strip_prefix('n').and_then(|number| number.parse().ok()).map(Node);
         if let Some(tab) = self.engine.inside.iter().find(|one| one.id() == tab) {
             self.inspected.show(*tab);
+            self.inspected.restore_detail(word());
         }
         self.drawer = Drawer::ALL.into_iter().find(|one| one.id() == drawer);
     }

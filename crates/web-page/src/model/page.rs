@@ -228,10 +228,15 @@ impl Page {
             }
             PageEvent::Show(_) => {}
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
+            PageEvent::ShowAs(form) => self.inspected.form = form,
             PageEvent::PickRecord(place) => self.pick(|it| it.record = Some(place)),
             PageEvent::PickEntry(index) => self.pick(|it| it.entry = Some(index)),
             PageEvent::PickStep(step) => self.pick(|it| it.step = step),
-            PageEvent::Acted => self.acted(),
+            PageEvent::Acted => {
+                // An opened log follows the task's records.
+                (self.inspected.record, self.inspected.entry) = (None, None);
+                self.acted();
+            }
             PageEvent::Sources(sources) => self.sources = sources.map(Rc::new),
             PageEvent::ToggleKey(key) => toggle(&mut self.inspected.open_keys, key),
             PageEvent::Cut(cut) => self.inspect(|it, depth| it.cut_at(cut, depth)),
@@ -312,7 +317,7 @@ impl Page {
         let scene = self.scene.as_ref()?;
         let shows_storage = match self.navigation.layout {
             Layout::Welcome => true,
-            Layout::Workbench => self.inspected.tab == Panel::Storage,
+            Layout::Workbench => self.inspected.tab.is_storage(),
             Layout::Gallery { .. } | Layout::Course | Layout::Story => false,
         };
         let depth = scene.server.as_ref().filter(|depth| shows_storage && depth.storage.is_some());

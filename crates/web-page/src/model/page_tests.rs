@@ -59,7 +59,9 @@ fn panels_follow_the_first_leader_until_the_visitor_chooses() {
 
 #[test]
 fn pictures_carry_only_the_list_that_is_on_the_screen() {
-    let page = draw(Page::default(), |_| {}).after(PageEvent::Show(Panel::Wal));
+    let page = draw(Page::default(), |_| {})
+        .after(PageEvent::Show(Panel::Wal))
+        .after(PageEvent::ShowAs(crate::model::inspected::Form::Table));
     let selection = page.selection();
     assert_eq!(selection.node.as_deref(), Some("n2"));
     assert_eq!((selection.wal.rows, selection.log.rows, selection.keys.rows), (ROWS, 0, 0));

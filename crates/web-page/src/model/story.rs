@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use sim_view::exercise::{ExerciseView, Verdict};
-use sim_view::{ChallengeView, HighlightView, NarrationView, Node, TryView};
+use sim_view::{ChallengeView, HighlightView, NarrationView, Node, PagePick, TryView};
 
 use super::address::Address;
 use super::inspected::Panel;
@@ -158,6 +158,8 @@ impl Page {
         }
         self.inspected.release();
         (self.inspected.entry, self.inspected.key) = (look.index, look.key.clone());
+        self.inspected.page =
+            look.index.filter(|_| self.inspected.tab == Panel::Database).map(PagePick::Id);
     }
 }
 

@@ -368,9 +368,8 @@ fn opening(actions: &Actions, node: Node, index: u64) -> Callback<MouseEvent> {
     actions.clicking(move |actions| {
         actions.dispatch(PageEvent::Select(node));
         actions.dispatch(PageEvent::OpenDetail(Detail {
-            panel: Panel::Wal,
             entry: Some(index),
-            key: None,
+            ..Detail::of(Panel::Wal)
         }));
     })
 }

@@ -1,4 +1,4 @@
-//! Watches the size of an element.
+//! Measures elements.
 
 use wasm_bindgen::closure::Closure;
 use wasm_bindgen::{JsCast, JsValue};
@@ -40,4 +40,16 @@ pub(crate) fn use_size(place: &NodeRef) -> (f64, f64) {
         move || drop(watched)
     });
     (size.0.into(), size.1.into())
+}
+
+/// Returns how much of `whole` is left of the pointer, in the element around it that matches a selector.
+#[expect(clippy::cast_precision_loss, reason = "a pixel is coarser")]
+#[expect(clippy::cast_possible_truncation, reason = "at most the whole")]
+#[expect(clippy::cast_sign_loss, reason = "clamped")]
+pub(crate) fn pointed_part(event: &MouseEvent, selector: &str, whole: u64) -> Option<u64> {
+    // Yew handles all events at the root, so the current target is not this element.
+    let area =
+        event.target_dyn_into::<Element>()?.closest(selector).ok()??.get_bounding_client_rect();
+    let share = (f64::from(event.client_x()) - area.left()) / area.width().max(1.0);
+    Some((whole as f64 * share.clamp(0.0, 1.0)) as u64)
 }

@@ -12,7 +12,7 @@ use crate::actions::{
 use crate::model::address::Address;
 use crate::model::card::Card;
 use crate::model::course::lessons;
-use crate::model::engine::WELCOMES;
+use crate::model::engine::{SMALL_QUOTA, WELCOMES};
 use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent, Theme};
 use crate::model::scenarios::DRAFT;
@@ -221,7 +221,12 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     items.push(heading(words::NEW_CLUSTER));
     items.extend(WELCOMES.iter().map(|one| {
         let begin = actions.clicking(|actions| sessions::begin(actions, one.name.to_owned()));
-        item("", EngineText::of(one.engine).cluster(None, one.servers), Some(begin))
+        let name = EngineText::of(one.engine).cluster(None, one.servers);
+        item(
+            "",
+            if one.name == SMALL_QUOTA { words::disk::with_small_quota(&name) } else { name },
+            Some(begin),
+        )
     }));
     items.extend([
         item("", words::CUSTOM, Some(card(|| Card::NewCluster))),

@@ -41,8 +41,14 @@ pub(crate) fn fails_before(single: Option<Node>) -> String {
 }
 
 /// Starts a row, if the rows are about several servers.
-pub(crate) fn server_can(node: Option<Node>) -> String {
-    node.map_or_else(|| said!("any server can"), |node| said!("{node} can"))
+pub(crate) fn servers_can(mut servers: Vec<Node>) -> String {
+    servers.sort_unstable();
+    let node = servers.iter().map(Node::to_string).collect::<Vec<_>>().join("/");
+    if servers.is_empty() { said!("any server can") } else { said!("{node} can") }
+}
+
+pub(crate) fn fold(is_unfolded: bool, rows: usize) -> String {
+    if is_unfolded { said!("Fold equal rows") } else { said!("Show all {rows} rows in order") }
 }
 
 pub(crate) fn switch_title(name: &str) -> String {

@@ -5,6 +5,7 @@
 use phrase::{Text, text};
 use sim_view::{NodeView, WalRow, ZabPhase};
 
+use super::inside;
 use crate::model::engine::{Consensus, ENGINES, Engine};
 use crate::model::inspected::Panel;
 use crate::model::view_model::Part;
@@ -20,8 +21,6 @@ pub(crate) struct EngineText {
     pub(crate) facts: &'static Engine,
     /// The display name.
     pub(crate) name: &'static str,
-    /// Panel names that differ from the defaults.
-    panel_names: &'static [(Panel, Text)],
     /// Role names that differ from the defaults.
     part_names: &'static [(Part, Text)],
     /// Formats an entry's number.
@@ -80,11 +79,6 @@ pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
 const STANDALONE: EngineText = EngineText {
     facts: &ENGINES[1],
     name: "ZooKeeper",
-    panel_names: &[
-        (Panel::Raft, text!("Transactions")),
-        (Panel::Wal, text!("of transactions" => "Log")),
-        (Panel::Keys, text!("Tree")),
-    ],
     part_names: &[(Part::Leader, text!("standalone"))],
     number_text: |zxid| format!("{zxid:#x}"),
     number_name: Text::of("zxid"),
@@ -92,7 +86,7 @@ const STANDALONE: EngineText = EngineText {
     console_hello: text!(
         "Type zkCli commands, such as `create /greeting hello`, or inject faults, such as `crash n1`. `as worker create -e /lock` runs as another client. Tab completes, and `help` lists all commands."
     ),
-    log_is_left: text!("The transaction log is still on the disk: see Log."),
+    log_is_left: text!("The transaction log is still on the disk."),
     watches: text!("Sessions"),
     watch: session_of,
     about: text!(
@@ -111,11 +105,6 @@ pub(crate) static TEXTS: [EngineText; 3] = [
     EngineText {
         facts: &ENGINES[0],
         name: "etcd",
-        panel_names: &[
-            (Panel::Raft, Text::of("Raft")),
-            (Panel::Wal, Text::of("WAL")),
-            (Panel::Keys, text!("Keys")),
-        ],
         part_names: &[],
         number_text: |index| index.to_string(),
         number_name: text!("index/term"),
@@ -123,7 +112,7 @@ pub(crate) static TEXTS: [EngineText; 3] = [
         console_hello: text!(
             "Type etcdctl commands, such as `put greeting hello`, or inject faults, such as `crash n1`. Tab completes, and `help` lists all commands."
         ),
-        log_is_left: text!("The write-ahead log is still on the disk: see WAL."),
+        log_is_left: text!("The write-ahead log is still on the disk."),
         watches: text!("Watches"),
         watch: |command| command,
         about: text!(
@@ -210,9 +199,10 @@ impl EngineText {
         super::share::cluster(&self.release(version), servers, self.is_raft())
     }
 
-    /// A tab's name.
+    /// A panel's name.
     pub(crate) fn panel(&self, panel: Panel) -> Text {
-        named(self.panel_names, &panel).unwrap_or(match panel {
+        let [(in_memory, _), (on_disk, _)] = inside::logs(self.facts.consensus);
+        match panel {
             Panel::Storage => text!("Storage"),
             Panel::Logs => text!("Logs"),
             Panel::Messages => text!("Messages"),
@@ -221,8 +211,13 @@ impl EngineText {
             Panel::Loop => text!("Ready loop"),
             Panel::Sessions => text!("Sessions"),
             Panel::Recovery => text!("Recovery"),
-            Panel::Raft | Panel::Wal | Panel::Keys => super::LOG,
-        })
+            Panel::Raft => in_memory,
+            Panel::Wal => on_disk,
+            Panel::Keys if self.is_raft() => inside::KEY_INDEX.0,
+            Panel::Keys => inside::DATA_TREE.0,
+            Panel::Database if self.is_raft() => inside::DATABASE.0,
+            Panel::Database => inside::TREE_SNAPSHOT.0,
+        }
     }
 
     /// Returns a server's role name.
@@ -363,7 +358,10 @@ mod tests {
                 engine.facts.inside.iter().map(|panel| engine.panel(*panel).english()).collect();
             names.dedup();
             assert_eq!(names.len(), engine.facts.inside.len(), "{names:?}");
-            assert!(engine.facts.tabs < names.len(), "the menu of the internals is not empty");
+            assert!(
+                engine.facts.inside.iter().any(|panel| !panel.is_storage()),
+                "the menu of the internals is not empty"
+            );
         }
     }
 

@@ -4,7 +4,7 @@ use phrase::{Text, text};
 use sim_view::{Stage, TileState, Transfer};
 
 use super::SLOT;
-use super::quantity::{count, size, span};
+use super::quantity::{count, span};
 use crate::model::engine::Consensus;
 
 /// The three bands, each with what a crash does to it.
@@ -20,7 +20,7 @@ pub(crate) const KEY_INDEX: Name = (text!("Key index"), "treeIndex");
 pub(crate) const BATCH: Text = text!("storage" => "Batch");
 pub(crate) const DATABASE: Name = (text!("Database"), "bbolt");
 pub(crate) const DATA_TREE: Name = (text!("Data tree"), "DataTree");
-pub(crate) const TREE_SNAPSHOT: Name = (text!("Snapshot"), "FileSnap");
+pub(crate) const TREE_SNAPSHOT: Name = (text!("Snapshot files"), "FileSnap");
 
 pub(crate) const IN_ORDER: Text = text!("Recent writes, in order");
 pub(crate) const NO_VALUES: Text = text!("Keys, no values");
@@ -52,9 +52,6 @@ pub(crate) const FLIP_TITLE: Text = text!("Flip a bit in the log, and restart th
 /// The names of the boxes' menus on a narrow screen.
 pub(crate) const LOG_MENU: Text = text!("Actions for the Raft log");
 pub(crate) const INDEX_MENU: Text = text!("Actions for the key index");
-pub(crate) const LOG_FILES_MENU: Text = text!("Actions for the log files");
-pub(crate) const DATABASE_MENU: Text = text!("Actions for the database");
-pub(crate) const SNAPSHOT_MENU: Text = text!("Actions for the snapshots");
 
 pub(crate) const CLIENT: Text = text!("Client");
 
@@ -160,18 +157,6 @@ pub(crate) fn revisions_of(revisions: u64, keys: u64) -> String {
     }
 }
 
-pub(crate) fn in_files(bytes: u64, files: u64) -> String {
-    if files == 1 {
-        said!("{} in 1 file", size(bytes))
-    } else {
-        said!("{} in {files} files", size(bytes))
-    }
-}
-
-pub(crate) fn space(bytes: u64, free_bytes: u64) -> String {
-    said!("{}, of which {} are free", size(bytes), size(free_bytes))
-}
-
 /// Adds the size before a removal to the caption of a gauge.
 pub(crate) fn down_from(now: String, before: Option<String>) -> String {
     match before {
@@ -180,17 +165,17 @@ pub(crate) fn down_from(now: String, before: Option<String>) -> String {
     }
 }
 
-pub(crate) fn unchanged(now: &str) -> String {
-    said!("{now}, unchanged until a file is purged")
-}
-
 /// Says what a power cut did to unsynced entries.
 pub(crate) fn fate(state: TileState) -> Option<Text> {
     match state {
         TileState::Lost => Some(text!("lost in the power cut")),
         TileState::Torn => Some(text!("torn in the power cut")),
         TileState::Kept => Some(text!("kept: it reached the disk")),
-        TileState::Plain | TileState::Unsynced | TileState::Compacted | TileState::Corrupt => None,
+        TileState::Plain
+        | TileState::Unsynced
+        | TileState::Compacted
+        | TileState::Corrupt
+        | TileState::Overwritten => None,
     }
 }
 

@@ -14,7 +14,6 @@ pub(crate) const NODES: Text = text!("znodes" => "Nodes");
 pub(crate) const PAGES: Text = text!("Pages");
 pub(crate) const RECORDS: Text = text!("Records");
 pub(crate) const BYTES: Text = text!("Bytes");
-pub(crate) const SNAPSHOT_FILES: Text = text!("Snapshots");
 
 pub(crate) const OFFSET: Text = text!("offset");
 pub(crate) const KIND: Text = text!("type");
@@ -34,7 +33,6 @@ pub(crate) const MODE: Text = text!("mode");
 pub(crate) const LAST: Text = text!("a zxid" => "last");
 pub(crate) const COMMIT: Text = text!("an index" => "commit");
 pub(crate) const APPLIED: Text = text!("an index" => "applied");
-pub(crate) const BEING_WRITTEN: Text = text!("being written");
 
 /// The columns of a list of nodes, each with its class in the style sheet.
 pub(crate) const NODE_COLUMNS: [(&str, Text); 5] = [
@@ -170,11 +168,6 @@ pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
     said!(
         "{since} transactions since the last snapshot; a running server takes one after at most {next}"
     )
-}
-
-/// Describes how far a snapshot reaches.
-pub(crate) fn up_to(zxid: u64) -> String {
-    said!("up to {zxid:#x}")
 }
 
 /// Describes a console watch's status.

@@ -20,8 +20,6 @@ pub(crate) const BEFORE_FSYNC: (Text, Text) = (
     text!("Crash before the next fsync"),
     text!("Cut the power when the server has appended its next write, but has not synced it"),
 );
-pub(crate) const DISK_FAULTS: Text = text!("Disk faults");
-pub(crate) const SELECTED_RECORD: Text = text!("Selected record");
 
 pub(crate) const MINE: Text = text!("My cluster");
 pub(crate) const UNSAVED: Text = text!("Unsaved cluster");

@@ -13,6 +13,7 @@ mod actions;
 mod course;
 pub(crate) mod crash_test;
 mod directory;
+pub(crate) mod disk;
 mod engine;
 mod ensemble;
 mod exercise;
@@ -218,7 +219,6 @@ pub(crate) const CLOSE: Text = text!("Close");
 pub(crate) const DISMISS: Text = text!("Dismiss");
 pub(crate) const COPY: Text = text!("Copy");
 pub(crate) const COPIED: Text = text!("Copied");
-pub(crate) const LOOK_INSIDE: Text = text!("Server panels");
 pub(crate) const NOT_STARTED: Text = text!("This server has not started yet.");
 pub(crate) const SWITCHED_OFF: Text = text!("The server is down, and its in-memory state is lost.");
 

@@ -6,8 +6,7 @@ use std::cmp::Ordering;
 use phrase::{Text, text};
 use sim_view::{
     ChangeView, CompactionPhase, CompactionView, DroppedBy, DroppedView, HistoryView, KeyHistory,
-    Node, PageUse, PagesView, RaftView, RebuiltLog, SegmentView, SnapshotMark, SpaceView,
-    StoreView,
+    Node, PageUse, PagesView, RaftView, RebuiltLog, SegmentView, StoreView,
 };
 
 use super::quantity::{count, size};
@@ -113,11 +112,6 @@ pub(crate) const DEFRAG_TITLE: Text = text!("Rewrite the database without its fr
 /// Names one revision.
 pub(crate) fn revision(revision: i64) -> String {
     said!("revision {revision}")
-}
-
-/// The button that compacts the history. It shows its command once the user has moved the chart's line.
-pub(crate) fn compact_at(line: Option<&str>) -> String {
-    line.unwrap_or("compact").to_owned()
 }
 
 /// `1 revision`, `3 revisions`.
@@ -226,25 +220,6 @@ pub(crate) fn compaction(compaction: Option<&CompactionView>) -> String {
     sentences(&[said!("`compact {revision}`: {stage}."), queue])
 }
 
-/// Describes the database size.
-pub(crate) fn room(room: &SpaceView) -> String {
-    let SpaceView { size_bytes, in_use_bytes, free_pages, quota_bytes, .. } = *room;
-    said!(
-        "db {} · in use {} · {} free pages · quota {}",
-        size(size_bytes),
-        size(in_use_bytes),
-        count(free_pages),
-        quota(quota_bytes)
-    )
-}
-
-/// Writes a quota in the unit that it was set in: the default is 2 GiB.
-fn quota(bytes: u64) -> String {
-    let units = [(1 << 30, "GiB"), (1_000_000_000, "GB"), (1 << 20, "MiB")];
-    let unit = units.into_iter().find(|(unit, _)| bytes >= *unit && bytes.is_multiple_of(*unit));
-    unit.map_or_else(|| size(bytes), |(unit, name)| format!("{} {name}", bytes / unit))
-}
-
 /// Explains the current keys and revisions.
 pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<String> {
     let floor = store.compact_revision;
@@ -300,10 +275,6 @@ pub(crate) const FAKE_SYNC: (Text, Text) = (
     text!("Next fsync lies"),
     text!("The next fsync of this disk reports success but writes nothing"),
 );
-pub(crate) const TEAR: (Text, Text) = (
-    text!("Torn write and power cut"),
-    text!("Cut the power: each unsynced sector has a 50% chance to survive"),
-);
 /// The page uses, each with its CSS class.
 pub(crate) const PAGE_USES: [(PageUse, &str); 5] = [
     (PageUse::Meta, "meta"),
@@ -355,37 +326,13 @@ pub(crate) fn pages(pages: &PagesView) -> String {
     )
 }
 
-/// Explains the data directory. For a running server, this includes the snapshots that its log refers to.
-pub(crate) fn explain_directory(records: u64, snapshots: Option<&[SnapshotMark]>) -> Vec<String> {
+/// Explains the data directory.
+pub(crate) fn explain_directory(records: u64) -> Vec<String> {
     let records = count(records);
-    let (ticks, begins) = match snapshots {
-        Some(snapshots) => {
-            let newest = snapshots.iter().rev().find(|mark| mark.has_file);
-            let begins = newest.map_or_else(
-                || said!("The WAL refers to no snapshot file, so a restart reads it from the beginning."),
-                |mark| said!(
-                    "A restart loads the snapshot at {}, the newest one recorded in the WAL (`ValidSnapshotEntries`), and reads the WAL from there.",
-                    mark.index
-                ),
-            );
-            (
-                said!(
-                    "Tall ticks are entries, short ticks are other records such as HardState. Amber records are not synced: a power cut now could lose them."
-                ),
-                begins,
-            )
-        }
-        None => (
-            said!("Tall ticks are entries, short ticks are other records such as HardState."),
-            said!(
-                "A server loads the newest snapshot that has both a WAL record and a file (`ValidSnapshotEntries`), and reads the WAL from there."
-            ),
-        ),
-    };
     vec![
         sentences(&[
             said!("The WAL has {records} records, appended by `WAL.Save`."),
-            ticks,
+            said!("Tall ticks are entries, short ticks are other records such as HardState."),
             said!("A HardState has the server's term, its vote and the commit index."),
         ]),
         said!(
@@ -394,7 +341,9 @@ pub(crate) fn explain_directory(records: u64, snapshots: Option<&[SnapshotMark]>
         said!(
             "When a segment is full, the preallocated file becomes the next one (`WAL.cut`). Blue lines are snapshot records."
         ),
-        begins,
+        said!(
+            "A server loads the newest snapshot that has both a WAL record and a file (`ValidSnapshotEntries`), and reads the WAL from there."
+        ),
         said!(
             "The database `member/snap/db` is a B+tree of pages (bbolt). A commit writes changed pages to free pages, syncs, and then writes the other meta page. A crash in between leaves the previous state."
         ),
@@ -557,12 +506,6 @@ mod tests {
             absent.contains("did not exist at 9") && absent.ends_with("returns -1."),
             "{absent}"
         );
-    }
-
-    #[test]
-    fn a_quota_keeps_its_unit() {
-        let quotas = [2 << 30, 2_000_000_000, 16 << 20, 16_000_000].map(quota);
-        assert_eq!(quotas, ["2 GiB", "2 GB", "16 MiB", "16.0 MB"]);
     }
 
     #[test]

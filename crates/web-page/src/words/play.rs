@@ -27,7 +27,8 @@ pub(crate) const WRITE: Text = text!("client" => "Write");
 pub(crate) const READ: Text = text!("client" => "Read");
 pub(crate) const DELETE: Text = text!("Delete this key");
 pub(crate) const WRITE_MANY: Text = text!("Write 100");
-pub(crate) const WRITE_MANY_TITLE: Text = text!("Write this key 100 times");
+pub(crate) const WRITE_MANY_TITLE: Text =
+    text!("Write 100 values to five keys: this key, followed by -1 to -5");
 pub(crate) const MORE_CLIENT: Text = text!("More requests");
 pub(crate) const START_ELECTION: Text = text!("Start election");
 pub(crate) const ADD_SERVER: Text = text!("+ Add a server");

@@ -1,10 +1,10 @@
 //! UI text for ZooKeeper's transactions, files, tree and sessions, using upstream identifiers.
 
 use phrase::{Text, text};
-use sim_view::{QueueView, RebuiltTree, SegmentView};
+use sim_view::{QueueView, RebuiltTree};
 
 use super::SLOT;
-use super::quantity::{count, size};
+use super::quantity::count;
 
 pub(crate) const TRANSACTIONS_EXPLAINED: [Text; 3] = [
     text!(
@@ -76,12 +76,6 @@ pub(crate) fn epoch(epoch: u64) -> String {
 /// Describes a session whose time no server tracks.
 pub(crate) fn untimed(timeout: &str) -> String {
     said!("timeout {timeout}, no timer running")
-}
-
-/// Describes a log file.
-pub(crate) fn log_file(file: &SegmentView) -> String {
-    let (used, rest) = (size(file.used_bytes), size(file.bytes.saturating_sub(file.used_bytes)));
-    said!("{}: {used} used, {rest} preallocated", file.name)
 }
 
 /// Returns the numbers of a tree that is being restored.

@@ -3,7 +3,7 @@
 use phrase::{Phrase, say};
 use sim::console::{self, Entered};
 use sim::scenario::{Node, Statement};
-use sim::view::{ActionView, Offer, Task, TaskOptions};
+use sim::view::{ActionView, Offer, Scope, Task, TaskOptions};
 use sim::world::World;
 use sim_tools::crash_test::{is_offered, purpose_of};
 use sim_tools::stages::{Preview, remedies};
@@ -44,6 +44,8 @@ pub(super) struct Actions {
     pub(super) last: Option<Box<Action>>,
     pub(super) count: u32,
     own_lines: u32,
+    /// The picture that the stages are for.
+    pub(super) scope: Scope,
     /// Why the last task was not possible.
     pub(super) refusal: Option<Phrase>,
     /// The last task, if it waits for the user's consent.
@@ -63,7 +65,8 @@ impl Actions {
         self.dropped.clear();
     }
 
-    pub(super) fn begin(&mut self, preview: Preview, line: String) {
+    pub(super) fn begin(&mut self, mut preview: Preview, line: String) {
+        preview.set_scope(self.scope);
         let action =
             Action { preview, progress: Progress::default(), entered: 0, line, outcome: None };
         self.forget_last();
@@ -91,7 +94,7 @@ impl Run {
             Ok(_) if self.actions.offer.is_some() => self.actions.refusal = None,
             Ok(steps) if self.live.is_some() => self.forward_steps(&steps),
             Ok(steps) => {
-                self.is_edited |= !matches!(task, Task::Read(_));
+                self.is_edited |= !matches!(task, Task::Read(_) | Task::ReadRevision(..));
                 self.play_steps(steps);
             }
         }

@@ -2,8 +2,9 @@
 use phrase::{Phrase, Say as _, say};
 use sim::link::Link;
 use sim::scenario::Node;
-use sim::view::{Condition, Query, Role, Trail, View, Window};
-use sim_tools::viewer::{Viewer, card, contents, diagram};
+use sim::view::{Condition, Opened, Query, Role, Scope, Trail, View, Window};
+use sim::world::World;
+use sim_tools::viewer::{Viewer, archive, card, contents, diagram};
 
 use super::Run;
 use web_protocol::{
@@ -18,6 +19,8 @@ impl Run {
     pub fn select(&mut self, selection: &Selection) {
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
         (self.has_stages, self.is_by_hand) = (selection.has_stages, selection.is_by_hand);
+        let is_in_database = matches!(selection.opened, Some(Opened::Database(_)));
+        self.set_scope(if is_in_database { Scope::Database } else { Scope::Overview });
         self.query = Query {
             node: selection.node.as_deref().and_then(|name| self.node_named(name)),
             has_logs: selection.has_logs,
@@ -25,6 +28,7 @@ impl Run {
             message: selection.message,
             has_loop: selection.has_loop,
             has_storage: selection.has_storage,
+            opened: selection.opened,
             stage: selection.stage,
             log: window(selection.log),
             entry: selection.entry,
@@ -119,13 +123,27 @@ impl Run {
 
     /// Returns a server's disk contents at the displayed point in time.
     pub fn disk(&self, node: Node) -> Result<Answer, Refusal> {
+        self.read_disk(node, |world| {
+            contents(world, node).map(Answer::Disk).map_err(|error| say!("{error}"))
+        })
+    }
+
+    /// Returns the same files as an archive.
+    pub fn archive(&self, node: Node, modified: u64) -> Result<Answer, Refusal> {
+        self.read_disk(node, |world| archive(world, node, modified).map(Answer::File))
+    }
+
+    fn read_disk(
+        &self,
+        node: Node,
+        read: impl FnOnce(&World) -> Result<Answer, Phrase>,
+    ) -> Result<Answer, Refusal> {
         let refused = |message: Phrase| Refusal::NotPossible { message };
         let world = self.crashed().unwrap_or(self.shown());
         if !(1..=world.spec().nodes).contains(&node.0) {
             return Err(refused(say!("server" => "there is no {node}")));
         }
-        let contents = contents(world, node).map(Answer::Disk);
-        contents.map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
+        read(world).map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
     }
 
     /// Returns a summary of the session.

@@ -6,7 +6,7 @@
 //! comes after the whole event. *Undo* starts a branch, so it deletes nothing. The stages of an action that was
 //! interrupted are found again from its recorded line.
 
-use sim::view::{Picture, Query, View};
+use sim::view::{Picture, Query, Scope, StateView, View};
 use sim_tools::stages::Stage;
 use sim_tools::timeline::Wanted;
 use sim_tools::viewer::Viewer;
@@ -39,6 +39,23 @@ impl Run {
         self.skip_passed_stages();
         self.chose_auto = Some(true);
         self.playhead.set_speed(Speed::DEFAULT);
+    }
+
+    /// Switches to the stages of another picture, and stays at the shown stage if that picture has it.
+    pub(super) fn set_scope(&mut self, scope: Scope) {
+        if std::mem::replace(&mut self.actions.scope, scope) == scope {
+            return;
+        }
+        let (shown, event) =
+            (self.shown_stage().and_then(|at| self.stage(at)).cloned(), self.shown().event());
+        let Some(action) = &mut self.actions.last else { return };
+        action.preview.set_scope(scope);
+        let stages = &action.preview.stages;
+        let same = shown.and_then(|shown| {
+            stages.iter().position(|stage| stage.event == event && stage.view == shown.view)
+        });
+        action.progress.reached =
+            same.map_or_else(|| stages.partition_point(|stage| stage.event <= event), |at| at + 1);
     }
 
     /// Returns the position of the stage that the user sees.
@@ -133,6 +150,7 @@ impl Run {
 
     /// Builds the view of the displayed time, without what the later stages of the same event do.
     pub(super) fn staged_view(&mut self) -> View {
+        self.viewer.enter_branch(self.branch());
         let (mut query, world) = (self.query, pictured(&self.timeline, &self.mode));
         let stage = self.shown_stage().and_then(|at| self.stage(at));
         let picture = stage.and_then(|Stage { event, at_ns, view }| {
@@ -148,7 +166,11 @@ impl Run {
             query.stage = Some(startup);
         }
         let mut view = self.viewer.view(world, &query);
-        if let Some((picture @ (Picture::BeforeWrite | Picture::BeforeApply), event, _)) = picture
+        if let Some((
+            picture @ (Picture::BeforeWrite | Picture::BeforeApply | Picture::BeforeMeta),
+            event,
+            _,
+        )) = picture
             && let Some(before) = self.view_before(event, &query)
         {
             hold_back(&mut view, before, picture);
@@ -169,11 +191,29 @@ impl Run {
 fn hold_back(view: &mut View, before: View, picture: Picture) {
     view.annotations.values = before.annotations.values;
     let Some((storage, before)) = view.storage.as_mut().zip(before.storage) else { return };
+    if picture == Picture::BeforeMeta {
+        return hold_back_meta(&mut storage.state, before.state);
+    }
     (storage.state, storage.transfer) = (before.state, None);
     if let Some((log, before)) = storage.log.as_mut().zip(before.log) {
         log.applied = before.applied;
     }
     if picture == Picture::BeforeWrite {
         storage.wal = before.wal;
+    }
+}
+
+/// The event that ends the fsync of a commit's pages also writes its meta page.
+fn hold_back_meta(state: &mut StateView, before: StateView) {
+    let (StateView::Revisions(state), StateView::Revisions(before)) = (state, before) else {
+        return;
+    };
+    let Some((tree, before)) = state.tree.as_mut().zip(before.tree) else { return };
+    tree.metas = before.metas;
+    for (cell, old) in tree.file.cells.iter_mut().zip(before.file.cells).take(2) {
+        *cell = old.min(*cell);
+    }
+    if tree.opened.as_ref().is_some_and(|page| page.id < 2) {
+        tree.opened = before.opened;
     }
 }

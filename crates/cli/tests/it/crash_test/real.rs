@@ -84,15 +84,22 @@ fn hash_of(world: &World, node: Node) -> u64 {
     hasher.finish()
 }
 
+/// Unpacks what the web app's *Download* gives, as a user would.
 fn export(world: &World, node: Node, folder: &Path) -> PathBuf {
-    let directory = folder.join(node.to_string());
-    for (path, length, bytes) in sim_tools::viewer::contents(world, node).unwrap() {
-        let path = directory.join(path);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(&path, bytes).unwrap();
-        fs::File::options().write(true).open(path).unwrap().set_len(length).unwrap();
-    }
-    directory
+    let archive = folder.join("files.tar.gz");
+    fs::create_dir_all(folder).unwrap();
+    fs::write(&archive, sim_tools::viewer::archive(world, node, 1_700_000_000).unwrap()).unwrap();
+    assert!(
+        Command::new("tar")
+            .arg("xf")
+            .arg(archive)
+            .arg("-C")
+            .arg(folder)
+            .status()
+            .unwrap()
+            .success()
+    );
+    folder.join(node.to_string())
 }
 
 /// Runs a line, and returns what it prints within a few seconds.

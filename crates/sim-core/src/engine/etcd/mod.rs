@@ -103,5 +103,5 @@ pub(super) static ENGINE: Engine = Engine {
     stored_index: Some(stored::index),
     data: data::data,
     memory_sizes: sizes::memory_sizes,
-    file_sizes: sizes::file_sizes,
+    database_bytes: sizes::database_bytes,
 };

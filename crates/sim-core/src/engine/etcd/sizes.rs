@@ -12,15 +12,6 @@ pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
     Some([log.last_index.saturating_sub(log.sentinel.index), revisions as u64])
 }
 
-pub(super) fn file_sizes(disk: &Disk) -> [u64; 2] {
-    [wal_bytes(disk), database_bytes(disk)]
-}
-
-/// A record is padded with zeros to a multiple of 8 bytes.
-pub fn wal_bytes(disk: &Disk) -> u64 {
-    LAYOUT.log_sizes(disk).map(|bytes| bytes.next_multiple_of(8)).sum()
-}
-
 /// Returns the size of the database, or 0 if there is none.
 pub fn database_bytes(disk: &Disk) -> u64 {
     durable(disk).map_or(0, |file| file.size_bytes())

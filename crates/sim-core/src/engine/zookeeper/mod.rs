@@ -79,5 +79,5 @@ pub(super) static ENGINE: Engine = Engine {
     stored_index: None,
     data: data::data,
     memory_sizes: sizes::memory_sizes,
-    file_sizes: sizes::file_sizes,
+    database_bytes: |_| 0,
 };

@@ -3,7 +3,7 @@
 use ::zookeeper::{FileKind, Zxid};
 use disk::{DirEntry, Disk};
 
-use super::layout::{LAYOUT, LOG_DIR};
+use super::layout::LOG_DIR;
 use crate::engine::Server;
 
 /// The nodes that every tree has, starting with the root.
@@ -21,15 +21,6 @@ pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
             .saturating_sub(database.last_processed.0.cast_unsigned()),
     };
     Some([transactions, database.tree.len().saturating_sub(OWN_NODES.len()) as u64])
-}
-
-pub(super) fn file_sizes(disk: &Disk) -> [u64; 2] {
-    [LAYOUT.log_sizes(disk).sum(), snapshot_bytes(disk)]
-}
-
-/// Returns the size of all snapshot files.
-pub fn snapshot_bytes(disk: &Disk) -> u64 {
-    snapshots(disk).iter().map(|(_, entry)| entry.len).sum()
 }
 
 /// Lists the snapshot files, oldest first.

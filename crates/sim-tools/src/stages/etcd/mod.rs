@@ -1,7 +1,9 @@
 //! Describes the stages of an action on etcd. Function names are from 3.4; `www/sources.txt` has their later names.
 
+mod commit;
 mod peers;
 mod recovered;
+mod segments;
 mod startup;
 mod work;
 mod write;
@@ -91,6 +93,23 @@ impl narrator::Narrator for Narrator {
 
     fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
         peers::event(event.etcd(), world, node)
+    }
+
+    fn new_log_file(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView> {
+        segments::cut(event.etcd(), world, node)
+    }
+
+    fn under_load(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView> {
+        segments::snapshot_saved(event.etcd(), node)
+            .or_else(|| Some(segments::purged(event.etcd(), world, node)?.1))
+    }
+
+    fn retention(&self, world: &World, node: Node) -> Option<StageView> {
+        segments::retention(world, node).map(|(_, stage)| stage)
+    }
+
+    fn interrupted_work(&self, world: &World, node: Node) -> Option<StageView> {
+        commit::interrupted(world, node)
     }
 
     fn timeout(&self, _: &World, node: Node) -> Phrase {

@@ -4,14 +4,19 @@ use ::etcd::server::{BootStep, ServerEvent};
 use phrase::{say, text};
 use sim::base::Node;
 use sim::machine::Started;
-use sim::view::{Picture, Stage, StageView};
+use sim::view::{Picture, Stage, StageView, short_name};
+
+use crate::viewer::etcd::pages::tree::live;
 
 /// What a startup has found.
 #[derive(Default)]
 struct Found {
     /// The snapshot's index and term, or zeros.
     snapshot: (u64, u64),
-    is_torn: bool,
+    /// The offset at which a torn record was cut off.
+    torn_at: Option<u64>,
+    /// A temporary file that was deleted.
+    orphan: Option<String>,
     last_index: u64,
     commit: u64,
     consistent_index: u64,
@@ -26,7 +31,8 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
     for step in started.server.etcd().server().recovery(&started.disk) {
         match step {
             BootStep::Refused(_) => return Vec::new(),
-            BootStep::TornEndCut { .. } => found.is_torn = true,
+            BootStep::TornEndCut { offset, .. } => found.torn_at = Some(offset),
+            BootStep::Event(ServerEvent::OrphanRemoved { file }) => found.orphan = Some(file),
             BootStep::Event(ServerEvent::SnapshotLoaded { index, term, .. }) => {
                 found.snapshot = (index, term);
             }
@@ -49,12 +55,49 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
             say!("{node} starts without any data."),
         )];
     }
-    vec![
-        found.load(node).showing(Picture::Startup(Stage::Load)),
-        found.replay(node, written).showing(Picture::Startup(Stage::Replay)),
-        found.rebuild(node).showing(Picture::Startup(Stage::Rebuild)),
-        found.apply(node).showing(Picture::Startup(Stage::Apply)),
-    ]
+    // These stages show the disk as the server has found it.
+    let first = [
+        found.orphan.as_deref().map(|file| orphan(node, file)),
+        damaged_meta(node, started),
+        Some(found.load(node)),
+        found.torn_at.map(|offset| torn(node, offset)),
+    ];
+    let first = first.into_iter().flatten().map(|stage| (stage, Stage::Load));
+    let later = [
+        (found.replay(node, written), Stage::Replay),
+        (found.rebuild(node), Stage::Rebuild),
+        (found.apply(node), Stage::Apply),
+    ];
+    first.chain(later).map(|(view, stage)| view.showing(Picture::Startup(stage))).collect()
+}
+
+fn orphan(node: Node, file: &str) -> StageView {
+    let sentence = say!("{node} finds the unfinished file {}, and deletes it.", short_name(file));
+    StageView::inside(node, text!("stage" => "Clean up"), sentence).calling(
+        "Snapshotter.cleanupSnapdir",
+        "",
+        say!("it was never renamed"),
+    )
+}
+
+fn damaged_meta(node: Node, started: &Started) -> Option<StageView> {
+    let file = live(&started.disk)?;
+    let ((page, _), transaction) = (file.meta_faults().next()?, file.meta().transaction);
+    let sentence = say!(
+        "Meta page {page} is invalid, so {node} opens its database at the other one: transaction {transaction}."
+    );
+    Some(StageView::inside(node, text!("stage" => "Other meta page"), sentence))
+}
+
+fn torn(node: Node, offset: u64) -> StageView {
+    let sentence = say!(
+        "{node} cannot read the record at offset {offset}, and a part of it is missing. That is a torn write."
+    );
+    StageView::inside(node, text!("stage" => "Torn record"), sentence).calling(
+        "Repair",
+        "",
+        say!("copy the segment to a .broken file, and cut it at {offset}"),
+    )
 }
 
 impl Found {
@@ -71,7 +114,7 @@ impl Found {
     fn replay(&self, node: Node, written: Option<u64>) -> StageView {
         let stage = |sentence| StageView::inside(node, text!("stage" => "Replay WAL"), sentence);
         let (first, last) = (self.snapshot.0 + 1, self.last_index);
-        if self.is_torn {
+        if self.torn_at.is_some() {
             return stage(say!(
                 "{node} cuts off the torn record, and replays its WAL up to entry {last}."
             ))

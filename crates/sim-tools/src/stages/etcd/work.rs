@@ -1,4 +1,4 @@
-//! The stages of the work on a server's files: a batch commit, a snapshot, both compactions and a defragmentation.
+//! The stages of the work on a server's files: a snapshot with its purge, both compactions and a defragmentation.
 
 use ::etcd::mvcc::{Backend as _, DiskBackend, Store};
 use ::etcd::server::{Decision, View};
@@ -10,9 +10,14 @@ use sim::machine::Compactions;
 use sim::view::{Claim, Picture, Saved, StageView};
 use sim::world::World;
 
-use super::{decisions, view};
+use super::commit::Commit;
+use super::{decisions, segments, view};
 use crate::stages::durability::keeps;
-use crate::stages::narrator::Work;
+use crate::stages::narrator::{Work, reports};
+use crate::viewer::etcd::pages::next_file;
+
+/// The pages of a new bbolt file.
+const EMPTY_PAGES: u64 = 4;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other commands end with their reply")]
 pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
@@ -22,7 +27,7 @@ pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
     Some(Box::new(match command {
         Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_due => Awaited::SnapshotDue,
         Command::Put(_) | Command::Delete(_) | Command::Txn(_) if is_unsaved => {
-            Awaited::Commit(log.applied)
+            return Some(Box::new(Commit::of(log.applied)));
         }
         Command::Compact { revision, .. } if store.compact_revision() == *revision => {
             Awaited::Scheduled(Cut::of(store, *revision))
@@ -33,6 +38,7 @@ pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
             Awaited::LogCompacted { to: *index }
         }
         Command::Maintenance(Maintenance::Defrag) => Awaited::Copy,
+        Command::Maintenance(Maintenance::AlarmDisarm) => Awaited::Disarmed,
         _ => return None,
     }))
 }
@@ -40,8 +46,6 @@ pub(super) fn of(command: &Command, view: View<'_>) -> Option<Box<dyn Work>> {
 /// What the server does next.
 #[derive(Clone)]
 enum Awaited {
-    /// The end of a commit that includes this entry.
-    Commit(u64),
     SnapshotPlanned(u64),
     SnapshotDue,
     SnapshotDatabase,
@@ -50,6 +54,9 @@ enum Awaited {
         index: u64,
         sentinel: u64,
     },
+    /// The reason why an old segment is still there.
+    Retention,
+    Purge,
     LogCompacted {
         to: u64,
     },
@@ -57,8 +64,11 @@ enum Awaited {
     IndexCompacted(Cut),
     RowsDeleted(Cut),
     Copy,
+    /// The first rows in the copy of a database of this size.
+    Copied(Size),
     /// The end of the defragmentation of a database of this size.
     Replaced(Size),
+    Disarmed,
     Nothing,
 }
 
@@ -86,11 +96,6 @@ impl Awaited {
     ) -> Option<(Awaited, StageView)> {
         let view = view(world.machine(node).server()?);
         Some(match (self, decision) {
-            (Awaited::Commit(index), Decision::BatchCommitted { applied, consistent_index })
-                if applied >= *index =>
-            {
-                (Awaited::Nothing, in_database(world, node, consistent_index))
-            }
             (Awaited::SnapshotDatabase, Decision::SnapshotFileBegun(name)) => {
                 (Awaited::SnapshotFile, database_saved(node, name))
             }
@@ -102,9 +107,9 @@ impl Awaited {
                 (next, snapshot_written(node, name))
             }
             (Awaited::Copy, Decision::DefragmentationBegun) => {
-                (Awaited::Replaced(Size::of(world, node)?), copied(node))
+                (Awaited::Copied(Size::of(world, node)?), copy_created(node))
             }
-            (Awaited::Replaced(before), Decision::Defragmented) => {
+            (Awaited::Copied(before) | Awaited::Replaced(before), Decision::Defragmented) => {
                 (Awaited::Nothing, replaced(node, *before, Size::of(world, node)?))
             }
             _ => return None,
@@ -128,7 +133,29 @@ impl Awaited {
                 (Awaited::SnapshotDatabase, snapshot_due(node, log.being_saved?))
             }
             Awaited::SnapshotRecord { index, sentinel } if log.snapshot >= index => {
-                (Awaited::Nothing, recorded(world, node, index, sentinel, log.sentinel.index))
+                let next = segments::retention(world, node)
+                    .map_or(Awaited::Nothing, |_| Awaited::Retention);
+                (next, recorded(world, node, index, sentinel, log.sentinel.index))
+            }
+            Awaited::Disarmed if view(server).status_reply()?.alarms.is_empty() => {
+                let sentence = say!(
+                    "{node} has no alarm now. A write raises it again if a database is still over its quota."
+                );
+                (Awaited::Nothing, StageView::inside(node, text!("stage" => "Disarmed"), sentence))
+            }
+            Awaited::Retention => {
+                let (is_due, stage) = segments::retention(world, node)?;
+                (if is_due { Awaited::Purge } else { Awaited::Nothing }, stage)
+            }
+            Awaited::Purge => {
+                let mut purged = reports(world, node)
+                    .filter_map(|event| segments::purged(event.etcd(), world, node));
+                (Awaited::Nothing, purged.find(|(is_segment, _)| *is_segment)?.1)
+            }
+            Awaited::Copied(before) => {
+                let (name, _) =
+                    next_file(world.disk(node)).filter(|(_, file)| file.pages > EMPTY_PAGES)?;
+                (Awaited::Replaced(before), copied(node, &name))
             }
             Awaited::LogCompacted { to } if log.sentinel.index == to => {
                 (Awaited::Nothing, log_compacted(node, to))
@@ -145,22 +172,6 @@ impl Awaited {
             _ => return None,
         })
     }
-}
-
-fn in_database(world: &World, node: Node, index: u64) -> StageView {
-    let saved = Saved::Database(index);
-    let is_kept = keeps(world, node, saved);
-    let sentence = if is_kept {
-        say!("{node} saves its batch in the database. A restart does not apply this write again.")
-    } else {
-        say!(
-            "{node} commits its batch to the database, but would not recover that commit after a power cut."
-        )
-    };
-    let branch = say!("the rows and consistent index {index} are one transaction");
-    StageView::inside(node, text!("stage" => "In the database"), sentence)
-        .calling("batchTx.commit", "", branch)
-        .claiming([Claim::Keeps(node, saved, is_kept)])
 }
 
 fn snapshot_planned(node: Node, index: u64) -> StageView {
@@ -341,10 +352,16 @@ pub(super) fn first_batch(node: Node, revision: i64, deleted: u64) -> StageView 
     )
 }
 
-fn copied(node: Node) -> StageView {
+fn copy_created(node: Node) -> StageView {
     let sentence = say!(
-        "{node} copies its rows into a new file, and applies nothing meanwhile. The old file is unchanged."
+        "{node} creates a second, empty database file. It applies nothing until the defragmentation ends."
     );
+    StageView::inside(node, text!("stage" => "New file"), sentence)
+}
+
+fn copied(node: Node, name: &str) -> StageView {
+    let sentence =
+        say!("{node} copies its rows into {name}, and packs them. The old file is unchanged.");
     StageView::inside(node, text!("stage" => "Copied"), sentence).calling(
         "backend.defrag",
         "",

@@ -1,6 +1,7 @@
 //! Describes the stages of an action on ZooKeeper.
 
 mod events;
+mod log_files;
 mod recovered;
 mod write;
 
@@ -31,6 +32,10 @@ fn view(server: &Server) -> View<'_> {
 
 fn zxid(index: u64) -> Zxid {
     Zxid(index.cast_signed())
+}
+
+fn server_event(event: &engine::ServerEvent) -> Option<&ServerEvent> {
+    if let EventDetail::Server(event) = &event.zookeeper().what { Some(event) } else { None }
 }
 
 /// Returns what an ensemble member has reported in the last event.
@@ -107,6 +112,33 @@ impl narrator::Narrator for Narrator {
     ) -> Option<(Topic, StageView)> {
         let EventDetail::Server(event) = &event.zookeeper().what else { return None };
         events::stage(event, world, node)
+    }
+
+    fn new_log_file(
+        &self,
+        event: &engine::ServerEvent,
+        _: &World,
+        node: Node,
+    ) -> Option<StageView> {
+        matches!(server_event(event)?, ServerEvent::LogRolled).then(|| log_files::rolled(node))
+    }
+
+    fn under_load(
+        &self,
+        event: &engine::ServerEvent,
+        world: &World,
+        node: Node,
+    ) -> Option<StageView> {
+        if let ServerEvent::Synced { zxid } = server_event(event)? {
+            return log_files::group_commit(world, node, *zxid);
+        }
+        self.event(event, world, node)
+            .filter(|(topic, _)| *topic == Topic::Files(node))
+            .map(|(_, stage)| stage)
+    }
+
+    fn retention(&self, world: &World, node: Node) -> Option<StageView> {
+        log_files::retention(world, node)
     }
 
     fn timeout(&self, world: &World, node: Node) -> Phrase {

@@ -1,9 +1,9 @@
 //! Builds the views of an etcd server: its raft log, WAL and keys.
 
-mod directory;
 mod history;
 mod key_index;
 mod outline;
+pub(crate) mod pages;
 mod raft_log;
 mod recovery;
 mod revisions;

@@ -3,19 +3,21 @@
 //! The database is read from the disk's durable image, so it looks the same whether or not the server runs.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use ::etcd::mvcc::backend::Busy;
 use ::etcd::mvcc::{self, Backend, Bucket, DiskBackend, Revision, Store};
+use ::etcd::request::AlarmKind;
 use ::etcd::server::View;
-use bolt::{Db, DbOptions, File};
+use bolt::File;
 use bytes::Bytes;
 use disk::{Disk, FileId};
 use sim::base::Node;
 use sim::engine::etcd::sizes::{durable, file_id};
-use sim::view::{DatabaseView, Label, Revisions, Stage, Tile, TileState};
+use sim::view::{DatabaseView, Label, Quota, Revisions, Stage, Tile, TileState};
 
-use super::key_index;
+use super::storage::shown_disk;
+use super::{key_index, pages};
 use crate::viewer::readers::{Row, Subject};
 
 /// The revisions in the database that was read last.
@@ -31,31 +33,26 @@ struct Stored {
     identity: Identity,
     /// The revision of each row, ascending.
     revisions: Vec<Revision>,
-    /// The size of the free pages, once a stopped server has needed it.
-    free_bytes: OnceLock<u64>,
 }
 
 impl Cache {
     fn read(&mut self, file: &File, identity: Identity) -> Option<&Stored> {
         if self.0.as_ref().is_none_or(|known| known.identity != identity) {
             let revisions = revisions_after(file, 0)?;
-            self.0 = Some(Arc::new(Stored { identity, revisions, free_bytes: OnceLock::new() }));
+            self.0 = Some(Arc::new(Stored { identity, revisions }));
         }
         self.0.as_deref()
     }
 }
 
 pub(super) fn view(
-    cache: &mut Cache,
+    cache: &mut super::Cache,
     subject: &Subject<'_>,
     server: Option<View<'_>>,
 ) -> Revisions {
     let (stage, store) = (subject.stage(), server.and_then(View::store));
-    let disk = subject
-        .startup
-        .filter(|_| stage == Some(Stage::Load))
-        .map_or(subject.disk, |(_, before)| before);
-    let database = database(cache, subject, disk, server);
+    let disk = shown_disk(subject);
+    let database = database(&mut cache.rows, subject, disk, server);
     let saved = database.as_ref().and_then(|file| file.rows.last()).map_or(0, |tile| tile.last);
     let indexed = store.filter(|_| stage.is_none_or(|stage| stage >= Stage::Rebuild));
     let limit = if stage == Some(Stage::Rebuild) { saved } else { u64::MAX };
@@ -69,7 +66,15 @@ pub(super) fn view(
     };
     let index = indexed.map(|store| key_index::view(subject, store, limit));
     let batch_interval_ns = server.map_or(0, |server| server.config().batch_interval_ns);
-    Revisions { index, batch, batch_interval_ns, unsynced, database }
+    let tree = cache.pages.tree(subject, disk, database.as_ref());
+    let (next_file, quota) = (pages::next_file(disk), server.and_then(quota));
+    Revisions { index, batch, batch_interval_ns, unsynced, database, tree, next_file, quota }
+}
+
+fn quota(server: View<'_>) -> Option<Quota> {
+    let has_alarm =
+        server.status_reply()?.alarms.iter().any(|alarm| alarm.kind == AlarmKind::NoSpace);
+    Some(Quota { bytes: server.config().quota_backend_bytes, has_alarm })
 }
 
 pub(super) fn number(revision: i64) -> u64 {
@@ -96,18 +101,10 @@ fn database(
     let numbers @ [consistent_index, ..] = keys.map(|key| meta(key).unwrap_or(0));
     let stored =
         cache.read(&file, (subject.node, id, *file.meta(), disk.corruptions(), numbers))?;
-    let free = |db: &Db| db.size_bytes() - db.in_use_bytes();
-    let free_bytes = match server.and_then(View::store) {
-        Some(store) => free(store.backend().db()),
-        None => *stored
-            .free_bytes
-            .get_or_init(|| Db::open(disk, id, DbOptions::default()).map_or(0, |db| free(&db))),
-    };
     Some(DatabaseView {
         rows: saved_rows(&file, &stored.revisions, server),
         consistent_index,
-        gauge: subject.gauge(subject.levels.state_files, file.size_bytes()),
-        free_bytes: free_bytes.min(file.size_bytes()),
+        gauge: subject.gauge(subject.levels.database, file.size_bytes()),
     })
 }
 
@@ -151,6 +148,15 @@ fn name_after(revision: u64) -> impl AsRef<[u8]> {
     Revision::new(revision.saturating_add(1).cast_signed(), 0).to_bytes()
 }
 
+pub(super) fn key_of(backend: &DiskBackend, revision: u64) -> Option<Vec<u8>> {
+    let (mut key, from, to) = (None, name_after(revision.checked_sub(1)?), name_after(revision));
+    backend.scan(Bucket::Key, from.as_ref(), Some(to.as_ref()), &mut |_, value| {
+        key = mvcc::Row::read(value).map(|row| row.key.to_vec());
+        ControlFlow::Break(())
+    });
+    key
+}
+
 fn collect(revisions: &mut Vec<Revision>, name: &[u8]) -> ControlFlow<()> {
     revisions.extend(Revision::from_bytes(name).map(|stored| stored.revision));
     ControlFlow::Continue(())
@@ -180,7 +186,7 @@ fn newer(backend: &DiskBackend, saved: u64, state: TileState) -> Vec<Tile> {
 
 /// Returns the rows that a killed process has left in the page cache.
 fn only_in_cache(disk: &Disk, saved: u64) -> Option<Vec<Tile>> {
-    let file = File::open_mapped(disk.map(file_id(disk)?).ok()?).ok()?;
+    let file = pages::tree::live(disk)?;
     let read = |revision| label(revision, &|name| value(&file, Bucket::Key, name));
     Some(tiles(&revisions_after(&file, saved)?, &|_| TileState::Unsynced, &read))
 }

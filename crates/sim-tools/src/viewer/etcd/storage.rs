@@ -2,11 +2,14 @@
 
 use ::etcd::mvcc::backend::Busy;
 use ::etcd::server::View;
-use sim::engine::etcd::sizes::wal_bytes;
+use ::etcd::snap::SnapName;
+use ::etcd::wal::SegmentName;
+use disk::Disk;
+use sim::engine::etcd::DATA_DIR;
 use sim::engine::etcd::wording::content;
 use sim::view::{
-    Content, DiskLog, Label, MemoryLog, Stage, StateView, StorageChange, StorageView, TileState,
-    Transfer,
+    Content, DiskLog, FileRole, Label, MemoryLog, Stage, StateView, StorageChange, StorageView,
+    TileState, Transfer,
 };
 
 use super::{key_index, revisions, wal};
@@ -17,6 +20,9 @@ pub(crate) const READERS: Readers = Readers {
     view,
     log_end: super::outline,
     fates: wal::fates,
+    key_of_revision: |server, revision| {
+        revisions::key_of(server.etcd().server().view().store()?.backend(), revision)
+    },
     newest_key: |server| key_index::newest_key(server.etcd().server().view().store()?),
 };
 
@@ -25,7 +31,6 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         (subject.server.map(|server| server.etcd().server().view()), subject.stage());
     let mut read = |disk| DiskLog {
         next_snapshot: server.map(|server| server.log().next_snapshot),
-        gauge: subject.gauge(subject.levels.log_files, wal_bytes(disk)),
         ..caches.etcd.disk_log(subject, disk)
     };
     let before = subject.startup.map(|(_, disk)| read(disk));
@@ -36,13 +41,32 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     StorageView {
         log: server.map(|server| memory_log(subject, server)),
         wal: before.filter(|_| stage == Some(Stage::Load)).unwrap_or_else(|| read(subject.disk)),
-        state: StateView::Revisions(revisions::view(&mut caches.etcd.rows, subject, server)),
+        state: StateView::Revisions(revisions::view(&mut caches.etcd, subject, server)),
+        files: subject.files(shown_disk(subject), DATA_DIR, role),
+        fsyncs: Vec::new(),
         transfer: is_defragmenting.then_some(Transfer::Defragment),
         changes: Vec::from_iter(
             (was_torn && stage == Some(Stage::Replay)).then_some(StorageChange::TornRecordCut),
         ),
         stages: Vec::new(),
         stage,
+    }
+}
+
+/// The first stage of a startup shows the disk as the server has found it.
+pub(super) fn shown_disk<'a>(subject: &Subject<'a>) -> &'a Disk {
+    if let Some((Stage::Load, before)) = subject.startup { before } else { subject.disk }
+}
+
+pub(super) fn role(name: &str) -> FileRole {
+    match name.rsplit_once('.') {
+        _ if name == "db" => FileRole::Database,
+        _ if SegmentName::parse(name).is_some() => FileRole::Log,
+        _ if name.starts_with("db.tmp") || name.starts_with("tmp") => FileRole::NextDatabase,
+        Some((_, "db")) => FileRole::NextDatabase,
+        Some(("0" | "1", "tmp")) => FileRole::NextLog,
+        Some((_, "broken")) => FileRole::Broken,
+        _ => SnapName::parse(name).map_or(FileRole::Other, |name| FileRole::Snapshot(name.index)),
     }
 }
 
@@ -63,7 +87,7 @@ fn memory_log(subject: &Subject<'_>, server: View<'_>) -> MemoryLog {
         Some(Stage::Replay | Stage::Rebuild) => (log.last_index, Some(sentinel)),
         Some(Stage::Apply) | None => (log.last_index, Some(log.applied)),
     };
-    let mut row = Row::selecting(subject.selected);
+    let mut row = Row::selecting(subject.query.entry);
     for index in (log.first_index..=last).rev() {
         let state = state_in_memory(index, log.unstable_offset.saturating_sub(1));
         row.prepend(index, state, || label(content(server.entries(index..index + 1).first()?)));

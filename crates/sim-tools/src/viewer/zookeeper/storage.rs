@@ -1,34 +1,36 @@
 //! Describes where a ZooKeeper server keeps its data: transactions in memory and in log files, and the tree in memory and
 //! in a snapshot file.
 
-use ::zookeeper::Zxid;
 use ::zookeeper::jute::LENGTH_MAX;
 use ::zookeeper::server::View;
 use ::zookeeper::snapshot::SnapshotFile;
 use ::zookeeper::tree::{Node as Znode, Tree};
 use ::zookeeper::txn::Txn;
 use ::zookeeper::txnlog::EndKind;
+use ::zookeeper::{FileKind, Zxid};
 use bytes::Bytes;
 use disk::{DirEntry, Disk};
 use files::DataFile;
 use sim::check::Checks;
 use sim::engine::Server;
 use sim::engine::zookeeper::layout::LAYOUT;
-use sim::engine::zookeeper::sizes::{OWN_NODES, snapshot_bytes, snapshots};
+use sim::engine::zookeeper::sizes::{OWN_NODES, snapshots};
 use sim::engine::zookeeper::wording;
 use sim::machine::Machine;
 use sim::view::{
-    Content, DiskLog, Gauge, Label, LogView, MemoryLog, NodeSample, Stage, StateView, StorageView,
-    Tile, TileState, TreeSample, Trees,
+    Content, DiskLog, FileRole, Gauge, Label, LogView, MemoryLog, NodeSample, Stage, StateView,
+    StorageView, Tile, TileState, TreeSample, Trees,
 };
 
 use super::{Log, Record, TxnPosition, is_torn, number, parts};
 use crate::viewer::engine::Caches;
+use crate::viewer::log_files;
 use crate::viewer::readers::{
     LABELS, Readers, Row, Subject, fate, is_filler, newest, state_in_memory,
 };
 
-pub(crate) const READERS: Readers = Readers { view, log_end, fates, newest_key };
+pub(crate) const READERS: Readers =
+    Readers { view, log_end, fates, newest_key, key_of_revision: |_, _| None };
 
 /// A snapshot ends with its checksum and a separator, so these bytes identify it.
 const SEAL_BYTES: u64 = 16;
@@ -47,7 +49,8 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     let (zxid, snapshot) = caches.zookeeper.snapshot.newest(disk).unzip();
     let log = caches.zookeeper.logs.get_or_default(subject.node);
     log.follow_disk(disk, subject.power);
-    let wal = DiskLog { snapshot: zxid.map(number), ..log.on_disk(subject, disk) };
+    let mut wal = DiskLog { snapshot: zxid.map(number), ..log.on_disk(subject, disk) };
+    log_files::complete(&mut wal, log, subject, disk);
     let server = subject.server.map(|server| server.zookeeper().server().view());
     let server = server.filter(|_| stage != Some(Stage::Load));
     let memory = match stage {
@@ -58,11 +61,18 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         log: server.and_then(|server| memory_log(subject, server, &wal)),
         wal,
         state: StateView::Trees(trees(subject, disk, memory, snapshot)),
+        files: subject.files(disk, LAYOUT.data_dir, role),
+        fsyncs: Vec::new(),
         transfer: None,
         changes: Vec::new(),
         stages: Vec::new(),
         stage,
     }
+}
+
+fn role(name: &str) -> FileRole {
+    let snapshot = FileKind::Snapshot.zxid(name).map(|zxid| FileRole::Snapshot(number(zxid)));
+    snapshot.or(FileKind::Log.zxid(name).map(|_| FileRole::Log)).unwrap_or(FileRole::Other)
 }
 
 fn trees(
@@ -77,7 +87,6 @@ fn trees(
         nodes: subject.gauge(subject.levels.state, nodes),
         snapshot,
         files: snapshots(disk).len() as u64,
-        bytes: subject.gauge(subject.levels.state_files, snapshot_bytes(disk)),
     }
 }
 
@@ -131,7 +140,7 @@ fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -
 fn memory_log(subject: &Subject<'_>, server: View<'_>, wal: &DiskLog) -> Option<MemoryLog> {
     let applied = number(server.database()?.last_processed);
     let synced = wal.synced.last().map_or(0, |tile| tile.last).max(wal.snapshot.unwrap_or(0));
-    let mut row = Row::selecting(subject.selected);
+    let mut row = Row::selecting(subject.query.entry);
     if let Some(peer) = server.peer() {
         for logged in peer.recent().chain(peer.uncommitted()).rev() {
             let zxid = number(logged.header.zxid);
@@ -165,11 +174,9 @@ impl Log {
     fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
         let (synced, unsynced) = self.split(disk);
         DiskLog {
-            synced: self.tiles(disk, synced, subject.selected, &|_| TileState::Plain),
-            unsynced: self.tiles(disk, unsynced, subject.selected, &|_| TileState::Unsynced),
+            synced: self.tiles(disk, synced, subject.query.entry, &|_| TileState::Plain),
+            unsynced: self.tiles(disk, unsynced, subject.query.entry, &|_| TileState::Unsynced),
             damaged: self.damaged_end(),
-            files: self.files.len() as u64,
-            gauge: subject.gauge(subject.levels.log_files, LAYOUT.log_sizes(disk).sum()),
             ..DiskLog::default()
         }
     }
@@ -181,9 +188,7 @@ impl Log {
 
     /// Splits the transactions after the last synced one.
     fn split(&self, disk: &Disk) -> (&[TxnPosition], &[TxnPosition]) {
-        let is_synced = |place: &TxnPosition| {
-            disk.is_durable(self.files[place.part].file, place.offset..place.offset + place.length)
-        };
+        let is_synced = |place: &TxnPosition| self.survives(disk, place);
         self.transactions
             .split_at(self.transactions.iter().rposition(is_synced).map_or(0, |last| last + 1))
     }

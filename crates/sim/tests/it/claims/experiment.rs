@@ -49,6 +49,18 @@ pub(super) fn confirms(claim: &Claim, event: u64, world_at: &dyn Fn(u64) -> Worl
                 (database_size(&world_at(*since), *node), database_size(world, *node));
             (after.0 < before.0, after.1 < before.1) == (*has_fewer_pages, *is_shorter)
         }
+        Claim::HasFile(node, name, is_so) => {
+            world.disk(*node).files().iter().any(|(_, file)| file.name == *name) == *is_so
+        }
+        Claim::DatabaseAt(node, transaction) => {
+            let mut world = copy(world);
+            act(&mut world, "crash all");
+            let disk = world.disk(*node);
+            let file = disk.open(&format!("{}/db", sim::engine::etcd::SNAP_DIR)).ok();
+            let opened =
+                file.and_then(|file| bolt::Db::open(disk, file, bolt::DbOptions::default()).ok());
+            opened.is_some_and(|db| db.file().meta().transaction == *transaction)
+        }
         Claim::NoQuorum => world.up().all(|node| {
             let verb =
                 if matches!(server(world, node), Server::Etcd(_)) { "put" } else { "set -p" };

@@ -8,6 +8,7 @@ mod planted;
 mod user;
 
 use sim::World;
+use sim::scenario::Statement;
 use sim::view::{Claim, CrashOptions, Outcome, StageView, Task};
 use sim_tools::crash_test::{CrashTest, Subject};
 use sim_tools::stages::{Preview, Stage};
@@ -47,6 +48,8 @@ const WORDS: &[(&[&str], Kind)] = &[
         matches!(claim, Claim::Keeps(_, _, true))
     }),
     (&["would not recover"], |claim| matches!(claim, Claim::Keeps(_, _, false))),
+    (&["old tree", "overwrites no page"], |claim| matches!(claim, Claim::DatabaseAt(..))),
+    (&["the new tree is the database"], |claim| matches!(claim, Claim::Keeps(_, _, true))),
     (&["Without a quorum"], |claim| matches!(claim, Claim::NoQuorum)),
 ];
 
@@ -66,6 +69,11 @@ fn check(preview: &Preview, Stage { event, view, .. }: &Stage) -> Result<(), Str
     }
 }
 
+/// Checks every stage, and returns the number of claims.
+fn check_all(preview: &Preview) -> Result<usize, String> {
+    preview.stages.iter().map(|stage| check(preview, stage).map(|()| stage.view.claims.len())).sum()
+}
+
 fn scenario(world: &World) -> String {
     format!("{}# at {} ns", world.recorded(), world.now_ns())
 }
@@ -75,11 +83,11 @@ fn play(seed: u64, edit: &dyn Fn(&mut StageView)) -> Result<usize, String> {
     let (mut user, mut count) = (User::new(seed), 0);
     for _ in 0..MOVES {
         let mut preview = user.random_action();
-        preview.stages.iter_mut().for_each(|stage| edit(&mut stage.view));
-        for stage in &preview.stages {
-            check(&preview, stage)?;
-            count += stage.view.claims.len();
+        if seed.is_multiple_of(2) {
+            preview.set_scope(sim::view::Scope::Database);
         }
+        preview.stages.iter_mut().for_each(|stage| edit(&mut stage.view));
+        count += check_all(&preview)?;
         user.watch(&preview);
     }
     Ok(count)
@@ -101,8 +109,30 @@ fn assert_true(seeds: std::ops::Range<u64>) {
 #[test]
 fn claims_of_a_few_users_hold() {
     assert_true(0..4);
-    for seed in user::REGRESSIONS {
-        assert_true(seed..seed + 1);
+}
+
+/// Replays the actions of users who have found a false claim. A seed would play others as soon as a button changes.
+#[test]
+fn claims_that_were_false_hold() {
+    for text in include_str!("regressions.txt").split("\n\n") {
+        let mut start = crate::support::scenario(text);
+        let lines: Vec<_> = start
+            .lines
+            .extract_if(.., |line| matches!(line.statement, Statement::At(1.., _)))
+            .collect();
+        let (mut world, mut count) = (World::of_scenario(&start), 0);
+        world.begin_timeline();
+        for line in lines {
+            let Statement::At(at_ns, action) = line.statement else { unreachable!("only those") };
+            world.run_until(at_ns - 1);
+            world.wait_until(at_ns - 1);
+            sim::console::enter(&mut world, &action.to_string()).unwrap();
+            for selected in world.machines() {
+                count += check_all(&Preview::of(&world, Vec::new(), Some(selected.node())))
+                    .unwrap_or_else(|why| panic!("{why}"));
+            }
+        }
+        assert!(count > 0, "{text}");
     }
 }
 

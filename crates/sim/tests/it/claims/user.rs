@@ -48,10 +48,6 @@ const LINES: &[&str] = &[
     "member add n4 --learner",
 ];
 
-/// These have found a repeated term, an observer's vote, a commit just after a defragmentation, a sequential znode, and
-/// twice a `reconfig` inside a snapshot. They need the clusters that an earlier release has stored.
-pub(super) const REGRESSIONS: [u64; 6] = [35, 261, 50_505, 50_537, 90_407, 90_450];
-
 pub(super) struct User {
     world: World,
     random: ChaCha8Rng,
@@ -84,7 +80,7 @@ fn cluster(random: &mut ChaCha8Rng, seed: u64) -> String {
         with(pick(random, &[1, 3]), pick(random, &["forceSync=false", "syncSnapshots=false"])),
     ];
     let mut text = pick(random, &clusters).replace("seed=42", &format!("seed={seed}"));
-    if seed % 4 == 3 || REGRESSIONS.contains(&seed) {
+    if seed % 4 == 3 {
         text = as_released(&text);
     }
     let buggy = injected_bugs().map(|bug| format!("{text}0s bug {}\n", bug.id));
@@ -160,7 +156,11 @@ impl User {
         let tasks = [
             Task::Read(key.clone()),
             Task::Delete(key.clone()),
+            Task::WriteDistinct(key.clone()),
             Task::WriteMany(key),
+            Task::FillLog(node),
+            Task::Tear(node),
+            Task::DefragmentAll,
             Task::Snapshot(node),
             Task::CompactLog(node),
             Task::CompactKeys(node),

@@ -26,7 +26,7 @@ pub(super) fn presets() -> [String; 5] {
     [etcd(3), zookeeper(3), zookeeper(1), etcd(5), zookeeper(5)]
 }
 
-pub(super) fn started(text: &str) -> World {
+pub(crate) fn started(text: &str) -> World {
     let mut world = world(text);
     run_for(&mut world, 2);
     world
@@ -36,7 +36,7 @@ pub(super) fn follower(world: &World) -> Node {
     world.up().find(|node| Some(*node) != world.leader()).unwrap_or(Node(1))
 }
 
-pub(super) fn write(key: &str, value: &str) -> Task {
+pub(crate) fn write(key: &str, value: &str) -> Task {
     Task::Write { key: key.to_owned(), value: value.to_owned() }
 }
 

@@ -69,7 +69,15 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
         Task::Read(_) => true,
         Task::RestartAll => (1..=before.spec().nodes).map(Node).all(is_member),
         Task::Delete(ref key) => value(after, key).is_none(),
-        Task::WriteMany(ref key) => value(after, key).is_some_and(|value| value.ends_with(b"0100")),
+        Task::WriteMany(ref key) => {
+            value(after, &format!("{key}-5")).is_some_and(|value| value.starts_with(b"item 100."))
+        }
+        Task::WriteDistinct(_)
+        | Task::ReadRevision(..)
+        | Task::FillLog(_)
+        | Task::FillQuota(_)
+        | Task::DefragmentAll
+        | Task::Tear(_) => unreachable!("`disk_picture` tests {task:?}"),
         Task::Snapshot(node) => snapshots(after, node).len() > snapshots(before, node).len(),
         Task::SnapshotAfter(node, entries) => {
             let log = etcd_view(after, node).log();

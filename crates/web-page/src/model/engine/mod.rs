@@ -15,10 +15,10 @@ pub(crate) struct Engine {
     pub(crate) name: &'static str,
     /// The panels available for a server.
     pub(crate) inside: &'static [Panel],
-    /// How many panels are tabs. The rest are in the *Internals* menu.
-    pub(crate) tabs: usize,
     /// The log's folder within a data directory.
     pub(crate) log_folder: &'static str,
+    /// The settings that every custom cluster gets, each after a space.
+    pub(crate) new_cluster: &'static str,
     pub(crate) consensus: Consensus,
 }
 
@@ -42,13 +42,14 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Logs,
             Panel::Wal,
             Panel::Keys,
+            Panel::Database,
             Panel::Messages,
             Panel::Raft,
             Panel::Loop,
             Panel::Recovery,
         ],
-        tabs: 4,
         log_folder: "member/wal",
+        new_cluster: " segment=32KiB max-wals=2 max-snapshots=2 upstream-io=true",
         consensus: Consensus::Raft,
     },
     Engine {
@@ -57,13 +58,14 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Storage,
             Panel::Wal,
             Panel::Keys,
+            Panel::Database,
             Panel::Sessions,
             Panel::Messages,
             Panel::Raft,
             Panel::Recovery,
         ],
-        tabs: 4,
         log_folder: "version-2",
+        new_cluster: " upstream-io=true",
         consensus: Consensus::Standalone,
     },
     Engine {
@@ -73,14 +75,15 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Ensemble,
             Panel::Wal,
             Panel::Keys,
+            Panel::Database,
             Panel::Sessions,
             Panel::Messages,
             Panel::Raft,
             Panel::Recovery,
             Panel::Leader,
         ],
-        tabs: 5,
         log_folder: "version-2",
+        new_cluster: " upstream-io=true",
         consensus: Consensus::Zab,
     },
 ];
@@ -94,10 +97,14 @@ pub(crate) struct Welcome {
     pub(crate) servers: usize,
 }
 
+/// The preset whose quota a button can fill.
+pub(crate) const SMALL_QUOTA: &str = "small-quota";
+
 /// The presets in the cluster menu.
-pub(crate) static WELCOMES: [Welcome; 5] = [
+pub(crate) static WELCOMES: [Welcome; 6] = [
     Welcome { name: "etcd", engine: &ENGINES[0], servers: 3 },
     Welcome { name: "etcd-5", engine: &ENGINES[0], servers: 5 },
+    Welcome { name: SMALL_QUOTA, engine: &ENGINES[0], servers: 3 },
     Welcome { name: "zookeeper", engine: &ENGINES[1], servers: 1 },
     Welcome { name: "ensemble-3", engine: &ENGINES[2], servers: 3 },
     Welcome { name: "ensemble-5", engine: &ENGINES[2], servers: 5 },

@@ -11,7 +11,7 @@ use super::Theme;
 use crate::model::card::Card;
 use crate::model::course::Finished;
 use crate::model::directory::ReadingEvent;
-use crate::model::inspected::{Detail, Panel, RecordPick};
+use crate::model::inspected::{Detail, Form, Panel, RecordPick};
 use crate::model::layout::{Drawer, Layout, Origin};
 use crate::model::scenarios::Scenario;
 use crate::model::search::RunSearch;
@@ -41,6 +41,8 @@ pub(crate) enum PageEvent {
     Show(Panel),
     /// A row of a detailed panel was chosen in a picture.
     OpenDetail(Detail),
+    /// Another form was chosen for the selected record or page.
+    ShowAs(Form),
     /// A record of the write-ahead log was chosen.
     PickRecord(RecordPick),
     /// An entry of the raft log was chosen.

@@ -4,6 +4,7 @@
 mod element;
 mod keys;
 mod kubernetes;
+mod maps;
 mod nodes;
 mod overview;
 mod pages;

@@ -15,10 +15,11 @@ use crate::actions::use_actions;
 use crate::model::directory::ROWS;
 use crate::model::engine::Engine;
 use crate::model::inspected::RecordPick;
+use crate::panels::directory::maps::log;
 use crate::panels::scroll::Scroll;
 use crate::panels::server::explained;
 use crate::panels::server::hex::Record;
-use crate::panels::server::wal::{crc, log};
+use crate::panels::server::wal::crc;
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, columns};
 use crate::words::{self, EngineText};
@@ -73,7 +74,7 @@ pub(super) fn RecordList(props: &Props) -> Html {
             if let Some(shown) = &window.directory {
                 <section class="directory" aria-label={words::DIRECTORY.spoken()}>
                     { log(&window.segments, shown, props.record.as_ref().map(|record| &record.1), &point) }
-                    { explained(&words::explain_directory(window.total, None)) }
+                    { explained(&words::explain_directory(window.total)) }
                 </section>
             }
             <div class="wal">

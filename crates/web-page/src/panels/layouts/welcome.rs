@@ -122,7 +122,7 @@ fn side(page: &Page, scene: &ViewModel) -> Vec<Html> {
     let server = page.in_panel().map(|server| server.node);
     let storage = html! {
         <section class="keeps">
-            <h2>{ server.map(words::inside_of) }</h2>
+            <header><h2>{ server.map(words::inside_of) }</h2>{ link("", &Address::Workbench, words::TO_WORKBENCH_DISK) }</header>
             if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
         </section>
     };

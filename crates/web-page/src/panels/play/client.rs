@@ -8,7 +8,7 @@ use crate::actions::{browser, use_actions, use_engine};
 use crate::model::page::PageEvent;
 use crate::panels::menu::{item, menu};
 use crate::panels::text::ToHtml as _;
-use crate::words::{inside, play};
+use crate::words::{disk, inside, play};
 
 /// The values that *Write* fills in, in turn. Each has its own color.
 const VALUES: [&str; 6] = ["cat", "dog", "fox", "owl", "cow", "elk"];
@@ -70,7 +70,7 @@ pub(crate) fn Client(Props { stored, server }: &Props) -> Html {
             </form>
             <button onclick={of_key(Task::Read)}>{ play::READ.html() }</button>
             <button title={play::WRITE_MANY_TITLE.spoken()} onclick={of_key(Task::WriteMany)}>{ play::WRITE_MANY.html() }</button>
-            { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), vec![item("", play::DELETE, Some(of_key(Task::Delete)))]) }
+            { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), vec![item("", play::DELETE, Some(of_key(Task::Delete))), item("", disk::WRITE_DISTINCT, Some(of_key(Task::WriteDistinct)))]) }
             if let Some(node) = server {
                 <p class="pinned">{ play::talks_to(*node) }<button onclick={actions.dispatching(|_| PageEvent::Prompt(None))}>{ play::TALK_TO_LEADER.html() }</button></p>
             }

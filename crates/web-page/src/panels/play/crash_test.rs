@@ -8,12 +8,16 @@ use yew::prelude::*;
 
 use super::stages::emphasized;
 use crate::actions::{Actions, browser, crash_test, use_actions};
+use crate::model::crash_rows;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::panels::focus;
 use crate::panels::menu::{dropping, item, menu};
 use crate::panels::text::{ToHtml as _, button};
-use crate::words::crash_test as words;
+use crate::words::{crash_test as words, shortened};
+
+/// The most characters of a value in a cell.
+const READ_CHARS: usize = 28;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -87,13 +91,20 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
         let title = (mode == CrashMode::Torn).then(|| words::TORN_TITLE.spoken());
         html! { <th scope="col" {title}>{ mode.name().html() }</th> }
     };
-    let line = |(at, row): (usize, &CrashRow)| {
+    let (is_unfolded, folded) =
+        (use_state_eq(|| false), crash_rows::fold(&grid.rows, grid.rows_before_reply));
+    let can_fold = folded.len() < grid.rows.len();
+    let lines =
+        if *is_unfolded { (0..grid.rows.len()).map(|at| vec![at]).collect() } else { folded };
+    let line = |rows: &Vec<usize>| {
+        let servers =
+            single.is_none().then(|| rows.iter().filter_map(|at| grid.rows[*at].node).collect());
         html! {
             <>
-                if grid.rows_before_reply == Some(at) { <tr class="reply"><th colspan="4">{ words::REPLY.html() }</th></tr> }
+                if grid.rows_before_reply == Some(rows[0]) { <tr class="reply"><th colspan="4">{ words::REPLY.html() }</th></tr> }
                 <tr>
-                    <th scope="row">{ operation(&actions, grid, row, single.is_none()) }</th>
-                    { for CrashMode::ALL.map(|mode| cell(&actions, test, at, mode)) }
+                    <th scope="row">{ operation(&actions, grid, &grid.rows[rows[0]], servers) }</th>
+                    { for CrashMode::ALL.map(|mode| cell(&actions, test, rows, mode)) }
                 </tr>
             </>
         }
@@ -108,10 +119,10 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
             <div class="rows">
                 <table>
                     <thead>
-                        <tr><td /><th colspan="3" scope="colgroup">{ words::UNSYNCED.html() }</th></tr>
+                        <tr><td>if can_fold { { fold_switch(&is_unfolded, grid.rows.len()) } }</td><th colspan="3" scope="colgroup">{ words::UNSYNCED.html() }</th></tr>
                         <tr><th scope="col">{ words::fails_before(single) }</th>{ for CrashMode::ALL.map(heading) }</tr>
                     </thead>
-                    <tbody>{ for grid.rows.iter().enumerate().map(line) }</tbody>
+                    <tbody>{ for lines.iter().map(line) }</tbody>
                 </table>
             </div>
             <footer>
@@ -123,6 +134,11 @@ pub(crate) fn Grid(Props { test, servers, selected, is_story }: &Props) -> Html 
             </footer>
         </section>
     }
+}
+
+fn fold_switch(is_unfolded: &UseStateHandle<bool>, rows: usize) -> Html {
+    let state = is_unfolded.clone();
+    html! { <button class="link" onclick={move |_| state.set(!*state)}>{ words::fold(**is_unfolded, rows) }</button> }
 }
 
 /// Scrolls only the rows, and not the page around them.
@@ -162,11 +178,16 @@ fn disks(actions: &Actions, servers: &[Node], selected: Option<Node>) -> Html {
 }
 
 /// Draws a row's disk operation. An fsync that can be skipped has its switch.
-fn operation(actions: &Actions, grid: &CrashGrid, row: &CrashRow, names_server: bool) -> Html {
+fn operation(
+    actions: &Actions,
+    grid: &CrashGrid,
+    row: &CrashRow,
+    servers: Option<Vec<Node>>,
+) -> Html {
     let text = row.operation.spoken();
     let words = html! {
         <span>
-            if names_server { <span class="server-name">{ words::server_can(row.node) }{ " " }</span> }
+            if let Some(servers) = servers { <span class="server-name">{ words::servers_can(servers) }{ " " }</span> }
             if let Some((before, after)) = text.split_once(words::FSYNC) { { before }<b>{ words::FSYNC }</b>{ after } } else { { &text } }
             if row.is_extra { <small>{ words::EXTRA.html() }</small> }
         </span>
@@ -179,8 +200,15 @@ fn operation(actions: &Actions, grid: &CrashGrid, row: &CrashRow, names_server: 
     html! { <label title={words::switch_title(name)}><input type="checkbox" {checked} {onclick} />{ words }</label> }
 }
 
-fn cell(actions: &Actions, test: &CrashTestView, row: usize, mode: CrashMode) -> Html {
+/// Draws the cell of a line. It stands for the selected row if the line has it, and otherwise for its first row.
+fn cell(actions: &Actions, test: &CrashTestView, rows: &[usize], mode: CrashMode) -> Html {
+    let row = test.selected.map(|(row, _)| row).filter(|row| rows.contains(row)).unwrap_or(rows[0]);
     let Some(cell) = test.grid.cell((row, mode)) else { return html! { <td class="pending" /> } };
+    // A torn cell that passes says only how many runs it has.
+    let has_detail = (mode != CrashMode::Torn || cell.verdict == CrashVerdict::Failed)
+        && rows.iter().all(|row| {
+            test.grid.cell((*row, mode)).is_some_and(|other| other.detail == cell.detail)
+        });
     let (class, mark) = match cell.verdict {
         CrashVerdict::Done => ("done", "✓ "),
         CrashVerdict::NotDone => ("not-done", ""),
@@ -189,8 +217,8 @@ fn cell(actions: &Actions, test: &CrashTestView, row: usize, mode: CrashMode) ->
     let onclick = actions.sending(Command::CrashTest(CrashTestAct::Select((row, mode))));
     html! {
         <td {class}>
-            <button aria-pressed={(test.selected == Some((row, mode))).to_string()} title={cell.sentence.spoken()} {onclick}>
-                <b>{ mark }{ cell.read.html() }{ cell.differs.then_some(" †") }</b><small>{ cell.detail.html() }</small>
+            <button aria-pressed={(test.selected == Some((row, mode))).to_string()} title={format!("{} ({})", cell.sentence.spoken(), cell.detail.spoken())} {onclick}>
+                <b>{ mark }{ shortened(&cell.read.spoken(), READ_CHARS) }{ cell.differs.then_some(" †") }</b>if has_detail { <small>{ cell.detail.html() }</small> }
             </button>
         </td>
     }

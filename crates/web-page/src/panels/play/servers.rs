@@ -37,7 +37,7 @@ pub(crate) fn ServerActions(
     let mut more = vec![item(
         "",
         words::OPEN_SERVER_DISK,
-        Some(actions.clicking(move |actions| actions.open_disk(node, None))),
+        Some(actions.clicking(move |actions| actions.open_disk(node))),
     )];
     if has_peers {
         more.splice(

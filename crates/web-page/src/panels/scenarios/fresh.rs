@@ -31,7 +31,8 @@ impl Chosen {
         let (engine, settings) = FORMS[self.form];
         let set = settings.iter().zip(&self.values).filter(|(_, value)| !value.is_empty());
         let settings = set.map(|(setting, value)| format!(" {}={value}", setting.key));
-        std::iter::once(format!("cluster {}", engine.facts.name)).chain(settings).collect()
+        let first = std::iter::once(format!("cluster {}", engine.facts.name));
+        first.chain(settings).collect::<String>() + engine.facts.new_cluster
     }
 
     /// Returns the values after one control has changed. Control 0 selects the engine.

@@ -4,6 +4,7 @@ use files::report::{Field, Piece};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
+use crate::model::fields::SECTOR_BYTES;
 use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::reader::MASKED;
@@ -12,8 +13,6 @@ use super::wal::crc;
 
 /// Bytes in a line.
 const LINE: usize = 8;
-/// A disk writes one sector atomically, so a write tears at a multiple of this.
-const SECTOR_BYTES: u64 = 512;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

@@ -1,9 +1,9 @@
-//! The server panel: the selected server's identity and tabs. Engine-specific tabs are in one folder per engine.
+//! The server panel: the selected server's storage, and its internals. Engine-specific parts are in one folder per engine.
 
 mod acts;
-mod directory;
 pub(crate) mod etcd;
 pub(crate) mod hex;
+mod path;
 mod recovery;
 mod strip;
 pub(crate) mod wal;
@@ -28,12 +28,11 @@ use crate::words::{self, EngineText};
 
 use super::glyph::role_inline;
 use super::logs::{Cluster, Logs};
-use super::menu::{dropping, item, menu};
 use super::messages::{self, Messages};
 use super::position::linked;
 use super::source::{DetailLevel, source};
+use super::storage::opened::OpenedBox;
 use super::storage::{self, Storage};
-use super::tabs::Tabs;
 use super::text::{around, within};
 
 pub(crate) use acts::explained;
@@ -99,41 +98,19 @@ pub(crate) fn Server(props: &Props) -> Html {
     let head = match props.is_story {
         true if matches!(tab, Panel::Logs | Panel::Messages) => Html::default(),
         true => around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))]),
-        false => around(
-            "div",
-            "server-head",
-            vec![within("h2", "who", words::inside_of(node.node)), tabs(&actions, engine, tab)],
-        ),
+        false => path::draw(&actions, engine, props, node.node),
     };
     html! {
         <section class="server" aria-label={node.name.clone()}>
             { head }
-            <div class="server-body" data-tab={tab.id()} role="tabpanel" tabindex="0" aria-label={engine.panel(tab).spoken()}>
+            <div id={storage::PANEL_ID} class="server-body" data-tab={tab.id()} role="group" tabindex="0" aria-label={engine.panel(tab).spoken()}>
                 if let Condition::Failed { reason } = &node.condition {
                     <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
                 }
-                if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
+                if let Some(depth) = &props.depth { { boxed(props, depth, inside(&actions, engine, props, node, depth)) } }
                 { source(tab.source(), DetailLevel::List) }
             </div>
         </section>
-    }
-}
-
-fn tabs(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {
-    let (panels, internals) = engine.facts.inside.split_at(engine.facts.tabs);
-    let choice = |&panel: &Panel| {
-        item("", engine.panel(panel), Some(actions.changing(move || PageEvent::Show(panel))))
-    };
-    let (class, label) = if internals.contains(&shown) {
-        ("internals current", engine.panel(shown))
-    } else {
-        ("internals", words::INTERNALS)
-    };
-    html! {
-        <>
-            <Tabs class="tabs" {panels} {shown} label={words::LOOK_INSIDE} />
-            { menu("internals-menu", class, None, dropping(label), internals.iter().map(choice).collect()) }
-        </>
     }
 }
 
@@ -151,6 +128,18 @@ fn pair(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {
 
 fn who(node: &NodeView) -> Html {
     around("h2", "who", vec![role_inline(Part::of(node)), (&node.name).into()])
+}
+
+/// Puts the contents of an opened box into its frame.
+fn boxed(props: &Props, depth: &Depth, contents: Html) -> Html {
+    if !Panel::BOXES.contains(&props.inspected.tab) {
+        return contents;
+    }
+    html! {
+        if let Some(storage) = props.storage.clone() {
+            <OpenedBox {storage} inspected={props.inspected.clone()} flipped={depth.wal.flipped.clone()}>{ contents }</OpenedBox>
+        }
+    }
 }
 
 fn inside(
@@ -174,11 +163,13 @@ fn inside(
         _ if tab == Panel::Logs => html! {
             if let Some(cluster) = props.logs.clone() { <Logs {cluster} title={pair(actions, engine, tab)} selected={node.node} is_story={props.is_story} /> }
         },
-        inside if tab == Panel::Wal => html! {
-            <>
-                if let Inside::Zookeeper(inside) = inside { { zookeeper::files(actions, node.node, &depth.wal, inside.queue) } }
-                <Wal node={node.node} wal={depth.wal.clone()} picked={record} follows={props.inspected.follows()} />
-            </>
+        _ if tab == Panel::Wal => html! {
+            <Wal node={node.node} wal={depth.wal.clone()} picked={record} follows={props.inspected.follows()} />
+        },
+        inside if tab == Panel::Database => html! {
+            if let Inside::Zookeeper(inside) = inside && Part::of(node).is_up() {
+                <p class="note">{ words::snapshot_due(inside.snapshots.since, inside.snapshots.count) }</p>
+            }
         },
         _ if Part::of(node) == Part::New && tab != Panel::Ensemble => empty(&[words::NOT_STARTED]),
         inside if tab == Panel::Recovery => match inside.recovery() {

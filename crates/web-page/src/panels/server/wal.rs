@@ -1,4 +1,4 @@
-//! The write-ahead log: an overview of the data directory, the records (newest last), and the bytes of one record.
+//! The log files as a table: the records (newest last), and the bytes of one record.
 
 use std::rc::Rc;
 
@@ -6,6 +6,7 @@ use phrase::Phrase;
 use sim_view::{Node, SegmentView, WalRow, WalView};
 use yew::prelude::*;
 
+use crate::actions::language::use_language;
 use crate::actions::{use_actions, use_engine};
 use crate::model::inspected::RecordPick;
 use crate::model::page::PageEvent;
@@ -16,8 +17,6 @@ use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, columns};
 use crate::words::{self, EngineText};
 
-use super::directory::directory;
-pub(crate) use super::directory::{database, log};
 use super::hex::Record;
 
 #[derive(Properties, PartialEq)]
@@ -31,18 +30,16 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Wal(props: &Props) -> Html {
-    let (actions, wal) = (use_actions(), &props.wal);
+    use_language();
+    let wal = &props.wal;
     let Some((number, record)) = &wal.record else {
         return html! { <div class="empty"><p>{ words::NO_RECORDS.html() }</p></div> };
     };
     html! {
-        <>
-            if let Some(shown) = &wal.directory { { directory(&actions, props.node, wal, shown) } }
-            <div class="wal">
-                <List node={props.node} wal={wal.clone()} shown={*number} picked={props.picked.is_some()} follows={props.follows} />
-                <Record piece={record.piece.clone()} crc={(!record.is_header).then_some((record.crc, record.crc_ok))} flipped={wal.flipped.clone()} />
-            </div>
-        </>
+        <div class="wal">
+            <List node={props.node} wal={wal.clone()} shown={*number} picked={props.picked.is_some()} follows={props.follows} />
+            <Record piece={record.piece.clone()} crc={(!record.is_header).then_some((record.crc, record.crc_ok))} flipped={wal.flipped.clone()} />
+        </div>
     }
 }
 

@@ -64,13 +64,15 @@ async fn picture(
     let text = story.text.clone();
     let answer = actions.request(|id| Command::StoryStep { id, text, number }).await;
     let Answer::View(view) = answer.map_err(|refusal| refusal.say())? else { return Ok(None) };
-    let View { cluster, server, storage, annotations, .. } = *view;
+    let View { cluster, server, storage, annotations, writes, .. } = *view;
     let engine = EngineText::of(Engine::of(story.engine(), cluster.nodes.len() > 1));
     Ok(server.zip(storage).map(|(server, storage)| {
         let picture = Picture {
             view: Rc::new(storage),
+            writes: Rc::new(writes),
             node: server.node,
             part: Part::of(&server.summary),
+            commit: server.summary.commit,
             setting: Setting::Paired,
             pinned: None,
             is_loaded: false,

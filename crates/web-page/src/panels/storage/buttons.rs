@@ -1,21 +1,23 @@
-//! The buttons of the boxes, which only the workbench has. On a narrow screen, each box has one menu instead.
+//! The buttons of the boxes, which only the workbench has. A narrow box in memory has a menu instead.
 //!
 //! No button is disabled: the worker prepares what a task needs, or says why it cannot act.
 
 use phrase::Text;
-use sim_view::Task;
+use sim_view::{StateView, Task};
 use yew::prelude::*;
 
-use crate::actions::Actions;
+use crate::actions::{Actions, sessions};
 use crate::model::card::Card;
+use crate::model::engine::SMALL_QUOTA;
+use crate::model::inspected::Panel;
 use crate::model::page::PageEvent;
 use crate::panels::menu::{dropping, heading, item, menu};
-use crate::panels::text::{ToHtml as _, within};
-use crate::words::{self, inside};
+use crate::panels::text::{self, ToHtml as _, within};
+use crate::words::{self, disk, inside};
 
 use super::canvas::Canvas;
 
-fn button((word, title): (Text, Text), onclick: Callback<MouseEvent>) -> Html {
+pub(super) fn button((word, title): (Text, Text), onclick: Callback<MouseEvent>) -> Html {
     html! { <button title={title.spoken()} {onclick}>{ word.html() }</button> }
 }
 
@@ -23,79 +25,108 @@ fn listed(button: Html) -> Html {
     within("li", "", button)
 }
 
-fn box_menu(id: &'static str, name: Text, items: Vec<Html>) -> Html {
-    menu(id, "", Some(name), "•••".into(), items)
-}
-
-/// Draws the only button of a box.
-fn single(
-    canvas: &Canvas<'_>,
-    (id, name): (&'static str, Text),
-    texts: (Text, Text),
-    task: Task,
-) -> Html {
-    let Some(actions) = canvas.actions else { return Html::default() };
-    let button = button(texts, actions.starting(task));
-    if canvas.size.is_tight() { box_menu(id, name, vec![listed(button)]) } else { button }
-}
-
-pub(super) fn raft_log(canvas: &Canvas<'_>) -> Html {
-    let Some(actions) = canvas.actions.filter(|_| canvas.is_raft()) else { return Html::default() };
-    let task = actions.starting(Task::CompactLog(canvas.props.node));
-    let compact = button((inside::COMPACT_LOG, inside::COMPACT_LOG_TITLE), task);
-    let onclick = actions.changing(|| PageEvent::Open(Card::Sandbox));
-    if canvas.size.is_tight() {
-        let items = vec![listed(compact), item("", words::TO_SANDBOX, Some(onclick))];
-        return box_menu("raft-log-menu", inside::LOG_MENU, items);
+/// Draws the buttons of a box. An opened box has more.
+pub(super) fn of_box(canvas: &Canvas<'_>, panel: Panel, is_open: bool) -> Html {
+    let (Some(actions), node) = (canvas.actions, canvas.props.node) else { return Html::default() };
+    let task = |texts, task| button(texts, actions.starting(task));
+    let extra = |button: Html| if is_open { button } else { Html::default() };
+    let snapshot = |title| task((inside::TAKE_SNAPSHOT, title), Task::Snapshot(node));
+    let compact_keys =
+        || task((inside::COMPACT_KEYS, inside::COMPACT_KEYS_TITLE), Task::CompactKeys(node));
+    let (fill, purge) = (
+        || {
+            task(
+                (
+                    if canvas.is_raft() { disk::FILL_LOG.0 } else { disk::ROLL_LOG },
+                    disk::FILL_LOG.1,
+                ),
+                Task::FillLog(node),
+            )
+        },
+        || task((inside::PURGE, inside::PURGE_TITLE), Task::Purge(node)),
+    );
+    let buttons = match (panel, canvas.is_raft()) {
+        (Panel::Raft, true) => vec![
+            sandbox(canvas, actions),
+            task((inside::COMPACT_LOG, inside::COMPACT_LOG_TITLE), Task::CompactLog(node)),
+        ],
+        (Panel::Keys, true) => vec![compact_keys()],
+        (Panel::Wal, true) => {
+            vec![extra(fill()), snapshot(words::SNAPSHOT_TITLE), damage(canvas, actions)]
+        }
+        (Panel::Wal, false) => vec![
+            extra(fill()),
+            extra(snapshot(inside::SAVE_TREE_TITLE)),
+            purge(),
+            damage(canvas, actions),
+        ],
+        (Panel::Database, true) => vec![
+            quota(canvas, actions, is_open),
+            extra(compact_keys()),
+            task((inside::DEFRAGMENT, words::DEFRAG_TITLE), Task::Defragment(node)),
+            extra(menu("damage-menu", "", None, dropping(inside::DAMAGE), fsyncs(canvas, actions))),
+        ],
+        (Panel::Database, false) => vec![snapshot(inside::SAVE_TREE_TITLE), extra(purge())],
+        _ => return Html::default(),
+    };
+    let menus = [
+        (Panel::Raft, "raft-log-menu", inside::LOG_MENU),
+        (Panel::Keys, "index-menu", inside::INDEX_MENU),
+    ];
+    match menus.into_iter().find(|(own, ..)| *own == panel && canvas.size.is_tight() && !is_open) {
+        Some((_, id, name)) => {
+            menu(id, "", Some(name), "•••".into(), buttons.into_iter().map(listed).collect())
+        }
+        None => html! { <div class="box-buttons">{ for buttons }</div> },
     }
-    let [(_, source), _] = inside::logs(canvas.consensus);
-    html! { <><button class="link" title={words::TO_SANDBOX.spoken()} {onclick}>{ source }</button>{ compact }</> }
 }
 
-pub(super) fn index(canvas: &Canvas<'_>) -> Html {
-    let texts = (inside::COMPACT_KEYS, inside::COMPACT_KEYS_TITLE);
-    single(canvas, ("index-menu", inside::INDEX_MENU), texts, Task::CompactKeys(canvas.props.node))
+fn sandbox(canvas: &Canvas<'_>, actions: &Actions) -> Html {
+    let ([(_, source), _], onclick) =
+        (inside::logs(canvas.consensus), actions.changing(|| PageEvent::Open(Card::Sandbox)));
+    html! { <button class="link mono" title={words::TO_SANDBOX.spoken()} {onclick}>{ source }</button> }
 }
 
-pub(super) fn database(canvas: &Canvas<'_>) -> Html {
-    let texts = (inside::DEFRAGMENT, words::DEFRAG_TITLE);
-    single(
-        canvas,
-        ("database-menu", inside::DATABASE_MENU),
-        texts,
-        Task::Defragment(canvas.props.node),
+fn quota(canvas: &Canvas<'_>, actions: &Actions, is_open: bool) -> Html {
+    let StateView::Revisions(state) = &canvas.view.state else { return Html::default() };
+    match state.quota.filter(|quota| !quota.has_alarm) {
+        Some(quota) if quota.is_small() => {
+            button(disk::FILL_QUOTA, actions.starting(Task::FillQuota(canvas.props.node)))
+        }
+        Some(_) if is_open => button(
+            disk::SMALL_QUOTA,
+            actions.clicking(|actions| sessions::begin(actions, SMALL_QUOTA.to_owned())),
+        ),
+        Some(_) | None => Html::default(),
+    }
+}
+
+/// Draws the three steps out of the NOSPACE alarm.
+pub(super) fn way_out(canvas: &Canvas<'_>) -> Option<Html> {
+    let actions = canvas.actions?;
+    let steps = [
+        actions.starting(Task::CompactKeys(canvas.props.node)),
+        actions.starting(Task::DefragmentAll),
+        playing(actions, "alarm disarm".to_owned()),
+    ];
+    Some(
+        disk::WAY_OUT
+            .into_iter()
+            .zip(steps)
+            .map(|(word, onclick)| text::button("", word, onclick))
+            .collect(),
     )
 }
 
-pub(super) fn tree_snapshot(canvas: &Canvas<'_>) -> Html {
-    let texts = (inside::TAKE_SNAPSHOT, inside::SAVE_TREE_TITLE);
-    single(
-        canvas,
-        ("snapshot-menu", inside::SNAPSHOT_MENU),
-        texts,
-        Task::Snapshot(canvas.props.node),
-    )
+pub(super) fn download(canvas: &Canvas<'_>) -> Option<Html> {
+    let (node, (word, title)) = (canvas.props.node, disk::DOWNLOAD);
+    let onclick = canvas.links?.clicking(move |actions| actions.download_disk(node));
+    Some(html! { <button class="link" title={title.spoken()} {onclick}>{ word.html() }</button> })
 }
 
-/// Draws the menu in the heading of the log files, and the button below their tiles.
-pub(super) fn log_files(canvas: &Canvas<'_>) -> [Html; 2] {
-    let (Some(actions), node) = (canvas.actions, canvas.props.node) else {
-        return <[Html; 2]>::default();
-    };
-    let below = if canvas.is_raft() {
-        button(
-            (inside::TAKE_SNAPSHOT, words::SNAPSHOT_TITLE),
-            actions.starting(Task::Snapshot(node)),
-        )
-    } else {
-        button((inside::PURGE, inside::PURGE_TITLE), actions.starting(Task::Purge(node)))
-    };
-    if canvas.size.is_tight() {
-        let items =
-            [vec![listed(below), heading(inside::DAMAGE)], damage(canvas, actions)].concat();
-        return [box_menu("damage-menu", inside::LOG_FILES_MENU, items), Html::default()];
-    }
-    [menu("damage-menu", "", None, dropping(inside::DAMAGE), damage(canvas, actions)), below]
+/// Returns a click handler that plays a scenario line.
+pub(super) fn playing(actions: &Actions, line: String) -> Callback<MouseEvent> {
+    actions.clicking(move |actions| actions.play_line(line.clone()))
 }
 
 /// Draws the entry of the next snapshot as a menu that moves it.
@@ -111,17 +142,44 @@ pub(super) fn next_snapshot(canvas: &Canvas<'_>, index: u64) -> Html {
     menu("next-snapshot-menu", "link", None, index.into(), [1, 5, 50, 1_000].map(choice).into())
 }
 
-fn damage(canvas: &Canvas<'_>, actions: &Actions) -> Vec<Html> {
+fn damage(canvas: &Canvas<'_>, actions: &Actions) -> Html {
     let node = canvas.props.node;
-    let fault = |texts, line: String| {
-        button(texts, actions.clicking(move |actions| actions.perform(line.clone())))
-    };
     let buttons = [
+        button(disk::TEAR, actions.starting(Task::Tear(node))),
         button((words::FLIP_BIT.0, inside::FLIP_TITLE), actions.starting(Task::FlipBit(node))),
-        fault(words::FAIL_SYNC, format!("disk fail-sync {node}")),
-        fault(words::FAKE_SYNC, format!("disk lie {node}")),
-        fault(words::TEAR, format!("crash {node} torn")),
-        fault(words::BEFORE_FSYNC, format!("crash {node} torn during wal-append")),
+        button(words::FAIL_SYNC, performing(actions, format!("disk fail-sync {node}"))),
+        button(words::FAKE_SYNC, performing(actions, format!("disk lie {node}"))),
+        button(
+            words::BEFORE_FSYNC,
+            performing(actions, format!("crash {node} torn during wal-append")),
+        ),
     ];
-    buttons.map(listed).into()
+    menu(
+        "damage-menu",
+        "",
+        None,
+        dropping(inside::DAMAGE),
+        [buttons.map(listed).into(), fsyncs(canvas, actions)].concat(),
+    )
+}
+
+/// Returns a click handler that injects a fault.
+pub(super) fn performing(actions: &Actions, line: String) -> Callback<MouseEvent> {
+    actions.clicking(move |actions| actions.perform(line.clone()))
+}
+
+/// Lists a switch for each kind of fsync.
+fn fsyncs(canvas: &Canvas<'_>, actions: &Actions) -> Vec<Html> {
+    let all = &canvas.view.fsyncs;
+    let switches = all.iter().map(|(switched, noun, is_off)| {
+        let off: Vec<&str> = all
+            .iter()
+            .filter(|(name, _, is_off)| *is_off != (name == switched))
+            .map(|(name, ..)| &**name)
+            .collect();
+        let line =
+            format!("skip-sync {}", if off.is_empty() { "none".to_owned() } else { off.join(",") });
+        item("", disk::switch_fsync(noun, *is_off), Some(playing(actions, line)))
+    });
+    [heading(disk::ON_ALL_SERVERS)].into_iter().chain(switches).collect()
 }

@@ -1,10 +1,10 @@
-//! The gauge of a box: a bar to scale, with the outline of what was just removed. Its caption has the same numbers.
+//! The gauge of a box in memory: a bar to scale, with the outline of what was just removed. Its caption has the same numbers.
 
 use sim_view::Gauge;
 use yew::prelude::*;
 
-/// Draws a gauge. `free` is the unused part of its size.
-pub(super) fn draw(gauge: Gauge, free: u64, caption: &str) -> Html {
+/// Draws a gauge.
+pub(super) fn draw(gauge: Gauge, caption: &str) -> Html {
     let share = |size: u64| {
         let thousandths = (size * 1_000).div_ceil(gauge.largest.max(1));
         format!("{}.{}%", thousandths / 10, thousandths % 10)
@@ -15,9 +15,7 @@ pub(super) fn draw(gauge: Gauge, free: u64, caption: &str) -> Html {
         <div class={classes!("gauge", gauge.before.map(|_| "fallen"))}>
             <svg aria-hidden="true">
                 { bar("removed", gauge.before.unwrap_or(0)) }
-                { bar("whole", gauge.size) }
-                <line class="free" x2={share(if free > 0 { gauge.size } else { 0 })} y1="50%" y2="50%" />
-                { bar("used", gauge.size.saturating_sub(free)) }
+                { bar("used", gauge.size) }
             </svg>
             <p>{ caption }</p>
         </div>

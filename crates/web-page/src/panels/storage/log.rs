@@ -1,7 +1,7 @@
 //! The left side of the picture: the log in memory and on disk.
 
-use sim_view::{MemoryLog, Stage, StorageChange, Tile, Transfer};
-use web_protocol::quantity::{count, size};
+use sim_view::{MemoryLog, Stage, StorageChange, Tile, TileState, Transfer};
+use web_protocol::quantity::count;
 use yew::prelude::*;
 
 use crate::model::inspected::{Detail, Panel};
@@ -10,18 +10,21 @@ use crate::model::storage::Room;
 use crate::model::view_model::Part;
 use crate::panels::text::{ToHtml as _, counted, slotted};
 use crate::panels::tile::{code, ems, hue};
+use crate::words::disk;
 use crate::words::inside as words;
 
 use super::arrows::{self, Lane};
 use super::canvas::{Canvas, vacant};
-use super::row::{INSET, Row, opening};
-use super::{buttons, gauge};
+use super::row::{INSET, Row};
+use super::{buttons, files, gauge};
 
 /// The room that the log files keep for a damaged record, in ems.
-const DAMAGE_EMS: f64 = 6.5;
+const DAMAGE_EMS: f64 = 9.5;
+/// For how many later entries an overwritten entry keeps its tile.
+const RECENT_ENTRIES: u64 = 4;
 
 fn detail(panel: Panel, tile: &Tile) -> Detail {
-    Detail { panel, entry: Some(tile.last), key: None }
+    Detail { entry: Some(tile.last), ..Detail::of(panel) }
 }
 
 /// Draws entries. A click on one opens it in a panel.
@@ -33,7 +36,8 @@ pub(super) fn tiles(
     arrives: &dyn Fn(&Tile) -> bool,
 ) -> Html {
     let detail = &|tile: &Tile| detail(panel, tile);
-    Row { canvas, unit: canvas.log_unit(), room, is_flat: false, arrives, detail }.draw(tiles)
+    Row { canvas, unit: canvas.log_unit(), room, is_flat: panel == Panel::Wal, arrives, detail }
+        .draw(tiles)
 }
 
 pub(super) fn memory(canvas: &Canvas<'_>) -> Html {
@@ -44,13 +48,13 @@ pub(super) fn memory(canvas: &Canvas<'_>) -> Html {
     let entries = words::counted(canvas.log_unit(), log.gauge.size);
     html! {
         <div class={classes!("place", "memory-log", canvas.has_changed(StorageChange::LogCompacted).then_some("changed"))}>
-            { canvas.heading(name, canvas.is_raft().then_some(words::IN_ORDER), buttons::raft_log(canvas)) }
+            { canvas.heading(Panel::Raft, name, canvas.is_raft().then_some(words::IN_ORDER), buttons::of_box(canvas, Panel::Raft, false)) }
             <div class="tiles">
                 { log.sentinel.map(|index| sentinel(canvas, index)) }
                 { tiles(canvas, Panel::Raft, room, &log.entries, &|_| canvas.is_at(Stage::Replay)) }
             </div>
             <div class="notes">{ progress(canvas, log) }{ arrows::draw(canvas.view, Lane::Across) }</div>
-            { gauge::draw(log.gauge, 0, &words::down_from(entries, log.gauge.before.map(count))) }
+            { gauge::draw(log.gauge, &words::down_from(entries, log.gauge.before.map(count))) }
         </div>
     }
 }
@@ -77,34 +81,37 @@ fn progress(canvas: &Canvas<'_>, log: &MemoryLog) -> Html {
 
 pub(super) fn disk(canvas: &Canvas<'_>) -> Html {
     let ([_, name], wal) = (words::logs(canvas.consensus), &canvas.view.wal);
-    if canvas.props.part == Part::New && wal.files == 0 {
+    if canvas.props.part == Part::New && wal.files.is_empty() {
         return vacant("logfile", name);
     }
-    let ([menu, button], end) = (buttons::log_files(canvas), damaged_end(canvas));
-    let room = Room { taken: if end.is_some() { DAMAGE_EMS } else { 0.0 }, ..canvas.size.log_room };
+    let end = damaged_end(canvas).or_else(|| overwritten(canvas));
+    let room = Room {
+        taken: if end.is_some() { DAMAGE_EMS } else { 0.0 },
+        ..canvas.size.on_disk(canvas.size.log_room)
+    };
     html! {
         <div class={classes!("place", "logfile", canvas.has_changed(StorageChange::FileDeleted).then_some("changed"))}>
-            { canvas.heading(name, None, menu) }
+            { canvas.heading(Panel::Wal, name, None, buttons::of_box(canvas, Panel::Wal, false)) }
+            { files::logs(canvas, false) }
             <div class="tiles">{ tiles(canvas, Panel::Wal, room, &wal.synced, &|tile| canvas.moves(tile, Transfer::Fsync)) }{ end }</div>
-            <div class="notes">if canvas.is_raft() { { snapshots(canvas) } }{ button }</div>
-            { gauge::draw(wal.gauge, 0, &files(canvas)) }
+            if canvas.is_raft() { { files::others(canvas, false) }{ snapshots(canvas) } }
         </div>
     }
 }
 
-/// Returns the size of the log files. After a log compaction, it points out that they have not shrunk.
-fn files(canvas: &Canvas<'_>) -> String {
-    let wal = &canvas.view.wal;
-    let now = words::in_files(wal.gauge.size, wal.files);
-    let is_idle = !canvas.props.is_loaded
-        && wal.unsynced.is_empty()
-        && wal.synced.last().map(|tile| tile.last) <= wal.snapshot;
-    match wal.gauge.before {
-        None if is_idle && canvas.has_changed(StorageChange::LogCompacted) => {
-            words::unchanged(&now)
-        }
-        before => words::down_from(now, before.map(size).filter(|it| *it != size(wal.gauge.size))),
-    }
+/// Draws a write that was overwritten among the last entries. Older ones show only in their file's bar.
+fn overwritten(canvas: &Canvas<'_>) -> Option<Html> {
+    let (file, last) = (canvas.view.wal.files.last()?, canvas.view.wal.synced.last()?.last);
+    let record = file
+        .slices
+        .iter()
+        .rfind(|record| record.state == TileState::Overwritten && record.label.is_some())?;
+    let index = record.index.filter(|index| index + RECENT_ENTRIES > last)?;
+    Some(html! {
+        <@{canvas.tag()} class="tile flat lost" title={disk::OVERWRITTEN.spoken()} onclick={canvas.opening(files::detail(file.seq, record.offset))}>
+            <i>{ index }</i>{ record.label.as_ref().map(code) }
+        </@>
+    })
 }
 
 /// Draws the damaged record, or the place where the startup has just cut it off.
@@ -112,15 +119,15 @@ fn damaged_end(canvas: &Canvas<'_>) -> Option<Html> {
     let Some(tile) = &canvas.view.wal.damaged else {
         let is_cut =
             canvas.view.stage.is_some() && canvas.has_changed(StorageChange::TornRecordCut);
-        return is_cut.then(|| html! { <p class="tile ghost">{ words::CUT_OFF.html() }</p> });
+        return is_cut.then(|| html! { <p class="tile flat ghost">{ words::CUT_OFF.html() }</p> });
     };
     let label = tile.label.as_ref();
     Some(html! {
-        <p class={classes!("tile", "torn", label.map(|label| hue(label.color())))} onclick={opening(canvas, detail(Panel::Wal, tile))}>
+        <@{canvas.tag()} class={classes!("tile", "flat", "torn", label.map(|label| hue(label.color())))} onclick={canvas.opening(detail(Panel::Wal, tile))}>
             <svg viewBox="0 0 100 50" preserveAspectRatio="none" aria-hidden="true"><path d="M1 1H90l8 8-9 8 10 8-10 8 9 8-7 8H1z" /></svg>
             <i>{ words::damage(tile.state).html() }</i>
             { label.map(code) }
-        </p>
+        </@>
     })
 }
 
@@ -132,7 +139,7 @@ fn snapshots(canvas: &Canvas<'_>) -> Html {
         || canvas.has_changed(StorageChange::SnapshotInstalled)
         || canvas.is_at(Stage::Load);
     html! {
-        <div>
+        <div class="notes">
             if let Some(index) = wal.snapshot {
                 <p class={classes!("note", "snap", is_new.then_some("marked"))} data-name={Reference::Entry(index).id()}>{ counted(&words::snapshot_at(), index) }</p>
             } else if next.is_none() {

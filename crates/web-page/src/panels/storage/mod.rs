@@ -1,14 +1,20 @@
 //! The inside of a server: memory above and disk below, the log on the left and the state on the right.
 //!
 //! Everything is in the normal flow of its box, so no text covers another. Estimated widths only decide how many tiles
-//! are drawn. In the workbench, the boxes have buttons, and a click on a tile is a shortcut to a detailed panel.
+//! are drawn. In the workbench, the boxes have buttons, and a click on a title or a tile [opens](opened) its box.
+
+#![expect(clippy::ignored_unit_patterns, reason = "`html!` generates one for each dynamic tag")]
 
 mod arrows;
 pub(crate) mod both;
 mod buttons;
 mod canvas;
+mod database;
+mod files;
 mod gauge;
 mod log;
+pub(crate) mod opened;
+mod page_tree;
 mod revisions;
 mod row;
 mod strip;
@@ -18,13 +24,14 @@ mod trees;
 use std::rc::Rc;
 
 use phrase::Text;
-use sim_view::{Node, StateView, StorageView};
+use sim_view::{Node, StateView, StorageView, WriteView};
 use web_protocol::StorageStatus;
 use yew::prelude::*;
 
-use crate::actions::{use_actions, use_engine};
+use crate::actions::{Actions, browser, use_actions, use_engine};
+use crate::model::inspected::Detail;
 use crate::model::layout::Layout;
-use crate::model::page::Page;
+use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::Part;
 use crate::panels::size::use_size;
 use crate::panels::text::{ToHtml as _, within};
@@ -32,11 +39,18 @@ use crate::words::inside as words;
 
 use canvas::{Canvas, Size};
 
+/// The element that has the picture at each of its depths.
+pub(crate) const PANEL_ID: &str = "server-panel";
+
 #[derive(Properties, Clone, PartialEq)]
 pub(crate) struct Props {
     view: Rc<StorageView>,
+    /// The followed writes.
+    writes: Rc<Vec<WriteView>>,
     node: Node,
     part: Part,
+    /// The commit index of the running server, or of its last process.
+    commit: u64,
     setting: Setting,
     /// The entry that a story's step is about.
     pinned: Option<u64>,
@@ -52,7 +66,9 @@ pub(crate) struct Props {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Setting {
     Workbench,
-    /// A story, Welcome or a crash test.
+    /// The workbench during a crash test, whose boxes open but have no buttons.
+    CrashTest,
+    /// A story or Welcome.
     Guided,
     /// A lesson, beside another server.
     Paired,
@@ -67,10 +83,12 @@ impl Props {
             view: page.depth()?.storage.clone()?,
             node: server.node,
             part: Part::of(server),
-            setting: if *layout == Layout::Workbench && scene.crash_test.is_none() {
-                Setting::Workbench
-            } else {
-                Setting::Guided
+            commit: server.commit,
+            writes: scene.writes.clone(),
+            setting: match (layout, &scene.crash_test) {
+                (Layout::Workbench, None) => Setting::Workbench,
+                (Layout::Workbench, Some(_)) => Setting::CrashTest,
+                _ => Setting::Guided,
             },
             pinned: page.inspected.entry.filter(|_| *layout == Layout::Story),
             is_loaded: !scene.clients.loads.is_empty(),
@@ -85,11 +103,18 @@ impl Props {
 pub(crate) fn Storage(props: &Props) -> Html {
     let (actions, engine, root) = (use_actions(), use_engine(), use_node_ref());
     let size = Size::of(props.setting, use_size(&root));
-    let actions = (props.setting == Setting::Workbench).then_some(&actions);
-    let canvas =
-        Canvas { props, view: &props.view, size, consensus: engine.facts.consensus, actions };
+    let lit = use_state_eq(|| None);
+    let canvas = Canvas { lit: (*lit).clone(), ..Canvas::new(props, size, engine, &actions) };
+    let point = Callback::from(move |event: Event| {
+        let write = event
+            .target_dyn_into::<web_sys::Element>()
+            .and_then(|under| under.closest("[data-write]").ok()?);
+        lit.set(write.and_then(|write| write.get_attribute("data-write")));
+    });
     let [state, saved] = match &props.view.state {
-        StateView::Revisions(state) => revisions::draw(&canvas, state),
+        StateView::Revisions(state) => {
+            [revisions::index(&canvas, state), database::draw(&canvas, state)]
+        }
         StateView::Trees(state) => trees::draw(&canvas, state),
     };
     let memory = if props.part == Part::New {
@@ -102,18 +127,30 @@ pub(crate) fn Storage(props: &Props) -> Html {
     let class = classes!(
         "inside",
         size.class,
-        actions.map(|_| "linked"),
+        canvas.links.map(|_| "linked"),
         props.part.is_gone().then_some("off")
     );
     html! {
         <div class="storage-frame">
-            <div {class} ref={root}>
+            <div {class} ref={root} onpointerover={point.reform(Into::into)} onpointerleave={point.reform(Into::into)} onfocusin={point.reform(Into::into)}>
                 <div class="band memory">{ legend(memory, armed) }{ log::memory(&canvas) }{ state }</div>
                 { strip::draw(&canvas) }
-                <div class="band disk">{ legend(disk, None) }{ log::disk(&canvas) }{ saved }</div>
+                <div class="band disk">{ legend(disk, buttons::download(&canvas)) }{ log::disk(&canvas) }{ saved }</div>
             </div>
         </div>
     }
+}
+
+/// Returns a click handler that goes to another depth. Its button disappears, so the panel takes the focus.
+pub(crate) fn going_to(actions: &Actions, detail: Detail) -> Callback<MouseEvent> {
+    actions.clicking(move |actions| {
+        let is_leaving =
+            actions.page().inspected.tab != detail.panel || detail == Detail::of(detail.panel);
+        actions.dispatch(PageEvent::OpenDetail(detail.clone()));
+        if is_leaving {
+            browser::focus_element(PANEL_ID);
+        }
+    })
 }
 
 /// Names a band, and says what a crash does to it.

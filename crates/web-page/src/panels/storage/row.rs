@@ -4,7 +4,6 @@ use sim_view::{Label, Tile, TileState};
 use yew::prelude::*;
 
 use crate::model::inspected::Detail;
-use crate::model::page::PageEvent;
 use crate::model::sentence::Reference;
 use crate::model::storage::{Room, fold};
 use crate::panels::tile::{code, code_ems, ems, halves, hue, name_of};
@@ -14,6 +13,8 @@ use super::canvas::Canvas;
 
 /// What a tile takes besides its text, in ems: padding, border and the gap to the next tile.
 pub(super) const INSET: f64 = 1.15;
+/// The gap between the caption and the label of a flat tile, in ems.
+const CAPTION_GAP: f64 = 0.35;
 
 /// How the tiles of one row are drawn.
 pub(super) struct Row<'a> {
@@ -42,16 +43,21 @@ impl Row<'_> {
 
     fn width(&self, tile: &Tile) -> f64 {
         let label = self.label(tile).map_or(0.0, |label| code_ems(&halves(label).concat()));
-        label.max(self.caption(tile).as_deref().map_or(0.0, ems)) + INSET
+        let caption = ems(&self.caption(tile));
+        INSET
+            + if self.is_flat {
+                label + caption + label.min(CAPTION_GAP)
+            } else {
+                label.max(caption)
+            }
     }
 
     /// Returns a tile's position, or the extent of a run.
-    fn caption(&self, tile: &Tile) -> Option<String> {
+    fn caption(&self, tile: &Tile) -> String {
         let Tile { first, last, count, .. } = *tile;
-        Some(match (self.unit, &tile.label) {
+        match (self.unit, &tile.label) {
             (Unit::Revisions, Some(label)) if label.is_deletion() => words::TOMBSTONE.to_string(),
             (Unit::Revisions, None) => words::older(count),
-            (Unit::Rows, Some(_)) if self.is_flat => return None,
             (Unit::Rows | Unit::Revisions, Some(_)) => words::revision(last),
             (Unit::Transactions | Unit::Nodes, Some(_)) => words::zxid(last),
             (Unit::Entries, Some(_)) if self.canvas.size.is_large() => words::entry(last),
@@ -59,7 +65,7 @@ impl Row<'_> {
             // The leader's snapshot leaves a gap in the WAL, which a range would hide.
             (Unit::Entries, _) if last - first + 1 == count => format!("{first}–{last}"),
             (unit, _) => words::counted(unit, count),
-        })
+        }
     }
 
     fn tile(&self, place: usize, tile: &Tile) -> Html {
@@ -67,8 +73,10 @@ impl Row<'_> {
         // Only a new element starts the animation again.
         let key = if arrives { format!("{place} {}", tile.last) } else { place.to_string() };
         let color = tile.label.as_ref().map_or("run", |label| hue(label.color()));
+        let (write, lit) = self.canvas.write_id(self.unit, tile.last, tile.label.as_ref());
         let class = classes!(
             "tile",
+            lit,
             color,
             state(tile.state),
             self.is_flat.then_some("flat"),
@@ -79,10 +87,10 @@ impl Row<'_> {
             .as_ref()
             .map_or_else(|| words::counted(self.unit, tile.count), Label::to_string);
         html! {
-            <p {key} {class} title={tooltip} data-name={self.names(tile)} onclick={opening(self.canvas, (self.detail)(tile))}>
-                if let Some(caption) = self.caption(tile) { <i>{ caption }</i> }
+            <@{self.canvas.tag()} {key} {class} data-write={write} title={tooltip} data-name={self.names(tile)} onclick={self.canvas.opening((self.detail)(tile))}>
+                <i>{ self.caption(tile) }</i>
                 if let Some(label) = self.label(tile) { { code(label) } } else if !self.is_flat { <b>{ "…" }</b> }
-            </p>
+            </@>
         }
     }
 
@@ -94,11 +102,6 @@ impl Row<'_> {
     }
 }
 
-/// Returns a click handler that opens a detailed panel.
-pub(super) fn opening(canvas: &Canvas<'_>, detail: Detail) -> Option<Callback<MouseEvent>> {
-    Some(canvas.actions?.changing(move || PageEvent::OpenDetail(detail.clone())))
-}
-
 /// Returns the class of a state.
 pub(super) fn state(state: TileState) -> Option<&'static str> {
     match state {
@@ -106,7 +109,7 @@ pub(super) fn state(state: TileState) -> Option<&'static str> {
         TileState::Unsynced => Some("unsynced"),
         TileState::Compacted => Some("compacted"),
         TileState::Torn | TileState::Corrupt => Some("partial"),
-        TileState::Lost => Some("lost"),
+        TileState::Lost | TileState::Overwritten => Some("lost"),
         TileState::Kept => Some("kept"),
     }
 }

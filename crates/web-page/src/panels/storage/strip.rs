@@ -7,11 +7,12 @@ use crate::model::inspected::Panel;
 use crate::model::storage::Room;
 use crate::model::view_model::Part;
 use crate::panels::text::ToHtml as _;
+use crate::words::disk;
 use crate::words::inside as words;
 
 use super::arrows::{self, Lane};
 use super::canvas::Canvas;
-use super::{legend, log, revisions, row};
+use super::{database, legend, log, row};
 
 pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
     let view = canvas.view;
@@ -23,6 +24,7 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
         <div class={classes!("band", "cache", (canvas.props.part == Part::Down).then_some("powerless"))}>
             { legend(words::NOT_SYNCED, None) }
             <div class="pending left">
+                { commit(canvas) }
                 { log::tiles(canvas, Panel::Wal, room, &view.wal.unsynced, &is_appended) }
                 { for fates.map(|tiles| outcome(canvas, room, tiles)) }
                 if canvas.has_changed(StorageChange::SyncFailed) {
@@ -32,11 +34,26 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
                 }
             </div>
             <div class="pending right">
-                if let StateView::Revisions(state) = &view.state { { revisions::rows(canvas, state, room, &state.unsynced) } }
+                if let StateView::Revisions(state) = &view.state { { database::rows(canvas, room, &state.unsynced) } }
                 { arrows::draw(view, Lane::State) }
             </div>
         </div>
     }
+}
+
+/// Draws a commit index that the log has not synced. A lesson leaves it out, and entries need its room.
+fn commit(canvas: &Canvas<'_>) -> Option<Html> {
+    let (wal, commit) = (&canvas.view.wal, canvas.props.commit);
+    let has_room = wal.unsynced.is_empty()
+        && wal.at_power_cut.is_empty()
+        && wal.damaged.is_none()
+        && !canvas.props.is_loaded;
+    let (part, is_current) =
+        (canvas.props.part, canvas.view.log.is_some() && canvas.view.stage.is_none());
+    let state = if part == Part::Down { "lost" } else { is_current.then_some("unsynced")? };
+    (canvas.links.is_some() && has_room && wal.commit? < commit).then(|| html! {
+        <p class={classes!("tile", "flat", "run", state)} title={disk::COMMIT_WAITS.spoken()}><i>{ format!("commit {commit}") }</i></p>
+    })
 }
 
 /// Draws entries that have the same fate, and names it.

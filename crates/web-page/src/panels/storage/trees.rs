@@ -1,7 +1,7 @@
 //! The right side of the picture for a tree: its nodes in memory and in the newest snapshot.
 
 use sim_view::{Stage, StorageChange, Tile, TileState, Transfer, TreeSample, Trees};
-use web_protocol::quantity::{count, size};
+use web_protocol::quantity::count;
 use yew::prelude::*;
 
 use crate::model::inspected::{Detail, Panel};
@@ -11,7 +11,7 @@ use crate::words::inside::{self as words, Unit};
 
 use super::canvas::{Canvas, vacant};
 use super::row::Row;
-use super::{buttons, gauge};
+use super::{buttons, files, gauge};
 
 const ROOT: &str = "/";
 
@@ -26,9 +26,9 @@ fn memory(canvas: &Canvas<'_>, state: &Trees) -> Html {
     let all = words::counted(Unit::Nodes, state.nodes.size);
     html! {
         <div class={classes!("place", "tree", canvas.has_changed(StorageChange::SnapshotInstalled).then_some("changed"))}>
-            { canvas.heading(words::DATA_TREE, Some(words::KEYS_AND_VALUES), Html::default()) }
+            { canvas.heading(Panel::Keys, words::DATA_TREE, Some(words::KEYS_AND_VALUES), Html::default()) }
             <div class="twigs"><code>{ ROOT }</code>{ nodes(canvas, tree, &arrives) }</div>
-            { gauge::draw(state.nodes, 0, &words::down_from(all, state.nodes.before.map(count))) }
+            { gauge::draw(state.nodes, &words::down_from(all, state.nodes.before.map(count))) }
         </div>
     }
 }
@@ -48,18 +48,21 @@ fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {
         None if state.files > 0 => words::NO_DATABASE,
         None => words::NO_SNAPSHOT,
     };
-    let files = words::in_files(state.bytes.size, state.files);
     html! {
         <div class={classes!("place", "saved", is_saved.then_some("changed"))}>
-            { canvas.heading(words::TREE_SNAPSHOT, None, buttons::tree_snapshot(canvas)) }
+            { canvas.heading(Panel::Database, words::TREE_SNAPSHOT, None, buttons::of_box(canvas, Panel::Database, false)) }
+            { files::others(canvas, false) }
             { state.snapshot.as_ref().map(|tree| nodes(canvas, tree, &|_| false)) }
             <div class="notes"><p class={classes!("note", is_received.then_some("marked"))}>{ remark.html() }</p></div>
-            { gauge::draw(state.bytes, 0, &words::down_from(files, state.bytes.before.map(size))) }
         </div>
     }
 }
 
-fn nodes(canvas: &Canvas<'_>, tree: &TreeSample, arrives: &dyn Fn(&Tile) -> bool) -> Html {
+pub(super) fn nodes(
+    canvas: &Canvas<'_>,
+    tree: &TreeSample,
+    arrives: &dyn Fn(&Tile) -> bool,
+) -> Html {
     let others = Tile { count: tree.others, ..Tile::one(0, None, TileState::Plain) };
     let newest = tree
         .nodes
@@ -69,7 +72,7 @@ fn nodes(canvas: &Canvas<'_>, tree: &TreeSample, arrives: &dyn Fn(&Tile) -> bool
     let detail = &|tile: &Tile| {
         let node = tree.nodes.iter().find(|node| Some(&node.label) == tile.label.as_ref());
         let key = node.map(|node| (node.position, node.label.key().map(str::to_owned)));
-        Detail { panel: Panel::Keys, entry: None, key }
+        Detail { key, ..Detail::of(Panel::Keys) }
     };
     let row =
         Row { canvas, unit: Unit::Nodes, room: canvas.size.room, is_flat: false, arrives, detail };

@@ -269,8 +269,19 @@ fn purge_shrinks_the_log_although_its_oldest_file_is_small() {
     for line in ["Write", "crash n1", "restart n1", "WriteMany"] {
         make_move(&mut tab, line);
     }
-    let log_bytes =
-        |tab: &mut Tab| tab.frames().pop().unwrap().view.storage.unwrap().wal.gauge.size;
+    let log_bytes = |tab: &mut Tab| {
+        tab.frames()
+            .pop()
+            .unwrap()
+            .view
+            .storage
+            .unwrap()
+            .wal
+            .files
+            .iter()
+            .map(|file| file.used_bytes)
+            .sum::<u64>()
+    };
     let before = log_bytes(&mut tab);
     make_move(&mut tab, "Purge n1");
     let after = log_bytes(&mut tab);

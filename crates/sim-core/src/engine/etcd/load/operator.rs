@@ -28,6 +28,7 @@ use crate::engine::etcd::{Command, Maintenance, MemberCommand};
 use crate::machine::{Blame, Machine, Power};
 use crate::rng::{Consumer, Stream};
 use crate::scenario::error::Problem;
+use crate::scenario::node::Context;
 use crate::scenario::word::Words;
 use crate::scenario::yes_or_no;
 use crate::workload::{Host, LoadCommand, LoadEnd, Quota, Running, Stored, Workload};
@@ -66,7 +67,7 @@ const SETTINGS: [&str; 5] = ["think", "hurry", "defrag", "for", "count"];
 impl Workload for Operator {
     type Running = RunningOperator;
 
-    fn parse(words: &mut Words) -> Result<Operator, Problem> {
+    fn parse(words: &mut Words, _: Context) -> Result<Operator, Problem> {
         let think = Span { low_ns: SECOND_NS, high_ns: 5 * SECOND_NS };
         let until = LoadEnd::Never;
         let mut operator = Operator { think, hurries: false, defragments: false, until };

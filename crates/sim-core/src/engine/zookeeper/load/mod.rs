@@ -23,6 +23,7 @@ use crate::engine::{Ended, PATIENCE_NS};
 use crate::rng::{Consumer, Stream};
 use crate::scenario::as_line::OfAction;
 use crate::scenario::error::Problem;
+use crate::scenario::node::Context;
 use crate::scenario::word::{Words, quoted};
 use crate::scenario::{Action, KeyPattern, VALUE_BYTES_MAX, small};
 use crate::workload::{
@@ -74,7 +75,7 @@ impl Default for Sessions {
 impl Workload for Sessions {
     type Running = RunningSessions;
 
-    fn parse(words: &mut Words) -> Result<Sessions, Problem> {
+    fn parse(words: &mut Words, _: Context) -> Result<Sessions, Problem> {
         let mut load = Sessions::default();
         for (name, value, word) in words.settings("`clients=3`")? {
             match name.as_str() {

@@ -3,6 +3,7 @@
 //! Record positions are cached, so only data appended since the last frame is scanned. The displayed rows are decoded
 //! again for every frame, so a flipped byte shows at once.
 
+mod records;
 mod tiles;
 
 use files::checksum::crc32c_append;
@@ -26,8 +27,7 @@ use sim::view::{
 };
 
 pub(super) use self::tiles::fates;
-use super::directory::{self, Pages};
-use super::{recovery, revisions};
+use super::{pages, recovery, revisions};
 
 /// The maximum number of records drawn per segment.
 const TICKS: u64 = 60;
@@ -40,14 +40,17 @@ const BROKEN_FRAME_BYTES: u64 = 64;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
-    databases: Map<Node, Option<Pages>>,
+    pub(super) pages: pages::Cache,
     pub(super) recovery: recovery::Cache,
     pub(super) rows: revisions::Cache,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Log {
+    /// The segments up to the first whose frames cannot be followed.
     segments: Vec<KnownSegment>,
+    /// The number of all segments.
+    files: usize,
     places: Vec<KnownRecord>,
     /// The checksum chain after the last record.
     crc: u32,
@@ -56,6 +59,8 @@ pub(super) struct Log {
     is_cut_short: bool,
     /// The number of the first record with a wrong checksum.
     first_damaged: Option<usize>,
+    /// The numbers of the entries that later records replace, in ascending order.
+    overwritten: Vec<usize>,
     /// Records that name a snapshot, each with its index and term.
     marks: Vec<(usize, SnapshotMark, u64)>,
     /// Entries and commit index of the records before the first damaged one.
@@ -68,6 +73,7 @@ pub(super) struct Log {
 struct KnownSegment {
     name: SegmentName,
     file: FileId,
+    is_name_synced: bool,
     /// The offset of the segment's next record.
     end: u64,
 }
@@ -119,9 +125,6 @@ pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) ->
     let shown = query.wal.of(total);
     let at = |number| usize::try_from(number).expect("records are counted in memory");
     let places = &log.places[at(shown.start)..at(shown.end)];
-    let is_seen = query.wal.rows > 0;
-    let directory = is_seen
-        .then(|| directory::view(cache.databases.get_or_default(node), disk, log.marks(disk)));
     let light = |place| {
         let mut row = log.row(disk, place, wal_row_without_fields)?;
         row.piece.bytes = Vec::new();
@@ -129,7 +132,7 @@ pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) ->
     };
     let of_entry = query.entry.filter(|_| query.record.is_none()).and_then(|at| log.number_of(at));
     WalView {
-        segments: (0..log.segments.len()).map(|at| log.segment(disk, at, is_seen)).collect(),
+        segments: log.segments.iter().map(|segment| segment.view(disk)).collect(),
         rows: places.iter().filter_map(light).collect(),
         first: shown.start,
         total,
@@ -138,7 +141,6 @@ pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) ->
             .and_then(|number| Some((number as u64, log.row(disk, &log.places[number], wal_row)?))),
         flipped: Vec::new(),
         damage: log.damage.clone(),
-        directory,
     }
 }
 
@@ -169,8 +171,13 @@ fn segments(disk: &Disk) -> Vec<KnownSegment> {
         .iter()
         .filter_map(|entry| {
             let name = SegmentName::parse(&entry.name)?;
-            let file = disk.open(&format!("{LOG_DIR}/{}", entry.name)).ok()?;
-            Some(KnownSegment { name, file, end: 0 })
+            let path = format!("{LOG_DIR}/{}", entry.name);
+            Some(KnownSegment {
+                name,
+                file: disk.open(&path).ok()?,
+                is_name_synced: disk.is_name_durable(&path),
+                end: 0,
+            })
         })
         .collect()
 }
@@ -227,12 +234,17 @@ impl Log {
         if !self.is_still_there(disk, &found) {
             *self = Log { corruptions: disk.corruptions(), ..Log::default() };
         }
-        self.damage = None;
+        (self.damage, self.files) = (None, found.len());
         for (index, segment) in found.into_iter().enumerate() {
-            if index >= self.segments.len() {
-                self.segments.push(segment);
+            // Without the rest of a segment, the checksums in later segments cannot be checked.
+            if self.damage.is_some() {
+                break;
             }
-            if index + 1 >= self.segments.len() && self.damage.is_none() {
+            match self.segments.get_mut(index) {
+                Some(known) => known.is_name_synced = segment.is_name_synced,
+                None => self.segments.push(segment),
+            }
+            if index + 1 >= self.segments.len() {
                 self.read_on(disk, index);
             }
         }
@@ -266,24 +278,6 @@ impl Log {
             .all(is_unchanged)
     }
 
-    /// Builds a segment's view, with a sample of its records if `is_seen`.
-    fn segment(&self, disk: &Disk, at: usize, is_seen: bool) -> SegmentView {
-        let view = self.segments[at].view(disk);
-        if !is_seen {
-            return view;
-        }
-        let first = self.places.partition_point(|place| place.segment < at);
-        let places = &self.places[first..];
-        let places = &places[..places.partition_point(|place| place.segment == at)];
-        let tick = |place: &KnownRecord| TickView {
-            offset: place.offset,
-            kind: place.kind,
-            synced: disk.is_durable(self.segments[at].file, place.range()),
-        };
-        let ticks = ticks(places, view.used_bytes, |place| place.offset, tick);
-        SegmentView { ticks, ..view }
-    }
-
     /// The snapshots that records name, and whether their files are there.
     fn marks(&self, disk: &Disk) -> Vec<SnapshotMark> {
         let mark = |(segment, mark, term): &(usize, SnapshotMark, u64)| {
@@ -303,7 +297,8 @@ impl Log {
                 Ok(Some(frame)) => frame,
                 Ok(None) => break,
                 Err(error) => {
-                    self.is_cut_short = error == FrameError::UnexpectedEof;
+                    self.is_cut_short =
+                        error == FrameError::UnexpectedEof && index + 1 == self.files;
                     self.damage = Some(damage(&tail, start + at, error));
                     break;
                 }
@@ -334,6 +329,7 @@ impl Log {
         match tick_kind(record) {
             TickKind::Entry => {
                 let entry = raftpb::Entry::decode(data).ok()?;
+                self.overwrite_from(entry.index);
                 self.outline.append(entry.index, entry.term);
                 return Some(entry.index);
             }
@@ -344,6 +340,20 @@ impl Log {
             TickKind::Other => {}
         }
         None
+    }
+
+    /// Notes that a new entry replaces the entries from its index on.
+    fn overwrite_from(&mut self, index: u64) {
+        let entries = self.places.iter().enumerate().rev().filter(|(_, place)| place.index > 0);
+        let mut replaced: Vec<usize> = entries
+            .take_while(|(_, place)| place.index >= index)
+            .map(|(number, _)| number)
+            .collect();
+        replaced.reverse();
+        if let Some(first) = replaced.first() {
+            self.overwritten.retain(|number| number < first);
+            self.overwritten.append(&mut replaced);
+        }
     }
 
     /// The number of an entry's newest record, or of the damaged record that makes the entry unreadable.
@@ -359,6 +369,11 @@ impl Log {
         // A purged record maps to the oldest remaining record.
         let up_to = |byte| self.places.partition_point(|place| begins(place) <= byte).max(1);
         byte.map_or(self.places.len(), up_to).min(self.places.len()).checked_sub(1)
+    }
+
+    fn survives(&self, disk: &Disk, place: &KnownRecord) -> bool {
+        let segment = &self.segments[place.segment];
+        segment.is_name_synced && disk.is_durable(segment.file, place.range())
     }
 
     fn frame(&self, disk: &Disk, place: &KnownRecord) -> Option<Bytes> {
@@ -377,6 +392,12 @@ impl Log {
         Some(content_of(entry.r#type, entry.term, &entry.data.unwrap_or_default()))
     }
 
+    /// Returns the commit index of a hard state.
+    fn commit(&self, disk: &Disk, place: &KnownRecord) -> Option<u64> {
+        let record = (place.kind == TickKind::State).then(|| self.record(disk, place))??;
+        Some(raftpb::HardState::decode(record.data?).ok()?.commit)
+    }
+
     /// `read` makes the row of the frame, as [`wal_row`] does.
     fn row(
         &self,
@@ -386,13 +407,13 @@ impl Log {
     ) -> Option<WalRow> {
         let segment = &self.segments[place.segment];
         let frame = self.frame(disk, place)?;
-        let synced = disk.is_durable(segment.file, place.range());
+        let synced = self.survives(disk, place);
         let mut row = read(segment.name.sequence, place.offset, &frame, place.chain);
         // Checksums are chained, so an intact record can fail its check because of the one before it.
         let first = self.first_damaged.map(|number| &self.places[number]);
         if first.is_some_and(|first| (first.segment, first.offset) == (place.segment, place.offset))
         {
-            let is_last = place.segment + 1 == self.segments.len();
+            let is_last = place.segment + 1 == self.files;
             row.is_torn = is_last && framed(place.offset, &frame).has_zero_sector();
             mark_damage(&mut row.piece, row.is_torn, decode(&frame).is_some());
         }

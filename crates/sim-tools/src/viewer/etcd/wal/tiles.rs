@@ -5,6 +5,7 @@ use sim::view::{DiskLog, Tile, TileState};
 
 use super::{Cache, KnownRecord, Log, wal_row_without_fields};
 use crate::viewer::etcd::storage::label;
+use crate::viewer::log_files;
 use crate::viewer::readers::{Row, Subject, fate};
 
 impl Cache {
@@ -13,12 +14,14 @@ impl Cache {
         let snapshot = Some(self.outline(subject.node, disk).sentinel.0).filter(|index| *index > 0);
         let log = self.logs.get_or_default(subject.node);
         let (synced, unsynced) = log.split(disk);
-        let synced = log.tiles(disk, synced, subject.selected, &|_| TileState::Plain);
-        let unsynced = log.tiles(disk, unsynced, subject.selected, &|_| TileState::Unsynced);
+        let commit = synced.iter().rev().find_map(|place| log.commit(disk, place));
+        let synced = log.tiles(disk, synced, subject.query.entry, &|_| TileState::Plain);
+        let unsynced = log.tiles(disk, unsynced, subject.query.entry, &|_| TileState::Unsynced);
         let last = unsynced.last().or(synced.last()).map_or(0, |tile| tile.last);
         let damaged = log.damaged(disk).map(|(_, state)| Tile::one(last + 1, None, state));
-        let files = log.segments.len() as u64;
-        DiskLog { synced, unsynced, damaged, files, snapshot, ..DiskLog::default() }
+        let mut wal = DiskLog { synced, unsynced, damaged, snapshot, commit, ..DiskLog::default() };
+        log_files::complete(&mut wal, log, subject, disk);
+        wal
     }
 }
 
@@ -48,8 +51,7 @@ impl Log {
 
     /// Splits the intact records after the last synced one.
     fn split(&self, disk: &Disk) -> (&[KnownRecord], &[KnownRecord]) {
-        let is_synced =
-            |place: &KnownRecord| disk.is_durable(self.segments[place.segment].file, place.range());
+        let is_synced = |place: &KnownRecord| self.survives(disk, place);
         self.intact().split_at(self.intact().iter().rposition(is_synced).map_or(0, |last| last + 1))
     }
 

@@ -1,4 +1,4 @@
-//! The Keys panel: each key with its revisions ([`revisions`]) and earlier values, and the database size ([`room`]).
+//! The opened key index: each key with its revisions ([`revisions`]) and earlier values, and the last compaction.
 
 use std::rc::Rc;
 
@@ -9,17 +9,16 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
-use crate::actions::{Actions, use_actions};
+use crate::actions::use_actions;
 use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
-use crate::panels::server::acts::{doing, explained};
+use crate::panels::server::acts::explained;
 use crate::panels::size::use_size;
-use crate::panels::text::{ToHtml as _, counted, slotted, within};
+use crate::panels::text::{ToHtml as _, counted, slotted, with_code, within};
 use crate::words;
 use web_protocol::quantity::count;
 
 use super::revisions::{self, Strip};
-use super::space;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -47,14 +46,14 @@ pub(super) fn Keys(props: &Props) -> Html {
                 { counted(&words::at_revision(None), store.revision) }
                 { how_many(store) }
                 if store.compact_revision > 0 { <span>{ words::compacted(store.compact_revision) }</span> }
-                <span class="cutting">{ steps(history, &asks) }{ compacting(&actions, store, history) }</span>
+                <span class="cutting">{ steps(history, &asks) }</span>
             </p>
             if store.keys.is_empty() {
                 <div class="empty"><p>{ words::NO_KEYS.html() }</p></div>
             } else {
                 <Revisions store={store.clone()} open={props.open.clone()} pointed={props.pointed.clone()} at={props.at} {asks} />
             }
-            { space::room(history) }
+            <p class="room">{ with_code(&words::compaction(history.compaction.as_ref())) }</p>
             <div class="picture-acts">{ explained(&words::explain_keys(store, history)) }</div>
         </>
     }
@@ -84,13 +83,6 @@ pub(crate) fn steps(history: &HistoryView, asks: &Asks) -> Html {
                 onclick={asks.cut.reform(|_: MouseEvent| None)}>{ "▸|" }</button>
         </>
     }
-}
-
-/// Draws the previewed compaction.
-fn compacting(actions: &Actions, store: &StoreView, history: &HistoryView) -> Html {
-    let at = history.at;
-    let line = (at > store.compact_revision).then(|| format!("compact {at}"));
-    doing(actions, &words::compact_at(line.as_deref()), words::CUT, line)
 }
 
 #[derive(Properties, PartialEq)]

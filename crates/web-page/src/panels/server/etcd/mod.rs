@@ -4,7 +4,6 @@ mod ents;
 pub(crate) mod keys;
 mod raft;
 mod revisions;
-mod space;
 mod turns;
 
 use sim_view::NodeView;
@@ -43,6 +42,7 @@ pub(super) fn draw(
         | Panel::Leader
         | Panel::Raft
         | Panel::Wal
+        | Panel::Database
         | Panel::Sessions
         | Panel::Recovery => html! {
             <Raft node={node.node} raft={etcd.raft.clone()} picked={inspected.entry} follows={inspected.follows()} facts={Facts::of(node)} />

@@ -1,9 +1,8 @@
-//! The ZooKeeper-specific panels: transactions, snapshots, the node tree, sessions and the ensemble protocol.
+//! The ZooKeeper-specific panels: transactions, the node tree, sessions and the ensemble protocol.
 
 mod ensemble;
-mod files;
+mod queue;
 pub(crate) mod sessions;
-mod snapshots;
 mod transactions;
 mod tree;
 
@@ -14,11 +13,11 @@ use crate::actions::Actions;
 use crate::model::engine::inside::Zookeeper;
 use crate::model::inspected::Panel;
 use crate::model::view_model::Part;
+use crate::panels::text::within;
 use crate::words::{self, EngineText};
 
 use super::{Props, empty, explained};
 use ensemble::Pointed;
-pub(super) use files::files;
 use transactions::Transactions;
 
 /// Draws a tab.
@@ -59,12 +58,13 @@ pub(super) fn draw(
         | Panel::Raft
         | Panel::Loop
         | Panel::Wal
+        | Panel::Database
         | Panel::Recovery => {
             let picture = html! {
                 <>
+                    if !is_story { { queue::draw(inside.queue) }{ within("p", "note", words::disk::ALL_LOGGED) } }
                     <Transactions transactions={inside.transactions.clone()} mode={engine.part(Part::of(node))} {is_ensemble}
                         applied={node.applied} picked={inspected.entry} follows={inspected.follows()} />
-                    { snapshots::draw(&inside.snapshots) }
                 </>
             };
             let sentences = if is_ensemble {

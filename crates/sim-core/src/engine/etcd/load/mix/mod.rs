@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::{MILLISECOND_NS, SECOND_NS, Span, print_size, print_time};
 use crate::engine::etcd::{Keys, Until};
 use crate::scenario::error::Problem;
+use crate::scenario::node::Context;
 use crate::scenario::word::{Word, Words, quoted};
 use crate::scenario::{KeyPattern, VALUE_BYTES_MAX, small};
 use crate::workload::{Host, LoadEnd, Workload, parse_rate};
@@ -143,7 +144,7 @@ const SETTINGS: [&str; 14] = [
 impl Workload for Mix {
     type Running = RunningMix;
 
-    fn parse(words: &mut Words) -> Result<Mix, Problem> {
+    fn parse(words: &mut Words, _: Context) -> Result<Mix, Problem> {
         let mut mix = Mix::default();
         let mut weights = None;
         for (name, value, word) in words.settings("`clients=3`")? {

@@ -1,24 +1,16 @@
-//! An overview of a server's data directory: log segments with a tick per record, snapshots and database pages.
+//! The maps of an opened data directory: log segments with a tick per record, snapshots and database pages.
 //!
 //! Clicking an element shows its bytes.
 
-use phrase::Text;
-use sim_view::{
-    DirectoryView, Node, PageUse, PagesView, SegmentView, SnapshotMark, TickKind, WalRow, WalView,
-};
+use sim_view::{DirectoryView, PageUse, PagesView, SegmentView, SnapshotMark, TickKind, WalRow};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::actions::Actions;
 use crate::model::inspected::RecordPick;
-use crate::model::page::PageEvent;
 use crate::panels::glyph::{drawn, path};
-use crate::panels::menu::{dropping, heading, menu};
-use crate::panels::text::within;
+use crate::panels::size::pointed_part;
 use crate::words;
-
-use super::acts::{doing, explained};
 
 /// Width of a segment in SVG units.
 const WIDTH: u64 = 1000;
@@ -27,32 +19,9 @@ const CELLS: usize = 56;
 /// Width of a cell with its gap.
 const CELL: usize = 11;
 
-pub(super) fn directory(
-    actions: &Actions,
-    node: Node,
-    wal: &WalView,
-    shown: &DirectoryView,
-) -> Html {
-    let chosen = wal.record.as_ref().map(|(_, record)| record);
-    let open = {
-        let actions = actions.clone();
-        Callback::from(move |number| actions.open_disk(node, Some(number)))
-    };
-    html! {
-        <section class="directory" aria-label={words::DIRECTORY.spoken()}>
-            { log(&wal.segments, shown, chosen, &actions.dispatching(PageEvent::PickRecord)) }
-            if let Some(pages) = &shown.pages { { database(pages, &[], &open) } }
-            <div class="picture-acts">
-                { acts(actions, node, wal) }
-                { explained(&words::explain_directory(wal.total, Some(&shown.snapshots))) }
-            </div>
-        </section>
-    }
-}
-
 /// Draws the segments, the preallocated next segment and the snapshots that records refer to. `pick` receives the
 /// clicked byte.
-pub(crate) fn log(
+pub(super) fn log(
     segments: &[SegmentView],
     shown: &DirectoryView,
     chosen: Option<&WalRow>,
@@ -120,20 +89,10 @@ fn segment(
 fn pointed(segment: &SegmentView, pick: &Callback<RecordPick>) -> Callback<MouseEvent> {
     let (pick, seq, span) = (pick.clone(), segment.seq, span(segment));
     Callback::from(move |event: MouseEvent| {
-        // Yew handles all events at the root, so the current target is not this element.
-        let under = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-        let drawing = under.and_then(|under| under.closest(".segment").ok().flatten());
-        let Some(area) = drawing.map(|drawing| drawing.get_bounding_client_rect()) else { return };
-        let share = (f64::from(event.client_x()) - area.left()) / area.width().max(1.0);
-        pick.emit(RecordPick { segment: seq, offset: part(span, share) });
+        if let Some(offset) = pointed_part(&event, ".segment", span) {
+            pick.emit(RecordPick { segment: seq, offset });
+        }
     })
-}
-
-#[expect(clippy::cast_precision_loss, reason = "a pixel is coarser")]
-#[expect(clippy::cast_possible_truncation, reason = "at most the whole")]
-#[expect(clippy::cast_sign_loss, reason = "clamped")]
-fn part(whole: u64, share: f64) -> u64 {
-    (whole as f64 * share.clamp(0.0, 1.0)) as u64
 }
 
 /// Draws a `.snap` file, linked to its snapshot record.
@@ -147,7 +106,7 @@ fn snapshot(mark: &SnapshotMark, pick: &Callback<RecordPick>) -> Html {
 }
 
 /// Draws the database pages. `open` receives the clicked page number. Cells in `damaged` are crossed out.
-pub(crate) fn database(pages: &PagesView, damaged: &[usize], open: &Callback<u64>) -> Html {
+pub(super) fn database(pages: &PagesView, damaged: &[usize], open: &Callback<u64>) -> Html {
     let at = |cell: usize| (cell % CELLS * CELL, cell / CELLS * CELL);
     let path = |is_for: PageUse| {
         let cells = pages.cells.iter().enumerate().filter(|(_, (one, _))| *one == is_for);
@@ -184,27 +143,4 @@ pub(crate) fn database(pages: &PagesView, damaged: &[usize], open: &Callback<u64
             <p>{ words::pages(pages) }</p>
         </div>
     }
-}
-
-/// Draws the menu of faults for the selected record. Storage has the faults of the whole disk.
-pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
-    let record = wal.record.as_ref().map(|(_, record)| record);
-    let segment =
-        record.and_then(|record| wal.segments.iter().find(|one| one.seq == record.segment));
-    let place = record.zip(segment).map(|(record, segment)| {
-        let path = format!("{}/{}", actions.page().engine.log_folder, segment.name);
-        (path, record.piece.offset + record.piece.length / 2, record.synced)
-    });
-    let flip = place.as_ref().map(|(path, at, _)| format!("flip {node} {path} {at}"));
-    let lose = place.as_ref().filter(|(_, _, synced)| !synced);
-    let lose = lose.map(|(path, at, _)| format!("disk forget {node} {path} {}", at / 4096));
-    let fault = |(word, title): (Text, Text), line| {
-        within("li", "", doing(actions, word.spoken(), title, line))
-    };
-    let items = vec![
-        heading(words::SELECTED_RECORD),
-        fault(words::FLIP_BIT, flip),
-        fault(words::LOSE_PAGE, lose),
-    ];
-    menu("faults-menu", "", None, dropping(words::DISK_FAULTS), items)
 }

@@ -1,0 +1,230 @@
+//! Describes a database as its tree and its pages, from the disk alone.
+//!
+//! The tree is read from the durable image. A commit that is under way shows in the live image, and one that a power cut
+//! has interrupted shows in the live image just before that cut.
+
+mod levels;
+mod opened;
+pub(crate) mod tree;
+
+use bolt::{File, Meta};
+use disk::{Disk, FileId, PAGE_BYTES};
+use phrase::Say as _;
+use sim::base::Node;
+use sim::engine::etcd::SNAP_DIR;
+use sim::engine::etcd::sizes::{durable, file_id};
+use sim::view::{
+    DatabaseView, FileRole, Mark, MetaPage, Opened, PagePick, PageStrip, PageTree, Stage,
+};
+
+use self::levels::Levels;
+use self::tree::{Tree, live, unfinished};
+use super::storage::role;
+use crate::viewer::readers::{Subject, is_by_hand};
+
+/// The most cells in a file's strip.
+const CELLS: u64 = 96;
+
+/// The tree that was built last.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cache(Option<(Key, Box<PageTree>)>);
+
+/// Everything that a tree depends on.
+#[derive(Clone, Debug, PartialEq)]
+struct Key {
+    file: (Node, FileId, u32),
+    metas: (Meta, Option<Meta>),
+    unsynced: Vec<u64>,
+    database: Option<DatabaseView>,
+    is_running: bool,
+    is_cut: bool,
+    /// The revisions that stand out.
+    revisions: Vec<u64>,
+    pick: Option<PagePick>,
+}
+
+impl Cache {
+    pub(super) fn tree(
+        &mut self,
+        subject: &Subject<'_>,
+        disk: &Disk,
+        database: Option<&DatabaseView>,
+    ) -> Option<Box<PageTree>> {
+        let (id, file) = (file_id(disk)?, durable(disk)?);
+        let is_running = subject.server.is_some() && subject.stage() != Some(Stage::Load);
+        let is_current =
+            |after: &Disk| durable(after).is_some_and(|left| left.meta() == file.meta());
+        let cut = subject.power_cut.filter(|cut| {
+            !is_running && file_id(&cut.before) == Some(id) && is_current(&cut.after)
+        });
+        let written = cut.map_or(disk, |cut| &cut.before);
+        let rows = database.iter().flat_map(|database| &database.rows);
+        let newest =
+            rows.filter(|tile| tile.label.as_ref().is_some_and(is_by_hand)).map(|tile| tile.last);
+        let key = Key {
+            file: (subject.node, id, disk.corruptions()),
+            metas: (*file.meta(), live(written).map(|file| *file.meta())),
+            unsynced: written.unsynced_pages(id),
+            database: database.cloned(),
+            is_running,
+            is_cut: cut.is_some(),
+            revisions: newest
+                .chain(subject.writes.iter().filter_map(|write| write.revision))
+                .collect(),
+            pick: if let Some(Opened::Database(pick)) = subject.query.opened { pick } else { None },
+        };
+        if self.0.as_ref().is_none_or(|(known, _)| *known != key) {
+            let tree = Trees::read(&key, file, written).view(disk);
+            self.0 = Some((key, Box::new(tree)));
+        }
+        self.0.as_ref().map(|(_, tree)| tree.clone())
+    }
+}
+
+/// The trees in one file.
+struct Trees<'a> {
+    key: &'a Key,
+    durable: Tree,
+    /// The tree of an unfinished commit.
+    next: Option<Tree>,
+    /// The tree before the last commit, while no later commit can have overwritten its pages.
+    previous: Option<Tree>,
+}
+
+impl<'a> Trees<'a> {
+    fn read(key: &'a Key, file: File, written: &Disk) -> Trees<'a> {
+        let next = unfinished(written, file.meta()).map(Tree::of);
+        let older = file.metas().into_iter().flatten().find(|meta| meta != file.meta());
+        let previous = older
+            .filter(|_| key.is_running && next.is_none())
+            .map(|meta| Tree::of(file.with_meta(meta)));
+        Trees { key, durable: Tree::of(file), next, previous }
+    }
+
+    fn view(&self, disk: &Disk) -> PageTree {
+        let (next, Key { revisions, pick, .. }) = (self.next.as_ref(), self.key);
+        let levels = Levels {
+            tree: &self.durable,
+            mark: &|id| Some(self.mark(id)),
+            is_replaced: &|id| next.is_some_and(|next| !next.has(id) || self.is_unsynced(id)),
+            revisions,
+            pick: *pick,
+        };
+        let copies = next.map(|tree| {
+            Levels { tree, mark: &|id| self.copy_mark(id), is_replaced: &|_| false, ..levels }
+                .build()
+        });
+        // Damage inside a leaf shows only when its rows are read.
+        let hidden = || self.durable.file.check().problems.into_iter().next();
+        let damage = self.durable.problem().or_else(|| self.key.database.is_none().then(hidden)?);
+        let (now, kept) = (live(disk), next.filter(|_| !self.key.is_cut));
+        let metas = self.metas(now.as_ref().unwrap_or(&self.durable.file));
+        PageTree {
+            metas,
+            levels: levels.build(),
+            copies: copies.unwrap_or_default(),
+            file: self.strip(metas, damage.as_ref().map(|problem| problem.page)),
+            damage: damage.map(|problem| problem.say()),
+            opened: pick
+                .zip(now)
+                .and_then(|(pick, now)| opened::page(pick, &now, [kept, Some(&self.durable)])),
+        }
+    }
+
+    fn page_bytes(&self) -> u64 {
+        self.durable.file.meta().page_bytes.into()
+    }
+
+    fn is_unsynced(&self, id: u64) -> bool {
+        self.key.unsynced.binary_search(&id.saturating_mul(self.page_bytes())).is_ok()
+    }
+
+    /// Returns the mark of a page in the durable tree.
+    fn mark(&self, id: u64) -> Mark {
+        if self.previous.as_ref().is_some_and(|previous| !previous.has(id)) {
+            Mark::Changed
+        } else {
+            Mark::Durable
+        }
+    }
+
+    /// Returns the mark of a page in the next tree, unless both trees share it.
+    fn copy_mark(&self, id: u64) -> Option<Mark> {
+        match self.is_unsynced(id) {
+            false if self.durable.has(id) => None,
+            _ if self.key.is_cut => Some(Mark::Lost),
+            true => Some(Mark::Unsynced),
+            false => Some(Mark::Changed),
+        }
+    }
+
+    fn metas(&self, now: &File) -> [MetaPage; 2] {
+        let current = *self.durable.file.meta();
+        let [first, second] = now.metas();
+        let (id, other) =
+            if self.durable.file.metas()[0] == Ok(current) { (0, second) } else { (1, first) };
+        let transaction = other.ok().map(|meta| meta.transaction);
+        let mark = match transaction {
+            None => Mark::Damaged,
+            Some(newer) if newer > current.transaction => Mark::Unsynced,
+            Some(_) => Mark::Removed,
+        };
+        let own = if self.previous.is_some() { Mark::Changed } else { Mark::Durable };
+        [
+            MetaPage { id, transaction: Some(current.transaction), mark: own },
+            MetaPage { id: 1 - id, transaction, mark },
+        ]
+    }
+
+    fn strip(&self, metas: [MetaPage; 2], damaged: Option<u64>) -> PageStrip {
+        let meta = self.durable.file.meta();
+        let mut used: Vec<(u64, u64, Mark)> =
+            metas.map(|meta| (meta.id, 1, meta.mark.max(Mark::Durable))).into();
+        used.extend(
+            self.durable.freelist().map(|ids| (ids.start, ids.end - ids.start, Mark::Durable)),
+        );
+        used.extend(self.durable.sound().map(|page| (page.id, page.pages, self.mark(page.id))));
+        let copies = self.next.iter().flat_map(Tree::sound);
+        used.extend(
+            copies.filter_map(|page| Some((page.id, page.pages, self.copy_mark(page.id)?))),
+        );
+        let pages = used.iter().map(|(id, pages, _)| id + pages).fold(meta.high_water, u64::max);
+        // The pages below a damaged page are not known to be free.
+        used.extend(
+            damaged.into_iter().flat_map(|id| [(0, pages, Mark::Durable), (id, 1, Mark::Damaged)]),
+        );
+        strip(self.page_bytes(), pages, &used)
+    }
+}
+
+/// Builds a strip from the runs of used pages: the first page, their number and their mark.
+fn strip(page_bytes: u64, pages: u64, used: &[(u64, u64, Mark)]) -> PageStrip {
+    let per_cell = pages.div_ceil(CELLS).max(1);
+    let cell = |page: u64| usize::try_from(page / per_cell).unwrap_or(usize::MAX);
+    let mut cells = vec![Mark::Free; cell(pages.saturating_add(per_cell - 1))];
+    let mut free = pages;
+    for &(first, count, mark) in used {
+        free = free.saturating_sub(count);
+        for own in
+            cells.get_mut(cell(first)..=cell(first.saturating_add(count - 1))).into_iter().flatten()
+        {
+            *own = mark.max(*own);
+        }
+    }
+    PageStrip { page_bytes, pages, free, per_cell, cells }
+}
+
+/// Describes the written pages of a defragmentation's copy, or of a database from the leader.
+pub(crate) fn next_file(disk: &Disk) -> Option<(String, PageStrip)> {
+    let files = disk.list(SNAP_DIR).ok()?;
+    let entry = files.into_iter().rfind(|entry| role(&entry.name) == FileRole::NextDatabase)?;
+    let page_bytes = PAGE_BYTES as u64;
+    let pages = Some(disk.data_end(entry.file).div_ceil(page_bytes)).filter(|pages| *pages > 0)?;
+    let mut used = vec![(0, pages, Mark::Durable)];
+    used.extend(
+        disk.unsynced_pages(entry.file)
+            .iter()
+            .map(|offset| (offset / page_bytes, 1, Mark::Unsynced)),
+    );
+    Some((entry.name, strip(page_bytes, pages, &used)))
+}

@@ -1,0 +1,73 @@
+//! Reads the selected page: its revisions, and its bytes with their fields.
+
+use std::ops::Range;
+
+use bolt::{File, Reached};
+use etcd_datadir::page_piece;
+use files::report::Piece;
+use phrase::{Say as _, say};
+use sim::view::{OpenedPage, PagePick};
+
+use super::tree::{Tree, revision, row};
+
+/// The most bytes that are shown.
+const BYTES_MAX: u64 = 4_096;
+/// More rows than a page of the usual size can hold.
+const ROWS_MAX: usize = 128;
+
+/// Opens a page of the first tree that has it, or else a meta page or a free page of `file`.
+pub(super) fn page(pick: PagePick, file: &File, trees: [Option<&Tree>; 2]) -> Option<OpenedPage> {
+    if let Some((tree, page)) =
+        trees.into_iter().flatten().find_map(|tree| Some((tree, tree.find(pick)?)))
+    {
+        return in_tree(pick, tree, page);
+    }
+    let PagePick::Id(id) = pick else { return None };
+    let range = range(file, id, 1)?;
+    let piece = if id < 2 {
+        page_piece(&file.bytes(range.clone()).ok()?, range.start, None)
+    } else {
+        let summary = if trees.into_iter().flatten().all(|tree| tree.is_free(id)) {
+            say!("No tree reaches this page. It keeps its old bytes until a commit reuses it.")
+        } else {
+            say!("This page belongs to the list of free pages, or may lie below a damaged page.")
+        };
+        Piece { summary, ..Piece::default() }
+    };
+    Some(OpenedPage { id, rows: Vec::new(), piece: part(piece, file, range)? })
+}
+
+fn in_tree(pick: PagePick, tree: &Tree, page: &Reached) -> Option<OpenedPage> {
+    let whole = range(&tree.file, page.id, page.pages)?;
+    let mut piece =
+        page_piece(&tree.file.bytes(whole.clone()).ok()?, whole.start, Some(&page.bucket));
+    piece.damage = page.kind.as_ref().err().map(|problem| problem.fault.say());
+    let pairs = tree.contents(page).unwrap_or_default().pairs;
+    let picked = pairs.iter().find(|pair| revision(pair).map(PagePick::Revision) == Some(pick));
+    let shown = picked.map_or(whole, |pair| {
+        pair.offset..pair.offset + (pair.key.len() + pair.value.len()) as u64
+    });
+    if picked.is_some() {
+        // One row has room for the fields inside its `key 3` and `value 3`.
+        piece.fields.retain(|field| !field.name.ends_with(|last: char| last.is_ascii_digit()));
+    }
+    let rows = (0..).zip(&pairs).filter_map(row).take(ROWS_MAX).collect();
+    Some(OpenedPage { id: page.id, rows, piece: part(piece, &tree.file, shown)? })
+}
+
+fn range(file: &File, id: u64, pages: u64) -> Option<Range<u64>> {
+    let page_bytes = u64::from(file.meta().page_bytes);
+    Some(id.checked_mul(page_bytes)?..id.checked_add(pages)?.checked_mul(page_bytes)?)
+}
+
+/// Narrows a piece to a range, and adds its bytes.
+fn part(mut piece: Piece, file: &File, range: Range<u64>) -> Option<Piece> {
+    let shown = range.start..range.end.min(range.start.saturating_add(BYTES_MAX));
+    piece.fields.retain(|field| shown.contains(&field.start) && field.end <= range.end);
+    Some(Piece {
+        offset: range.start,
+        length: range.end - range.start,
+        bytes: file.bytes(shown).ok()?.to_vec(),
+        ..piece
+    })
+}

@@ -1,0 +1,74 @@
+//! The head of the server panel: the path from the server to what is open, the four boxes in small, and the internals.
+
+use sim_view::{Node, StateView, StorageView, Transfer};
+use yew::prelude::*;
+
+use crate::actions::Actions;
+use crate::model::engine::Consensus;
+use crate::model::inspected::{Detail, Panel};
+use crate::model::page::PageEvent;
+use crate::panels::menu::{dropping, item, menu};
+use crate::panels::storage::going_to;
+use crate::panels::text::ToHtml as _;
+use crate::words::{self, EngineText, disk};
+
+use super::Props;
+
+pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: Node) -> Html {
+    let (shown, view) =
+        (props.inspected.tab, props.depth.as_ref().and_then(|depth| depth.storage.as_deref()));
+    let step = |panel: Panel, name: Html, is_last: bool| {
+        html! {
+            if is_last { { name } } else { <button class="link" onclick={going_to(actions, Detail::of(panel))}>{ name }</button> }
+        }
+    };
+    let has_detail = props.inspected.has_detail();
+    let internals = engine.facts.inside.iter().filter(|panel| !panel.is_storage());
+    let choice = |&panel: &Panel| {
+        item("", engine.panel(panel), Some(actions.changing(move || PageEvent::Show(panel))))
+    };
+    html! {
+        <div class="server-head">
+            <h2 class="who">{ step(Panel::Storage, words::inside_of(node).into(), shown == Panel::Storage) }</h2>
+            if shown != Panel::Storage { <p class="crumb">{ step(shown, engine.panel(shown).html(), !has_detail) }</p> }
+            if let Some(name) = view.filter(|_| has_detail).and_then(|view| detail(engine, view)) { <p class="crumb">{ name }</p> }
+            if shown != Panel::Storage { { small_boxes(actions, engine, shown, view.and_then(|view| view.transfer)) } }
+            { menu("internals-menu", "internals", None, dropping(words::INTERNALS), internals.map(choice).collect()) }
+        </div>
+    }
+}
+
+/// Names the opened record or page.
+fn detail(engine: &EngineText, view: &StorageView) -> Option<String> {
+    if let Some(opened) = &view.wal.opened {
+        let record = opened.nearby.iter().find(|one| one.offset == opened.row.piece.offset)?;
+        let position = record
+            .index
+            .map(|index| disk::position(index, engine.facts.consensus == Consensus::Raft));
+        return position.or_else(|| Some(record.kind.clone()));
+    }
+    let StateView::Revisions(state) = &view.state else { return None };
+    Some(disk::page(state.tree.as_ref()?.opened.as_ref()?.id))
+}
+
+/// Draws the switch between the boxes. The box at which a write has just arrived lights up.
+fn small_boxes(
+    actions: &Actions,
+    engine: &EngineText,
+    shown: Panel,
+    transfer: Option<Transfer>,
+) -> Html {
+    let active = transfer.map(|transfer| match transfer {
+        Transfer::Append(_) | Transfer::Fsync(_) => Panel::Wal,
+        Transfer::Apply(_) => Panel::Keys,
+        Transfer::Commit(_) | Transfer::Defragment | Transfer::Install => Panel::Database,
+    });
+    let one = |panel: Panel| {
+        let (name, onclick) = (
+            engine.panel(panel).spoken(),
+            actions.changing(move || PageEvent::OpenDetail(Detail::of(panel))),
+        );
+        html! { <button class={(active == Some(panel)).then_some("active")} aria-label={name} title={name} aria-pressed={(panel == shown).to_string()} {onclick} /> }
+    };
+    html! { <div class="small-boxes" role="group" aria-label={disk::BOXES.spoken()}>{ for Panel::BOXES.map(one) }</div> }
+}

@@ -1,0 +1,194 @@
+//! Draws files by name and size. A log file is a bar, to scale, and a record is a slice of it.
+
+use std::fmt::Write as _;
+
+use sim_view::{DiskFile, FileRole, LogFile, Mark, RecordSlice, StorageView, short_name};
+use web_protocol::quantity::size;
+use yew::prelude::*;
+
+use crate::model::engine::files::segment;
+use crate::model::inspected::{Detail, Panel, RecordPick};
+use crate::panels::size::pointed_part;
+use crate::panels::tile::hue;
+use crate::words::disk as words;
+
+use super::canvas::Canvas;
+use super::{going_to, row};
+
+/// The width of the longest bar in SVG units.
+pub(super) const WIDTH: u64 = 1_000;
+/// In a longer file that is nearly empty, the records would share a pixel.
+const TO_SCALE_BYTES: u64 = 128 << 10;
+/// The most bars in an opened box, and the most files without a bar.
+const OPENED_MAX: (usize, usize) = (24, 100);
+
+/// Returns the class of a mark.
+pub(super) fn look(mark: Mark) -> &'static str {
+    match mark {
+        Mark::Free => "is-free",
+        Mark::Removed => "is-removed",
+        Mark::Durable => "is-durable",
+        Mark::Changed => "is-changed",
+        Mark::Unsynced => "is-unsynced",
+        Mark::Lost => "is-lost",
+        Mark::Damaged => "is-damaged",
+    }
+}
+
+pub(super) fn detail(segment: u64, offset: u64) -> Detail {
+    Detail { record: Some(RecordPick { segment, offset }), ..Detail::of(Panel::Wal) }
+}
+
+/// Returns the bytes that the longest bar spans.
+pub(super) fn scale(view: &StorageView) -> u64 {
+    // The copy of a segment with a torn record keeps the scale, so that the cut shortens the bar.
+    let files =
+        view.files.iter().filter(|file| matches!(file.role, FileRole::Log | FileRole::Broken));
+    let used = view.wal.files.iter().map(|file| file.used_bytes).max().unwrap_or(0);
+    match files.map(|file| file.bytes).max().unwrap_or(0).max(used) {
+        longest @ ..=TO_SCALE_BYTES => longest.max(1),
+        // A scale that changes rarely lets the bar be seen to fill.
+        longest => (used * 5 / 4).next_power_of_two().max(4_096).min(longest),
+    }
+}
+
+/// Draws the log files. If there are too many, the oldest are only counted.
+pub(super) fn logs(canvas: &Canvas<'_>, is_open: bool) -> Html {
+    let mut files: Vec<&DiskFile> =
+        canvas.view.files.iter().filter(|file| file.role == FileRole::Log).collect();
+    ordered::sort_by_key(&mut files, |file| segment(&file.path));
+    // Beyond `roomy` files, each takes one line. Beyond `lines`, they share lines.
+    let (roomy, lines) = match (is_open, canvas.size.is_tall) {
+        (true, _) => (3, OPENED_MAX.0),
+        (false, true) => (4, 7),
+        (false, false) => (2, 4),
+    };
+    let limit = if is_open { lines } else { 2 * lines };
+    let hidden = if files.len() > limit { files.len() + 1 - limit } else { 0 };
+    let (is_dense, is_split) = (files.len() > roomy, !is_open && files.len() > lines);
+    let has_full_names = is_open && !is_dense && !canvas.size.is_tight();
+    html! {
+        <div class={classes!("log-files", is_dense.then_some("dense"), is_split.then_some("split"))}>
+            if hidden > 0 { <p class="more">{ words::more_files(&files[..hidden]) }</p> }
+            <>{ for files[hidden..].iter().map(|file| log_file(canvas, file, has_full_names, is_dense)) }</>
+        </div>
+    }
+}
+
+fn log_file(canvas: &Canvas<'_>, file: &DiskFile, has_full_name: bool, is_dense: bool) -> Html {
+    let log = canvas.view.wal.files.iter().find(|log| log.name == file.name());
+    let facts = match log {
+        _ if is_dense || file.mark == Mark::Removed || !file.is_name_synced => {
+            words::file_state(file)
+        }
+        Some(log) => {
+            let entries = log.entries.filter(|_| has_full_name || log.used_bytes == log.bytes);
+            let entries = entries.map(|entries| words::entries(entries, canvas.is_raft()) + " · ");
+            entries.unwrap_or_default() + &words::filled(log.used_bytes, log.bytes)
+        }
+        None => format!("{} · {}", words::NOT_READ, size(file.bytes)),
+    };
+    let name = if has_full_name { file.name().to_owned() } else { short_name(file.name()) };
+    html! {
+        <div key={&*file.path} class={classes!("disk-file", look(file.mark))} title={file.path.clone()} data-bytes={file.bytes.to_string()} data-records={log.map(|log| log.records.to_string())}>
+            <@{canvas.tag()} class="file-name" onclick={log.and_then(|log| canvas.opening(detail(log.seq, 0)))}>{ name }</@>
+            <span class="file-size">{ facts }</span>
+            <div class="file-bar">{ log.map(|log| bar(canvas, log)) }</div>
+        </div>
+    }
+}
+
+fn bar(canvas: &Canvas<'_>, file: &LogFile) -> Html {
+    let (scale, seq) = (scale(canvas.view), file.seq);
+    let (span, x) = (file.bytes.min(scale), |offset: u64| offset * WIDTH / scale);
+    let (mut lines, mut last) = (String::new(), 0);
+    for start in file.starts.iter().map(|start| x(*start)) {
+        if start >= last + 10 {
+            last = start;
+            _ = write!(lines, "M{start} 0V10");
+        }
+    }
+    let onclick = canvas.links.cloned().map(|actions| {
+        move |event: MouseEvent| {
+            // A slice has its own handler, and is drawn wider than its record.
+            let is_slice = event
+                .target_dyn_into::<web_sys::Element>()
+                .is_some_and(|under| under.has_attribute("data-offset"));
+            if let Some(offset) = pointed_part(&event, "svg", span).filter(|_| !is_slice) {
+                going_to(&actions, detail(seq, offset)).emit(event);
+            }
+        }
+    });
+    let (width, synced) = (x(span).max(1), x(file.synced_bytes));
+    let opened = canvas.view.wal.opened.as_ref().filter(|opened| opened.row.segment == seq);
+    html! {
+        <svg width={format!("{}.{}%", width / 10, width % 10)} viewBox={format!("0 0 {width} 10")} preserveAspectRatio="none" aria-hidden="true" {onclick}>
+            <rect class="records" width={synced.to_string()} height="10" />
+            if file.synced_bytes < file.used_bytes { <rect class="unsynced" x={synced.to_string()} width={(x(file.used_bytes) - synced).max(6).to_string()} height="10" /> }
+            <path class="starts" d={lines} />
+            if span < file.bytes { <path class="shortened" d="M930 11l15-12m-3 12l15-12" /> }
+            <g>{ slices(canvas, file, scale) }</g>
+            if let Some(offset) = file.replay_from { <path class="replay" d={format!("M{} 10V3l-7-3h14l-7 3", x(offset))} /> }
+            if let Some(opened) = opened { <rect class="window" x={x(opened.row.piece.offset).saturating_sub(8).to_string()} y="-1.5" width={(x(opened.row.piece.length) + 24).to_string()} height="13" /> }
+        </svg>
+    }
+}
+
+/// Draws the records that stand out. A small one is widened, and pushes its neighbor to the right.
+fn slices(canvas: &Canvas<'_>, file: &LogFile, scale: u64) -> Html {
+    let (least, mut end) = (if canvas.view.wal.opened.is_some() { 5 } else { 14 }, 0);
+    let slice = |record: &RecordSlice| {
+        let width = (record.length * WIDTH / scale).max(least);
+        let x = (record.offset * WIDTH / scale).max(end).min(WIDTH.saturating_sub(width));
+        end = x + width;
+        let (write, lit) =
+            canvas.write_id(canvas.log_unit(), record.index.unwrap_or(0), record.label.as_ref());
+        let class = classes!(
+            "slice",
+            record.label.as_ref().map(|label| hue(label.color())),
+            row::state(record.state),
+            lit
+        );
+        html! { <rect key={record.offset} {class} x={x.to_string()} width={width.to_string()} height="10" data-write={write} data-offset={record.offset.to_string()} onclick={canvas.opening(detail(file.seq, record.offset))} /> }
+    };
+    file.slices.iter().map(slice).collect()
+}
+
+/// Draws the files that have no bar. If there are too many, the least important are only counted.
+pub(super) fn others(canvas: &Canvas<'_>, is_open: bool) -> Html {
+    let in_database = super::database::next_name(canvas);
+    let has_bar = |file: &DiskFile| {
+        matches!(file.role, FileRole::Log | FileRole::Database) || Some(file.name()) == in_database
+    };
+    let mut files: Vec<&DiskFile> =
+        canvas.view.files.iter().filter(|file| !has_bar(file)).collect();
+    ordered::sort_by_key(&mut files, |file| match file.role {
+        FileRole::Snapshot(index) => (1, index),
+        FileRole::Broken | FileRole::NextDatabase => (2, 0),
+        FileRole::Log | FileRole::Database | FileRole::NextLog | FileRole::Other => (0, 0),
+    });
+    let limit = match (canvas.is_raft(), canvas.size.is_tall) {
+        _ if is_open => OPENED_MAX.1,
+        (true, false) => 2,
+        (true, true) | (false, false) => 4,
+        (false, true) => 8,
+    };
+    let hidden = files.len().saturating_sub(limit);
+    let one = |file: &&DiskFile| {
+        let is_newest = canvas.view.wal.snapshot.map(FileRole::Snapshot) == Some(file.role);
+        let is_removed = file.mark == Mark::Removed;
+        html! {
+            <p key={&*file.path} class={classes!("disk-file", look(file.mark), is_newest.then_some("newest"))} title={file.path.clone()} data-bytes={file.bytes.to_string()}>
+                <span class="file-name">{ short_name(file.name()) }</span>
+                <span class="file-size">{ words::file_state(file) }</span>
+                if let Some(role) = words::role(file, canvas.is_raft()).filter(|_| is_open && !is_removed) { <span class="file-size">{ "· " }{ role }</span> }
+            </p>
+        }
+    };
+    html! {
+        <div class="other-files">
+            if hidden > 0 { <p class="more">{ words::more_files(&files[..hidden]) }</p> }
+            <>{ for files[hidden..].iter().map(one) }</>
+        </div>
+    }
+}

@@ -1,0 +1,101 @@
+//! The opened database: its tree, its file, and the rows and fields of one page.
+
+use sim_view::{Mark, OpenedPage, PagePick, PageRow, PageTree, Revisions};
+use yew::prelude::*;
+
+use crate::model::inspected::{Form, Inspected};
+use crate::panels::server::explained;
+use crate::panels::server::hex::Record;
+use crate::panels::storage::buttons;
+use crate::panels::storage::canvas::Canvas;
+use crate::panels::storage::database::{alarm, detail, files, notes};
+use crate::panels::storage::files::look;
+use crate::panels::storage::page_tree::Drawing;
+use crate::panels::text::ToHtml as _;
+use crate::panels::tile::{code, hue};
+use crate::words::{disk, inside};
+
+use super::{DATABASE, piece};
+
+/// The fields of a page's header.
+const HEADER_FIELDS: usize = 4;
+/// The most fields of a page without revisions. *All bytes* has the others.
+const FIELDS_MAX: usize = 40;
+
+pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions, inspected: &Inspected) -> Html {
+    let Some(tree) = &state.tree else { return notes(canvas, state) };
+    html! {
+        <>
+            { alarm(canvas, state) }
+            { Drawing { canvas, tree, width: canvas.size.whole_width(), is_small: tree.opened.is_some() }.draw() }
+            if let Some(opened) = &tree.opened {
+                { page(canvas, opened, inspected) }
+            } else {
+                if inspected.page.is_some() { <p class="note">{ disk::NO_ROW.html() }</p> }
+                { files(canvas, state, tree, true) }{ notes(canvas, state) }{ legend(state, tree) }
+            }
+        </>
+    }
+}
+
+/// Names the marks that the files have now.
+fn legend(state: &Revisions, tree: &PageTree) -> Html {
+    let is_used = |mark: &Mark| {
+        tree.file.cells.contains(mark)
+            || state.next_file.iter().any(|(_, file)| file.cells.contains(mark))
+    };
+    let marks =
+        [Mark::Durable, Mark::Free, Mark::Changed, Mark::Unsynced, Mark::Lost, Mark::Damaged]
+            .into_iter()
+            .filter(is_used);
+    html! {
+        <div class="legend">
+            { for marks.map(|mark| html! { <span><svg aria-hidden="true"><rect class={look(mark)} width="100%" height="100%" /></svg>{ disk::mark(mark).html() }</span> }) }
+            <span>{ disk::page_size(&tree.file) }</span>
+            { explained(&disk::DATABASE_EXPLAINED) }
+        </div>
+    }
+}
+
+fn page(
+    canvas: &Canvas<'_>,
+    OpenedPage { id, rows, piece }: &OpenedPage,
+    inspected: &Inspected,
+) -> Html {
+    let row = |row: &PageRow| {
+        let pick = PagePick::Revision(row.revision);
+        html! {
+            <button class={classes!("tile", "flat", hue(row.label.color()))} aria-pressed={(inspected.page == Some(pick)).to_string()} onclick={canvas.opening(detail(pick))}>
+                <i>{ inside::revision(row.revision) }</i>{ code(&row.label) }
+            </button>
+        }
+    };
+    let (name, fields) = match inspected.page {
+        Some(PagePick::Revision(revision)) => (inside::revision(revision), FIELDS_MAX),
+        _ => (disk::page(*id), if rows.is_empty() { FIELDS_MAX } else { HEADER_FIELDS }),
+    };
+    let form = if inspected.form == Form::Bytes { Form::Bytes } else { Form::Fields };
+    // The rest of a page is unused. In a row, the last byte belongs to the value.
+    let end = piece.fields.iter().map(|field| field.end).max().unwrap_or(piece.offset);
+    let line = format!(
+        "flip {} {DATABASE} {}",
+        canvas.props.node,
+        end.saturating_sub(1).max(piece.offset)
+    );
+    let flip = canvas
+        .actions
+        .map(|actions| buttons::button(disk::FLIP_HERE, buttons::performing(actions, line)));
+    html! {
+        <>
+            if !rows.is_empty() { <div class="page-rows">{ for rows.iter().map(row) }</div> }
+            { super::revision(canvas, inspected) }
+            { piece::title(canvas, &name, piece, (form, &[Form::Fields, Form::Bytes]), flip.unwrap_or_default()) }
+            if form == Form::Bytes {
+                <Record piece={piece.clone()} />
+            } else {
+                if let Some(damage) = &piece.damage { <p class="note broken">{ damage.html() }</p> } else if piece.fields.is_empty() { <p class="note">{ piece.summary.html() }</p> }
+                { piece::fields(piece, fields, &disk::page_field) }
+            }
+        </>
+    }
+}

@@ -1,0 +1,72 @@
+//! The third depth: the named fields of one record, page or row, beside their bytes.
+
+use std::ops::Range;
+
+use files::report::Piece;
+use yew::prelude::*;
+
+use crate::model::fields::{Group, SECTOR_BYTES, bytes_at, groups, sectors};
+use crate::model::inspected::Form;
+use crate::model::page::PageEvent;
+use crate::panels::storage::canvas::Canvas;
+use crate::panels::text::ToHtml as _;
+use crate::words::{self, disk};
+
+/// The most bytes that a row shows.
+const BYTES: usize = 8;
+
+/// Draws the name and the place of a piece, the switch between its forms, and more buttons.
+pub(super) fn title(
+    canvas: &Canvas<'_>,
+    name: &str,
+    piece: &Piece,
+    (shown, forms): (Form, &[Form]),
+    buttons: Html,
+) -> Html {
+    let switch = |&form: &Form| {
+        let onclick = canvas.links.map(|actions| actions.changing(move || PageEvent::ShowAs(form)));
+        html! { <button aria-pressed={(form == shown).to_string()} {onclick}>{ disk::form(form).html() }</button> }
+    };
+    html! {
+        <div class="piece-title" data-offset={piece.offset.to_string()} data-length={piece.length.to_string()}>
+            <h3>{ name }</h3><span>{ words::extent(piece.length, piece.offset) }</span>
+            <div>{ for forms.iter().map(switch) }{ buttons }</div>
+        </div>
+    }
+}
+
+/// Draws at most `rows` fields. `describe` returns a field's name and its meaning.
+pub(super) fn fields(
+    piece: &Piece,
+    rows: usize,
+    describe: &dyn Fn(&Group<'_>) -> (String, String),
+) -> Html {
+    let row = |group: &Group<'_>| {
+        let (name, meaning) = describe(group);
+        html! {
+            <tr class={(group.field.ok == Some(false)).then_some("wrong")}>
+                <th scope="row">{ name }</th><td><code>{ hex(piece, &group.bytes) }</code></td><td>{ words::shortened(&meaning, 160) }</td>
+            </tr>
+        }
+    };
+    html! { <table class="named-fields"><tbody>{ for groups(&piece.fields).iter().take(rows).map(row) }</tbody></table> }
+}
+
+fn hex(piece: &Piece, range: &Range<u64>) -> String {
+    let mut shown: Vec<String> =
+        bytes_at(piece, range).iter().take(BYTES).map(|byte| format!("{byte:02x}")).collect();
+    if range.start + (shown.len() as u64) < range.end {
+        shown.push("…".to_owned());
+    }
+    shown.join(" ")
+}
+
+/// Draws the sectors of a record that has several. In a torn record, a sector of zeros is one that was not written.
+pub(super) fn sector_row(piece: &Piece, is_torn: bool) -> Option<Html> {
+    let sector = |range: &Range<u64>| {
+        let is_missing = is_torn && bytes_at(piece, range).iter().all(|byte| *byte == 0);
+        html! { <p class={is_missing.then_some("missing")}>{ disk::sector(range.start / SECTOR_BYTES, is_missing) }</p> }
+    };
+    let all = sectors(piece);
+    (all.len() > 1).then(|| html! { <div class="sectors">{ for all.iter().map(sector) }</div> })
+}

@@ -1,0 +1,268 @@
+//! UI text for the files, records and pages on a server's disk.
+
+use phrase::{Phrase, Text, text};
+use sim_view::{DiskFile, FileRole, Mark, MetaPage, PageStrip, TreePage};
+
+use super::inside::{revision, zxid};
+use super::quantity::{count, size};
+use crate::model::fields::{Group, REQUEST, own_name};
+use crate::model::inspected::Form;
+
+pub(crate) const DOWNLOAD: (Text, Text) =
+    (text!("Download"), text!("Save this server's files as they are, in a .tar.gz archive"));
+pub(crate) const FILL_LOG: (Text, Text) =
+    (text!("Fill this file"), text!("Write the key filler until the server starts a new log file"));
+pub(crate) const TEAR: (Text, Text) = (
+    text!("Tear a write"),
+    text!(
+        "Cut the power in the middle of a record. Unless one across two sectors is being written, a long value is written first"
+    ),
+);
+pub(crate) const FLIP_HERE: (Text, Text) =
+    (text!("Flip a bit here"), text!("Flip a bit in these bytes"));
+pub(crate) const FILL_QUOTA: (Text, Text) =
+    (text!("Fill the quota"), text!("Write the key filler until the database is over its quota"));
+pub(crate) const SMALL_QUOTA: (Text, Text) = (
+    text!("Try a small quota"),
+    text!("Create a new cluster whose quota one click can fill. This cluster stays"),
+);
+pub(crate) const READ_AT: Text = text!("Read at this revision");
+pub(crate) const COMPACT_TO: Text = text!("Compact up to here");
+pub(crate) const SHOW_ROW: Text = text!("Show it in the database");
+pub(crate) const SHOW_RECORD: Text = text!("Show it in the WAL");
+pub(crate) const WRITE_DISTINCT: Text = text!("Write 100 distinct keys at once");
+pub(crate) const ON_ALL_SERVERS: Text = text!("On all servers");
+pub(crate) const BOXES: Text = text!("Parts of the server");
+
+pub(crate) const NO_SPACE: Text = text!("NOSPACE: writes fail");
+/// The steps out of that alarm.
+pub(crate) const WAY_OUT: [Text; 3] =
+    [text!("1. Compact"), text!("2. Defragment all"), text!("3. Disarm")];
+
+const DELETED: Text = text!("file" => "deleted");
+pub(crate) const NOT_READ: Text = text!("after the damage");
+pub(crate) const OVERWRITTEN: Text = text!("entry" => "overwritten");
+pub(crate) const NEIGHBORS: [Text; 2] = [text!("Previous record"), text!("Next record")];
+pub(crate) const REPLAY_LINE: Text = text!("▼ The newest snapshot covers the log up to here.");
+pub(crate) const SHORTENED: Text = text!("// The preallocated part is drawn shorter.");
+pub(crate) const CUT_END: Text = text!("A torn record was cut off here");
+pub(crate) const NO_ROW: Text = text!(
+    "The database file does not have this now. A new revision arrives with the next commit, and a compaction deletes an old one."
+);
+pub(crate) const IN_SNAPSHOT: Text = text!("The newest readable snapshot has these znodes:");
+pub(crate) const ALL_LOGGED: Text =
+    text!("All transactions in the log files, and how far each has come:");
+pub(crate) const COMMIT_WAITS: Text =
+    text!("A new commit index gets no fsync of its own. If it is lost, a leader sends it again");
+pub(crate) const ROLL_LOG: Text = text!("Roll the log");
+pub(crate) const NAME_NOT_SYNCED: Text = text!("name not synced");
+pub(crate) const CURRENT: Text = text!("meta page" => "current");
+pub(crate) const REPLACED: Text = text!("copied →");
+
+pub(crate) const LOG_EXPLAINED: [Text; 3] = [
+    text!(
+        "Each bar is a file, and each slice a record. A record is an entry, a `HardState` (term, vote and commit index) or the position of a snapshot."
+    ),
+    text!(
+        "Records are never changed. To overwrite a conflicting entry, a follower appends a new entry with the same index. At startup, the new entry replaces the old entry and all entries after it."
+    ),
+    text!(
+        "A full segment is followed by the preallocated `.tmp` file, under a new name. Every 30 seconds, a purge deletes the segments beyond `max-wals` that a snapshot covers. A real server has segments of 64 MB, and keeps 5."
+    ),
+];
+pub(crate) const DATABASE_EXPLAINED: [Text; 4] = [
+    text!(
+        "The database `member/snap/db` is a B+tree of pages (bbolt). A commit writes changed pages to free pages, syncs, and then writes the other meta page. A crash in between leaves the previous state."
+    ),
+    text!(
+        "The bucket `key` has one row for each revision, in order, so new rows go into the last leaf. A small bucket has no page of its own, and lies inside the list of buckets."
+    ),
+    text!(
+        "A key compaction frees pages, and later commits reuse them. Only a defragmentation makes the file shorter."
+    ),
+    text!(
+        "Only the meta pages have a checksum. The quota counts pages, and not the file's reserve. A write that is already in the log when it exceeds the quota gets an error, but is stored."
+    ),
+];
+
+pub(crate) fn with_small_quota(cluster: &str) -> String {
+    said!("{cluster}, small quota")
+}
+
+pub(crate) fn switch_fsync(noun: &Phrase, is_off: bool) -> String {
+    if is_off { said!("Switch on {}", noun) } else { said!("Switch off {}", noun) }
+}
+
+pub(crate) fn open(name: Text) -> String {
+    said!("Open: {}", name)
+}
+
+pub(crate) fn form(form: Form) -> Text {
+    match form {
+        Form::Fields => text!("Fields"),
+        Form::Bytes => text!("All bytes"),
+        Form::Table => text!("As a table"),
+    }
+}
+
+pub(crate) fn mark(mark: Mark) -> Text {
+    match mark {
+        Mark::Free => text!("page" => "free"),
+        Mark::Removed => DELETED,
+        Mark::Durable => text!("page" => "in use"),
+        Mark::Changed => text!("newly written"),
+        Mark::Unsynced => text!("page" => "not synced"),
+        Mark::Lost => text!("lost commit"),
+        Mark::Damaged => text!("page" => "damaged"),
+    }
+}
+
+// ---- files and records ----
+
+/// Gives a file's size, or says why it is gone. The next segment holds nothing that could be lost.
+pub(crate) fn file_state(file: &DiskFile) -> String {
+    match (file.mark, file.is_name_synced) {
+        (Mark::Removed, true) => DELETED.to_string(),
+        (Mark::Removed, false) => said!("file" => "lost"),
+        (_, false) if file.role != FileRole::NextLog => NAME_NOT_SYNCED.to_string(),
+        _ => size(file.bytes),
+    }
+}
+
+/// Says what a file is for.
+pub(crate) fn role(file: &DiskFile, is_raft: bool) -> Option<String> {
+    Some(match file.role {
+        FileRole::NextLog => said!("the next segment"),
+        FileRole::Snapshot(index) => said!("up to {}", position(index, is_raft)),
+        FileRole::NextDatabase => said!("not in use"),
+        FileRole::Broken => said!("kept with its damage"),
+        FileRole::Log | FileRole::Database | FileRole::Other => return None,
+    })
+}
+
+pub(crate) fn position(index: u64, is_raft: bool) -> String {
+    if is_raft { super::inside::entry(index) } else { zxid(index) }
+}
+
+pub(crate) fn entries((first, last): (u64, u64), is_raft: bool) -> String {
+    match is_raft {
+        _ if first == last => position(first, is_raft),
+        true => said!("entries {first}–{last}"),
+        false => format!("{} – {}", zxid(first), zxid(last)),
+    }
+}
+
+pub(crate) fn filled(used: u64, whole: u64) -> String {
+    if used < whole {
+        said!("file size" => "{} of {}", size(used), size(whole))
+    } else {
+        size(whole)
+    }
+}
+
+pub(crate) fn more_files(files: &[&DiskFile]) -> String {
+    match files.iter().filter(|file| file.mark != Mark::Removed).count() {
+        0 => said!("files" => "{} more deleted", files.len()),
+        existing => said!("files" => "{existing} more"),
+    }
+}
+
+pub(crate) fn zeros(is_raft: bool) -> Text {
+    if is_raft { text!("preallocated zeros") } else { text!("zero padding") }
+}
+
+pub(crate) fn sector(number: u64, is_missing: bool) -> String {
+    if is_missing { said!("sector {number}: only zeros") } else { said!("sector {number}") }
+}
+
+/// Names a field of a log record, and says what its value means.
+pub(crate) fn record_field(group: &Group<'_>, kind: &str, is_raft: bool) -> (String, String) {
+    let value = group.value();
+    match &*group.field.name {
+        "header" | "length" => (said!("field" => "length"), said!("field" => "{value} bytes")),
+        "crc" if group.field.ok == Some(false) => {
+            (said!("field" => "checksum"), said!("✗ does not match"))
+        }
+        "crc" if is_raft => {
+            (said!("field" => "checksum"), said!("✓ CRC-32C, which covers all earlier records too"))
+        }
+        "crc" => (said!("field" => "checksum"), said!("✓ Adler-32 of this transaction: {value}")),
+        "data" if kind == "entry" => ("Entry".to_owned(), value),
+        "data" if kind == "state" => ("HardState".to_owned(), value),
+        REQUEST => (said!("field" => "request"), value),
+        "padding" => (said!("field" => "padding"), said!("to a multiple of 8 bytes")),
+        "EOR" => (said!("field" => "end"), said!("always 0x42, the letter B")),
+        _ => (own_name(group.field).to_owned(), value),
+    }
+}
+
+// ---- pages ----
+
+pub(crate) fn page(id: u64) -> String {
+    said!("page {id}")
+}
+
+/// Names a field of a page or a row, and says what its value means.
+pub(crate) fn page_field(group: &Group<'_>) -> (String, String) {
+    let (name, value) = (own_name(group.field), group.value());
+    let meaning = match (name, group.field.value) {
+        ("main", _) => said!("{value}: the revision is the row's key in the tree"),
+        ("sub", _) => said!("{value}: the position within its transaction"),
+        ("flags", Some(1)) => said!("1: a branch"),
+        ("flags", Some(2)) => said!("2: a leaf"),
+        ("flags", Some(4)) => said!("4: a meta page"),
+        _ if group.field.ok == Some(false) => said!("✗ does not match"),
+        _ => value,
+    };
+    (name.to_owned(), meaning)
+}
+
+pub(crate) fn meta(page: MetaPage, is_short: bool) -> String {
+    match page.transaction {
+        _ if is_short => format!("meta {}", page.id),
+        Some(transaction) => format!("meta · tx {transaction}"),
+        None => said!("meta · damaged"),
+    }
+}
+
+/// Says what a branch or leaf holds.
+pub(crate) fn contents(page: &TreePage) -> String {
+    match (&*page.bucket, page.revisions) {
+        _ if page.mark == Mark::Damaged => mark(page.mark).to_string(),
+        ("", _) if page.is_branch => said!("buckets"),
+        ("", _) => said!("{} buckets", page.count),
+        (_, Some((first, last))) if first == last => revision(first),
+        (_, Some((first, last))) => said!("rev {first}–{last}"),
+        (bucket, None) => bucket.to_owned(),
+    }
+}
+
+pub(crate) fn folded(pages: usize, is_short: bool) -> String {
+    let pages = count(pages as u64);
+    if is_short { format!("… {pages}") } else { said!("pages" => "… {pages} more") }
+}
+
+pub(crate) fn shared(pages: usize) -> String {
+    said!("← {} shared", count(pages as u64))
+}
+
+pub(crate) fn pages(file: &PageStrip) -> String {
+    said!("{} pages, {} free", count(file.pages), count(file.free))
+}
+
+pub(crate) fn page_size(file: &PageStrip) -> String {
+    let kib = file.page_bytes / 1_024;
+    if file.per_cell > 1 {
+        said!("A cell is {} pages of {kib} KiB.", file.per_cell)
+    } else {
+        said!("A page has {kib} KiB.")
+    }
+}
+
+pub(crate) fn reserved(bytes: u64) -> String {
+    said!("{} with reserve", size(bytes))
+}
+
+pub(crate) fn quota(bytes: u64) -> String {
+    said!("quota {}", size(bytes))
+}
