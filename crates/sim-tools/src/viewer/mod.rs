@@ -14,7 +14,7 @@ pub(crate) mod readers;
 mod recovery;
 mod server;
 mod storage;
-mod zookeeper;
+pub(crate) mod zookeeper;
 
 use sim::base::Node;
 use sim::invariant::{Invariant, State};

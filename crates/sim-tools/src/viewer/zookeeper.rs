@@ -6,7 +6,7 @@ mod records;
 mod recovery;
 mod sessions;
 mod state;
-mod storage;
+pub(crate) mod storage;
 mod summary;
 mod tails;
 mod votes;

@@ -254,6 +254,39 @@ fn disk_picture_shows_a_torn_record_wherever_the_log_ends() {
 }
 
 #[test]
+fn disk_picture_names_the_torn_record_that_zookeeper_leaves_in_its_file() {
+    let mut user = User::new(&zookeeper(1));
+    user.press(&Task::Tear(user.node));
+    let torn = user.view(Opened::Log).wal.opened.unwrap().row;
+    let log = |world: &World| {
+        let files = files::archive::read("files.tar.gz", &archive(world, Node(1), 0).unwrap());
+        files.unwrap().into_iter().find(|file| file.path.ends_with("/log.1")).unwrap()
+    };
+    let (offset, length) = (torn.piece.offset, torn.piece.length);
+    let before = log(&user.world);
+    user.enter("restart SERVER");
+    assert_eq!(
+        log(&user.world).range(offset, length).unwrap(),
+        before.range(offset, length).unwrap()
+    );
+    assert!(user.at("Torn record").contains(&format!("offset {offset} of log.1 is torn")));
+}
+
+#[test]
+fn disk_picture_names_the_snapshot_that_zookeeper_skips() {
+    let mut user = User::new(&zookeeper(1));
+    user.write_many();
+    user.enter("snapshot SERVER");
+    user.enter("kill SERVER");
+    let files = user.view(Opened::Log).files.into_iter();
+    let zxid = |role| if let FileRole::Snapshot(zxid) = role { Some(zxid) } else { None };
+    let newest = files.max_by_key(|file| zxid(file.role)).unwrap();
+    user.enter(&format!("flip SERVER {} 40", newest.path));
+    user.enter("restart SERVER");
+    assert!(user.at("Snapshot skipped").contains(newest.name()));
+}
+
+#[test]
 fn disk_picture_keeps_an_overwritten_entry_in_its_file() {
     let mut user = User::new(&etcd(3));
     for line in ["isolate SERVER", "on SERVER put pet owl"] {

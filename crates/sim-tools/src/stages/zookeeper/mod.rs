@@ -3,11 +3,12 @@
 mod events;
 mod log_files;
 mod recovered;
+mod startup;
 mod write;
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{PeerState, QuorumEvent};
-use ::zookeeper::server::{BootStep, ServerEvent, View};
+use ::zookeeper::server::{ServerEvent, View};
 use ::zookeeper::txn::Txn;
 use disk::Disk;
 use phrase::{Phrase, say, text};
@@ -16,7 +17,7 @@ use sim::engine;
 use sim::engine::zookeeper::EventDetail;
 use sim::engine::{Command, Server};
 use sim::machine::{Machine, Started};
-use sim::view::{Call, LoggedWrite, Picture, Stage, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, StageView, TrailKind};
 use sim::world::World;
 
 use crate::stages::durability::Recovered;
@@ -85,23 +86,7 @@ impl narrator::Narrator for Narrator {
     }
 
     fn startup(&self, node: Node, started: &Started, written: Option<u64>) -> Vec<StageView> {
-        let steps = started.server.zookeeper().server().recovery(&started.disk);
-        let stages = |step: &BootStep| {
-            let BootStep::Event(ServerEvent::Restored { snapshot, replayed, last }) = *step else {
-                return None;
-            };
-            Some(match snapshot {
-                Some(snapshot) => {
-                    vec![loaded(node, snapshot), replay(node, replayed, last, written.map(zxid))]
-                }
-                None => vec![StageView::inside(
-                    node,
-                    text!("stage" => "Start"),
-                    say!("{node} starts without any data."),
-                )],
-            })
-        };
-        steps.iter().find_map(stages).unwrap_or_default()
+        startup::stages(node, started, written.map(zxid))
     }
 
     fn event(
@@ -163,34 +148,4 @@ impl narrator::Narrator for Narrator {
     fn shows(&self, server: &Server, write: &LoggedWrite) -> bool {
         view(server).database().is_some_and(|database| recovered::shows(database, write))
     }
-}
-
-fn loaded(node: Node, snapshot: Zxid) -> StageView {
-    let sentence =
-        say!("{node} starts with empty memory. It loads the whole tree from its snapshot.");
-    StageView::inside(node, text!("stage" => "Load snapshot"), sentence)
-        .calling(
-            "FileSnap.deserialize",
-            format!("snapshot.{:x}", snapshot.0),
-            say!("the newest file with a valid checksum"),
-        )
-        .showing(Picture::Startup(Stage::Load))
-}
-
-fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageView {
-    let sentence = match (count, written.filter(|zxid| *zxid > last)) {
-        (_, Some(gone)) => {
-            say!("{node} replays its log up to {last}. Transaction {gone} is not in it.")
-        }
-        (0, None) => say!("{node} finds no transaction after the snapshot in its log."),
-        (1, None) => say!("{node} replays transaction {last} from its log."),
-        (_, None) => say!("{node} replays {count} transactions from its log, up to {last}."),
-    };
-    StageView::inside(node, text!("stage" => "Replay log"), sentence)
-        .calling(
-            "FileTxnSnapLog.fastForwardFromEdits",
-            "",
-            say!("apply all that follows the snapshot, committed or not"),
-        )
-        .showing(Picture::Startup(Stage::Replay))
 }

@@ -170,6 +170,14 @@ fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
     })
 }
 
+/// Returns the file and the offset of a record without its end that follows the last transaction.
+pub(crate) fn torn_end(disk: &Disk) -> Option<(String, u64)> {
+    let mut log = Log::default();
+    log.read(disk, parts(disk));
+    let (stop, kind) = log.damaged_end().and(log.stops.last())?;
+    is_torn(kind).then(|| (log.files[stop.part].name.clone(), stop.offset))
+}
+
 impl Log {
     fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
         let (synced, unsynced) = self.split(disk);
