@@ -19,6 +19,7 @@ function drawn() {
   const files = [...document.querySelectorAll(".server .disk-file:not(.is-removed)")];
   const [file, record] = ["[data-pages]", "[data-tab=wal] .piece-title"].map((part) => document.querySelector(part)?.dataset);
   return {
+    server: document.querySelector("section.server").ariaLabel,
     files: files.map(({ title, dataset }) => ({ path: title, size: Number(dataset.bytes), records: dataset.records && Number(dataset.records) })),
     isWhole: Boolean(document.querySelector(".inside")) && !document.querySelector(".inside .more"),
     file: file && !document.querySelector(".copies, [data-pages] .is-unsynced") && { pages: Number(file.pages), free: Number(file.free) },
@@ -30,6 +31,8 @@ function drawn() {
 async function compare({ page }, stage) {
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download", exact: true }).click()]);
   const [archive, seen] = [await download.path(), await page.evaluate(drawn)];
+  // The picture moves to the server of a stage one frame after the stage.
+  if (download.suggestedFilename() !== `${seen.server}.tar.gz`) return compare({ page }, stage);
   const inspect = (...words) => execFileSync(CLI, ["inspect", "--json", archive, ...words], { encoding: "utf8", maxBuffer: 1 << 28 });
   const { files, backend, logs } = JSON.parse(inspect());
   if (seen.isWhole) same(seen.files.length, files.length, `the number of files at ${stage}`);

@@ -5,7 +5,9 @@
 use std::ops::Range;
 
 use disk::{Disk, FileId};
-use sim::view::{DiskLog, Label, LogFile, Opened, OpenedRecord, RecordSlice, TileState, WalRow};
+use sim::view::{
+    DiskLog, Label, LogFile, Opened, OpenedRecord, RecordSlice, Stage, TileState, WalRow,
+};
 
 use super::readers::{Subject, is_by_hand};
 
@@ -95,12 +97,13 @@ fn notable(wal: &DiskLog, records: &dyn Records, subject: &Subject<'_>) -> Vec<u
     numbers
 }
 
-/// Without a choice, this is the damaged record or the newest entry.
+/// Without a choice, this is the damaged record, the last record of a replay, or the newest entry.
 fn selected(wal: &DiskLog, records: &dyn Records, subject: &Subject<'_>) -> Option<usize> {
     if subject.query.record.is_some() {
         return records.at_byte(subject.query.record);
     }
-    let newest = wal.damaged.as_ref().or(wal.unsynced.last()).or(wal.synced.last());
+    let entry = wal.unsynced.last().or(wal.synced.last());
+    let newest = wal.damaged.as_ref().or(entry.filter(|_| subject.stage() != Some(Stage::Replay)));
     let mut entries = subject.query.entry.into_iter().chain(newest.map(|tile| tile.last));
     entries.find_map(|index| records.of_entry(index)).or_else(|| records.at_byte(None))
 }
