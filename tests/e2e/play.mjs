@@ -124,7 +124,7 @@ async function withoutFsync(visitor) {
   await visitor.type("skip-sync wal");
   await shows(visitor.page, ".node.leader", "no fsync");
   await press(visitor, "Write");
-  for (const [stage, sentence] of [["Not durable", "A power cut would lose it"], ["Committed", "no majority would keep it"], ["In the database", "saves its batch"]]) {
+  for (const [stage, sentence] of [["Not durable", "A power cut can lose it"], ["Committed", "no majority is sure to keep it"], ["In the database", "saves its batch"]]) {
     await visitor.stage(stage);
     await visitor.says(sentence);
   }

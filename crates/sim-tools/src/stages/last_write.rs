@@ -11,7 +11,9 @@ use sim::view::{
 };
 use sim::world::World;
 
-use super::durability::{Found, are_all_reliable, has_synced, in_files, is_reliable};
+use super::durability::{
+    Found, after_power_cut, are_all_reliable, has_synced, in_files, is_reliable,
+};
 use super::narrator::narrator;
 use crate::viewer::Viewer;
 use crate::viewer::readers::is_filler;
@@ -61,7 +63,10 @@ pub(super) fn cost(world: &World, node: Node) -> Option<Statement> {
         Found::InLog if is_reliable(world, node) && has_synced(world.machine(node), trail) => {
             say!("{node} loses its memory. It keeps {entry}, which was synced to its disk.")
         }
-        Found::InLog | Found::InSnapshot => {
+        Found::InSnapshot => {
+            say!("{node} loses its memory. It keeps {entry}, which its snapshot covers.")
+        }
+        Found::InLog => {
             say!("{node} loses its memory. It keeps {entry} on its disk.")
         }
     };
@@ -162,6 +167,40 @@ impl LastWrite {
         })
     }
 
+    /// Says where the write in the server's data has come from.
+    fn survival(
+        &self,
+        world: &World,
+        trail: &Trail,
+        write: LoggedWrite,
+        leader: Node,
+    ) -> Option<Statement> {
+        let (node, label) = (self.node, &self.label);
+        let shown = Claim::Shows(node, write.clone(), true);
+        if !self.found.is_kept() {
+            let sentence = say!(
+                "{node} got {label} back from {leader}. To lose a write everywhere, crash all servers before their fsync."
+            );
+            return (self.found == Found::Nowhere && leader != node)
+                .then(|| (sentence, vec![shown]));
+        }
+        // After a process has ended, the next one also reads what is only in the page cache.
+        let sentence = match (after_power_cut(world, node, trail, &write), self.found) {
+            (Found::NoStart, _) => return None,
+            (Found::Nowhere, _) => {
+                let sentence = say!(
+                    "{node} is back with {label}, but the write is not durable there. A power cut can lose it."
+                );
+                return Some((sentence, vec![shown, Claim::DoesNotSurvive(node, write)]));
+            }
+            (_, Found::InDatabase) => say!(
+                "{node} is back. Its WAL had lost {label}, but the write has survived in its database."
+            ),
+            _ => say!("{node} is back. The write {label} has survived on its disk."),
+        };
+        Some((sentence, vec![shown, Claim::Survives(node, write)]))
+    }
+
     /// Says what has become of the write now that `node` serves again, if it is the write of that server.
     pub(super) fn fate(&self, world: &World, node: Node, leader: Node) -> Option<Statement> {
         let trail = world.trails().of(self.request).filter(|_| node == self.node)?;
@@ -175,19 +214,7 @@ impl LastWrite {
             ));
         }
         if shows(world, node, &write) {
-            let sentence = match self.found {
-                Found::InLog | Found::InSnapshot => {
-                    say!("{node} is back. The write {label} has survived on its disk.")
-                }
-                Found::InDatabase => say!(
-                    "{node} is back. The write {label} has survived in its database, but not in its WAL."
-                ),
-                Found::Nowhere if leader != node => say!(
-                    "{node} got {label} back from {leader}. To lose a write everywhere, crash all servers before their fsync."
-                ),
-                Found::Nowhere | Found::NoStart => return None,
-            };
-            return Some((sentence, vec![Claim::Shows(node, write, true)]));
+            return self.survival(world, trail, write, leader);
         }
         if is_lost(world, trail, &write) {
             let sentence = if self.found.is_kept() {
@@ -263,8 +290,18 @@ impl Interrupted {
             };
             stage(text!("stage" => "Committed"), sentence).claiming([Claim::Committed(write)])
         } else if is_lost(world, trail, &write) {
-            let sentence =
-                say!("{label} is lost: the new leader does not have it. The client never got OK.");
+            // A ZooKeeper server that leaves its ensemble applies the rest of its log, and the picture shows that value.
+            let has_it = |server| narrator(world).shows(server, &write);
+            let mut idle = world.up().filter(|node| !world.is_serving(*node));
+            let sentence = if let Some(node) =
+                idle.find(|node| world.machine(*node).server().is_some_and(has_it))
+            {
+                say!(
+                    "{label} is lost: the new leader lacks it. {node} has it in memory, but serves no client."
+                )
+            } else {
+                say!("{label} is lost: the new leader does not have it. The client never got OK.")
+            };
             stage(text!("stage" => "Write lost"), sentence).claiming([Claim::Lost(write)])
         } else {
             stage(

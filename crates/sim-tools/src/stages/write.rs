@@ -68,17 +68,17 @@ impl Write<'_> {
             }
             Found::Nowhere if self.skips_sync() => (
                 say!(
-                    "{node} skips the fsync, and counts {label} as saved. A power cut would lose it."
+                    "{node} skips the fsync, and counts {label} as saved. A power cut can lose it."
                 ),
                 Claim::DoesNotSurvive(node, entry),
             ),
             Found::Nowhere => (
-                say!("The fsync on {node} reports success, but a power cut would lose {label}."),
+                say!("The fsync on {node} reports success, but a power cut can lose {label}."),
                 Claim::DoesNotSurvive(node, entry),
             ),
             Found::NoStart => (
                 say!(
-                    "{node} counts {label} as saved, but would not start from its files after a power cut."
+                    "{node} counts {label} as saved, but might not start from its files after a power cut."
                 ),
                 Claim::DoesNotStart(node),
             ),
@@ -95,11 +95,19 @@ impl Write<'_> {
     pub(super) fn committed(&self, name: &Phrase, server: &Server) -> StageView {
         let (node, entry) = (self.node, &self.entry);
         let (counted, call) = narrator(self.world).acknowledgments(self, server).unzip();
-        let keepers = self.keepers(&counted.unwrap_or_default());
+        let counted = counted.unwrap_or_default();
+        let keepers = self.keepers(&counted);
         let is_durable = keepers.len() == self.majority();
         let sentence = match keepers[..] {
             _ if !is_durable => {
-                say!("{node} commits {name}, but no majority would keep it in a power cut.")
+                say!("{node} commits {name}, but no majority is sure to keep it in a power cut.")
+            }
+            _ if counted.len() >= keepers.len()
+                && keepers.iter().any(|keeper| !counted.contains(keeper)) =>
+            {
+                say!(
+                    "{node} commits {name}, counting a copy that is not durable. By chance, a majority has it on disk anyway."
+                )
             }
             [only] => say!("{only} is the only voter, so its own fsync commits {name}."),
             [one, other] => say!(

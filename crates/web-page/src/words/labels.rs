@@ -47,7 +47,7 @@ pub(crate) const SYNCED: Text = text!("a column" => "synced");
 pub(crate) const NEVER_SYNCED: Text = text!("synced" => "never");
 pub(crate) const IS_SYNCED: Text = text!("synced" => "yes");
 pub(crate) const NOT_SYNCED: (Text, Text) =
-    (text!("not yet"), text!("a power cut now would lose it"));
+    (text!("not yet"), text!("a power cut now can lose it"));
 pub(crate) const CRC_FITS: Text = text!("the checksum matches");
 pub(crate) const CRC_WRONG: Text = text!("checksum mismatch");
 pub(crate) const SECTOR_BOUNDARY: Text = text!("sector boundary");

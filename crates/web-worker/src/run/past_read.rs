@@ -74,7 +74,9 @@ impl Run {
         !given.is_empty() && given.iter().all(GivenAction::is_query)
     }
 
+    /// Returns the sentence at the response. Later stages tell of an election that was under way.
     fn last_sentence(&self) -> Option<Phrase> {
-        Some(self.actions.last.as_ref()?.preview.stages.last()?.view.sentence.clone())
+        let mut stages = self.actions.last.as_ref()?.preview.stages.iter();
+        Some(stages.rfind(|stage| stage.event <= self.world().event())?.view.sentence.clone())
     }
 }

@@ -134,7 +134,7 @@ impl Run {
     pub fn go_to_stage(&mut self, at: usize) {
         let Some(&Stage { event, at_ns, .. }) = self.stage(at) else { return };
         self.give_up_goal();
-        (self.actions.past_read, self.actions.offer) = (None, None);
+        (self.actions.past_read, self.actions.offer, self.actions.refusal) = (None, None, None);
         self.at_newest = self.mode.until().or(self.at_newest);
         self.pause();
         // The action is recent and bounded, so this takes no longer than finding its stages did.

@@ -159,7 +159,7 @@ fn committed(world: &World, node: Node, index: u64) -> [StageView; 2] {
     let stage = |name, sentence, scope| {
         let at_risk = || {
             say!(
-                "{node} commits its batch to the database, but would not recover that commit after a power cut."
+                "{node} commits its batch to the database, but might not recover that commit after a power cut."
             )
         };
         StageView::inside(node, name, if is_kept { sentence } else { at_risk() })

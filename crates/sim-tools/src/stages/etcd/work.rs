@@ -220,7 +220,7 @@ fn recorded(world: &World, node: Node, index: u64, before: u64, sentinel: u64) -
     let is_durable = keeps(world, node, saved);
     let sentence = if !is_durable {
         say!(
-            "{node} records the snapshot in its WAL, but would not recover from it after a power cut."
+            "{node} records the snapshot in its WAL, but might not recover from it after a power cut."
         )
     } else if sentinel > before.max(1) {
         say!(
@@ -232,7 +232,7 @@ fn recorded(world: &World, node: Node, index: u64, before: u64, sentinel: u64) -
         )
     };
     StageView::inside(node, text!("stage" => "Recorded in the WAL"), sentence)
-        .calling("WAL.SaveSnapshot", format!("index {index}"), say!("always syncs"))
+        .calling("WAL.SaveSnapshot", format!("index {index}"), say!("always asks for an fsync"))
         .claiming([Claim::Keeps(node, saved, is_durable)])
 }
 
@@ -293,7 +293,7 @@ impl Cut {
             )
         } else {
             say!(
-                "Reads before revision {revision} now fail. {node} would not recover that number after a power cut."
+                "Reads before revision {revision} now fail. {node} might not recover that number after a power cut."
             )
         };
         StageView::inside(node, text!("stage" => "Scheduled"), sentence)

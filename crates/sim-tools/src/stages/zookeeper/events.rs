@@ -41,10 +41,12 @@ fn snapshot_written(world: &World, node: Node, zxid: Zxid, file: &str) -> Option
     let sentence = if is_kept {
         say!("{node} has saved the snapshot. A restart replays only the transactions after {zxid}.")
     } else {
-        say!("{node} has written the snapshot, but would not recover from it after a power cut.")
+        say!("{node} has written the snapshot, but might not recover from it after a power cut.")
     };
     let branch = if view(world.machine(node).server()?).config().syncs_snapshots {
-        say!("syncSnap is false: no fsync. Our fsync and rename are not in the real server")
+        say!(
+            "syncSnap is false, so a real server makes no fsync or rename here; only the simulator has them"
+        )
     } else {
         say!("syncSnap is false: no fsync")
     };

@@ -158,8 +158,14 @@ impl Restarted {
     }
 }
 
+/// Returns the written value. A label has only the start of a long one, and then its length.
 fn value_of(write: &LoggedWrite) -> Option<&[u8]> {
-    if let Label::Put { value, .. } = &write.label { Some(value.as_bytes()) } else { None }
+    let Label::Put { value, .. } = &write.label else { return None };
+    value.split('…').next().map(str::as_bytes)
+}
+
+fn is_value(write: &LoggedWrite, found: &[u8]) -> bool {
+    matches!(&write.label, Label::Put { value, .. } if *value == Label::value(found))
 }
 
 fn is_in_memory_log(server: &Server, write: &LoggedWrite) -> bool {
@@ -202,7 +208,7 @@ fn is_in_data(server: &Server, write: &LoggedWrite) -> bool {
             }
             // A sequential znode is found by its value.
             let mut values = database.tree.nodes().filter_map(|(_, znode)| znode.data.as_deref());
-            if write.key.is_none() && values.any(|value| Some(value) == value_of(write)) {
+            if write.key.is_none() && values.any(|value| is_value(write, value)) {
                 return true;
             }
             (
@@ -222,7 +228,7 @@ fn is_in_data(server: &Server, write: &LoggedWrite) -> bool {
     // A task's own writes all have the same value.
     let is_own = value.starts_with(b"value")
         || modified == write.revision.or(Some(write.index.cast_signed()));
-    is_own && server.value(key.as_bytes()).as_deref() == Some(value)
+    is_own && server.value(key.as_bytes()).is_some_and(|found| is_value(write, &found))
         || has_passed && modified > write.revision
 }
 

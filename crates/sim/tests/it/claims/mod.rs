@@ -14,7 +14,8 @@ use sim_tools::crash_test::{CrashTest, Subject};
 use sim_tools::stages::{Preview, Stage};
 
 use self::user::User;
-use crate::support::seeds;
+use crate::support::{run_for, seeds};
+use crate::tasks::bench::{etcd, zookeeper};
 
 const MOVES: usize = 14;
 
@@ -23,21 +24,28 @@ type Kind = fn(&Claim) -> bool;
 
 /// A sentence with one of these phrases must carry a claim of that kind.
 const WORDS: &[(&[&str], Kind)] = &[
-    (&["survives a power cut", "keeps entry", "keeps transaction", "database has it"], |claim| {
-        matches!(claim, Claim::Survives(..))
-    }),
-    (&["would lose", "lost entry", "lost transaction", "can lose it"], |claim| {
+    (
+        &[
+            "survives a power cut",
+            "keeps entry",
+            "keeps transaction",
+            "database has it",
+            "has survived",
+        ],
+        |claim| matches!(claim, Claim::Survives(..)),
+    ),
+    (&["can lose", "lost entry", "lost transaction"], |claim| {
         matches!(claim, Claim::DoesNotSurvive(..) | Claim::NotInLog(..))
     }),
-    (&["would not start"], |claim| matches!(claim, Claim::DoesNotStart(_))),
+    (&["might not start"], |claim| matches!(claim, Claim::DoesNotStart(_))),
     (&["still has it."], |claim| matches!(claim, Claim::InFiles(..))),
     (&["is lost"], |claim| matches!(claim, Claim::Lost(_))),
     (&["has survived", "back from"], |claim| matches!(claim, Claim::Shows(_, _, true))),
     (&["back without"], |claim| matches!(claim, Claim::Shows(_, _, false))),
-    (&["That is a majority", "on disk, so", "only voter, so"], |claim| {
+    (&["That is a majority", "on disk, so", "only voter, so", "on disk anyway"], |claim| {
         matches!(claim, Claim::OnMajority(_, _, true))
     }),
-    (&["no majority would"], |claim| matches!(claim, Claim::OnMajority(_, _, false))),
+    (&["no majority is sure"], |claim| matches!(claim, Claim::OnMajority(_, _, false))),
     (&["it is committed", "and is committed", "committed after all"], |claim| {
         matches!(claim, Claim::Committed(_))
     }),
@@ -47,7 +55,7 @@ const WORDS: &[(&[&str], Kind)] = &[
     (&["restart does not apply", "replays only", "restart resumes"], |claim| {
         matches!(claim, Claim::Keeps(_, _, true))
     }),
-    (&["would not recover"], |claim| matches!(claim, Claim::Keeps(_, _, false))),
+    (&["might not recover"], |claim| matches!(claim, Claim::Keeps(_, _, false))),
     (&["old tree", "overwrites no page"], |claim| matches!(claim, Claim::DatabaseAt(..))),
     (&["the new tree is the database"], |claim| matches!(claim, Claim::Keeps(_, _, true))),
     (&["Without a quorum"], |claim| matches!(claim, Claim::NoQuorum)),
@@ -134,6 +142,42 @@ fn claims_that_were_false_hold() {
         }
         assert!(count > 0, "{text}");
     }
+}
+
+/// Enters lines a second apart, checks their claims, and returns the sentences of the last one.
+fn sentences_after(cluster: &str, lines: &[&str]) -> String {
+    let mut world = World::of_scenario(&crate::support::scenario(cluster));
+    world.begin_timeline();
+    run_for(&mut world, 2);
+    let (node, mut sentences) = (world.leader().unwrap(), String::new());
+    for line in lines {
+        sim::console::enter(&mut world, &line.replace("SERVER", &node.to_string())).unwrap();
+        let preview = Preview::of(&world, Vec::new(), Some(node));
+        check_all(&preview).unwrap_or_else(|why| panic!("{why}"));
+        sentences = preview.stages.iter().map(|stage| &*stage.view.sentence).collect();
+        world = preview.world_at(preview.end.0);
+        run_for(&mut world, 1);
+    }
+    sentences
+}
+
+#[test]
+fn claims_after_a_restart_do_not_take_the_page_cache_for_the_disk() {
+    let lines = [
+        "on SERVER create /pet cat",
+        "disk fail-sync SERVER",
+        "on SERVER set /pet dog",
+        "restart SERVER",
+    ];
+    let sentences = sentences_after(&zookeeper(3), &lines);
+    assert!(sentences.contains("the write is not durable there"), "{sentences}");
+}
+
+#[test]
+fn claims_of_a_commit_name_no_server_that_the_leader_has_not_counted() {
+    let sentences =
+        sentences_after(&etcd(3), &["put pet cat", "disk lie SERVER", "on SERVER put pet dog"]);
+    assert!(sentences.contains("counting a copy that is not durable"), "{sentences}");
 }
 
 #[test]

@@ -85,6 +85,7 @@ impl Page {
             self.marked.clear();
             self.dismissed.clear();
             (self.selected, self.picked) = (None, None);
+            self.console_mut().at = None;
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
             // The search results belong to the previous run.

@@ -88,6 +88,22 @@ fn past_read_gets_the_old_value_and_leaves_the_run_alone() {
 }
 
 #[test]
+fn past_read_on_an_isolated_leader_tells_the_value_and_not_the_election() {
+    let mut tab = Tab::by_hand("ensemble-3");
+    tab.write("cat");
+    tab.frames();
+    let leader = tab.leader();
+    tab.perform(&format!("isolate {leader}"));
+    tab.frames();
+    tab.go_to("Isolated");
+    tab.start_with(
+        Task::Read("pet".to_owned()),
+        TaskOptions { server: Some(leader), consent: None },
+    );
+    assert_eq!(tab.frame().action.past_read.unwrap().1, "The client gets the value cat.");
+}
+
+#[test]
 fn past_line_starts_a_branch_only_if_it_does_more_than_read() {
     let etcd: [&[&str]; 2] = [
         &[
