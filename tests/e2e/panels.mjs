@@ -54,7 +54,7 @@ export const panels = [
         await visitor.call("pause");
         for (const height of [720, 1000, 640]) {
           await page.setViewportSize({ width: 1280, height });
-          await visitor.show("Key index");
+          await visitor.show("Storage");
           await visitor.showRecords();
           await endsInView(`at ${height} pixels`);
         }

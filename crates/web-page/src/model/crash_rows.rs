@@ -1,6 +1,6 @@
 //! Folds the rows of a crash test: an operation that several servers make, with the same results, is one line.
 //!
-//! A line stands at its first row. Rows on different sides of the client's OK are never folded together.
+//! A line has the position of its first row. Rows on different sides of the client's OK are never folded together.
 
 use sim_view::{CrashCell, CrashRow};
 

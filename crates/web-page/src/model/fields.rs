@@ -28,7 +28,7 @@ impl Group<'_> {
     }
 }
 
-/// Returns a field's name without those of the fields around it.
+/// Returns a field's name without the names of the fields around it.
 pub(crate) fn own_name(field: &Field) -> &str {
     field.name.rsplit('.').next().unwrap_or_default()
 }

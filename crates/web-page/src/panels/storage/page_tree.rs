@@ -1,7 +1,7 @@
 //! Draws a database's tree: the meta pages on top, and the leaves at the bottom.
 //!
 //! A level is a row of equally wide cells, so the edges between two levels follow from the numbers of cells, and nothing
-//! is measured. The copies of an unfinished commit stand in a second lane, below the meta page that will point to them.
+//! is measured. The copies of an unfinished commit are in a second lane, below the meta page that will point to them.
 
 use sim_view::{Mark, MetaPage, PagePick, PageRow, PageTree, TreeLevel, TreePage};
 use yew::prelude::*;
