@@ -49,6 +49,13 @@ impl Disk {
         pages.map(|page| u64::from(*page) * PAGE_BYTES as u64).collect()
     }
 
+    /// Like [`Disk::unsynced_pages`], without the pages that a failed or lying sync has marked as clean.
+    pub fn dirty_pages(&self, file: FileId) -> Vec<u64> {
+        let pages =
+            self.file(file).into_iter().flat_map(|file| file.unsynced.difference(&file.cleaned));
+        pages.map(|page| u64::from(*page) * PAGE_BYTES as u64).collect()
+    }
+
     /// Like [`Disk::map`], for the contents that would survive a power loss now.
     pub fn map_durable(&self, file: FileId) -> Result<Mapping, DiskError> {
         let durable = &self.file(file)?.durable;

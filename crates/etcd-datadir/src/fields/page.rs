@@ -151,7 +151,7 @@ impl Pages {
     }
 }
 
-/// Names the fields of a branch or leaf of `bucket`, or without a bucket those of a meta page. `bytes` start at `offset`.
+/// Names the fields of a branch or leaf of `bucket`, or of a meta page if there is no bucket. `bytes` start at `offset`.
 pub fn page_piece(bytes: &[u8], offset: u64, bucket: Option<&str>) -> Piece {
     let mut piece = Piece {
         offset,

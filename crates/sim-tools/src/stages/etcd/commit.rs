@@ -119,12 +119,17 @@ fn pages_copied(world: &World, node: Node, old: &Tree, new: &Tree) -> StageView 
         .only_in(Scope::Database)
 }
 
-fn meta_written(world: &World, node: Node, Meta { transaction, root, .. }: Meta) -> [StageView; 2] {
+fn meta_written(
+    world: &World,
+    node: Node,
+    Meta { transaction, root, page_bytes, .. }: Meta,
+) -> [StageView; 2] {
     let (disk, is_safe, page) = (world.disk(node), is_reliable(world, node), transaction % 2);
     let stage =
         |name, sentence: Phrase| StageView::inside(node, name, sentence).only_in(Scope::Database);
-    // The meta page itself is written by now.
-    let synced = if file_id(disk).is_some_and(|id| disk.unsynced_pages(id).len() <= 1) {
+    // The root is always among the copies, and one fsync covers them all.
+    let offset = root * u64::from(page_bytes);
+    let synced = if file_id(disk).is_some_and(|id| !disk.unsynced_pages(id).contains(&offset)) {
         stage(
             text!("stage" => "Pages synced"),
             say!("The copies are on the disk, but no meta page points to them yet."),

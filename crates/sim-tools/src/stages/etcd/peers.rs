@@ -17,7 +17,9 @@ pub(super) fn event(event: &ServerEvent, world: &World, node: Node) -> Option<(T
     let server = world.machine(node).server()?;
     Some(match *event {
         ServerEvent::BecameRole { role, term } => {
-            (Topic::Election(node), campaign(node, role, term)?)
+            let is_alone =
+                server.members().iter().all(|(member, has_vote)| *member == node || !has_vote);
+            (Topic::Election(node), campaign(node, role, term, is_alone)?)
         }
         ServerEvent::Decided(Decision::Raft(decision)) => turned_down(decision, world, node)?,
         ServerEvent::Decided(Decision::Append { first, last, replaces })
@@ -42,15 +44,21 @@ pub(super) fn event(event: &ServerEvent, world: &World, node: Node) -> Option<(T
     })
 }
 
-fn campaign(node: Node, role: Role, term: u64) -> Option<StageView> {
+fn campaign(node: Node, role: Role, term: u64, is_alone: bool) -> Option<StageView> {
     let stage = |name, sentence| StageView::of_cluster(Some(node), name, sentence);
     Some(match role {
+        Role::PreCandidate if is_alone => return None,
         Role::PreCandidate => {
             stage(text!("stage" => "Pre-vote"), say!("The election timer of {node} expires. It asks whether the others would vote for it."))
                 .calling("raft.becomePreCandidate", "", say!("the term stays {term}"))
         }
         Role::Candidate => {
-            stage(text!("stage" => "Election"), say!("{node} starts an election in term {term}, and asks for votes."))
+            let sentence = if is_alone {
+                say!("{node} starts an election in term {term}. It is the only voter.")
+            } else {
+                say!("{node} starts an election in term {term}, and asks for votes.")
+            };
+            stage(text!("stage" => "Election"), sentence)
                 .calling("raft.becomeCandidate", "", say!("raise the term to {term}, and vote for itself"))
         }
         Role::Leader => {

@@ -15,6 +15,7 @@ use super::{decisions, segments, view};
 use crate::stages::durability::keeps;
 use crate::stages::narrator::{Work, reports};
 use crate::viewer::etcd::pages::next_file;
+use crate::viewer::etcd::pages::tree::{consistent_index, live};
 
 /// The pages of a new bbolt file.
 const EMPTY_PAGES: u64 = 4;
@@ -97,7 +98,7 @@ impl Awaited {
         let view = view(world.machine(node).server()?);
         Some(match (self, decision) {
             (Awaited::SnapshotDatabase, Decision::SnapshotFileBegun(name)) => {
-                (Awaited::SnapshotFile, database_saved(node, name))
+                (Awaited::SnapshotFile, database_saved(world, node, name))
             }
             (Awaited::SnapshotFile, Decision::SnapshotFileSaved(name)) => {
                 let next = Awaited::SnapshotRecord {
@@ -190,16 +191,21 @@ fn snapshot_due(node: Node, index: u64) -> StageView {
     )
 }
 
-fn database_saved(node: Node, SnapName { index, term }: SnapName) -> StageView {
-    let sentence = say!(
-        "{node} saves its database first, because the snapshot file has the members but no keys."
-    );
+fn database_saved(world: &World, node: Node, SnapName { index, term }: SnapName) -> StageView {
+    let written = live(world.disk(node)).as_ref().and_then(consistent_index).unwrap_or(0);
+    let saved = Saved::Database(written.min(index));
+    let is_kept = keeps(world, node, saved);
+    let sentence = if is_kept {
+        say!(
+            "{node} saves its database first, because the snapshot file has the members but no keys."
+        )
+    } else {
+        say!("{node} commits its database first, but might not recover it after a power cut.")
+    };
     let branch = say!("newer than the last snapshot: it gets index {index} and term {term}");
-    StageView::inside(node, text!("stage" => "Database saved"), sentence).calling(
-        "MemoryStorage.CreateSnapshot",
-        index.to_string(),
-        branch,
-    )
+    StageView::inside(node, text!("stage" => "Database saved"), sentence)
+        .claiming([Claim::Keeps(node, saved, is_kept)])
+        .calling("MemoryStorage.CreateSnapshot", index.to_string(), branch)
 }
 
 fn snapshot_written(node: Node, name: SnapName) -> StageView {

@@ -81,7 +81,7 @@ pub(super) fn number(revision: i64) -> u64 {
     u64::try_from(revision).unwrap_or(0)
 }
 
-fn value(file: &File, bucket: Bucket, name: &[u8]) -> Option<Bytes> {
+pub(super) fn value(file: &File, bucket: Bucket, name: &[u8]) -> Option<Bytes> {
     let value = file.root().bucket(bucket.name().as_bytes()).ok()??.value(name).ok()??;
     Some(Bytes::copy_from_slice(&value))
 }

@@ -181,6 +181,27 @@ fn claims_of_a_commit_name_no_server_that_the_leader_has_not_counted() {
 }
 
 #[test]
+fn claims_after_a_lying_fsync_are_about_the_commit_that_it_has_hit() {
+    let lines = [
+        "put pet cat",
+        "disk lie SERVER",
+        "on SERVER snapshot take",
+        "put pet dog",
+        "crash SERVER",
+    ];
+    let sentences = sentences_after(&etcd(3), &lines[..3]);
+    assert!(sentences.contains("database first, but might not recover it"), "{sentences}");
+    let sentences = sentences_after(&etcd(3), &lines);
+    assert!(sentences.contains("It keeps entry") && !sentences.contains("old tree"), "{sentences}");
+}
+
+#[test]
+fn claims_of_a_single_voter_name_no_others() {
+    let sentences = sentences_after(&etcd(1), &["crash n1", "restart n1"]);
+    assert!(sentences.contains("only voter") && !sentences.contains("others"), "{sentences}");
+}
+
+#[test]
 #[ignore = "long: an experiment for each claim of 300 users"]
 fn claims_of_many_users_hold() {
     assert_true(seeds(4..304));

@@ -8,11 +8,15 @@ use disk::Disk;
 use sim::engine::etcd::sizes::file_id;
 use sim::view::{Label, PagePick, PageRow};
 
-use crate::viewer::etcd::revisions::number;
+use crate::viewer::etcd::revisions::{number, value};
 
 /// Opens the database with its unsynced writes.
 pub(crate) fn live(disk: &Disk) -> Option<File> {
     File::open_mapped(disk.map(file_id(disk)?).ok()?).ok()
+}
+
+pub(crate) fn consistent_index(file: &File) -> Option<u64> {
+    Some(u64::from_be_bytes(*value(file, Bucket::Meta, b"consistent_index")?.first_chunk()?))
 }
 
 /// Opens the commit that follows `durable`, if the disk has at least its root page.
@@ -21,14 +25,15 @@ pub(crate) fn unfinished(disk: &Disk, durable: &Meta) -> Option<File> {
     if file.meta().transaction > durable.transaction {
         return Some(file);
     }
-    // No meta page names the root yet, but it is the only written leaf that lists buckets.
+    // No meta page names the root yet, but it is the only dirty leaf that lists buckets. The root of an earlier commit
+    // stays unsynced after a lying fsync.
     let page_bytes = u64::from(durable.page_bytes);
     let high_water = disk.data_end(id).div_ceil(page_bytes).max(durable.high_water);
     let file = file.with_meta(Meta { high_water, ..*durable });
     let is_root = |page: &u64| {
         *page != durable.root && file.page_contents(*page, &[]).is_ok_and(|page| page.buckets > 0)
     };
-    let root = disk.unsynced_pages(id).iter().map(|offset| offset / page_bytes).find(is_root)?;
+    let root = disk.dirty_pages(id).iter().map(|offset| offset / page_bytes).find(is_root)?;
     Some(file.with_root(root))
 }
 
