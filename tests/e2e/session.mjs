@@ -197,6 +197,8 @@ export const session = [
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;
+        // A preset has small segments, and purges the old ones.
+        await visitor.call("load", "cluster etcd nodes=3 seed=1\n");
         await visitor.hurry();
         await visitor.output("load put key=user/{0..99} value=40B rate=400/s");
         await visitor.call("play", 10);
