@@ -31,7 +31,7 @@ fn crash_test_prints_the_grid_with_the_reply_between_its_rows() {
     assert_eq!(lines[0], "Crash test of `put pet dog`. The power fails on all servers.");
     assert_eq!(
         lines[4],
-        "2 fsync the WAL ok cat (not written) ok cat or dog (all 8 subsets) ok dog (from the WAL)"
+        "2 fsync the WAL ok cat (not on disk) ok cat or dog (all 8 subsets) ok dog (from the WAL)"
     );
     assert_eq!(lines[6], "-- the client gets OK --");
     assert!(text.contains("Wherever the power fails, no acknowledged write is lost."), "{text}");
