@@ -80,7 +80,9 @@ pub(super) fn in_files(world: &World, node: Node, write: &LoggedWrite) -> Found 
 
 /// Whether work that the server has just reported as saved survives a power cut.
 pub(super) fn keeps(world: &World, node: Node, saved: Saved) -> bool {
-    is_reliable(world, node) || recover(world, node, false).is_some_and(|server| server.has(saved))
+    // A removed ZooKeeper server goes on running, but cannot start again.
+    is_reliable(world, node) && !world.is_outside(node)
+        || recover(world, node, false).is_some_and(|server| server.has(saved))
 }
 
 fn recover(world: &World, node: Node, keeps_unsynced: bool) -> Option<Box<dyn Recovered>> {

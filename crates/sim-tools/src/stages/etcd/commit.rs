@@ -198,12 +198,14 @@ fn committed(world: &World, node: Node, index: u64) -> [StageView; 2] {
 
 /// Says what is left of a commit that the last power cut has interrupted.
 pub(super) fn interrupted(world: &World, node: Node) -> Option<StageView> {
+    let machine = world.machine(node);
     let cut = world
         .activity
         .as_ref()?
         .storage
         .last_power_cut(node)
-        .filter(|_| !world.machine(node).has_power())?;
+        // A reload is not among the recorded power cuts.
+        .filter(|cut| !machine.has_power() && cut.boots == machine.boots())?;
     let left = durable(&cut.after).filter(|_| file_id(&cut.before) == file_id(&cut.after))?;
     unfinished(&cut.before, left.meta())?;
     let transaction = left.meta().transaction;

@@ -134,13 +134,19 @@ fn voted(
     let (better, worse) = (candidate(world, new)?, candidate(world, old)?);
     // A leader moves to the start of its epoch without logging anything.
     let is_logged = new.zxid.counter() > 0;
+    // With an injected bug, a server can go on logging after it has voted.
+    let is_log_end = is_logged && world.bug_names().is_empty();
     let (sentence, claim) = match by {
         VoteField::Epoch => {
             (say!("{node} now votes for {better}, which has a later epoch than {worse}."), None)
         }
-        VoteField::Zxid if is_logged => (
+        VoteField::Zxid if is_log_end => (
             say!("{node} now votes for {better}, whose log is ahead of the log of {worse}."),
             Some(Claim::AheadOf(better, worse)),
+        ),
+        VoteField::Zxid if is_logged => (
+            say!("{node} now votes for {better}, which has reported a higher zxid than {worse}."),
+            None,
         ),
         VoteField::Zxid => (
             say!(
@@ -153,7 +159,7 @@ fn voted(
             say!(
                 "{node} now votes for {better}: it has the same zxid as {worse}, and a higher ID."
             ),
-            is_logged.then_some(Claim::SameEnd(better, worse)),
+            is_log_end.then_some(Claim::SameEnd(better, worse)),
         ),
     };
     let branch = match by {
