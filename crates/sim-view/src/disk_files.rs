@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Label, TileState, WalRow};
+use crate::{Label, TickKind, TileState, WalRow};
 
 /// The state of a file or a page. Where one cell stands for several pages, it has the greatest mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -125,6 +125,8 @@ pub struct RecordSlice {
 pub struct OpenedRecord {
     /// Its bytes and fields.
     pub row: WalRow,
+    /// Its Raft message. `Other` in a transaction log.
+    pub kind: TickKind,
     /// The record with its neighbors in the same file.
     pub nearby: Vec<RecordSlice>,
     /// The previous and the next record, each as its file's `seq` and its offset.

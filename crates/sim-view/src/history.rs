@@ -99,12 +99,8 @@ pub enum CompactionPhase {
 pub struct SpaceView {
     /// The total size of all pages.
     pub size_bytes: u64,
-    /// The size of the pages in use.
-    pub in_use_bytes: u64,
     /// The number of free pages.
     pub free_pages: u64,
-    /// The quota. Writes are rejected once the database reaches this size.
-    pub quota_bytes: u64,
     /// The number of changes that are not in the file yet.
     pub batch: u64,
 }

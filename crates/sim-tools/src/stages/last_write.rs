@@ -6,17 +6,15 @@ use sim::base::{ClientId, Node, RequestKind};
 use sim::machine::Machine;
 use sim::network::Flight;
 use sim::trace::TraceEvent;
-use sim::view::{
-    Claim, Label, LoggedWrite, Outcome, Query, StageView, Trail, TrailKind, TrailStep,
-};
+use sim::view::{Claim, Label, LoggedWrite, Outcome, StageView, Trail, TrailKind, TrailStep};
 use sim::world::World;
 
 use super::durability::{
     Found, after_power_cut, are_all_reliable, has_synced, in_files, is_reliable,
 };
 use super::narrator::narrator;
-use crate::viewer::Viewer;
 use crate::viewer::readers::is_filler;
+use crate::viewer::storage_of;
 
 /// A sentence and what it claims.
 pub(super) type Statement = (Phrase, Vec<Claim>);
@@ -93,7 +91,7 @@ fn loss(world: &World, node: Node, trail: &Trail, write: &LoggedWrite) -> Option
         say!("{node} lost {entry}. The log's fsync is switched off.")
     } else if is_synced {
         say!("{node} lost {entry}, although it had counted it as synced.")
-    } else if has_damaged_log(world, node) {
+    } else if storage_of(world, node).wal.damaged.is_some() {
         say!("{node} lost {entry}: only a part of the unsynced log reached the disk.")
     } else {
         let (others, more) = elsewhere(world, trail, write).unzip();
@@ -103,11 +101,6 @@ fn loss(world: &World, node: Node, trail: &Trail, write: &LoggedWrite) -> Option
         )
     };
     Some((sentence, claims))
-}
-
-fn has_damaged_log(world: &World, node: Node) -> bool {
-    let query = Query { node: Some(node), has_storage: true, ..Query::default() };
-    Viewer::new().view(world, &query).storage.is_some_and(|storage| storage.wal.damaged.is_some())
 }
 
 /// Says whether a running server has or gets the entry that one server has lost.

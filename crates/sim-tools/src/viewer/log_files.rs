@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use disk::{Disk, FileId};
 use sim::view::{
-    DiskLog, Label, LogFile, Opened, OpenedRecord, RecordSlice, Stage, TileState, WalRow,
+    DiskLog, Label, LogFile, Opened, OpenedRecord, RecordSlice, Stage, TickKind, TileState, WalRow,
 };
 
 use super::readers::{Subject, is_by_hand};
@@ -41,6 +41,11 @@ pub(super) trait Records {
     fn read(&self, disk: &Disk, number: usize) -> Option<WalRow>;
 
     fn label(&self, disk: &Disk, number: usize) -> Option<Label>;
+
+    /// Returns which Raft message a record has.
+    fn kind(&self, _number: usize) -> TickKind {
+        TickKind::Other
+    }
 
     /// Returns the numbers of the entries that later records replace, in ascending order.
     fn overwritten(&self) -> &[usize] {
@@ -166,6 +171,7 @@ impl Reader<'_> {
         };
         Some(OpenedRecord {
             row: records.read(self.disk, number)?,
+            kind: records.kind(number),
             nearby: nearby.filter_map(|number| self.slice(number)).collect(),
             neighbors: [number.checked_sub(1), Some(number + 1)].map(address),
         })

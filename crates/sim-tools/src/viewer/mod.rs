@@ -35,7 +35,7 @@ use self::messages::{losses, messages};
 pub use self::diagram::{card, diagram};
 pub use self::messages::describe_message;
 pub use self::server::{archive, contents};
-pub(crate) use self::storage::{has_torn, key_of_revision, storage_of};
+pub(crate) use self::storage::{has_torn, key_of_revision, power_cut, storage_of};
 
 const LOG_LINES_SHOWN: usize = 40;
 

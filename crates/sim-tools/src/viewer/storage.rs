@@ -109,7 +109,7 @@ pub(crate) fn key_of_revision(world: &World, node: Node, revision: u64) -> Optio
 }
 
 /// Returns the power cut that has ended a machine's last process.
-fn power_cut<'a>(world: &'a World, machine: &Machine) -> Option<&'a Arc<PowerCut>> {
+pub(crate) fn power_cut<'a>(world: &'a World, machine: &Machine) -> Option<&'a Arc<PowerCut>> {
     let cut = world.activity.as_ref()?.storage.last_power_cut(machine.node());
     cut.filter(|cut| cut.boots + u32::from(machine.has_power()) == machine.boots())
 }

@@ -1,7 +1,7 @@
 //! UI text for the files, records and pages on a server's disk.
 
 use phrase::{Phrase, Text, text};
-use sim_view::{DiskFile, FileRole, Mark, MetaPage, PageStrip, TreePage};
+use sim_view::{DiskFile, FileRole, Mark, MetaPage, PageStrip, TickKind, TreePage};
 
 use super::inside::{revision, zxid};
 use super::quantity::{count, size};
@@ -176,7 +176,7 @@ pub(crate) fn sector(number: u64, is_missing: bool) -> String {
 }
 
 /// Names a field of a log record, and says what its value means.
-pub(crate) fn record_field(group: &Group<'_>, kind: &str, is_raft: bool) -> (String, String) {
+pub(crate) fn record_field(group: &Group<'_>, kind: TickKind, is_raft: bool) -> (String, String) {
     let value = group.value();
     match &*group.field.name {
         "header" | "length" => (said!("field" => "length"), said!("field" => "{value} bytes")),
@@ -187,8 +187,8 @@ pub(crate) fn record_field(group: &Group<'_>, kind: &str, is_raft: bool) -> (Str
             (said!("field" => "checksum"), said!("✓ CRC-32C, which covers all earlier records too"))
         }
         "crc" => (said!("field" => "checksum"), said!("✓ Adler-32 of this transaction: {value}")),
-        "data" if kind == "entry" => ("Entry".to_owned(), value),
-        "data" if kind == "state" => ("HardState".to_owned(), value),
+        "data" if kind == TickKind::Entry => ("Entry".to_owned(), value),
+        "data" if kind == TickKind::State => ("HardState".to_owned(), value),
         REQUEST => (said!("field" => "request"), value),
         "padding" => (said!("field" => "padding"), said!("to a multiple of 8 bytes")),
         "EOR" => (said!("field" => "end"), said!("always 0x42, the letter B")),

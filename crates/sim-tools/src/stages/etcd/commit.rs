@@ -16,6 +16,7 @@ use super::{decisions, view};
 use crate::stages::durability::{is_reliable, keeps};
 use crate::stages::narrator::Work;
 use crate::viewer::etcd::pages::tree::{Tree, live, unfinished};
+use crate::viewer::power_cut;
 
 /// The most page IDs that a call lists.
 const LISTED_MAX: usize = 6;
@@ -199,13 +200,7 @@ fn committed(world: &World, node: Node, index: u64) -> [StageView; 2] {
 /// Says what is left of a commit that the last power cut has interrupted.
 pub(super) fn interrupted(world: &World, node: Node) -> Option<StageView> {
     let machine = world.machine(node);
-    let cut = world
-        .activity
-        .as_ref()?
-        .storage
-        .last_power_cut(node)
-        // A reload is not among the recorded power cuts.
-        .filter(|cut| !machine.has_power() && cut.boots == machine.boots())?;
+    let cut = power_cut(world, machine).filter(|_| !machine.has_power())?;
     let left = durable(&cut.after).filter(|_| file_id(&cut.before) == file_id(&cut.after))?;
     unfinished(&cut.before, left.meta())?;
     let transaction = left.meta().transaction;

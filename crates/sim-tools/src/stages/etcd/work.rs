@@ -15,7 +15,8 @@ use super::{decisions, segments, view};
 use crate::stages::durability::keeps;
 use crate::stages::narrator::{Work, reports};
 use crate::viewer::etcd::pages::next_file;
-use crate::viewer::etcd::pages::tree::{consistent_index, live};
+use crate::viewer::etcd::pages::tree::live;
+use crate::viewer::etcd::revisions::meta_number;
 
 /// The pages of a new bbolt file.
 const EMPTY_PAGES: u64 = 4;
@@ -192,7 +193,8 @@ fn snapshot_due(node: Node, index: u64) -> StageView {
 }
 
 fn database_saved(world: &World, node: Node, SnapName { index, term }: SnapName) -> StageView {
-    let written = live(world.disk(node)).as_ref().and_then(consistent_index).unwrap_or(0);
+    let written =
+        live(world.disk(node)).and_then(|file| meta_number(&file, "consistent_index")).unwrap_or(0);
     let saved = Saved::Database(written.min(index));
     let is_kept = keeps(world, node, saved);
     let sentence = if is_kept {
@@ -391,7 +393,7 @@ impl Size {
             (view(world.machine(node).server()?).store()?.backend(), world.disk(node));
         // The server's own state can already include its next commit.
         let file = disk.open(backend.path()).ok()?;
-        let pages = bolt::File::open_mapped(disk.map(file).ok()?).ok()?.meta().high_water;
+        let pages = live(disk)?.meta().high_water;
         Some(Size { event: world.event(), pages, file_bytes: disk.len(file) })
     }
 }

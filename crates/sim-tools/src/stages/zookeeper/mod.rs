@@ -42,7 +42,7 @@ fn server_event(event: &engine::ServerEvent) -> Option<&ServerEvent> {
 /// Returns what an ensemble member has reported in the last event.
 fn quorum_events(world: &World, node: Node) -> impl Iterator<Item = &QuorumEvent> {
     reports(world, node).filter_map(|event| {
-        let EventDetail::Server(ServerEvent::Quorum(event)) = &event.zookeeper().what else {
+        let ServerEvent::Quorum(event) = server_event(event)? else {
             return None;
         };
         Some(event)
@@ -95,8 +95,7 @@ impl narrator::Narrator for Narrator {
         world: &World,
         node: Node,
     ) -> Option<(Topic, StageView)> {
-        let EventDetail::Server(event) = &event.zookeeper().what else { return None };
-        events::stage(event, world, node)
+        events::stage(server_event(event)?, world, node)
     }
 
     fn new_log_file(

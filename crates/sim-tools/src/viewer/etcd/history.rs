@@ -24,17 +24,12 @@ const DELETED_LOOKED_AT: i64 = 512;
 type Deleted = Map<Bytes, Vec<ChangeView>>;
 
 /// Builds the history of the keys in a server's view, and the effect of a compaction on the database.
-pub(super) fn history(
-    store: &Store<DiskBackend>,
-    quota_bytes: u64,
-    keys: &StoreView,
-    query: &Query,
-) -> HistoryView {
+pub(super) fn history(store: &Store<DiskBackend>, keys: &StoreView, query: &Query) -> HistoryView {
     let deleted = deleted(store, store.compact_revision().max(0));
     let past = (query.cut, query.until);
     HistoryView {
         compaction: compaction(store),
-        room: room(store, quota_bytes),
+        room: room(store),
         ..history_view(store, &KeyRange::all(), keys, past, &deleted)
     }
 }
@@ -158,15 +153,13 @@ fn compaction(store: &Store<DiskBackend>) -> Option<CompactionView> {
     })
 }
 
-fn room(store: &Store<DiskBackend>, quota_bytes: u64) -> SpaceView {
+fn room(store: &Store<DiskBackend>) -> SpaceView {
     let backend = store.backend();
     let page_bytes = u64::from(backend.db().file().meta().page_bytes);
     let (size_bytes, in_use_bytes) = (backend.size_bytes(), backend.in_use_bytes());
     SpaceView {
         size_bytes,
-        in_use_bytes,
         free_pages: (size_bytes - in_use_bytes) / page_bytes,
-        quota_bytes,
         batch: backend.pending() as u64,
     }
 }

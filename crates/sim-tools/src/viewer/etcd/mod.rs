@@ -6,7 +6,7 @@ mod outline;
 pub(crate) mod pages;
 mod raft_log;
 mod recovery;
-mod revisions;
+pub(crate) mod revisions;
 mod storage;
 mod store;
 mod turns;
@@ -43,9 +43,8 @@ fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> (WalView, In
         raft: etcd.map_or_else(RaftView::default, |view| raft_log::view(view, query)),
         store: store.map_or_else(StoreView::default, |store| {
             let keys = store::keys(store, query.keys);
-            let quota_bytes = etcd.map_or(0, |view| view.config().quota_backend_bytes);
             let is_seen = query.keys.rows > 0;
-            let history = is_seen.then(|| history::history(store, quota_bytes, &keys, query));
+            let history = is_seen.then(|| history::history(store, &keys, query));
             StoreView { history, ..keys }
         }),
         recovery: recovery::view(&mut caches.etcd.recovery, machine, query),

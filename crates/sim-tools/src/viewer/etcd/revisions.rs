@@ -81,9 +81,14 @@ pub(super) fn number(revision: i64) -> u64 {
     u64::try_from(revision).unwrap_or(0)
 }
 
-pub(super) fn value(file: &File, bucket: Bucket, name: &[u8]) -> Option<Bytes> {
+fn value(file: &File, bucket: Bucket, name: &[u8]) -> Option<Bytes> {
     let value = file.root().bucket(bucket.name().as_bytes()).ok()??.value(name).ok()??;
     Some(Bytes::copy_from_slice(&value))
+}
+
+/// Reads a number in the meta bucket.
+pub(crate) fn meta_number(file: &File, key: &str) -> Option<u64> {
+    Some(u64::from_be_bytes(*value(file, Bucket::Meta, key.as_bytes())?.first_chunk()?))
 }
 
 /// Reads the durable image of the database.
@@ -94,11 +99,8 @@ fn database(
     server: Option<View<'_>>,
 ) -> Option<DatabaseView> {
     let (id, file) = (file_id(disk)?, durable(disk)?);
-    let meta = |key: &str| {
-        Some(u64::from_be_bytes(*value(&file, Bucket::Meta, key.as_bytes())?.first_chunk()?))
-    };
     let keys = ["consistent_index", "finishedCompactRev", "scheduledCompactRev"];
-    let numbers @ [consistent_index, ..] = keys.map(|key| meta(key).unwrap_or(0));
+    let numbers @ [consistent_index, ..] = keys.map(|key| meta_number(&file, key).unwrap_or(0));
     let stored =
         cache.read(&file, (subject.node, id, *file.meta(), disk.corruptions(), numbers))?;
     Some(DatabaseView {

@@ -8,15 +8,11 @@ use disk::Disk;
 use sim::engine::etcd::sizes::file_id;
 use sim::view::{Label, PagePick, PageRow};
 
-use crate::viewer::etcd::revisions::{number, value};
+use crate::viewer::etcd::revisions::number;
 
 /// Opens the database with its unsynced writes.
 pub(crate) fn live(disk: &Disk) -> Option<File> {
     File::open_mapped(disk.map(file_id(disk)?).ok()?).ok()
-}
-
-pub(crate) fn consistent_index(file: &File) -> Option<u64> {
-    Some(u64::from_be_bytes(*value(file, Bucket::Meta, b"consistent_index")?.first_chunk()?))
 }
 
 /// Opens the commit that follows `durable`, if the disk has at least its root page.

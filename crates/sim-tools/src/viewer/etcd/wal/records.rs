@@ -48,6 +48,10 @@ impl Records for Log {
         }
     }
 
+    fn kind(&self, number: usize) -> TickKind {
+        self.places[number].kind
+    }
+
     fn overwritten(&self) -> &[usize] {
         &self.overwritten
     }

@@ -167,7 +167,7 @@ impl Selected<'_> {
                         <Record piece={piece.clone()} crc={(!row.is_header).then_some((row.crc, row.crc_ok))} flipped={props.flipped.clone()} />
                     } else {
                         if let Some(damage) = &piece.damage { <p class="note broken">{ damage.html() }</p> }
-                        { piece::fields(piece, usize::MAX, &|group| disk::record_field(group, &piece.kind, canvas.is_raft())) }
+                        { piece::fields(piece, usize::MAX, &|group| disk::record_field(group, self.opened.kind, canvas.is_raft())) }
                     }
                 }
             </>
