@@ -106,7 +106,7 @@ impl Write<'_> {
                 && keepers.iter().any(|keeper| !counted.contains(keeper)) =>
             {
                 say!(
-                    "{node} commits {name}, counting a copy that is not durable. By chance, a majority has it on disk anyway."
+                    "{node} commits {name}, counting a copy that is not durable. A majority has it on disk anyway."
                 )
             }
             [only] => say!("{only} is the only voter, so its own fsync commits {name}."),

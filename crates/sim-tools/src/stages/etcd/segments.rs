@@ -76,7 +76,7 @@ pub(super) fn retention(world: &World, node: Node) -> Option<(bool, StageView)> 
     let sentence = match (is_released, is_surplus) {
         _ if max == 0 => say!("{node} keeps {name}: with max-wals=0, it deletes no segment."),
         (false, _) => {
-            say!("{node} keeps {name} until it has a snapshot that lies in a later segment.")
+            say!("{node} keeps {name} until it has a snapshot in a later segment.")
         }
         (true, false) => say!(
             "A snapshot covers {name}, but {node} keeps it: it has {} segments, and max-wals is {max}.",

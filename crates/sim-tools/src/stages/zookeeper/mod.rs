@@ -116,8 +116,9 @@ impl narrator::Narrator for Narrator {
         if let ServerEvent::Synced { zxid } = server_event(event)? {
             return log_files::group_commit(world, node, *zxid);
         }
+        // A snapshot from the leader is saved in another way, and is not safe until the new epoch is saved too.
         self.event(event, world, node)
-            .filter(|(topic, _)| *topic == Topic::Files(node))
+            .filter(|(topic, _)| *topic == Topic::Files(node) && world.is_serving(node))
             .map(|(_, stage)| stage)
     }
 

@@ -30,7 +30,7 @@ pub(super) fn page(pick: PagePick, file: &File, trees: [Option<&Tree>; 2]) -> Op
         let summary = if trees.into_iter().flatten().all(|tree| tree.is_free(id)) {
             say!("No tree reaches this page. It keeps its old bytes until a commit reuses it.")
         } else {
-            say!("This page belongs to the list of free pages, or may lie below a damaged page.")
+            say!("This page belongs to the list of free pages, or may be below a damaged page.")
         };
         Piece { summary, ..Piece::default() }
     };
