@@ -88,7 +88,6 @@ async function storyBetween(visitor) {
   await page.evaluate(() => (location.hash = "#stale-read/3"));
   await page.locator("[data-arrived=true]").waitFor();
   await page.evaluate(() => (location.hash = "#workbench"));
-  await visitor.press("As a table");
   await page.locator(".server-body[data-tab=wal] .wal-list", { hasText: "put a = 1" }).waitFor();
   same([await page.locator(".server .who").innerText(), await page.locator("#server-n1.down").count()], ["Inside n3", 1], "the selected and the crashed server");
   same(await page.locator(".notice").count(), 0, "notices");

@@ -130,6 +130,17 @@ pub(crate) enum Form {
     Table,
 }
 
+impl Form {
+    /// Names the form for a link, unless it is the default.
+    pub(crate) fn id(self) -> Option<&'static str> {
+        match self {
+            Form::Fields => None,
+            Form::Bytes => Some("bytes"),
+            Form::Table => Some("table"),
+        }
+    }
+}
+
 /// The user's selection in the server panel.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Inspected {
@@ -226,12 +237,14 @@ impl Inspected {
         }
     }
 
-    /// Restores what [`Inspected::detail_id`] wrote.
+    /// Restores what [`Inspected::detail_id`] or [`Form::id`] wrote.
     pub(crate) fn restore_detail(&mut self, id: &str) {
-        let (kind, numbers) = id.split_once(':').unwrap_or_default();
+        let (kind, numbers) = id.split_once(':').unwrap_or((id, ""));
         let numbers: Vec<u64> =
             numbers.split(':').map_while(|number| number.parse().ok()).collect();
         match (kind, &numbers[..]) {
+            ("bytes", []) => self.form = Form::Bytes,
+            ("table", []) => self.form = Form::Table,
             ("page", &[id]) => self.page = Some(PagePick::Id(id)),
             ("revision", &[revision]) => self.page = Some(PagePick::Revision(revision)),
             ("record", &[segment, offset]) => self.record = Some(RecordPick { segment, offset }),

@@ -243,7 +243,8 @@ impl Page {
     /// Describes the selected server, its panel and a drawer.
     pub(crate) fn workbench_screen(&self, drawer: Option<Drawer>) -> String {
         let server = self.looked_at().map_or("", |server| &server.name);
-        let detail = self.inspected.detail_id().map(|id| format!(" {id}")).unwrap_or_default();
+        let words = [self.inspected.detail_id(), self.inspected.form.id().map(str::to_owned)];
+        let detail = words.iter().flatten().flat_map(|word| [" ", word]).collect::<String>();
         format!(
             "workbench {server} {} {}{detail}",
             self.inspected.tab.id(),
@@ -263,7 +264,7 @@ impl Page {
         self.selected = server.strip_prefix('n').and_then(|number| number.parse().ok()).map(Node);
         if let Some(tab) = self.engine.inside.iter().find(|one| one.id() == tab) {
             self.inspected.show(*tab);
-            self.inspected.restore_detail(word());
+            words.for_each(|word| self.inspected.restore_detail(word));
         }
         self.drawer = Drawer::ALL.into_iter().find(|one| one.id() == drawer);
     }
