@@ -28,11 +28,13 @@ function drawn() {
   };
 }
 
-async function compare({ page }, stage) {
+async function compare({ page }, stage, mayRepeat = true) {
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download", exact: true }).click()]);
   const [archive, seen] = [await download.path(), await page.evaluate(drawn)];
   // The picture moves to the server of a stage one frame after the stage.
-  if (download.suggestedFilename() !== `${seen.server}.tar.gz`) return compare({ page }, stage);
+  const name = `${seen.server}.tar.gz`;
+  if (mayRepeat && download.suggestedFilename() !== name) return compare({ page }, stage, false);
+  same(download.suggestedFilename(), name, `the archive at ${stage}`);
   const inspect = (...words) => execFileSync(CLI, ["inspect", "--json", archive, ...words], { encoding: "utf8", maxBuffer: 1 << 28 });
   const { files, backend, logs } = JSON.parse(inspect());
   if (seen.isWhole) same(seen.files.length, files.length, `the number of files at ${stage}`);
@@ -84,6 +86,7 @@ async function oneWrite(visitor) {
   for (const part of [".index .tile", ".log-files .slice", ".page-tree .slice"]) await shows(page, `${part}.lit`);
   await page.locator(".logfile .tile", { hasText: "pet=cat" }).click();
   await shows(page, ".named-fields tr", /request.*key pet, value cat/);
+  await shows(page, ".named-fields th", /^Entry$/);
   await compare(visitor, "the record");
   await legible(visitor, "a record");
   await visitor.press("Show it in the database");
@@ -123,7 +126,7 @@ async function tear(visitor) {
   await visitor.show("Write-ahead log");
   await play(visitor, "Tear a write", { "Power cut": () => shows(page, ".sectors .missing", "only zeros") });
   await play(visitor, "Restart n2", {
-    "Torn record": () => shows(page, ".magnified [aria-pressed=true]", "torn"),
+    "Torn record": () => Promise.all([shows(page, ".magnified [aria-pressed=true]", "torn"), shows(page, ".play-stages .call", /^Repair/)]),
     "Replay WAL": () => Promise.all([shows(page, ".magnified .ghost", "cut off"), shows(page, ".other-files", ".wal.broken")]),
   });
 }

@@ -4,8 +4,8 @@ use etcd_datadir::{DataDir, DataFile};
 use sim::engine::etcd::DATA_DIR;
 use sim::scenario::{Node, SECOND_NS, Scenario};
 use sim::view::{
-    EtcdView, FileRole, HistoryView, Inside, Mark, PageUse, Query, ServerView, StateView,
-    StorageView, Window,
+    EtcdView, FileRole, HistoryView, Inside, Mark, Opened, OpenedRecord, PageUse, Query,
+    ServerView, StateView, StorageView, Window,
 };
 use sim::world::World;
 use sim_tools::viewer::Viewer;
@@ -85,9 +85,15 @@ fn keys_of_an_older_revision_have_no_picture() {
     assert_eq!((keys.store.revision, keys.store.history), (4, None));
 }
 
-fn storage(world: &World) -> StorageView {
-    let query = Query { node: Some(Node(1)), has_storage: true, ..Query::default() };
+fn storage(world: &World, query: Query) -> StorageView {
+    let query = Query { node: Some(Node(1)), has_storage: true, ..query };
     Viewer::new().view(world, &query).storage.expect("it was asked for")
+}
+
+/// Returns the server's record at an offset of a segment.
+fn record(world: &World, segment: u64, offset: u64) -> OpenedRecord {
+    let (record, opened) = (Some((segment, offset)), Some(Opened::Log));
+    *storage(world, Query { record, opened, ..Query::default() }).wal.opened.expect("a record")
 }
 
 fn records(directory: &mut Directory, first: u64) -> Records {
@@ -102,7 +108,7 @@ fn records(directory: &mut Directory, first: u64) -> Records {
 fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
     let world = world();
     let mut directory = opened(&world);
-    let StorageView { wal, files, .. } = storage(&world);
+    let StorageView { wal, files, .. } = storage(&world, Query::default());
     let found = records(&mut directory, u64::MAX);
     assert!(found.segments.len() > 1, "{:?}", found.segments);
     let newest = &wal.files[wal.files.len() - found.segments.len()..];
@@ -111,6 +117,13 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
             (&segment.name, segment.bytes, segment.used_bytes),
             (&file.name, file.bytes, file.used_bytes)
         );
+        for tick in &segment.ticks {
+            let own = record(&world, segment.seq, tick.offset);
+            assert_eq!(
+                (tick.offset, tick.kind, tick.synced),
+                (own.row.piece.offset, own.kind, true)
+            );
+        }
     }
     let beside = found.directory.expect("it is of etcd");
     let size_of = |role| files.iter().find(|file| file.role == role).map(|file| file.bytes);
@@ -121,6 +134,10 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
             .iter()
             .all(|mark| mark.has_file == size_of(FileRole::Snapshot(mark.index)).is_some())
     );
+    for mark in &beside.snapshots {
+        let own = record(&world, mark.segment, mark.offset).row.piece;
+        assert_eq!((own.offset, &*own.kind), (mark.offset, "snapshot"));
+    }
     assert_eq!(beside.snapshots.last().map(|mark| mark.index), wal.snapshot);
     let (segment, tick) = (found.segments[1].seq, found.segments[1].ticks[1]);
     let asked = Question::At { segment, offset: tick.offset + 3 };
@@ -132,16 +149,25 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
 #[test]
 fn the_pages_of_a_database_are_drawn_as_those_of_the_server() {
     let world = world();
-    let StateView::Revisions(state) = storage(&world).state else { panic!("it is of etcd") };
+    let StateView::Revisions(state) = storage(&world, Query::default()).state else {
+        panic!("it is of etcd")
+    };
     let asked = Question::Pieces { file: "member/snap/db".into(), first: 0, rows: ROWS_MAX };
     let ReaderReply::Pieces(pages) = opened(&world).answer(&asked) else { panic!("its pages") };
     let map = pages.map.expect("a database is drawn");
     assert_eq!((map.damaged.len(), map.is_part), (0, false));
-    let expected = state.tree.expect("it has a database").file;
-    assert!(expected.pages > 4, "{expected:?}");
-    let free: Vec<_> = expected.cells.iter().map(|mark| *mark == Mark::Free).collect();
-    assert_eq!(
-        map.view.cells.iter().map(|(used, _)| *used == PageUse::Free).collect::<Vec<_>>(),
-        free
-    );
+    let tree = state.tree.expect("it has a database");
+    assert!(tree.file.pages > 4, "{tree:?}");
+    let outside_tree =
+        |mark: &Mark| if *mark == Mark::Free { PageUse::Free } else { PageUse::Meta };
+    let mut expected: Vec<_> = tree.file.cells.iter().map(outside_tree).collect();
+    for page in tree.levels.iter().flat_map(|level| &level.pages) {
+        expected[usize::try_from(page.id).unwrap()] = match &*page.bucket {
+            _ if page.is_branch => PageUse::Branch,
+            "key" => PageUse::Revisions,
+            _ => PageUse::Other,
+        };
+    }
+    assert_eq!(map.view.cells.iter().map(|(used, _)| *used).collect::<Vec<_>>(), expected);
+    assert_eq!(map.view.total, tree.file.pages);
 }

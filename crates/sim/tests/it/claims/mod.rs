@@ -116,7 +116,7 @@ fn assert_true(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn claims_of_a_few_users_hold() {
-    assert_true(0..4);
+    assert_true(0..8);
 }
 
 /// Replays the actions of users who have found a false claim. A seed would play others as soon as a button changes.
@@ -204,7 +204,7 @@ fn claims_of_a_single_voter_name_no_others() {
 #[test]
 #[ignore = "long: an experiment for each claim of 300 users"]
 fn claims_of_many_users_hold() {
-    assert_true(seeds(4..304));
+    assert_true(seeds(8..308));
 }
 
 #[test]
