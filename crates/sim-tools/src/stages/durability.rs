@@ -19,6 +19,8 @@ pub(crate) enum Found {
     InSnapshot,
     /// The log has lost it.
     InDatabase,
+    /// The log has lost a reconfiguration that the server has activated.
+    InConfiguration,
     Nowhere,
     /// The server refuses its files.
     NoStart,

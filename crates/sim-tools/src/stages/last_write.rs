@@ -55,6 +55,10 @@ pub(super) fn cost(world: &World, node: Node) -> Option<Statement> {
             claims.push(Claim::NotInLog(node, write));
             say!("The WAL of {node} lost {entry}, but its database has it.")
         }
+        Found::InConfiguration => {
+            claims.push(Claim::NotInLog(node, write));
+            say!("The log of {node} lost {entry}, but its configuration file has that change.")
+        }
         Found::InLog if is_kept_by_chance(world, node, trail) => {
             say!("{node} keeps {entry} by chance: it reached the disk without a finished fsync.")
         }

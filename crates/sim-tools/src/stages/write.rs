@@ -57,7 +57,7 @@ impl Write<'_> {
         let label = &self.entry.label;
         let found = self.after_power_cut(node);
         let (sentence, claim) = match found {
-            Found::InLog | Found::InSnapshot | Found::InDatabase => {
+            Found::InLog | Found::InSnapshot | Found::InDatabase | Found::InConfiguration => {
                 let (majority, voters) = (self.majority(), self.voters.len());
                 let sentences = if self.trail.is_committed() {
                     [say!("The fsync ends."), survives]

@@ -281,9 +281,13 @@ fn disk_picture_names_the_snapshot_that_zookeeper_skips() {
     let files = user.view(Opened::Log).files.into_iter();
     let zxid = |role| if let FileRole::Snapshot(zxid) = role { Some(zxid) } else { None };
     let newest = files.max_by_key(|file| zxid(file.role)).unwrap();
-    user.enter(&format!("flip SERVER {} 40", newest.path));
-    user.enter("restart SERVER");
-    assert!(user.at("Snapshot skipped").contains(newest.name()));
+    let stopped = user.world.clone();
+    for offset in [40, newest.bytes - 1] {
+        (user.world, user.viewer) = (stopped.clone(), Viewer::new());
+        user.enter(&format!("flip SERVER {} {offset}", newest.path));
+        user.enter("restart SERVER");
+        assert!(user.at("Snapshot skipped").contains(newest.name()));
+    }
 }
 
 #[test]

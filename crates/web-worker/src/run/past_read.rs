@@ -32,7 +32,7 @@ impl Run {
 
     /// Carries out a task, if the displayed time is in the past and the task only reads.
     pub(super) fn read_key_in_past(&mut self, task: &Task, server: Option<Node>) -> Option<()> {
-        let Task::Read(_) = task else { return None };
+        let (Task::Read(_) | Task::ReadRevision(..)) = task else { return None };
         let mut copy = self.copy_of_past()?;
         let step = copy.act(|world| tasks::plan_at(world, task, server)).ok()?.pop()?;
         // The plan may wait for an election.

@@ -14,6 +14,8 @@ pub(super) struct Restarted {
     files: Files,
     /// `None` for an empty directory.
     restored: Option<Restored>,
+    /// The zxid of the reconfiguration that `zoo.cfg` names.
+    configuration: Option<Zxid>,
 }
 
 /// Returns `None` if the server exits.
@@ -26,7 +28,13 @@ pub(super) fn start(config: &ServerConfig, mut disk: Disk) -> Option<Restarted> 
         }
     }
     let files = Files::of(&on_disk::files(&disk, &config.log_dir()).unwrap_or_default());
-    Some(Restarted { restored: files.restore().ok(), files })
+    Some(Restarted { restored: files.restore().ok(), files, configuration: configuration(&disk) })
+}
+
+fn configuration(disk: &Disk) -> Option<Zxid> {
+    let (_, entry) = disk.files().into_iter().find(|(_, entry)| entry.name == "zoo.cfg")?;
+    let text = String::from_utf8(disk.read_range(entry.file, 0..entry.len).ok()?).ok()?;
+    text.lines().find_map(|line| Zxid::from_hex(line.split_once("zoo.cfg.dynamic.")?.1))
 }
 
 impl Restarted {
@@ -50,6 +58,7 @@ impl Recovered for Restarted {
             (true, true) => Found::InLog,
             (true, false) if is_replayed => Found::InLog,
             (false, true) => Found::InSnapshot,
+            (_, false) if self.configuration == Some(zxid) => Found::InConfiguration,
             (_, false) => Found::Nowhere,
         }
     }

@@ -4,6 +4,7 @@ use ::zookeeper::Zxid;
 use ::zookeeper::server::{BootStep, ServerEvent};
 use phrase::{say, text};
 use sim::base::Node;
+use sim::engine::zookeeper::sizes::snapshots;
 use sim::machine::Started;
 use sim::view::{Picture, Stage, StageView};
 
@@ -17,12 +18,14 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<Zxid>) -> Ve
         let BootStep::Event(event) = step else { continue };
         match event {
             ServerEvent::EmptyLogRemoved { file } => found.push(empty_log(node, name(&file))),
-            ServerEvent::SnapshotUnreadable { file, .. } => found.push(skipped(node, name(&file))),
             ServerEvent::Restored { snapshot: None, .. } => {
                 let sentence = say!("{node} starts without any data.");
                 return vec![StageView::inside(node, text!("stage" => "Start"), sentence)];
             }
             ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
+                // The server does not report a file that lacks the end of a snapshot.
+                let newest = snapshots(&started.disk).pop().filter(|(zxid, _)| *zxid > snapshot);
+                found.extend(newest.map(|(_, file)| skipped(node, &file.name)));
                 found.push(loaded(node, snapshot));
                 found.extend(
                     torn_end(&started.disk).map(|(file, offset)| torn(node, name(&file), offset)),

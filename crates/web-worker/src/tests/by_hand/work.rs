@@ -132,6 +132,15 @@ fn past_line_starts_a_branch_only_if_it_does_more_than_read() {
 }
 
 #[test]
+fn past_read_at_a_revision_starts_no_branch() {
+    let mut tab = Tab::by_hand("etcd");
+    let event = write_both(&mut tab);
+    seek(&mut tab, event);
+    tab.start(Task::ReadRevision(tab.leader(), 2));
+    assert_eq!((&*last_output(&tab), tab.session.run().branch()), ("cat", 0));
+}
+
+#[test]
 fn past_read_has_its_own_shell_variables() {
     let mut tab = Tab::by_hand("etcd");
     let event = write_both(&mut tab);
