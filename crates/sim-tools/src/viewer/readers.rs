@@ -1,5 +1,8 @@
 //! What the engines share to describe where a server keeps its data. They read only its memory and its disk.
 
+use std::collections::VecDeque;
+use std::ops::Range;
+
 use disk::Disk;
 use sim::activity::{Level, Levels, PowerCut};
 use sim::base::Node;
@@ -132,14 +135,47 @@ impl Row {
         state: TileState,
         read: impl FnOnce() -> Option<Label>,
     ) {
-        let is_new = self.labels < LABELS && self.added < SEARCHED;
-        let is_read = is_new || self.selected == Some(position) || state == TileState::Torn;
-        let tile = Tile::one(position, is_read.then(read).flatten(), state);
+        let is_read = self.is_reading() || self.selected == Some(position) || state == TileState::Torn;
+        self.push(Tile::one(position, is_read.then(read).flatten(), state));
+    }
+
+    /// Adds older items that have one state, without visiting them all. `position` ascends with an item's number.
+    pub(crate) fn prepend_all(
+        &mut self,
+        mut numbers: Range<usize>,
+        state: TileState,
+        position: &dyn Fn(usize) -> u64,
+        read: &dyn Fn(usize) -> Option<Label>,
+    ) {
+        while self.is_reading() && let Some(number) = numbers.next_back() {
+            self.prepend(position(number), state, || read(number));
+        }
+        let Range { start, end } = numbers;
+        match numbers.len() {
+            0 => {}
+            1 => self.prepend(position(start), state, || read(start)),
+            count => {
+                let (first, last) = (position(start), position(end - 1));
+                if self.selected.is_some_and(|selected| (first..=last).contains(&selected)) {
+                    self.prepend_all(start + count / 2..end, state, position, read);
+                    self.prepend_all(start..start + count / 2, state, position, read);
+                } else {
+                    self.push(Tile { first, count: count as u64, ..Tile::one(last, None, state) });
+                }
+            }
+        }
+    }
+
+    fn is_reading(&self) -> bool {
+        self.labels < LABELS && self.added < SEARCHED
+    }
+
+    fn push(&mut self, tile: Tile) {
         self.added += 1;
         self.labels += usize::from(tile.label.is_some());
         let is_full = self.tiles.len() >= TILES;
         match self.tiles.last_mut().filter(|run| run.label.is_none() && tile.label.is_none()) {
-            Some(run) if run.state == state || is_full => run.join(&tile),
+            Some(run) if run.state == tile.state || is_full => run.join(&tile),
             _ => self.tiles.push(tile),
         }
     }
@@ -167,12 +203,22 @@ pub(crate) fn fate(is_readable: bool, is_damaged: bool) -> TileState {
 
 /// Returns the items with the highest positions, in ascending order.
 pub(crate) fn newest<T>(items: impl Iterator<Item = (u64, T)>) -> Vec<(u64, T)> {
-    let mut kept: Vec<(u64, T)> = Vec::new();
+    let mut kept: VecDeque<(u64, T)> = VecDeque::new();
+    let (mut lowest, mut highest) = (0, 0);
     for item in items {
-        kept.insert(kept.partition_point(|(position, _)| *position <= item.0), item);
+        if item.0 < lowest {
+            continue;
+        }
+        // Keys that are written in order arrive in order.
+        if item.0 >= highest {
+            highest = item.0;
+            kept.push_back(item);
+        } else {
+            kept.insert(kept.partition_point(|(position, _)| *position <= item.0), item);
+        }
         if kept.len() > LABELS {
-            kept.remove(0);
+            lowest = kept.pop_front().map_or(0, |(position, _)| position);
         }
     }
-    kept
+    kept.into()
 }

@@ -402,3 +402,36 @@ fn disk_picture_reads_at_a_revision_and_loads_the_chosen_server() {
     user.press(&Task::ReadRevision(user.node, 2));
     assert_eq!(user.at("Reply"), "The client gets the value cat.");
 }
+
+#[test]
+fn disk_picture_counts_every_entry_and_labels_the_selected_one_however_old() {
+    for cluster in [etcd(1), zookeeper(1)] {
+        let mut user = User::new(&cluster);
+        user.write_many();
+        let whole = user.view(Opened::Log).wal.synced;
+        let (first, last) = (whole[0].first, whole.last().unwrap().last);
+        for entry in last - 90..last {
+            let query = Query { node: Some(user.node), has_storage: true, entry: Some(entry), ..Query::default() };
+            let tiles = user.viewer.view(&user.world, &query).storage.unwrap().wal.synced;
+            assert!(tiles.iter().any(|tile| tile.last == entry && tile.label.is_some()), "{entry} in {tiles:?}");
+            assert!(tiles.windows(2).all(|pair| pair[0].last + 1 == pair[1].first), "{tiles:?}");
+            assert_eq!(tiles.iter().map(|tile| tile.count).sum::<u64>(), last + 1 - first);
+        }
+    }
+}
+
+#[test]
+fn disk_picture_links_a_znode_to_its_row_in_the_opened_tree() {
+    let mut user = User::new(&zookeeper(1));
+    for path in ["/a", "/a-b", "/a/c", "/a/c.d", "/a/c/e", "/a-b/f", "/-", "/a0"] {
+        typed(&mut user.world, &format!("create {path} 1"));
+    }
+    let StateView::Trees(trees) = user.view(Opened::Log).state else { panic!("it has a tree") };
+    let server = user.world.machine(user.node).server().unwrap().zookeeper().server();
+    let (tree, nodes) = (&server.view().database().unwrap().tree, trees.memory.unwrap().nodes);
+    assert_eq!(nodes.len(), 8);
+    for node in nodes {
+        let row = tree.walk().nth(node.position.try_into().unwrap());
+        assert_eq!(row.map(|(path, _)| path), node.label.key());
+    }
+}

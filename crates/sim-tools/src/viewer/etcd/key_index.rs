@@ -18,7 +18,7 @@ pub(super) fn view(subject: &Subject<'_>, store: &Store<DiskBackend>, limit: u64
     });
     let read = |revision| label(revision, &|name| store.backend().get(Bucket::Key, name));
     let rows = newest(changed).into_iter().map(|(_, (position, key, history))| {
-        let revisions = tiles(&up_to(history, limit), &|_| TileState::Plain, &read);
+        let revisions = tiles(&up_to(history, limit), TileState::Plain, &read);
         IndexRow { key: excerpt(key), position, revisions }
     });
     IndexView { rows: rows.collect(), keys, gauge: subject.gauge(subject.levels.state, revisions) }

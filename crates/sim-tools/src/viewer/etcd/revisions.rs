@@ -24,11 +24,27 @@ use crate::viewer::readers::{Row, Subject};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache(Option<Arc<Stored>>);
 
-/// The server, the file and its meta page, the number of corruptions, and the numbers in the meta bucket. Those tell
-/// the branches of a timeline apart.
-type Identity = (Node, FileId, bolt::Meta, u32, [u64; 3]);
+/// What the rows of a database depend on.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Identity {
+    /// The server, the file, and the number of corruptions.
+    file: (Node, FileId, u32),
+    meta: bolt::Meta,
+    consistent_index: u64,
+    /// The revisions of the finished and of the scheduled compaction.
+    compactions: [u64; 2],
+}
 
-#[derive(Debug)]
+impl Identity {
+    /// Whether the commits since an earlier state have only added rows.
+    fn extends(&self, earlier: &Identity) -> bool {
+        (self.file, self.compactions) == (earlier.file, earlier.compactions)
+            && self.compactions[0] == self.compactions[1]
+            && self.consistent_index > earlier.consistent_index
+    }
+}
+
+#[derive(Clone, Debug)]
 struct Stored {
     identity: Identity,
     /// The revision of each row, ascending.
@@ -36,9 +52,11 @@ struct Stored {
 }
 
 impl Cache {
-    fn read(&mut self, file: &File, identity: Identity) -> Option<&Stored> {
+    fn read(&mut self, disk: &Disk, file: &File, identity: Identity) -> Option<&Stored> {
         if self.0.as_ref().is_none_or(|known| known.identity != identity) {
-            let revisions = revisions_after(file, 0)?;
+            let earlier = self.0.take().filter(|known| disk.is_reliable() && identity.extends(&known.identity));
+            let mut revisions = earlier.map(|known| Arc::unwrap_or_clone(known).revisions).unwrap_or_default();
+            revisions.extend(revisions_after(file, revisions.last().map_or(0, |last| number(last.main)))?);
             self.0 = Some(Arc::new(Stored { identity, revisions }));
         }
         self.0.as_deref()
@@ -100,9 +118,9 @@ fn database(
 ) -> Option<DatabaseView> {
     let (id, file) = (file_id(disk)?, durable(disk)?);
     let keys = ["consistent_index", "finishedCompactRev", "scheduledCompactRev"];
-    let numbers @ [consistent_index, ..] = keys.map(|key| meta_number(&file, key).unwrap_or(0));
-    let stored =
-        cache.read(&file, (subject.node, id, *file.meta(), disk.corruptions(), numbers))?;
+    let [consistent_index, compactions @ ..] = keys.map(|key| meta_number(&file, key).unwrap_or(0));
+    let identity = Identity { file: (subject.node, id, disk.corruptions()), meta: *file.meta(), consistent_index, compactions };
+    let stored = cache.read(disk, &file, identity)?;
     Some(DatabaseView {
         rows: saved_rows(&file, &stored.revisions, server),
         consistent_index,
@@ -115,24 +133,28 @@ fn saved_rows(file: &File, revisions: &[Revision], server: Option<View<'_>>) -> 
     let compacting = server.and_then(|server| {
         server.store().filter(|store| server.durable_compactions().1 < store.compact_revision())
     });
-    let indexed = compacting.map(key_index::revisions);
-    let state = |revision| match &indexed {
-        Some(indexed) if indexed.binary_search(&revision).is_err() => TileState::Compacted,
-        _ => TileState::Plain,
+    let read = |revision| label(revision, &|name| value(file, Bucket::Key, name));
+    let Some(indexed) = compacting.map(key_index::revisions) else {
+        return tiles(revisions, TileState::Plain, &read);
     };
-    tiles(revisions, &state, &|revision| label(revision, &|name| value(file, Bucket::Key, name)))
+    let mut row = Row::default();
+    for &revision in revisions.iter().rev() {
+        let is_kept = indexed.binary_search(&revision).is_ok();
+        let state = if is_kept { TileState::Plain } else { TileState::Compacted };
+        row.prepend(number(revision.main), state, || read(revision));
+    }
+    row.tiles()
 }
 
 /// Sorts ascending revisions into tiles.
 pub(super) fn tiles(
     revisions: &[Revision],
-    state: &dyn Fn(Revision) -> TileState,
+    state: TileState,
     read: &dyn Fn(Revision) -> Option<Label>,
 ) -> Vec<Tile> {
     let mut row = Row::default();
-    for &revision in revisions.iter().rev() {
-        row.prepend(number(revision.main), state(revision), || read(revision));
-    }
+    let position = |at: usize| number(revisions[at].main);
+    row.prepend_all(0..revisions.len(), state, &position, &|at| read(revisions[at]));
     row.tiles()
 }
 
@@ -181,7 +203,7 @@ fn newer(backend: &DiskBackend, saved: u64, state: TileState) -> Vec<Tile> {
     backend.scan(Bucket::Key, name_after(saved).as_ref(), None, &mut |name, _| {
         collect(&mut revisions, name)
     });
-    tiles(&revisions, &|_| state, &|revision| {
+    tiles(&revisions, state, &|revision| {
         label(revision, &|name| backend.get(Bucket::Key, name))
     })
 }
@@ -190,5 +212,5 @@ fn newer(backend: &DiskBackend, saved: u64, state: TileState) -> Vec<Tile> {
 fn only_in_cache(disk: &Disk, saved: u64) -> Option<Vec<Tile>> {
     let file = pages::tree::live(disk)?;
     let read = |revision| label(revision, &|name| value(&file, Bucket::Key, name));
-    Some(tiles(&revisions_after(&file, saved)?, &|_| TileState::Unsynced, &read))
+    Some(tiles(&revisions_after(&file, saved)?, TileState::Unsynced, &read))
 }

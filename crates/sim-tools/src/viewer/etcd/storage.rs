@@ -14,7 +14,7 @@ use sim::view::{
 
 use super::{key_index, revisions, wal};
 use crate::viewer::engine::Caches;
-use crate::viewer::readers::{Readers, Row, Subject, state_in_memory};
+use crate::viewer::readers::{Readers, Row, Subject};
 
 pub(crate) const READERS: Readers = Readers {
     view,
@@ -88,10 +88,12 @@ fn memory_log(subject: &Subject<'_>, server: View<'_>) -> MemoryLog {
         Some(Stage::Apply) | None => (log.last_index, Some(log.applied)),
     };
     let mut row = Row::selecting(subject.query.entry);
-    for index in (log.first_index..=last).rev() {
-        let state = state_in_memory(index, log.unstable_offset.saturating_sub(1));
-        row.prepend(index, state, || label(content(server.entries(index..index + 1).first()?)));
-    }
+    let index = |number: usize| log.first_index + number as u64;
+    let read = |number| label(content(server.entries(index(number)..index(number + 1)).first()?));
+    let [stable, all] = [log.unstable_offset.min(last + 1), last + 1]
+        .map(|end| usize::try_from(end.saturating_sub(log.first_index)).expect("it is in memory"));
+    row.prepend_all(stable..all, TileState::Unsynced, &index, &read);
+    row.prepend_all(0..stable, TileState::Plain, &index, &read);
     MemoryLog {
         sentinel: Some(sentinel),
         entries: row.tiles(),

@@ -10,6 +10,11 @@ const EARLIER_SHOWN: usize = 16;
 
 /// Builds a window of the current keys. If deletions left the window past the end, shows the last keys.
 pub(super) fn keys<B: Backend>(store: &Store<B>, window: Window) -> StoreView {
+    if window.rows == 0 {
+        // Only a list of keys shows how many are deleted, which takes a scan of the index.
+        let none = store_view(store, 0, &KeyRange::One(bytes::Bytes::new()), window);
+        return StoreView { total: store.index().len() as u64, ..none };
+    }
     let view = store_view(store, 0, &KeyRange::all(), window);
     if u64::from(window.first) < view.total.max(1) {
         return view;

@@ -66,6 +66,6 @@ pub(super) fn snapshots(disk: &Disk, view: View<'_>, log: &Log) -> SnapshotsView
     ordered::sort_by_key(&mut files, |one| one.zxid);
     // The server's own counter starts again at each startup, so the log is counted.
     let newest = files.last().map(|one| one.zxid);
-    let since = log.transactions.iter().rev().take_while(|place| place.zxid.map(number) > newest);
-    SnapshotsView { since: since.count() as u64, files, count: view.config().snapshot_count }
+    let covered = log.transactions.partition_point(|place| place.zxid.map(number) <= newest);
+    SnapshotsView { since: (log.transactions.len() - covered) as u64, files, count: view.config().snapshot_count }
 }

@@ -1,6 +1,8 @@
 //! Describes where a ZooKeeper server keeps its data: transactions in memory and in log files, and the tree in memory and
 //! in a snapshot file.
 
+use std::ops::Bound;
+
 use ::zookeeper::jute::LENGTH_MAX;
 use ::zookeeper::server::View;
 use ::zookeeper::snapshot::SnapshotFile;
@@ -163,11 +165,14 @@ fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
     let (mut written, mut left) = (Log::default(), Log::default());
     written.read(before, parts(before));
     left.read(after, parts(after));
-    written.tiles(before, written.split(before).1, None, &|place| {
+    let mut row = Row::default();
+    for place in written.split(before).1.iter().rev() {
         let start = written.start(place);
         let found = left.transactions.binary_search_by_key(&start, |place| left.start(place));
-        fate(found.is_ok(), left.stops.iter().any(|(stop, _)| left.start(stop) == start))
-    })
+        let state = fate(found.is_ok(), left.stops.iter().any(|(stop, _)| left.start(stop) == start));
+        row.prepend(place.zxid.map_or(0, number), state, || written.command(before, place));
+    }
+    row.tiles()
 }
 
 /// Returns the file and the offset of a record without its end that follows the last transaction.
@@ -181,9 +186,14 @@ pub(crate) fn torn_end(disk: &Disk) -> Option<(String, u64)> {
 impl Log {
     fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
         let (synced, unsynced) = self.split(disk);
+        let tiles = |places: &[TxnPosition], state| {
+            let (mut row, zxid) = (Row::selecting(subject.query.entry), |at: usize| places[at].zxid.map_or(0, number));
+            row.prepend_all(0..places.len(), state, &zxid, &|at| self.command(disk, &places[at]));
+            row.tiles()
+        };
         DiskLog {
-            synced: self.tiles(disk, synced, subject.query.entry, &|_| TileState::Plain),
-            unsynced: self.tiles(disk, unsynced, subject.query.entry, &|_| TileState::Unsynced),
+            synced: tiles(synced, TileState::Plain),
+            unsynced: tiles(unsynced, TileState::Unsynced),
             damaged: self.damaged_end(),
             ..DiskLog::default()
         }
@@ -201,20 +211,8 @@ impl Log {
             .split_at(self.transactions.iter().rposition(is_synced).map_or(0, |last| last + 1))
     }
 
-    fn tiles(
-        &self,
-        disk: &Disk,
-        places: &[TxnPosition],
-        selected: Option<u64>,
-        state: &dyn Fn(&TxnPosition) -> TileState,
-    ) -> Vec<Tile> {
-        let mut row = Row::selecting(selected);
-        for place in places.iter().rev() {
-            let read =
-                || self.record(disk, place, |record| label(&record.what.as_ref().ok()?.txn))?;
-            row.prepend(place.zxid.map_or(0, number), state(place), read);
-        }
-        row.tiles()
+    fn command(&self, disk: &Disk, place: &TxnPosition) -> Option<Label> {
+        self.record(disk, place, |record| label(&record.what.as_ref().ok()?.txn))?
     }
 
     /// Returns the damage after the last transaction. A server skips the damaged end of an earlier file.
@@ -255,14 +253,29 @@ impl Cache {
 
 /// Picks the nodes that changed last.
 fn sample(tree: &Tree) -> TreeSample {
-    let all = (0..).zip(tree.walk()).filter(|(_, (path, _))| !OWN_NODES.contains(path));
+    let all = (0..).zip(tree.nodes()).filter(|(_, (path, _))| !OWN_NODES.contains(path));
     let changed =
         all.map(|(position, (path, node))| (number(node.stat.mzxid), (position, path, node)));
     let sample = |(zxid, (position, path, node)): (u64, (u64, &str, &Znode))| {
         let label = Label::put(path.as_bytes(), node.data.as_deref().unwrap_or_default());
-        NodeSample { label, position, zxid }
+        NodeSample { label, position: in_walk(tree, path, position), zxid }
     };
     let nodes: Vec<NodeSample> = newest(changed).into_iter().map(sample).collect();
     let others = tree.len().saturating_sub(OWN_NODES.len() + nodes.len()) as u64;
     TreeSample { nodes, others }
+}
+
+/// Converts a node's position in the table of paths to its position in [`Tree::walk`], which is too slow for every frame.
+/// The two differ only in that a walk sorts `/` before all other characters.
+fn in_walk(tree: &Tree, path: &str, in_table: u64) -> u64 {
+    let mut position = in_table;
+    for (at, character) in path.char_indices() {
+        if character == '/' {
+            let later = tree.nodes_from(Bound::Excluded(&path[..at]));
+            position -= later.take_while(|(other, _)| **other < path[..=at]).count() as u64;
+        } else if character < '/' && !path[..at].ends_with('/') {
+            position += tree.below(&path[..at]).count() as u64;
+        }
+    }
+    position
 }

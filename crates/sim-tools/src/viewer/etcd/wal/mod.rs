@@ -59,6 +59,8 @@ pub(super) struct Log {
     is_cut_short: bool,
     /// The number of the first record with a wrong checksum.
     first_damaged: Option<usize>,
+    /// The numbers of the entries that no later record replaces, in ascending order.
+    entries: Vec<usize>,
     /// The numbers of the entries that later records replace, in ascending order.
     overwritten: Vec<usize>,
     /// Records that name a snapshot, each with its index and term.
@@ -342,24 +344,24 @@ impl Log {
         None
     }
 
-    /// Notes that a new entry replaces the entries from its index on.
+    /// Notes the next record as an entry, which replaces the entries from its index on.
     fn overwrite_from(&mut self, index: u64) {
-        let entries = self.places.iter().enumerate().rev().filter(|(_, place)| place.index > 0);
-        let mut replaced: Vec<usize> = entries
-            .take_while(|(_, place)| place.index >= index)
-            .map(|(number, _)| number)
-            .collect();
-        replaced.reverse();
-        if let Some(first) = replaced.first() {
-            self.overwritten.retain(|number| number < first);
+        let kept = self.entries.iter().rposition(|number| self.places[*number].index < index);
+        let mut replaced = self.entries.split_off(kept.map_or(0, |last| last + 1));
+        if !replaced.is_empty() {
             self.overwritten.append(&mut replaced);
+            self.overwritten.sort_unstable();
         }
+        self.entries.push(self.places.len());
     }
 
     /// The number of an entry's newest record, or of the damaged record that makes the entry unreadable.
     fn number_of(&self, index: u64) -> Option<usize> {
         let damaged = self.first_damaged.filter(|_| index > self.outline.last().0);
-        damaged.or_else(|| self.places.iter().rposition(|place| place.index == index))
+        let index_of = |number: &usize| self.places[*number].index;
+        let current = self.entries.binary_search_by_key(&index, index_of).ok();
+        let replaced = || self.overwritten.iter().copied().rfind(|number| index_of(number) == index);
+        damaged.or(current.map(|at| self.entries[at])).or_else(replaced)
     }
 
     /// The number of the record that contains this segment offset, or of the newest record.

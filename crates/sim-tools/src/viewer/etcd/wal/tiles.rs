@@ -15,7 +15,7 @@ impl Cache {
         let log = self.logs.get_or_default(subject.node);
         let (synced, unsynced) = log.split(disk);
         let commit = synced.iter().rev().find_map(|place| log.commit(disk, place));
-        let synced = log.tiles(disk, synced, subject.query.entry, &|_| TileState::Plain);
+        let synced = log.synced_tiles(disk, synced, subject.query.entry);
         let unsynced = log.tiles(disk, unsynced, subject.query.entry, &|_| TileState::Unsynced);
         let last = unsynced.last().or(synced.last()).map_or(0, |tile| tile.last);
         let damaged = log.damaged(disk).map(|(_, state)| Tile::one(last + 1, None, state));
@@ -53,6 +53,19 @@ impl Log {
     fn split(&self, disk: &Disk) -> (&[KnownRecord], &[KnownRecord]) {
         let is_synced = |place: &KnownRecord| self.survives(disk, place);
         self.intact().split_at(self.intact().iter().rposition(is_synced).map_or(0, |last| last + 1))
+    }
+
+    /// Like [`Log::tiles`] for the first records, but reads only the newest of them.
+    fn synced_tiles(&self, disk: &Disk, synced: &[KnownRecord], selected: Option<u64>) -> Vec<Tile> {
+        let entries = &self.entries[..self.entries.partition_point(|number| *number < synced.len())];
+        // An entry that only an unsynced record overwrites still survives a power cut.
+        if self.overwritten.last() > entries.last() {
+            return self.tiles(disk, synced, selected, &|_| TileState::Plain);
+        }
+        let (mut row, place) = (Row::selecting(selected), |at: usize| &synced[entries[at]]);
+        let read = |at| label(self.content(disk, place(at))?);
+        row.prepend_all(0..entries.len(), TileState::Plain, &|at| place(at).index, &read);
+        row.tiles()
     }
 
     /// Sorts the entries of these records into tiles, without those that a later record overwrites.
