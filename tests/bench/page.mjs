@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { chromium } from "playwright-core";
-import { CHROMIUM, FLAGS, Visitor, check, moment, serve } from "../e2e/harness.mjs";
+import { CHROMIUM, FLAGS, Visitor, check, moment, serve, until } from "../e2e/harness.mjs";
 
 const [directory, ...options] = process.argv.slice(2);
 if (!directory) {
@@ -69,15 +69,17 @@ async function opening(address) {
 }
 
 /** Frames of a cluster under load: the main thread's work from one animation frame to the next. */
-async function frames(address, name, cluster, rate, speed, panel) {
+async function frames(address, name, cluster, rate, speed, panel, keys = 0) {
   return visit(address, async (visitor, browser) => {
     const lines = [
       `cluster ${cluster} seed=1 latency=2ms..20ms`,
       `0s load put key=user/{0..99} value=16B rate=${rate}/s for=600s`,
+      ...(keys ? [`2s load put key=old/{1..${keys}} value=16B rate=5000/s count=${keys} keys=in-order`] : []),
     ];
     await visitor.call("load", lines.join("\n"));
     await visitor.call("play", 1);
     await visitor.leader();
+    if (keys) await until(`${keys} keys`, async () => Number((await visitor.state()).virtual_ns) > (4 + keys / 5_000) * 1e9, 600_000);
     await visitor.show(panel);
     await visitor.call("play", speed);
     await moment(1_000);
@@ -95,9 +97,14 @@ function workPerFrame(events) {
   const fired = events.filter(({ name }) => name === "FireAnimationFrame");
   const main = mostCommon(fired.map(({ pid, tid }) => `${pid}/${tid}`));
   const ours = events.filter(({ pid, tid, ph }) => `${pid}/${tid}` === main && ph === "X");
-  const starts = fired.filter(({ pid, tid }) => `${pid}/${tid}` === main).map(({ ts }) => ts);
+  const isTask = ({ name }) => name === "RunTask";
+  // One frame can have several callbacks.
+  const starts = ours.filter((task) => isTask(task) && fired.some(({ ts }) => task.ts <= ts && ts < task.ts + task.dur)).map(({ ts }) => ts);
   starts.sort((a, b) => a - b);
-  const total = perFrame(starts, ours.filter(({ name }) => /RunTask$/.test(name)));
+  const total = perFrame(starts, ours.filter(isTask));
+  const workers = events.filter(({ name, args }) => name === "thread_name" && /DedicatedWorker/.test(args.name)).map(({ tid }) => tid);
+  const [worker] = perFrame([starts[0], starts.at(-1)], events.filter((event) => isTask(event) && workers.includes(event.tid)));
+  const seconds = (starts.at(-1) - starts[0]) / 1e6;
   const script = perFrame(starts, ours.filter(({ name }) => /^(FireAnimationFrame|FunctionCall)$/.test(name)));
   check(total.length > 30, `only ${total.length} frames were drawn`);
   return {
@@ -107,6 +114,8 @@ function workPerFrame(events) {
     p99_ms: quantile(total, 0.99),
     script_p50_ms: quantile(script, 0.5),
     script_p99_ms: quantile(script, 0.99),
+    page_ms_per_s: total.reduce((sum, one) => sum + one) / seconds,
+    worker_ms_per_s: worker / seconds,
   };
 }
 
@@ -134,10 +143,15 @@ const CASES = [
   { name: "open", measure: opening },
   { name: "frame/25", measure: (address) => frames(address, "25-servers", "etcd nodes=25", 100, "1/10", "Logs") },
   { name: "frame/101", measure: (address) => frames(address, "101-servers", "etcd nodes=101", 100, "1/10", "Logs") },
-  ...[["etcd", "etcd nodes=5", "Logs", "Write-ahead log", "Database", "Key index"], ["zookeeper", "zookeeper nodes=5 tickTime=500ms", "Ensemble", "Transaction log"]].flatMap(([engine, cluster, ...own]) =>
+  ...[["etcd", "etcd nodes=5", "Logs", "Write-ahead log", "Database", "Key index", "Raft log"], ["zookeeper", "zookeeper nodes=5 tickTime=500ms", "Ensemble", "Transaction log"]].flatMap(([engine, cluster, ...own]) =>
     ["Storage", "Messages", ...own].map((panel) => ({
       name: `frame/five/${engine}/${panel}`,
       measure: (address) => frames(address, `five/${engine}/${panel}`, cluster, 200, 1, panel),
+    }))),
+  ...["etcd", "zookeeper"].flatMap((engine) =>
+    [1_000, 100_000].map((keys) => ({
+      name: `frame/keys/${engine}/${keys}`,
+      measure: (address) => frames(address, `keys/${engine}/${keys}`, `${engine} nodes=1`, 200, 1, "Storage", keys),
     }))),
 ];
 

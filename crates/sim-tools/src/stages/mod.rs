@@ -8,6 +8,7 @@
 //! A sentence says only what a server has reported, or what a disk holds. If it claims something about the data, it
 //! carries a [`Claim`](sim::view::Claim), which `sim/tests/it/claims` checks by an experiment.
 
+mod autopurge;
 mod consequences;
 mod durability;
 mod etcd;

@@ -10,6 +10,7 @@ use sim::view::{StageView, StorageChange};
 use sim::workload::LoadCommand;
 use sim::world::World;
 
+use super::autopurge::BeforePurge;
 use super::consequences::Consequences;
 use super::last_write::{Interrupted, LastWrite, last_written};
 use super::load::Load;
@@ -180,6 +181,7 @@ impl Observer {
         let loads = self.world.clients().workloads().count();
         // An action can add a machine.
         self.world.report_decisions();
+        let unpurged = self.selected.and_then(|node| BeforePurge::of(&self.world, node));
         let Some(event) = self.world.step() else { return false };
         let records: Vec<TraceEvent> = self
             .world
@@ -197,6 +199,7 @@ impl Observer {
             .as_ref()
             .and_then(|stage| narrator(&self.world).interrupted_work(&self.world, stage.node?));
         self.add_new(outage.into_iter().chain(work));
+        self.add_new(unpurged.and_then(|before| before.stage(&self.world)));
         self.follow_interrupted();
         self.follow_joining();
         self.follow_load();

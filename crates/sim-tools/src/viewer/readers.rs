@@ -135,7 +135,8 @@ impl Row {
         state: TileState,
         read: impl FnOnce() -> Option<Label>,
     ) {
-        let is_read = self.is_reading() || self.selected == Some(position) || state == TileState::Torn;
+        let is_read =
+            self.is_reading() || self.selected == Some(position) || state == TileState::Torn;
         self.push(Tile::one(position, is_read.then(read).flatten(), state));
     }
 
@@ -147,7 +148,9 @@ impl Row {
         position: &dyn Fn(usize) -> u64,
         read: &dyn Fn(usize) -> Option<Label>,
     ) {
-        while self.is_reading() && let Some(number) = numbers.next_back() {
+        while self.is_reading()
+            && let Some(number) = numbers.next_back()
+        {
             self.prepend(position(number), state, || read(number));
         }
         let Range { start, end } = numbers;

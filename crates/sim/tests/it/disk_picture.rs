@@ -411,9 +411,17 @@ fn disk_picture_counts_every_entry_and_labels_the_selected_one_however_old() {
         let whole = user.view(Opened::Log).wal.synced;
         let (first, last) = (whole[0].first, whole.last().unwrap().last);
         for entry in last - 90..last {
-            let query = Query { node: Some(user.node), has_storage: true, entry: Some(entry), ..Query::default() };
+            let query = Query {
+                node: Some(user.node),
+                has_storage: true,
+                entry: Some(entry),
+                ..Query::default()
+            };
             let tiles = user.viewer.view(&user.world, &query).storage.unwrap().wal.synced;
-            assert!(tiles.iter().any(|tile| tile.last == entry && tile.label.is_some()), "{entry} in {tiles:?}");
+            assert!(
+                tiles.iter().any(|tile| tile.last == entry && tile.label.is_some()),
+                "{entry} in {tiles:?}"
+            );
             assert!(tiles.windows(2).all(|pair| pair[0].last + 1 == pair[1].first), "{tiles:?}");
             assert_eq!(tiles.iter().map(|tile| tile.count).sum::<u64>(), last + 1 - first);
         }
@@ -434,4 +442,18 @@ fn disk_picture_links_a_znode_to_its_row_in_the_opened_tree() {
         let row = tree.walk().nth(node.position.try_into().unwrap());
         assert_eq!(row.map(|(path, _)| path), node.label.key());
     }
+}
+
+#[test]
+fn disk_picture_names_a_file_that_autopurge_deletes() {
+    let mut user =
+        User::new("cluster zookeeper nodes=1 tick=500ms snapCount=10 autopurge.purgeInterval=1s");
+    user.enter("load put key=/a value=2B rate=50/s count=100");
+    let sentence = user.at("Purged");
+    let files = user.view(Opened::Log).files;
+    let is_named = |name: &str| sentence.contains(&format!(" {name}."));
+    assert!(
+        files.iter().any(|file| file.mark == Mark::Removed && is_named(file.name())),
+        "{sentence} {files:?}"
+    );
 }

@@ -350,3 +350,12 @@ pub(crate) fn focus(element: &Element) {
     // SVG elements also have `focus`, but web-sys binds it only for HTML. It cannot fail for an attached element.
     let _ = element.unchecked_ref::<HtmlElement>().focus();
 }
+
+/// Scrolls as little as it takes to show an element. In a frame, that would also scroll the page around it.
+pub(crate) fn reveal(selector: &str) {
+    if let Some(element) = find(selector).filter(|_| !is_embedded()) {
+        let nearest = web_sys::ScrollIntoViewOptions::new();
+        nearest.set_block(web_sys::ScrollLogicalPosition::Nearest);
+        element.scroll_into_view_with_scroll_into_view_options(&nearest);
+    }
+}

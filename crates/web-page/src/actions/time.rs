@@ -13,8 +13,8 @@ pub(crate) fn play_or_pause(actions: &Actions, playing: bool) {
     actions.send(if playing { Command::Pause } else { Command::Play { speed: None } });
 }
 
-/// Pauses the workbench at the first violation of a run that plays. A script decides for itself when to pause, and
-/// the recovery of a crash test is meant to show what follows a violation.
+/// Pauses the workbench at the first violation of a run that plays. A script decides for itself when to pause. An
+/// action by hand and the recovery of a crash test are meant to show what follows a violation.
 #[hook]
 pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
     let (actions, scene) = (actions.clone(), page.scene.as_ref());
@@ -23,7 +23,9 @@ pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
         && !page.navigation.is_recovery()
         && !page.is_embedded;
     let pauses = is_watched
-        && scene.is_some_and(|scene| scene.playback.playing && scene.narration.is_none());
+        && scene.is_some_and(|scene| {
+            scene.playback.playing && scene.narration.is_none() && scene.action.names.is_empty()
+        });
     use_effect_with(
         scene.and_then(|scene| scene.violations.first()).map(|first| first.event),
         move |first| {

@@ -15,11 +15,13 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    fn fits(self, widths: impl Iterator<Item = f64>) -> bool {
-        let place = |(lines, used): (usize, f64), width: f64| {
-            if used + width <= self.width { (lines, used + width) } else { (lines + 1, width) }
-        };
-        widths.fold((1, self.taken), place).0 <= self.lines
+    fn fits(self, mut widths: impl Iterator<Item = f64>) -> bool {
+        let (mut lines, mut used) = (1, self.taken);
+        widths.all(|width| {
+            (lines, used) =
+                if used + width <= self.width { (lines, used + width) } else { (lines + 1, width) };
+            lines <= self.lines
+        })
     }
 }
 

@@ -16,6 +16,9 @@ use web_protocol::{Frame, Playback};
 
 use super::engine::inside::Inside;
 
+/// With more events between two frames, most tiles change in every frame.
+const BUSY_EVENTS: u64 = 30;
+
 /// A frame, as sent by the worker.
 pub(crate) type ViewFrame = Frame<View>;
 
@@ -67,6 +70,8 @@ pub(crate) struct ViewModel {
     pub(crate) violations: Rc<Vec<Violation>>,
     /// The selected server's details.
     pub(crate) server: Option<Depth>,
+    /// Whether they are [from the frame before](ViewModel::take_turns).
+    pub(crate) has_old_server: bool,
     /// The followed writes, oldest first.
     pub(crate) writes: Rc<Vec<WriteView>>,
     /// The trace of the console's last request.
@@ -129,6 +134,23 @@ impl ViewModel {
         }
     }
 
+    /// Under a heavy load, lets the logs and the server's panel take turns: each keeps its last picture in every other
+    /// frame. Nobody can read them at that rate, and drawing both would make the messages stutter. A paused run and a
+    /// stage always show one moment.
+    pub(crate) fn take_turns(&mut self, before: &ViewModel) {
+        let is_busy = self.playback.playing
+            && !self.playback.is_auto
+            && !self.clients.loads.is_empty()
+            && self.event > before.event + BUSY_EVENTS
+            && self.nodes.len() == before.nodes.len();
+        self.has_old_server = is_busy && !before.has_old_server;
+        if self.has_old_server {
+            self.server.clone_from(&before.server);
+        } else if is_busy {
+            self.logs.clone_from(&before.logs);
+        }
+    }
+
     fn of_cluster(
         before: Option<&ViewModel>,
         playback: Playback,
@@ -161,6 +183,7 @@ impl ViewModel {
             card: None,
             sides: Rc::default(),
             server: None,
+            has_old_server: false,
             writes: Rc::default(),
             trail: None,
             action: Rc::default(),
@@ -285,6 +308,24 @@ mod tests {
             crash_test: None,
             view,
         }
+    }
+
+    #[test]
+    fn heavy_load_updates_the_logs_in_every_other_frame_and_at_a_pause() {
+        let mut shown = ViewModel::after(None, picture(0, 0));
+        let commits = [1, 2, 3, 4].map(|number| {
+            let mut frame = picture(number, number);
+            frame.playback = Playback { playing: number < 4, is_auto: false, ..frame.playback };
+            frame.view.cluster.event = number * 100;
+            frame.view.cluster.clients.loads =
+                vec![sim_view::LoadView { client: 1, command: String::new(), begun: 0 }];
+            frame.view.logs = vec![LogView { committed: number, ..LogView::default() }];
+            let mut next = ViewModel::after(Some(&shown), frame);
+            next.take_turns(&shown);
+            shown = next;
+            shown.logs[0].committed
+        });
+        assert_eq!(commits, [1, 1, 3, 4]);
     }
 
     #[test]

@@ -136,11 +136,13 @@ impl Cluster {
             }
         };
         let is_dense = widths.iter().filter(|(_, width)| *width != Width::Fold).count() > ROOMY;
+        let has_counts = twin.is_none() && !is_dense && self.rows.len() > 1;
+        let lines = self.rows.len() + usize::from(has_counts);
         html! {
-            <div class={classes!("logs-table", is_dense.then_some("dense"), (!self.figure.is_empty()).then_some("figure"))}>
+            <div class={classes!("logs-table", (lines >= 5).then_some("tall"), (lines >= 7).then_some("taller"), is_dense.then_some("dense"), (!self.figure.is_empty()).then_some("figure"))}>
                 { head(&logs, &widths, self.uncounted()) }
                 { for self.rows.iter().map(row) }
-                if twin.is_none() && !is_dense && self.rows.len() > 1 { { self.counts(&widths) } }
+                if has_counts { { self.counts(&widths) } }
             </div>
         }
     }
@@ -206,7 +208,7 @@ impl Cluster {
                     <b>{ if terms.0 == terms.1 { terms.1.to_string() } else { format!("{}–{}", terms.0, terms.1) } }</b>
                     if let Some((_, term)) = before { <s>{ term }</s> }
                 </small>
-                <p>{ self.content(content, (last, terms.1), last + 1 - first.max(log.sentinel.0 + 1)) }</p>
+                <p class={matches!(content, Some(Content::Command(_) | Content::Empty)).then_some("wordy")}>{ self.content(content, (last, terms.1), last + 1 - first.max(log.sentinel.0 + 1)) }</p>
             </span>
         }
     }
@@ -247,13 +249,20 @@ impl Cluster {
         html! { <div class="logs-row counts"><span /><div>{ for widths.iter().map(count) }</div></div> }
     }
 
-    /// Draws the table and its legend. The style sheet hides the kinds of tiles that the table does not have.
+    /// Draws the table, and a legend of the kinds of tiles that it has.
     pub(crate) fn picture(&self, selected: Option<Node>, actions: Option<&Actions>) -> Html {
-        let kind = |(class, word): &(&'static str, phrase::Text)| html! { <span data-for={*class}><i class={*class} />{ word.html() }</span> };
+        let (logs, leading) = (self.logs(), self.log(self.leader));
+        let has_unstable = logs.iter().any(|log| log.last().0 > log.stable.max(log.sentinel.0));
+        let has_conflict = leading.is_some_and(|leading| {
+            logs.iter()
+                .any(|log| log.last().0 > log.sentinel.0 && conflicts(log, log.last().0, leading))
+        });
+        let kinds = words::LOGS_LEGEND.iter().zip([true, has_unstable, has_conflict]);
+        let kinds = kinds.filter(|(_, is_there)| *is_there).map(|((class, word), _)| html! { <span data-for={*class}><i class={*class} />{ word.html() }</span> });
         html! {
             <>
                 { self.table(&self.columns(), selected, None, actions) }
-                <div class="logs-legend" aria-hidden="true">{ for words::LOGS_LEGEND.iter().map(kind) }</div>
+                <div class="logs-legend" aria-hidden="true">{ for kinds }</div>
             </>
         }
     }

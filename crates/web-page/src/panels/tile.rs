@@ -91,12 +91,24 @@ pub(crate) fn code(label: &Label) -> Html {
 /// Returns the color class and the text of an entry's tile in a column.
 pub(crate) fn contents(content: &Content) -> (&'static str, Html) {
     match content {
-        Content::Command(label) => {
-            let text = shortened(&halves(label).concat(), COLUMN_CHARS);
-            (hue(label.color()), html! { <code title={label.to_string()}>{ text }</code> })
-        }
+        Content::Command(label) => (
+            hue(label.color()),
+            html! { <code title={label.to_string()}>{ in_column(label) }</code> },
+        ),
         Content::Empty => ("run", within("span", "", words::EMPTY_ENTRY[1])),
         Content::Internal => ("run", within("span", "", words::play::SETUP_ENTRY)),
+    }
+}
+
+/// Shortens a label to fit a column. The value tells the writes to one key apart, so the key gives way.
+fn in_column(label: &Label) -> String {
+    let [first, second] = halves(label);
+    let room = COLUMN_CHARS.saturating_sub(second.chars().count());
+    match label {
+        Label::Put { key, .. } if first.chars().count() > room => {
+            shortened(key, room.saturating_sub(1)) + &second
+        }
+        Label::Put { .. } | Label::Other(_) => shortened(&(first + &second), COLUMN_CHARS),
     }
 }
 

@@ -54,6 +54,7 @@ pub(crate) const ALL_LOGGED: Text =
     text!("All transactions in the log files, and how far each has come:");
 pub(crate) const COMMIT_WAITS: Text =
     text!("A new commit index gets no fsync of its own. If it is lost, a leader sends it again");
+pub(crate) const OTHER_FILES: Text = text!("Other files:");
 pub(crate) const ROLL_LOG: Text = text!("Roll the log");
 pub(crate) const NAME_NOT_SYNCED: Text = text!("name not synced");
 pub(crate) const CURRENT: Text = text!("meta page" => "current");

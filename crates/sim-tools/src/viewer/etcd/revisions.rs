@@ -54,9 +54,16 @@ struct Stored {
 impl Cache {
     fn read(&mut self, disk: &Disk, file: &File, identity: Identity) -> Option<&Stored> {
         if self.0.as_ref().is_none_or(|known| known.identity != identity) {
-            let earlier = self.0.take().filter(|known| disk.is_reliable() && identity.extends(&known.identity));
-            let mut revisions = earlier.map(|known| Arc::unwrap_or_clone(known).revisions).unwrap_or_default();
-            revisions.extend(revisions_after(file, revisions.last().map_or(0, |last| number(last.main)))?);
+            let earlier = self
+                .0
+                .take()
+                .filter(|known| disk.is_reliable() && identity.extends(&known.identity));
+            let mut revisions =
+                earlier.map(|known| Arc::unwrap_or_clone(known).revisions).unwrap_or_default();
+            revisions.extend(revisions_after(
+                file,
+                revisions.last().map_or(0, |last| number(last.main)),
+            )?);
             self.0 = Some(Arc::new(Stored { identity, revisions }));
         }
         self.0.as_deref()
@@ -119,7 +126,12 @@ fn database(
     let (id, file) = (file_id(disk)?, durable(disk)?);
     let keys = ["consistent_index", "finishedCompactRev", "scheduledCompactRev"];
     let [consistent_index, compactions @ ..] = keys.map(|key| meta_number(&file, key).unwrap_or(0));
-    let identity = Identity { file: (subject.node, id, disk.corruptions()), meta: *file.meta(), consistent_index, compactions };
+    let identity = Identity {
+        file: (subject.node, id, disk.corruptions()),
+        meta: *file.meta(),
+        consistent_index,
+        compactions,
+    };
     let stored = cache.read(disk, &file, identity)?;
     Some(DatabaseView {
         rows: saved_rows(&file, &stored.revisions, server),
@@ -203,9 +215,7 @@ fn newer(backend: &DiskBackend, saved: u64, state: TileState) -> Vec<Tile> {
     backend.scan(Bucket::Key, name_after(saved).as_ref(), None, &mut |name, _| {
         collect(&mut revisions, name)
     });
-    tiles(&revisions, state, &|revision| {
-        label(revision, &|name| backend.get(Bucket::Key, name))
-    })
+    tiles(&revisions, state, &|revision| label(revision, &|name| backend.get(Bucket::Key, name)))
 }
 
 /// Returns the rows that a killed process has left in the page cache.

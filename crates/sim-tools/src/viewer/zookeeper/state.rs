@@ -67,5 +67,9 @@ pub(super) fn snapshots(disk: &Disk, view: View<'_>, log: &Log) -> SnapshotsView
     // The server's own counter starts again at each startup, so the log is counted.
     let newest = files.last().map(|one| one.zxid);
     let covered = log.transactions.partition_point(|place| place.zxid.map(number) <= newest);
-    SnapshotsView { since: (log.transactions.len() - covered) as u64, files, count: view.config().snapshot_count }
+    SnapshotsView {
+        since: (log.transactions.len() - covered) as u64,
+        files,
+        count: view.config().snapshot_count,
+    }
 }

@@ -169,7 +169,8 @@ fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
     for place in written.split(before).1.iter().rev() {
         let start = written.start(place);
         let found = left.transactions.binary_search_by_key(&start, |place| left.start(place));
-        let state = fate(found.is_ok(), left.stops.iter().any(|(stop, _)| left.start(stop) == start));
+        let state =
+            fate(found.is_ok(), left.stops.iter().any(|(stop, _)| left.start(stop) == start));
         row.prepend(place.zxid.map_or(0, number), state, || written.command(before, place));
     }
     row.tiles()
@@ -187,7 +188,9 @@ impl Log {
     fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
         let (synced, unsynced) = self.split(disk);
         let tiles = |places: &[TxnPosition], state| {
-            let (mut row, zxid) = (Row::selecting(subject.query.entry), |at: usize| places[at].zxid.map_or(0, number));
+            let (mut row, zxid) = (Row::selecting(subject.query.entry), |at: usize| {
+                places[at].zxid.map_or(0, number)
+            });
             row.prepend_all(0..places.len(), state, &zxid, &|at| self.command(disk, &places[at]));
             row.tiles()
         };

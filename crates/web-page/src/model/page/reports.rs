@@ -109,7 +109,8 @@ impl Page {
 
     pub(super) fn drawn(&mut self, mut picture: ViewFrame) {
         self.messages = std::mem::take(&mut picture.view.cluster.messages);
-        let scene = ViewModel::after(self.scene.as_ref(), picture);
+        let mut scene = ViewModel::after(self.scene.as_ref(), picture);
+        self.scene.iter().for_each(|before| scene.take_turns(before));
         let cut = scene.groups.len() > 1;
         if cut && self.scene.as_ref().is_some_and(|before| before.groups != scene.groups) {
             self.marked.clear();
@@ -126,12 +127,14 @@ impl Page {
         self.say(&scene);
         self.learn_names(&scene);
         self.follow_story(&scene);
+        // During an action by hand, the drawer would take the picture's room. Its button turns red instead.
         let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
         if was_sound
             && !scene.violations.is_empty()
             && scene.challenge.is_none()
             && scene.exercise.is_none()
             && scene.crash_test.is_none()
+            && scene.action.names.is_empty()
             && !self.navigation.is_recovery()
         {
             self.drawer = Some(Drawer::Invariants);

@@ -65,7 +65,9 @@ fn card(view: &ClientView, area: Area, writes: &[WriteView]) -> Html {
         <g class="client-card" data-name="client" font-size={px(font)} data-server={view.node.map(|node| node.to_string())}
             transform={format!("translate({} {})", px(area.middle.x), px(area.middle.y))}>
             <rect class="sheet" x={left.clone()} y={top.clone()} width={px(width)} height={px(height)} rx="8" />
-            if !is_tiny {
+            if is_tiny {
+                <title>{ view.label.to_string() }</title>
+            } else {
                 <text class="who" y={px(2.0 - line)}>{ words::shortened(&words::client(view), 12) }</text>
                 if view.requests > 1 {
                     <text>{ words::requests(view.requests) }</text>

@@ -134,8 +134,6 @@ struct SvgGroups {
     /// The message elements, by flight ID.
     tokens: Map<u64, Token>,
     spare: Vec<Token>,
-    /// The repaint counter. A message that the last repaint did not touch has arrived.
-    drawing: u32,
     /// The reduced-motion preference. If it is set, messages rest halfway and timers advance by whole ticks.
     less_motion: Option<MediaQueryList>,
 }
@@ -148,6 +146,8 @@ const FLASH_MS: f64 = 60.0;
 const CAPTION: Extent = Extent { width: 116.0, height: 26.0 };
 /// More simultaneous captions would be unreadable.
 const CAPTIONS_MAX: usize = 8;
+/// With more unused elements than this, a message takes one of any look.
+const SPARE_MAX: usize = 32;
 
 impl SvgGroups {
     fn new(timers: Element, messages: Element) -> Option<SvgGroups> {
@@ -163,7 +163,6 @@ impl SvgGroups {
             arcs: Vec::new(),
             tokens: Map::new(),
             spare: Vec::new(),
-            drawing: 0,
             less_motion,
         })
     }
@@ -206,16 +205,22 @@ impl SvgGroups {
 
     /// A message keeps its element during its flight. Elements of arrived messages are reused.
     fn draw_messages(&mut self, cast: &Positions, motion: &Motion, still: bool) {
-        self.drawing = self.drawing.wrapping_add(1);
-        let drawing = self.drawing;
         let seen = |flight| !still || motion.visible_ms(flight) >= FLASH_MS;
         let mut captions: Vec<Point> = Vec::new();
-        for (flight, share) in motion.flying().filter(|(flight, _)| seen(flight)) {
-            let Some((from, to)) = cast.way(flight.from, flight.to) else { continue };
-            let Some(token) = self.token(flight.id) else { break };
+        let flying: Map<u64, _> = motion
+            .flying()
+            .filter(|(flight, _)| seen(flight))
+            .filter_map(|(flight, share)| {
+                Some((flight.id, (flight, share, cast.way(flight.from, flight.to)?)))
+            })
+            .collect();
+        let landed = self.tokens.extract_if(|id, _| !flying.contains_key(id));
+        self.spare.extend(landed.map(|(_, token)| token));
+        for &(flight, share, (from, to)) in flying.values() {
             let share = if still { 0.5 } else { share };
             let (look, at) = (motion.look(flight), from.towards(to, share));
-            token.show(look, at, drawing);
+            let Some(token) = self.token(flight.id, look) else { break };
+            token.show(look, at);
             let is_near = |other: &Point| {
                 (other.x - at.x).abs() < CAPTION.width && (other.y - at.y).abs() < CAPTION.height
             };
@@ -227,17 +232,17 @@ impl SvgGroups {
             captions.extend(has_caption.then_some(at));
             token.write(has_caption.then_some(&flight.caption));
         }
-        let landed = self.tokens.extract_if(|_, token| token.drawing != drawing);
-        self.spare.extend(landed.map(|(_, mut token)| {
-            token.hide();
-            token
-        }));
+        self.spare.iter_mut().for_each(Token::hide);
     }
 
-    fn token(&mut self, flight: u64) -> Option<&mut Token> {
+    fn token(&mut self, flight: u64, look: MessageStyle) -> Option<&mut Token> {
         if !self.tokens.contains_key(&flight) {
             let new = || Token::new(&self.document, &self.svg, &self.messages);
-            let token = self.spare.pop().or_else(new)?;
+            // An element that already has the look needs no new style or layout.
+            let alike = self.spare.iter().rposition(|token| token.look == Some(look));
+            let reused = alike.or((self.spare.len() > SPARE_MAX).then_some(0));
+            let mut token = reused.map(|at| self.spare.remove(at)).or_else(new)?;
+            token.write(None);
             set(&token.group, FLIGHT, &flight.to_string());
             self.tokens.insert(flight, token);
         }
@@ -354,7 +359,7 @@ struct Token {
     has_caption: bool,
     transform: SvgTransform,
     look: Option<MessageStyle>,
-    drawing: u32,
+    is_visible: bool,
 }
 
 impl Token {
@@ -379,17 +384,18 @@ impl Token {
             has_caption: false,
             transform,
             look: None,
-            drawing: 0,
+            is_visible: false,
         })
     }
 
     #[expect(clippy::cast_possible_truncation, reason = "pixels of a screen")]
-    fn show(&mut self, look: MessageStyle, at: Point, drawing: u32) {
-        self.drawing = drawing;
+    fn show(&mut self, look: MessageStyle, at: Point) {
+        if !std::mem::replace(&mut self.is_visible, true) {
+            set(&self.group, "visibility", "visible");
+        }
         if self.look != Some(look) {
             let reply = if look.reply { " reply" } else { "" };
             set(&self.group, "class", &format!("msg {}{reply}", look.class));
-            set(&self.group, "visibility", "visible");
             set(&self.shape, "d", message_path(look.class));
             self.letter.set_text_content(Some(look.letter.encode_utf8(&mut [0; 4])));
             self.look = Some(look);
@@ -406,7 +412,7 @@ impl Token {
 
     fn hide(&mut self) {
         self.write(None);
-        if self.look.take().is_some() {
+        if std::mem::take(&mut self.is_visible) {
             set(&self.group, "visibility", "hidden");
         }
     }

@@ -85,7 +85,14 @@ impl Ring {
     }
 
     fn seat_client(&self, server: Option<Node>, hangs: bool) -> Area {
-        let size = if self.is_small() { SMALL_CARD } else { CARD };
+        // The client bar already has the name and the request.
+        let size = if hangs {
+            TINY_CARD
+        } else if self.is_small() {
+            SMALL_CARD
+        } else {
+            CARD
+        };
         let Some(server) = server.map(Node::index) else {
             return self.best(None, self.grid(size), Point { x: self.stage.width, y: 0.0 });
         };

@@ -3,7 +3,6 @@
 //! Once an injected bug has violated an invariant, steps about the logs also show the same run without the bug.
 
 use sim_view::{NarrationView, Staging};
-use web_sys::{ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -298,13 +297,7 @@ fn Effects(props: &EffectsProps) -> Html {
     use_effect_with(props.shown.clone(), move |(story, _)| {
         if story.has_arrived() {
             sentence::flash(story.step);
-        }
-        // In a frame, this would also scroll the page around it.
-        let can_scroll = story.has_arrived() && !is_embedded;
-        if let Some(pointed) = browser::find(".worlds .pointed").filter(|_| can_scroll) {
-            let nearest = ScrollIntoViewOptions::new();
-            nearest.set_block(ScrollLogicalPosition::Nearest);
-            pointed.scroll_into_view_with_scroll_into_view_options(&nearest);
+            browser::reveal(".worlds .pointed");
         }
     });
     Html::default()

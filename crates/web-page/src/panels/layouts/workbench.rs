@@ -5,6 +5,8 @@ use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::actions::table::Possible;
+use crate::model::engine::Consensus;
+use crate::model::inspected::Panel;
 use crate::model::page::Page;
 use crate::panels::beside;
 use crate::panels::cluster_view::motion::SharedMotion;
@@ -72,12 +74,16 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
     let (selected, possible) = (page.looked_at().map(|node| node.node), controls.possible);
     let crash = stages::Props::of(page).is_none().then(|| crash::Props::of(page));
     let stored = scene.annotations.values.iter().flatten().next().map(|value| value.text.clone());
+    // An open drawer takes their room, and the Logs panel shows the same.
+    let has_room = !page.is_embedded && page.drawer.is_none() && page.inspected.tab != Panel::Logs;
+    let ends = has_room.then(|| log_ends(&scene)).flatten();
+    let has_raft_logs = ends.is_some() && page.engine.consensus == Consensus::Raft;
     html! {
-        <div class="play-cluster">
+        <div class={classes!("play-cluster", has_raft_logs.then_some("with-raft-logs"))}>
             if !page.is_embedded { <Client {stored} server={page.client_server()} /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
             if let Some(node) = selected { <ServerActions {node} {possible} {crash} has_client={page.client_server() == Some(node)} has_marked={!page.marked.is_empty()} /> }
-            if !page.is_embedded { { log_ends(&scene, page.engine.consensus) } }
+            { ends }
         </div>
     }
 }

@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use super::crash::{self, Crash};
 use crate::actions::language::use_language;
-use crate::actions::{Actions, crash_test, use_actions, use_engine};
+use crate::actions::{Actions, browser, crash_test, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
 use crate::panels::focus::use_kept_focus;
@@ -49,6 +49,12 @@ impl Props {
 pub(crate) fn Stages(Props { action, situation, crash, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
     use_kept_focus(&next, Some(".strong"));
+    // On a phone, an action on the disk would play below the screen.
+    use_effect_with(action.can_test.then_some(action.number), |number| {
+        if number.is_some() {
+            browser::reveal(".inside.tight .file-bar");
+        }
+    });
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
     let name = |(own, name): (usize, &Phrase)| {
         html! {

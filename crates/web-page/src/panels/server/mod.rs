@@ -114,8 +114,15 @@ pub(crate) fn Server(props: &Props) -> Html {
     }
 }
 
+#[derive(Properties, PartialEq)]
+struct PairProps {
+    shown: Panel,
+}
+
 /// Draws the title of Logs or Messages. The two pictures of the whole cluster lead to each other.
-fn pair(actions: &Actions, engine: &EngineText, shown: Panel) -> Html {
+#[component]
+fn Pair(&PairProps { shown }: &PairProps) -> Html {
+    let (actions, engine) = (use_actions(), use_engine());
     let title = |panel: Panel| match engine.panel(panel) {
         name if panel == shown => html! { <h3>{ name.html() }</h3> },
         _ if !engine.facts.inside.contains(&panel) => Html::default(),
@@ -156,12 +163,12 @@ fn inside(
         }
         _ if tab == Panel::Messages => html! {
             <div class="messages">
-                <header>{ pair(actions, engine, tab) }{ messages::legend() }</header>
+                <header><Pair shown={tab} />{ messages::legend() }</header>
                 if let Some(props) = props.messages.clone() { <Messages ..props /> }
             </div>
         },
         _ if tab == Panel::Logs => html! {
-            if let Some(cluster) = props.logs.clone() { <Logs {cluster} title={pair(actions, engine, tab)} selected={node.node} is_story={props.is_story} /> }
+            if let Some(cluster) = props.logs.clone() { <Logs {cluster} title={html! { <Pair shown={tab} /> }} selected={node.node} is_story={props.is_story} /> }
         },
         _ if tab == Panel::Wal => html! {
             <Wal node={node.node} wal={depth.wal.clone()} picked={record} follows={props.inspected.follows()} />

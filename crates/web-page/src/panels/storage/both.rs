@@ -72,7 +72,7 @@ async fn picture(
             writes: Rc::new(writes),
             node: server.node,
             part: Part::of(&server.summary),
-            commit: server.summary.commit,
+            commit: Some(server.summary.commit),
             setting: Setting::Paired,
             pinned: None,
             is_loaded: false,

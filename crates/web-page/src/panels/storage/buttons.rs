@@ -55,18 +55,18 @@ pub(super) fn of_box(canvas: &Canvas<'_>, panel: Panel, is_open: bool) -> Html {
             vec![extra(fill()), snapshot(words::SNAPSHOT_TITLE), damage(canvas, actions)]
         }
         (Panel::Wal, false) => vec![
-            extra(fill()),
+            fill(),
             extra(snapshot(inside::SAVE_TREE_TITLE)),
-            purge(),
+            extra(purge()),
             damage(canvas, actions),
         ],
         (Panel::Database, true) => vec![
-            quota(canvas, actions, is_open),
+            quota(canvas, actions),
             extra(compact_keys()),
             task((inside::DEFRAGMENT, words::DEFRAG_TITLE), Task::Defragment(node)),
             extra(menu("damage-menu", "", None, dropping(inside::DAMAGE), fsyncs(canvas, actions))),
         ],
-        (Panel::Database, false) => vec![snapshot(inside::SAVE_TREE_TITLE), extra(purge())],
+        (Panel::Database, false) => vec![snapshot(inside::SAVE_TREE_TITLE), purge()],
         _ => return Html::default(),
     };
     let menus = [
@@ -87,17 +87,17 @@ fn sandbox(canvas: &Canvas<'_>, actions: &Actions) -> Html {
     html! { <button class="link mono" title={words::TO_SANDBOX.spoken()} {onclick}>{ source }</button> }
 }
 
-fn quota(canvas: &Canvas<'_>, actions: &Actions, is_open: bool) -> Html {
+fn quota(canvas: &Canvas<'_>, actions: &Actions) -> Html {
     let StateView::Revisions(state) = &canvas.view.state else { return Html::default() };
     match state.quota.filter(|quota| !quota.has_alarm) {
         Some(quota) if quota.is_small() => {
             button(disk::FILL_QUOTA, actions.starting(Task::FillQuota(canvas.props.node)))
         }
-        Some(_) if is_open => button(
+        Some(_) => button(
             disk::SMALL_QUOTA,
             actions.clicking(|actions| sessions::begin(actions, SMALL_QUOTA.to_owned())),
         ),
-        Some(_) | None => Html::default(),
+        None => Html::default(),
     }
 }
 

@@ -1,5 +1,7 @@
 //! The box of the database: its tree, its newest rows, and its file as a bar of pages.
 
+use std::fmt::Write as _;
+
 use sim_view::{
     FileRole, Mark, PagePick, PageStrip, PageTree, Revisions, Stage, StateView, StorageChange,
     Tile, Transfer, short_name,
@@ -153,17 +155,27 @@ fn named(
     }
 }
 
+/// Draws a file's pages. Neighbors in use share a rectangle, so that a growing file changes few elements.
 fn cells(file: &PageStrip, scale: u64, has_numbers: bool) -> Html {
-    let cell = |(at, mark): (u64, &Mark)| {
-        let first = at * file.per_cell;
-        html! {
-            <>
-                <rect class={look(*mark)} x={share(first, scale)} width={share(file.per_cell.min(file.pages - first), scale)} height="100%" />
-                if has_numbers { <text x={share(2 * first + 1, 2 * scale)} y="50%">{ first }</text> }
-            </>
+    let (mut end, mut borders) = (0, String::new());
+    let run = |marks: &[Mark]| {
+        let first = end;
+        end = file.pages.min(first + marks.len() as u64 * file.per_cell);
+        for at in 1..marks.len() as u64 {
+            _ = write!(borders, "M{} 0V1", first + at * file.per_cell);
         }
+        html! { <rect class={look(marks[0])} x={share(first, scale)} width={share(end - first, scale)} height="100%" /> }
     };
-    html! { <g>{ for (0..).zip(&file.cells).map(cell) }</g> }
+    let runs: Html =
+        file.cells.chunk_by(|one, next| [*one, *next] == [Mark::Durable; 2]).map(run).collect();
+    let number = |id: u64| html! { <text x={share(2 * id + 1, 2 * scale)} y="50%">{ id }</text> };
+    html! {
+        <>
+            <g>{ runs }</g>
+            <svg viewBox={format!("0 0 {scale} 1")} preserveAspectRatio="none" pointer-events="none"><path class="borders" d={borders} /></svg>
+            if has_numbers { <g>{ for (0..file.pages).map(number) }</g> }
+        </>
+    }
 }
 
 fn share(part: u64, whole: u64) -> String {

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use phrase::Text;
 use sim_view::{DiskFile, FileRole, LogFile, Mark, RecordSlice, StorageView, short_name};
 use web_protocol::quantity::size;
 use yew::prelude::*;
@@ -154,14 +155,31 @@ fn slices(canvas: &Canvas<'_>, file: &LogFile, scale: u64) -> Html {
     file.slices.iter().map(slice).collect()
 }
 
-/// Draws the files that have no bar. If there are too many, the least important are only counted.
+/// Draws the files that have no bar, except for ZooKeeper's [`settings`].
 pub(super) fn others(canvas: &Canvas<'_>, is_open: bool) -> Html {
     let in_database = super::database::next_name(canvas);
     let has_bar = |file: &DiskFile| {
         matches!(file.role, FileRole::Log | FileRole::Database) || Some(file.name()) == in_database
     };
-    let mut files: Vec<&DiskFile> =
-        canvas.view.files.iter().filter(|file| !has_bar(file)).collect();
+    let files = canvas.view.files.iter().filter(|file| !has_bar(file));
+    let files = files.filter(|file| canvas.is_raft() || file.role != FileRole::Other);
+    listed(canvas, None, files.collect(), is_open)
+}
+
+/// Draws ZooKeeper's files that are neither logs nor snapshots.
+pub(super) fn settings(canvas: &Canvas<'_>, is_open: bool) -> Option<Html> {
+    let files: Vec<_> =
+        canvas.view.files.iter().rev().filter(|file| file.role == FileRole::Other).collect();
+    (!files.is_empty()).then(|| listed(canvas, Some(words::OTHER_FILES), files, is_open))
+}
+
+/// Lists files after a title. If there are too many, the least important are only counted.
+fn listed(
+    canvas: &Canvas<'_>,
+    title: Option<Text>,
+    mut files: Vec<&DiskFile>,
+    is_open: bool,
+) -> Html {
     ordered::sort_by_key(&mut files, |file| match file.role {
         FileRole::Snapshot(index) => (1, index),
         FileRole::Broken | FileRole::NextDatabase => (2, 0),
@@ -169,9 +187,10 @@ pub(super) fn others(canvas: &Canvas<'_>, is_open: bool) -> Html {
     });
     let limit = match (canvas.is_raft(), canvas.size.is_tall) {
         _ if is_open => OPENED_MAX.1,
+        (_, false) if title.is_some() => 1,
         (true, false) => 2,
         (true, true) | (false, false) => 4,
-        (false, true) => 8,
+        (false, true) => 6,
     };
     let hidden = files.len().saturating_sub(limit);
     let one = |file: &&DiskFile| {
@@ -187,6 +206,7 @@ pub(super) fn others(canvas: &Canvas<'_>, is_open: bool) -> Html {
     };
     html! {
         <div class="other-files">
+            if let Some(title) = title { <p class="file-size">{ title.spoken() }</p> }
             if hidden > 0 { <p class="more">{ words::more_files(&files[..hidden]) }</p> }
             <>{ for files[hidden..].iter().map(one) }</>
         </div>

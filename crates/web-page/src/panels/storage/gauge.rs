@@ -3,7 +3,7 @@
 use sim_view::Gauge;
 use yew::prelude::*;
 
-/// Draws a gauge.
+/// Draws a gauge. A box that has never been larger has only the caption, because its bar would always be full.
 pub(super) fn draw(gauge: Gauge, caption: &str) -> Html {
     let share = |size: u64| {
         let thousandths = (size * 1_000).div_ceil(gauge.largest.max(1));
@@ -13,10 +13,9 @@ pub(super) fn draw(gauge: Gauge, caption: &str) -> Html {
         |class: &'static str, size| html! { <rect {class} width={share(size)} height="100%" /> };
     html! {
         <div class={classes!("gauge", gauge.before.map(|_| "fallen"))}>
-            <svg aria-hidden="true">
-                { bar("removed", gauge.before.unwrap_or(0)) }
-                { bar("used", gauge.size) }
-            </svg>
+            if gauge.size < gauge.largest {
+                <svg aria-hidden="true">{ gauge.before.map(|size| bar("removed", size)) }{ bar("used", gauge.size) }</svg>
+            }
             <p>{ caption }</p>
         </div>
     }

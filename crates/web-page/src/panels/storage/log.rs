@@ -46,14 +46,15 @@ pub(super) fn memory(canvas: &Canvas<'_>) -> Html {
     let taken = log.sentinel.map_or(0.0, |_| ems(words::SENTINEL.spoken()) + INSET);
     let room = Room { taken, ..canvas.size.log_room };
     let entries = words::counted(canvas.log_unit(), log.gauge.size);
+    let arrow = arrows::draw(canvas.view, Lane::Across);
     html! {
-        <div class={classes!("place", "memory-log", canvas.has_changed(StorageChange::LogCompacted).then_some("changed"))}>
+        <div class={classes!("place", "memory-log", arrow.is_some().then_some("applies"), canvas.has_changed(StorageChange::LogCompacted).then_some("changed"))}>
             { canvas.heading(Panel::Raft, name, canvas.is_raft().then_some(words::IN_ORDER), buttons::of_box(canvas, Panel::Raft, false)) }
             <div class="tiles">
                 { log.sentinel.map(|index| sentinel(canvas, index)) }
                 { tiles(canvas, Panel::Raft, room, &log.entries, &|_| canvas.is_at(Stage::Replay)) }
             </div>
-            <div class="notes">{ progress(canvas, log) }{ arrows::draw(canvas.view, Lane::Across) }</div>
+            <div class="notes">{ progress(canvas, log) }{ arrow }</div>
             { gauge::draw(log.gauge, &words::down_from(entries, log.gauge.before.map(count))) }
         </div>
     }

@@ -49,8 +49,8 @@ pub(crate) struct Props {
     writes: Rc<Vec<WriteView>>,
     node: Node,
     part: Part,
-    /// The commit index of the running server, or of its last process.
-    commit: u64,
+    /// The commit index of the running server, or of its last process. A load changes it too often to show.
+    commit: Option<u64>,
     setting: Setting,
     /// The entry that a story's step is about.
     pinned: Option<u64>,
@@ -83,7 +83,7 @@ impl Props {
             view: page.depth()?.storage.clone()?,
             node: server.node,
             part: Part::of(server),
-            commit: server.commit,
+            commit: scene.clients.loads.is_empty().then_some(server.commit),
             writes: scene.writes.clone(),
             setting: match (layout, &scene.crash_test) {
                 (Layout::Workbench, None) => Setting::Workbench,

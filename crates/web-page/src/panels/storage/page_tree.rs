@@ -92,10 +92,10 @@ impl Drawing<'_> {
         match cell {
             Cell::Page(page) => self.page(page, is_alone),
             Cell::Folded(pages) => {
-                html! { <div key={format!("from {}", pages.start)} class="folded">{ words::folded(pages.len(), self.is_small) }</div> }
+                html! { <div class="folded">{ words::folded(pages.len(), self.is_small) }</div> }
             }
             Cell::Shared(pages) => {
-                html! { <div key="shared" class="folded">if self.is_small { { words::folded(*pages, true) } } else { { words::shared(*pages) } }</div> }
+                html! { <div class="folded">if self.is_small { { words::folded(*pages, true) } } else { { words::shared(*pages) } }</div> }
             }
         }
     }
@@ -126,7 +126,7 @@ impl Drawing<'_> {
     fn frame(&self, id: u64, class: Classes, name: &str, contents: Html) -> Html {
         let is_open = self.tree.opened.as_ref().is_some_and(|page| page.id == id);
         html! {
-            <div key={id}>
+            <div>
                 <@{self.canvas.tag()} class={classes!("tree-page", class, is_open.then_some("selected"))} title={format!("{}: {name}", words::page(id))} data-page={id.to_string()} onclick={self.canvas.opening(detail(PagePick::Id(id)))}>
                     if !self.is_small { <i>{ words::page(id) }</i> }{ contents }
                 </@>

@@ -43,11 +43,8 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
 
 /// Draws a commit index that the log has not synced. A lesson leaves it out, and entries need its room.
 fn commit(canvas: &Canvas<'_>) -> Option<Html> {
-    let (wal, commit) = (&canvas.view.wal, canvas.props.commit);
-    let has_room = wal.unsynced.is_empty()
-        && wal.at_power_cut.is_empty()
-        && wal.damaged.is_none()
-        && !canvas.props.is_loaded;
+    let (wal, commit) = (&canvas.view.wal, canvas.props.commit?);
+    let has_room = wal.unsynced.is_empty() && wal.at_power_cut.is_empty() && wal.damaged.is_none();
     let (part, is_current) =
         (canvas.props.part, canvas.view.log.is_some() && canvas.view.stage.is_none());
     let state = if part == Part::Down { "lost" } else { is_current.then_some("unsynced")? };

@@ -54,6 +54,7 @@ fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {
             { files::others(canvas, false) }
             { state.snapshot.as_ref().map(|tree| nodes(canvas, tree, &|_| false)) }
             <div class="notes"><p class={classes!("note", is_received.then_some("marked"))}>{ remark.html() }</p></div>
+            { files::settings(canvas, false) }
         </div>
     }
 }

@@ -360,7 +360,8 @@ impl Log {
         let damaged = self.first_damaged.filter(|_| index > self.outline.last().0);
         let index_of = |number: &usize| self.places[*number].index;
         let current = self.entries.binary_search_by_key(&index, index_of).ok();
-        let replaced = || self.overwritten.iter().copied().rfind(|number| index_of(number) == index);
+        let replaced =
+            || self.overwritten.iter().copied().rfind(|number| index_of(number) == index);
         damaged.or(current.map(|at| self.entries[at])).or_else(replaced)
     }
 

@@ -56,8 +56,14 @@ impl Log {
     }
 
     /// Like [`Log::tiles`] for the first records, but reads only the newest of them.
-    fn synced_tiles(&self, disk: &Disk, synced: &[KnownRecord], selected: Option<u64>) -> Vec<Tile> {
-        let entries = &self.entries[..self.entries.partition_point(|number| *number < synced.len())];
+    fn synced_tiles(
+        &self,
+        disk: &Disk,
+        synced: &[KnownRecord],
+        selected: Option<u64>,
+    ) -> Vec<Tile> {
+        let entries =
+            &self.entries[..self.entries.partition_point(|number| *number < synced.len())];
         // An entry that only an unsynced record overwrites still survives a power cut.
         if self.overwritten.last() > entries.last() {
             return self.tiles(disk, synced, selected, &|_| TileState::Plain);

@@ -44,7 +44,10 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
         }
         (Panel::Database, StateView::Trees(state)) => {
             let newest = state.snapshot.as_ref().map(|tree| html! { <><p>{ disk::IN_SNAPSHOT.html() }</p>{ trees::nodes(canvas, tree, &|_| false) }</> });
-            (Some(folder), html! { <>{ files::others(canvas, true) }{ newest }{ lists }</> })
+            (
+                Some(folder),
+                html! { <>{ files::others(canvas, true) }{ newest }{ lists }{ files::settings(canvas, true) }</> },
+            )
         }
         (Panel::Raft, StateView::Trees(_)) => {
             (None, html! { <>{ above_transactions(canvas) }{ lists }</> })
