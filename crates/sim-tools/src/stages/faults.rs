@@ -114,7 +114,7 @@ fn disk_fault(world: &World, fault: &Fault, node: Option<Node>) -> Option<StageV
         Fault::SkipSync(_) => {
             let names = world.skipped_syncs().join(", ");
             let sentence = say!(
-                "All servers skip these fsyncs: {names}. Only a power cut shows the difference."
+                "All servers skip these fsyncs: {names}. Only a power cut or a reload shows the difference."
             );
             return Some(StageView::of_cluster(None, text!("stage" => "fsync off"), sentence));
         }

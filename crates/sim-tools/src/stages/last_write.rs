@@ -230,10 +230,25 @@ impl LastWrite {
             return Some((sentence, vec![Claim::Lost(write)]));
         }
         let other = world.up().find(|other| shows(world, *other, &write))?;
-        let claims =
-            vec![Claim::Shows(node, write.clone(), false), Claim::Shows(other, write, true)];
-        Some((say!("{node} is back without {label}, although {other} has it."), claims))
+        Some(back_without(node, other, write))
     }
+}
+
+/// Names a write of the user that the leader's data has and a follower's lacks. A follower reports only where its log ends,
+/// so the leader does not notice a hole in it.
+pub(super) fn missing(world: &World, node: Node, leader: Node) -> Option<Statement> {
+    let applied = world.status(node).filter(|_| !are_all_reliable(world))?.applied;
+    let writes = world.trails().changes().filter_map(|trail| world.trails().logged(trail.request));
+    let write = writes
+        .filter(|write| write.key.is_some() && write.index <= applied)
+        .find(|write| shows(world, leader, write) && !shows(world, node, write))?;
+    Some(back_without(node, leader, write))
+}
+
+fn back_without(node: Node, other: Node, write: LoggedWrite) -> Statement {
+    let label = &write.label;
+    let sentence = say!("{node} is back without {label}, although {other} has it.");
+    (sentence, vec![Claim::Shows(node, write.clone(), false), Claim::Shows(other, write, true)])
 }
 
 /// The request ID of an earlier write that is neither committed nor overwritten.

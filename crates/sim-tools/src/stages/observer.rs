@@ -12,7 +12,8 @@ use sim::world::World;
 
 use super::autopurge::BeforePurge;
 use super::consequences::Consequences;
-use super::last_write::{Interrupted, LastWrite, last_written};
+use super::durability::are_all_reliable;
+use super::last_write::{Interrupted, LastWrite, last_written, missing};
 use super::load::Load;
 use super::narrator::{Topic, narrator};
 use super::request::Request;
@@ -402,7 +403,8 @@ impl Observer {
     /// Ends a recovery with the write that the outage has affected, if there is one.
     fn ready(&self, joining: &Joining, leader: Node) -> StageView {
         let (node, write) = (joining.node, self.last_write.as_ref());
-        let (fate, claims) = write.and_then(|write| write.fate(&self.world, node, leader)).unzip();
+        let fate = write.and_then(|write| write.fate(&self.world, node, leader));
+        let (fate, claims) = fate.or_else(|| missing(&self.world, node, leader)).unzip();
         let sentence = match fate {
             Some(fate) => fate,
             None if leader == node => {
@@ -413,6 +415,8 @@ impl Observer {
                     "{node} has caught up with a snapshot from {leader}, in place of the old log entries."
                 )
             }
+            // The same position means the same data only while no disk has lost anything.
+            None if !are_all_reliable(&self.world) => say!("{node} follows {leader}, and serves clients."),
             None => say!("{node} has caught up, and follows {leader}."),
         };
         StageView {

@@ -23,13 +23,13 @@ pub fn offer(task: &Task, steps: &[Step]) -> Option<Offer> {
     let (sentence, button) = match (task, steps[first].side_effect.as_ref()?) {
         (Task::Defragment(node), SideEffect::Writes(key)) => (
             say!(
-                "{node}'s database would not shrink. Making garbage writes the key {key} 100 times, and drops all old revisions."
+                "{node}'s database would need no fewer pages. Making garbage writes {key} 100 times, and drops all old revisions."
             ),
             say!("Make garbage and defragment"),
         ),
         (_, SideEffect::CompactsKeys) => (
             say!(
-                "The database would not shrink. A key compaction would free pages, but drops all old revisions."
+                "The database would need no fewer pages. A key compaction would free some, but drops all old revisions."
             ),
             say!("Compact keys and defragment"),
         ),

@@ -4,7 +4,7 @@
 use etcd_datadir::{DataDir, PageKind};
 use sim::view::{
     FileRole, Mark, Opened, PagePick, PageTree, Query, Revisions, Scope, StateView, StorageView,
-    Task, TileState,
+    Task, Tile, TileState,
 };
 use sim::{Node, World};
 use sim_tools::stages::Preview;
@@ -456,4 +456,35 @@ fn disk_picture_names_a_file_that_autopurge_deletes() {
         files.iter().any(|file| file.mark == Mark::Removed && is_named(file.name())),
         "{sentence} {files:?}"
     );
+}
+
+#[test]
+fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it_leaves() {
+    let mut user = User::new(&zookeeper(3));
+    for line in ["create /pet cat", "disk fail-sync SERVER", "on SERVER set /pet dog", "restart SERVER", "on SERVER create /b fox"] {
+        user.enter(line);
+        run_for(&mut user.world, 2);
+    }
+    let labels = |tiles: Vec<Tile>| -> Vec<String> { tiles.iter().filter_map(|tile| Some(tile.label.as_ref()?.to_string())).collect() };
+    assert_eq!(labels(user.view(Opened::Log).wal.unsynced), ["/pet=dog"]);
+    user.enter("crash SERVER");
+    assert_eq!(labels(user.view(Opened::Log).wal.at_power_cut), ["/pet=dog"]);
+    for line in ["restart SERVER", "crash SERVER", "restart SERVER"] {
+        user.enter(line);
+    }
+    assert!(user.at("Ready").contains("is back without /pet=dog"), "{}", user.at("Ready"));
+}
+
+#[test]
+fn disk_picture_counts_no_empty_snapshot_file_as_a_snapshot() {
+    let mut user = User::new(&etcd(1));
+    for line in ["put pet cat", "skip-sync snapshot", "snapshot SERVER"] {
+        user.enter(line);
+        run_for(&mut user.world, 1);
+    }
+    assert!(user.view(Opened::Log).wal.snapshot.is_some());
+    user.enter("crash SERVER");
+    assert_eq!(user.view(Opened::Log).wal.snapshot, None);
+    user.enter("restart SERVER");
+    assert!(user.at("Snapshot skipped").contains(".broken"));
 }

@@ -17,6 +17,8 @@ struct Found {
     torn_at: Option<u64>,
     /// A temporary file that was deleted.
     orphan: Option<String>,
+    /// The newest snapshot file that is unreadable.
+    broken: Option<String>,
     last_index: u64,
     commit: u64,
     consistent_index: u64,
@@ -33,6 +35,9 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
             BootStep::Refused(_) => return Vec::new(),
             BootStep::TornEndCut { offset, .. } => found.torn_at = Some(offset),
             BootStep::Event(ServerEvent::OrphanRemoved { file }) => found.orphan = Some(file),
+            BootStep::Event(ServerEvent::SnapshotBroken { file, .. }) => {
+ found.broken.get_or_insert(file);
+}
             BootStep::Event(ServerEvent::SnapshotLoaded { index, term, .. }) => {
                 found.snapshot = (index, term);
             }
@@ -59,6 +64,7 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
     let first = [
         found.orphan.as_deref().map(|file| orphan(node, file)),
         damaged_meta(node, started),
+        found.broken.as_deref().map(|file| broken(node, file)),
         Some(found.load(node)),
         found.torn_at.map(|offset| torn(node, offset)),
     ];
@@ -78,6 +84,12 @@ fn orphan(node: Node, file: &str) -> StageView {
         "",
         say!("it was never renamed"),
     )
+}
+
+fn broken(node: Node, path: &str) -> StageView {
+    let name = short_name(path.rsplit('/').next().unwrap_or(path));
+    let sentence = say!("{node} cannot read {name}, so it adds .broken to its name and does without it.");
+    StageView::inside(node, text!("stage" => "Snapshot skipped"), sentence)
 }
 
 fn damaged_meta(node: Node, started: &Started) -> Option<StageView> {

@@ -175,7 +175,7 @@ fn voted(
 fn synchronizing(leader: Node, learner: Node, last: Zxid, reason: SyncReason) -> StageView {
     let sentence = match reason.kind() {
         SyncKind::Diff if reason == SyncReason::Equal => {
-            say!("{learner} is at the same zxid as {leader}, so it gets no transaction.")
+            say!("{learner} reports zxid {last}, and {leader} has no later transaction to send.")
         }
         SyncKind::Diff => say!("{leader} sends {learner} the transactions after {last}."),
         SyncKind::Trunc => {

@@ -49,7 +49,7 @@ pub(super) fn retention(world: &World, node: Node) -> Option<StageView> {
     let (_, name) =
         files.filter_map(|file| Some((FileKind::Log.zxid(&file.name)?, file.name))).min()?;
     let sentence = if world.machine(node).old_files().iter().any(|path| path.ends_with(&name)) {
-        say!("{node} no longer needs {name}, but only a purge deletes it.")
+        say!("{node} keeps {name} until a purge, which would delete it now.")
     } else {
         say!(
             "{node} keeps {name}. Even a purge leaves the logs that the retained snapshots may need."

@@ -49,7 +49,7 @@ fn empty_log(node: Node, name: &str) -> StageView {
 }
 
 fn skipped(node: Node, name: &str) -> StageView {
-    let sentence = say!("{node} cannot read {name}, so it tries the snapshot before that one.");
+    let sentence = say!("{node} cannot read {name}, so it tries its older snapshots.");
     StageView::inside(node, text!("stage" => "Snapshot skipped"), sentence)
 }
 
@@ -77,6 +77,7 @@ fn loaded(node: Node, snapshot: Zxid) -> StageView {
 
 fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageView {
     let sentence = match (count, written.filter(|zxid| *zxid > last)) {
+        (0, Some(gone)) => say!("{node} finds nothing to replay. Transaction {gone} is not in its log."),
         (_, Some(gone)) => {
             say!("{node} replays its log up to {last}. Transaction {gone} is not in it.")
         }

@@ -122,10 +122,13 @@ fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -
     let newest = &log.transactions[log.transactions.len().saturating_sub(LABELS)..];
     let zxid = |place: &TxnPosition| place.zxid.map(number);
     let snapshot = snapshots(disk).last().map_or(0, |(zxid, _)| number(*zxid));
+    let stable = log.split(disk).find_map(|(synced, _)| zxid(synced.last()?)).unwrap_or(0);
+    let unsynced = newest.iter().filter(|place| !log.survives(disk, place));
     LogView {
         sentinel: (snapshot, 0),
         terms: Vec::from_iter(newest.last().and_then(zxid).map(|last| (last.max(snapshot), 0))),
-        stable: log.split(disk).0.last().and_then(zxid).unwrap_or(0),
+        stable,
+        holes: unsynced.filter_map(zxid).filter(|zxid| *zxid < stable).collect(),
         committed: machine
             .server()
             .filter(|server| server.is_serving())
@@ -166,7 +169,7 @@ fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
     written.read(before, parts(before));
     left.read(after, parts(after));
     let mut row = Row::default();
-    for place in written.split(before).1.iter().rev() {
+    for place in written.split(before).flat_map(|(_, unsynced)| unsynced.iter().rev()) {
         let start = written.start(place);
         let found = left.transactions.binary_search_by_key(&start, |place| left.start(place));
         let state =
@@ -186,17 +189,18 @@ pub(crate) fn torn_end(disk: &Disk) -> Option<(String, u64)> {
 
 impl Log {
     fn on_disk(&self, subject: &Subject<'_>, disk: &Disk) -> DiskLog {
-        let (synced, unsynced) = self.split(disk);
-        let tiles = |places: &[TxnPosition], state| {
-            let (mut row, zxid) = (Row::selecting(subject.query.entry), |at: usize| {
-                places[at].zxid.map_or(0, number)
-            });
+        let prepend = |row: &mut Row, places: &[TxnPosition], state| {
+            let zxid = |at: usize| places[at].zxid.map_or(0, number);
             row.prepend_all(0..places.len(), state, &zxid, &|at| self.command(disk, &places[at]));
-            row.tiles()
         };
+        let [mut synced, mut unsynced] = [subject.query.entry; 2].map(Row::selecting);
+        for (durable, rest) in self.split(disk) {
+            prepend(&mut synced, durable, TileState::Plain);
+            prepend(&mut unsynced, rest, TileState::Unsynced);
+        }
         DiskLog {
-            synced: tiles(synced, TileState::Plain),
-            unsynced: tiles(unsynced, TileState::Unsynced),
+            synced: synced.tiles(),
+            unsynced: unsynced.tiles(),
             damaged: self.damaged_end(),
             ..DiskLog::default()
         }
@@ -207,11 +211,14 @@ impl Log {
         (self.files[place.part].first, place.offset)
     }
 
-    /// Splits the transactions after the last synced one.
-    fn split(&self, disk: &Disk) -> (&[TxnPosition], &[TxnPosition]) {
-        let is_synced = |place: &TxnPosition| self.survives(disk, place);
-        self.transactions
-            .split_at(self.transactions.iter().rposition(is_synced).map_or(0, |last| last + 1))
+    /// Splits each file's transactions after its last synced one, newest file first. A restarted server begins a new file,
+    /// and never syncs the end of the old one.
+    fn split(&self, disk: &Disk) -> impl Iterator<Item = (&[TxnPosition], &[TxnPosition])> {
+        let first = |file| self.transactions.partition_point(|place| place.part < file);
+        (0..self.files.len()).rev().map(move |file| {
+            let own = &self.transactions[first(file)..first(file + 1)];
+            own.split_at(own.iter().rposition(|place| self.survives(disk, place)).map_or(0, |last| last + 1))
+        })
     }
 
     fn command(&self, disk: &Disk, place: &TxnPosition) -> Option<Label> {

@@ -22,7 +22,7 @@ use sim::base::Node;
 use sim::engine::etcd::wording::content_of;
 use sim::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
 use sim::view::{
-    Content, DamageView, LogView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow,
+    Content, DamageView, LogView, Query, SegmentView, TickKind, TickView, WalRow,
     WalView,
 };
 
@@ -63,8 +63,8 @@ pub(super) struct Log {
     entries: Vec<usize>,
     /// The numbers of the entries that later records replace, in ascending order.
     overwritten: Vec<usize>,
-    /// Records that name a snapshot, each with its index and term.
-    marks: Vec<(usize, SnapshotMark, u64)>,
+    /// The snapshots that records name.
+    snapshots: Vec<SnapName>,
     /// Entries and commit index of the records before the first damaged one.
     outline: LogView,
     /// The disk's corruption count when the log was read.
@@ -102,21 +102,26 @@ impl Cache {
     }
 
     /// Outlines the log that a startup would read: the entries after the newest snapshot that is committed and has a
-    /// file.
+    /// readable file.
     pub(super) fn outline(&mut self, node: Node, disk: &Disk) -> LogView {
         let log = self.logs.get_or_default(node);
         log.follow(disk);
         let mut outline = log.outline.clone();
-        for (mark, (.., term)) in log.marks(disk).iter().zip(&log.marks) {
-            if mark.has_file && mark.index <= outline.committed {
-                outline.sentinel = (mark.index, *term);
-            }
+        let is_loaded = |name: &&SnapName| name.index <= outline.committed && is_readable(disk, **name);
+        if let Some(name) = log.snapshots.iter().rfind(is_loaded) {
+            outline.sentinel = (name.index, name.term);
         }
         outline.terms.retain(|(last, _)| *last > outline.sentinel.0);
         outline.stable = outline.last().0;
         outline.is_damaged |= log.damage.is_some();
         outline
     }
+}
+
+fn is_readable(disk: &Disk, snapshot: SnapName) -> bool {
+    let path = format!("{SNAP_DIR}/{snapshot}");
+    let bytes = disk.open(&path).and_then(|file| disk.read_range(file, 0..disk.len(file)));
+    bytes.is_ok_and(|bytes| etcd::snap::decode(&path, &bytes.into()).is_ok())
 }
 
 /// Builds the WAL view of a server's disk.
@@ -280,16 +285,6 @@ impl Log {
             .all(is_unchanged)
     }
 
-    /// The snapshots that records name, and whether their files are there.
-    fn marks(&self, disk: &Disk) -> Vec<SnapshotMark> {
-        let mark = |(segment, mark, term): &(usize, SnapshotMark, u64)| {
-            let name = SnapName { term: *term, index: mark.index };
-            let has_file = disk.exists(&format!("{SNAP_DIR}/{name}"));
-            SnapshotMark { segment: self.segments[*segment].name.sequence, has_file, ..*mark }
-        };
-        self.marks.iter().map(mark).collect()
-    }
-
     fn read_on(&mut self, disk: &Disk, index: usize) {
         let start = self.segments[index].end;
         let tail = self.segments[index].tail(disk, start);
@@ -309,10 +304,7 @@ impl Log {
             let (offset, length) = (start + at, frame.length());
             let crc = record.crc;
             let kind = tick_kind(&record);
-            if let Some(name) = named_snapshot(&record) {
-                let mark = SnapshotMark { segment: 0, offset, index: name.index, has_file: false };
-                self.marks.push((index, mark, name.term));
-            }
+            self.snapshots.extend(named_snapshot(&record));
             let (segment, chain) = (index, self.crc);
             let index = self.note(&record).unwrap_or_default();
             self.places.push(KnownRecord { segment, offset, length, chain, crc, kind, index });
