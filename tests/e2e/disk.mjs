@@ -150,7 +150,7 @@ async function zookeeper(visitor) {
   await shows(page, ".log-files > :nth-child(2)", "log.");
   await shows(page, ".named-fields", /checksum.*Adler-32.*length.*0x42/);
   await play(visitor, "Crash");
-  await play(visitor, "Restart n1", { "Load snapshot": () => page.locator(".log-files .replay").waitFor({ state: "attached" }), "Replay log": () => {} });
+  await play(visitor, "Restart n1", { "Load snapshot": () => page.locator(".log-files .replay").waitFor({ state: "attached" }), "Replay log": () => page.locator(".log-files .replayed").last().waitFor() });
 }
 
 async function keyboardAndLinks(visitor, context) {
@@ -170,6 +170,44 @@ async function keyboardAndLinks(visitor, context) {
     await other.page.keyboard.press("Escape");
     await until(`${depth} steps in the path`, async () => (await other.page.locator(".crumb").count()) === depth);
   }
+}
+
+async function revisionByClick(visitor) {
+  await play(visitor, "Write");
+  await play(visitor, "Write");
+  await visitor.show("Key index");
+  await visitor.page.locator("td.revisions .put").first().click();
+  await play(visitor, "Read at this revision", { Reply: () => visitor.says("The client gets the value cat") });
+}
+
+async function snapshotContents(visitor) {
+  const { page } = visitor;
+  await visitor.choose("cluster", "ZooKeeper, 1 server");
+  await shows(page, ".inside .saved");
+  for (const button of ["Write", "Snapshot", "Write"]) await play(visitor, button);
+  await page.locator(".inside .saved .tile").last().click();
+  await shows(page, ".snapshot-files .tile", "/pet=cat");
+}
+
+async function scrolledToDisk(visitor) {
+  // The sentence and the prompt stay on the screen, and can cover the picture.
+  const isOnTop = (selector) => visitor.page.locator(selector).first().evaluate((one) => {
+    const { x, y, height } = one.getBoundingClientRect();
+    return one.contains(document.elementFromPoint(x + 5, y + height / 2));
+  });
+  await press(visitor, "Write");
+  await visitor.stage("Written");
+  for (const part of [".cache .tile", ".file-bar"]) await until(`${part} on the screen`, () => isOnTop(part));
+  await visitor.show("Database");
+  await until("the path on the screen", () => isOnTop(".server-head .who"));
+}
+
+async function violationByHand(visitor) {
+  for (const button of ["Switch off the WAL's fsync", "Write"]) await press(visitor, button);
+  await visitor.stage("Applied");
+  for (const button of ["Crash all servers", "Restart all servers"]) await press(visitor, button);
+  await visitor.stage("Ready");
+  await shows(visitor.page, "[data-drawer=invariants][aria-expanded=false] .broken");
 }
 
 async function fsyncSwitch(visitor) {
@@ -225,6 +263,10 @@ export const disk = [
     Object.entries(TASKS).map(([claim, test]) => ({ claim: `disk on a ${screen} screen: ${claim}`, journey: test === oneWrite && screen === "laptop", test: inWorkbench(test, { viewport }) })),
   ),
   { claim: "disk: the keyboard and a link reach an old revision, whose value stays text", test: inWorkbench(keyboardAndLinks) },
+  { claim: "disk: a click on a revision in the key index selects it", test: inWorkbench(revisionByClick) },
+  { claim: "disk: a znode in a snapshot opens that snapshot, and not the tree in memory", test: inWorkbench(snapshotContents) },
+  { claim: "disk: a phone scrolls to the unsynced record, and to the path of an opened box", test: inWorkbench(scrolledToDisk, { viewport: SCREENS.phone }) },
+  { claim: "disk: a violation by hand marks the invariants and leaves their drawer closed", test: inWorkbench(violationByHand) },
   { claim: "disk: an fsync is switched off and on", test: inWorkbench(fsyncSwitch) },
   { claim: "disk: the crash test fits on one screen, and a cell shows its tree", test: inWorkbench(crashCell, { viewport: SCREENS.desktop }) },
   ...onEveryScreen("disk: every depth fits the screen and breaks no accessibility rule", looks),

@@ -416,7 +416,9 @@ impl Observer {
                 )
             }
             // The same position means the same data only while no disk has lost anything.
-            None if !are_all_reliable(&self.world) => say!("{node} follows {leader}, and serves clients."),
+            None if !are_all_reliable(&self.world) => {
+                say!("{node} follows {leader}, and serves clients.")
+            }
             None => say!("{node} has caught up, and follows {leader}."),
         };
         StageView {

@@ -74,7 +74,9 @@ impl Trial {
         {
             return Ok(());
         }
-        self.because(say!("{node}'s database would need no fewer pages, so 100 writes come first."));
+        self.because(say!(
+            "{node}'s database would need no fewer pages, so 100 writes come first."
+        ));
         self.write_many_fillers()?;
         self.free_and_shorten(node)
     }

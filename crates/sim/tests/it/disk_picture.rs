@@ -461,11 +461,19 @@ fn disk_picture_names_a_file_that_autopurge_deletes() {
 #[test]
 fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it_leaves() {
     let mut user = User::new(&zookeeper(3));
-    for line in ["create /pet cat", "disk fail-sync SERVER", "on SERVER set /pet dog", "restart SERVER", "on SERVER create /b fox"] {
+    for line in [
+        "create /pet cat",
+        "disk fail-sync SERVER",
+        "on SERVER set /pet dog",
+        "restart SERVER",
+        "on SERVER create /b fox",
+    ] {
         user.enter(line);
         run_for(&mut user.world, 2);
     }
-    let labels = |tiles: Vec<Tile>| -> Vec<String> { tiles.iter().filter_map(|tile| Some(tile.label.as_ref()?.to_string())).collect() };
+    let labels = |tiles: Vec<Tile>| -> Vec<String> {
+        tiles.iter().filter_map(|tile| Some(tile.label.as_ref()?.to_string())).collect()
+    };
     assert_eq!(labels(user.view(Opened::Log).wal.unsynced), ["/pet=dog"]);
     user.enter("crash SERVER");
     assert_eq!(labels(user.view(Opened::Log).wal.at_power_cut), ["/pet=dog"]);

@@ -105,6 +105,12 @@ fn in_column(label: &Label) -> String {
     let [first, second] = halves(label);
     let room = COLUMN_CHARS.saturating_sub(second.chars().count());
     match label {
+        // A load's values differ only at their end.
+        Label::Put { value, .. }
+            if label.color() == Color::Slate && first.chars().count() > room =>
+        {
+            short_value(value)
+        }
         Label::Put { key, .. } if first.chars().count() > room => {
             shortened(key, room.saturating_sub(1)) + &second
         }

@@ -23,7 +23,7 @@ pub(crate) const FLIP_HERE: (Text, Text) =
 pub(crate) const FILL_QUOTA: (Text, Text) =
     (text!("Fill the quota"), text!("Write the key filler until the database is over its quota"));
 pub(crate) const SMALL_QUOTA: (Text, Text) = (
-    text!("Try a small quota"),
+    text!("New cluster, small quota"),
     text!("Create a new cluster whose quota one click can fill. This cluster stays"),
 );
 pub(crate) const READ_AT: Text = text!("Read at this revision");
@@ -47,7 +47,7 @@ pub(crate) const REPLAY_LINE: Text = text!("▼ The newest snapshot covers the l
 pub(crate) const SHORTENED: Text = text!("// The preallocated part is drawn shorter.");
 pub(crate) const CUT_END: Text = text!("A torn record was cut off here");
 pub(crate) const NO_ROW: Text = text!(
-    "The database file does not have this now. A new revision arrives with the next commit, and a compaction deletes an old one."
+    "The database file does not have the selected revision or page now. A new revision arrives with the next commit, and a compaction deletes an old one."
 );
 pub(crate) const IN_SNAPSHOT: Text = text!("The newest readable snapshot has these znodes:");
 pub(crate) const ALL_LOGGED: Text =
@@ -55,6 +55,7 @@ pub(crate) const ALL_LOGGED: Text =
 pub(crate) const COMMIT_WAITS: Text =
     text!("A new commit index gets no fsync of its own. If it is lost, a leader sends it again");
 pub(crate) const OTHER_FILES: Text = text!("Other files:");
+pub(crate) const COVERED: Text = text!("log file" => "before the snapshot");
 pub(crate) const ROLL_LOG: Text = text!("Roll the log");
 pub(crate) const NAME_NOT_SYNCED: Text = text!("name not synced");
 pub(crate) const CURRENT: Text = text!("meta page" => "current");
@@ -261,7 +262,7 @@ pub(crate) fn page_size(file: &PageStrip) -> String {
 }
 
 pub(crate) fn reserved(bytes: u64) -> String {
-    said!("{} with reserve", size(bytes))
+    said!("file with reserve: {}", size(bytes))
 }
 
 pub(crate) fn quota(bytes: u64) -> String {

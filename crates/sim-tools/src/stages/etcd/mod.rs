@@ -105,7 +105,7 @@ impl narrator::Narrator for Narrator {
     }
 
     fn retention(&self, world: &World, node: Node) -> Option<StageView> {
-        segments::retention(world, node).map(|(_, stage)| stage)
+        segments::retention_after_load(world, node)
     }
 
     fn interrupted_work(&self, world: &World, node: Node) -> Option<StageView> {

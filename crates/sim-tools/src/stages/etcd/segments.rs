@@ -89,3 +89,14 @@ pub(super) fn retention(world: &World, node: Node) -> Option<(bool, StageView)> 
     let stage = StageView::inside(node, text!("stage" => "Old file kept"), sentence);
     Some((is_released && is_surplus, stage.claiming([Claim::HasFile(node, file, true)])))
 }
+
+/// Like [`retention`], for an action that does not wait for the purge.
+pub(super) fn retention_after_load(world: &World, node: Node) -> Option<StageView> {
+    let (is_due, mut stage) = retention(world, node)?;
+    if is_due {
+        stage.sentence = say!(
+            "The oldest segment waits for the purge, which runs every 30 seconds. Press Snapshot to skip ahead to it."
+        );
+    }
+    Some(stage)
+}

@@ -36,8 +36,8 @@ pub(super) fn stages(node: Node, started: &Started, written: Option<u64>) -> Vec
             BootStep::TornEndCut { offset, .. } => found.torn_at = Some(offset),
             BootStep::Event(ServerEvent::OrphanRemoved { file }) => found.orphan = Some(file),
             BootStep::Event(ServerEvent::SnapshotBroken { file, .. }) => {
- found.broken.get_or_insert(file);
-}
+                found.broken.get_or_insert(file);
+            }
             BootStep::Event(ServerEvent::SnapshotLoaded { index, term, .. }) => {
                 found.snapshot = (index, term);
             }
@@ -88,7 +88,8 @@ fn orphan(node: Node, file: &str) -> StageView {
 
 fn broken(node: Node, path: &str) -> StageView {
     let name = short_name(path.rsplit('/').next().unwrap_or(path));
-    let sentence = say!("{node} cannot read {name}, so it adds .broken to its name and does without it.");
+    let sentence =
+        say!("{node} cannot read {name}, so it adds .broken to its name and does without it.");
     StageView::inside(node, text!("stage" => "Snapshot skipped"), sentence)
 }
 

@@ -77,7 +77,9 @@ fn loaded(node: Node, snapshot: Zxid) -> StageView {
 
 fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageView {
     let sentence = match (count, written.filter(|zxid| *zxid > last)) {
-        (0, Some(gone)) => say!("{node} finds nothing to replay. Transaction {gone} is not in its log."),
+        (0, Some(gone)) => {
+            say!("{node} finds nothing to replay. Transaction {gone} is not in its log.")
+        }
         (_, Some(gone)) => {
             say!("{node} replays its log up to {last}. Transaction {gone} is not in it.")
         }

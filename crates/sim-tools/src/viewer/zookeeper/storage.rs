@@ -217,7 +217,9 @@ impl Log {
         let first = |file| self.transactions.partition_point(|place| place.part < file);
         (0..self.files.len()).rev().map(move |file| {
             let own = &self.transactions[first(file)..first(file + 1)];
-            own.split_at(own.iter().rposition(|place| self.survives(disk, place)).map_or(0, |last| last + 1))
+            own.split_at(
+                own.iter().rposition(|place| self.survives(disk, place)).map_or(0, |last| last + 1),
+            )
         })
     }
 

@@ -68,6 +68,10 @@ fn tile(log: &LogView, position: u64, name: &str) -> Html {
     let Some((color, content)) = log.content(position).map(contents) else {
         return html! { <p>if position <= log.sentinel.0 { { words::IN_SNAPSHOT } }</p> };
     };
-    let class = classes!("tile", color, (position > log.stable || log.holes.contains(&position)).then_some("unsynced"));
+    let class = classes!(
+        "tile",
+        color,
+        (position > log.stable || log.holes.contains(&position)).then_some("unsynced")
+    );
     html! { <p {class}><i>{ name }{ (position <= log.committed).then_some(" ✓") }</i>{ content }</p> }
 }

@@ -61,7 +61,7 @@ pub(super) fn of_box(canvas: &Canvas<'_>, panel: Panel, is_open: bool) -> Html {
             damage(canvas, actions),
         ],
         (Panel::Database, true) => vec![
-            quota(canvas, actions),
+            quota(canvas, actions, is_open),
             extra(compact_keys()),
             task((inside::DEFRAGMENT, words::DEFRAG_TITLE), Task::Defragment(node)),
             extra(menu("damage-menu", "", None, dropping(inside::DAMAGE), fsyncs(canvas, actions))),
@@ -87,17 +87,17 @@ fn sandbox(canvas: &Canvas<'_>, actions: &Actions) -> Html {
     html! { <button class="link mono" title={words::TO_SANDBOX.spoken()} {onclick}>{ source }</button> }
 }
 
-fn quota(canvas: &Canvas<'_>, actions: &Actions) -> Html {
+fn quota(canvas: &Canvas<'_>, actions: &Actions, is_open: bool) -> Html {
     let StateView::Revisions(state) = &canvas.view.state else { return Html::default() };
     match state.quota.filter(|quota| !quota.has_alarm) {
         Some(quota) if quota.is_small() => {
             button(disk::FILL_QUOTA, actions.starting(Task::FillQuota(canvas.props.node)))
         }
-        Some(_) => button(
+        Some(_) if is_open => button(
             disk::SMALL_QUOTA,
             actions.clicking(|actions| sessions::begin(actions, SMALL_QUOTA.to_owned())),
         ),
-        None => Html::default(),
+        Some(_) | None => Html::default(),
     }
 }
 

@@ -125,7 +125,7 @@ pub(super) fn files(
             <pattern id="hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><path d="M1 0V5" /></pattern>
             if let Some(before) = gauge.before { <rect class="is-removed" width={x(before)} height="100%" /> }
             { cells(file, scale, has_numbers) }
-            if let Some(bytes) = quota { <line class="quota" x1={x(bytes)} x2={x(bytes)} y1="-25%" y2="125%" /> }
+            if let Some(bytes) = quota { <line class="quota" x1={x(bytes)} x2={x(bytes)} y1="0" y2="125%" /> }
         </svg>
     };
     html! {

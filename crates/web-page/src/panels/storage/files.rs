@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use phrase::Text;
-use sim_view::{DiskFile, FileRole, LogFile, Mark, RecordSlice, StorageView, short_name};
+use sim_view::{DiskFile, FileRole, LogFile, Mark, RecordSlice, Stage, StorageView, short_name};
 use web_protocol::quantity::size;
 use yew::prelude::*;
 
@@ -82,6 +82,9 @@ fn log_file(canvas: &Canvas<'_>, file: &DiskFile, has_full_name: bool, is_dense:
         _ if is_dense || file.mark == Mark::Removed || !file.is_name_synced => {
             words::file_state(file)
         }
+        Some(log) if !has_full_name && replayed_from(canvas.view, log).is_none() => {
+            format!("{} · {}", words::COVERED, size(log.bytes))
+        }
         Some(log) => {
             let entries = log.entries.filter(|_| has_full_name || log.used_bytes == log.bytes);
             let entries = entries.map(|entries| words::entries(entries, canvas.is_raft()) + " · ");
@@ -97,6 +100,12 @@ fn log_file(canvas: &Canvas<'_>, file: &DiskFile, has_full_name: bool, is_dense:
             <div class="file-bar">{ log.map(|log| bar(canvas, log)) }</div>
         </div>
     }
+}
+
+/// Returns the offset of a file's records after the newest snapshot, unless it has only earlier entries.
+fn replayed_from(view: &StorageView, file: &LogFile) -> Option<u64> {
+    let is_covered = file.entries.is_some_and(|(_, last)| Some(last) <= view.wal.snapshot);
+    file.replay_from.or((!is_covered).then_some(0))
 }
 
 fn bar(canvas: &Canvas<'_>, file: &LogFile) -> Html {
@@ -126,11 +135,12 @@ fn bar(canvas: &Canvas<'_>, file: &LogFile) -> Html {
         <svg width={format!("{}.{}%", width / 10, width % 10)} viewBox={format!("0 0 {width} 10")} preserveAspectRatio="none" aria-hidden="true" {onclick}>
             <rect class="records" width={synced.to_string()} height="10" />
             if file.synced_bytes < file.used_bytes { <rect class="unsynced" x={synced.to_string()} width={(x(file.used_bytes) - synced).max(6).to_string()} height="10" /> }
+            if let Some(from) = replayed_from(canvas.view, file).filter(|_| canvas.is_at(Stage::Replay)) { <rect class="replayed" x={x(from).to_string()} width={synced.saturating_sub(x(from)).to_string()} height="10" /> }
             <path class="starts" d={lines} />
             if span < file.bytes { <path class="shortened" d="M930 11l15-12m-3 12l15-12" /> }
             <g>{ slices(canvas, file, scale) }</g>
             if let Some(offset) = file.replay_from { <path class="replay" d={format!("M{} 10V3l-7-3h14l-7 3", x(offset))} /> }
-            if let Some(opened) = opened { <rect class="window" x={x(opened.row.piece.offset).saturating_sub(8).to_string()} y="-1.5" width={(x(opened.row.piece.length) + 24).to_string()} height="13" /> }
+            if let Some(opened) = opened { <rect class="window" x={x(opened.row.piece.offset).saturating_sub(8).to_string()} y="0" width={(x(opened.row.piece.length) + 24).to_string()} height="11.5" /> }
         </svg>
     }
 }
@@ -197,8 +207,8 @@ fn listed(
         let is_newest = canvas.view.wal.snapshot.map(FileRole::Snapshot) == Some(file.role);
         let is_removed = file.mark == Mark::Removed;
         html! {
-            <p key={&*file.path} class={classes!("disk-file", look(file.mark), is_newest.then_some("newest"))} title={file.path.clone()} data-bytes={file.bytes.to_string()}>
-                <span class="file-name">{ short_name(file.name()) }</span>
+            <p key={&*file.path} class={classes!("disk-file", look(file.mark), is_newest.then_some("newest"), (is_newest && canvas.is_at(Stage::Load)).then_some("loaded"))} title={file.path.clone()} data-bytes={file.bytes.to_string()}>
+                <span class="file-name">if is_open && file.path.starts_with("member/snap/") { { "../snap/" } }{ short_name(file.name()) }</span>
                 <span class="file-size">{ words::file_state(file) }</span>
                 if let Some(role) = words::role(file, canvas.is_raft()).filter(|_| is_open && !is_removed) { <span class="file-size">{ "· " }{ role }</span> }
             </p>

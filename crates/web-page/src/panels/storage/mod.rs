@@ -149,6 +149,7 @@ pub(crate) fn going_to(actions: &Actions, detail: Detail) -> Callback<MouseEvent
         actions.dispatch(PageEvent::OpenDetail(detail.clone()));
         if is_leaving {
             browser::focus_element(PANEL_ID);
+            browser::reveal(".server-head");
         }
     })
 }

@@ -5,6 +5,7 @@ use web_protocol::quantity::count;
 use yew::prelude::*;
 
 use crate::model::inspected::{Detail, Panel};
+use crate::model::storage::Room;
 use crate::model::view_model::Part;
 use crate::panels::text::ToHtml as _;
 use crate::words::inside::{self as words, Unit};
@@ -27,7 +28,7 @@ fn memory(canvas: &Canvas<'_>, state: &Trees) -> Html {
     html! {
         <div class={classes!("place", "tree", canvas.has_changed(StorageChange::SnapshotInstalled).then_some("changed"))}>
             { canvas.heading(Panel::Keys, words::DATA_TREE, Some(words::KEYS_AND_VALUES), Html::default()) }
-            <div class="twigs"><code>{ ROOT }</code>{ nodes(canvas, tree, &arrives) }</div>
+            <div class="twigs"><code>{ ROOT }</code>{ nodes(canvas, tree, Panel::Keys, canvas.size.room, &arrives) }</div>
             { gauge::draw(state.nodes, &words::down_from(all, state.nodes.before.map(count))) }
         </div>
     }
@@ -52,16 +53,19 @@ fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {
         <div class={classes!("place", "saved", is_saved.then_some("changed"))}>
             { canvas.heading(Panel::Database, words::TREE_SNAPSHOT, None, buttons::of_box(canvas, Panel::Database, false)) }
             { files::others(canvas, false) }
-            { state.snapshot.as_ref().map(|tree| nodes(canvas, tree, &|_| false)) }
+            { state.snapshot.as_ref().map(|tree| nodes(canvas, tree, Panel::Database, canvas.size.room, &|_| false)) }
             <div class="notes"><p class={classes!("note", is_received.then_some("marked"))}>{ remark.html() }</p></div>
             { files::settings(canvas, false) }
         </div>
     }
 }
 
+/// Draws the znodes of a box. A click on one opens that box.
 pub(super) fn nodes(
     canvas: &Canvas<'_>,
     tree: &TreeSample,
+    panel: Panel,
+    room: Room,
     arrives: &dyn Fn(&Tile) -> bool,
 ) -> Html {
     let others = Tile { count: tree.others, ..Tile::one(0, None, TileState::Plain) };
@@ -73,9 +77,8 @@ pub(super) fn nodes(
     let detail = &|tile: &Tile| {
         let node = tree.nodes.iter().find(|node| Some(&node.label) == tile.label.as_ref());
         let key = node.map(|node| (node.position, node.label.key().map(str::to_owned)));
-        Detail { key, ..Detail::of(Panel::Keys) }
+        Detail { key: key.filter(|_| panel == Panel::Keys), ..Detail::of(panel) }
     };
-    let row =
-        Row { canvas, unit: Unit::Nodes, room: canvas.size.room, is_flat: false, arrives, detail };
+    let row = Row { canvas, unit: Unit::Nodes, room, is_flat: false, arrives, detail };
     html! { <div class="tiles">{ row.draw(&tiles) }</div> }
 }

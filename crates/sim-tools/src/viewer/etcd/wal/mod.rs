@@ -22,8 +22,7 @@ use sim::base::Node;
 use sim::engine::etcd::wording::content_of;
 use sim::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
 use sim::view::{
-    Content, DamageView, LogView, Query, SegmentView, TickKind, TickView, WalRow,
-    WalView,
+    Content, DamageView, LogView, Query, SegmentView, TickKind, TickView, WalRow, WalView,
 };
 
 pub(super) use self::tiles::fates;
@@ -107,7 +106,8 @@ impl Cache {
         let log = self.logs.get_or_default(node);
         log.follow(disk);
         let mut outline = log.outline.clone();
-        let is_loaded = |name: &&SnapName| name.index <= outline.committed && is_readable(disk, **name);
+        let is_loaded =
+            |name: &&SnapName| name.index <= outline.committed && is_readable(disk, **name);
         if let Some(name) = log.snapshots.iter().rfind(is_loaded) {
             outline.sentinel = (name.index, name.term);
         }

@@ -15,6 +15,9 @@ use crate::panels::server::strip::{Cell, Strip, bare_tile, legend, struck};
 use crate::panels::text::{ToHtml as _, button, with_code};
 use crate::words;
 
+/// A longer array scrolls.
+const VISIBLE_CELLS: u64 = 24;
+
 /// Returns the strip of log cells. If `follows` is set, it scrolls to new entries.
 pub(super) fn strip(raft: &RaftView, picked: Option<u64>, follows: bool) -> Strip {
     Strip {
@@ -44,7 +47,8 @@ fn cell_of(raft: &RaftView, entry: &EntryView) -> Cell {
 
 /// Draws the array: the sentinel, and the list of the other cells.
 pub(super) fn array(raft: &RaftView, list: Html) -> Html {
-    html! { <div class="ents">{ sentinel(raft) }{ list }</div> }
+    let count = raft.last_index + 1 - raft.first_index;
+    html! { <div class="ents">{ sentinel(raft) }{ list }if count > VISIBLE_CELLS { <p class="scrolls">{ "↕ " }{ words::inside::counted(words::inside::Unit::Entries, count) }</p> }</div> }
 }
 
 fn sentinel(raft: &RaftView) -> Html {

@@ -13,7 +13,7 @@ use crate::actions::use_actions;
 use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
 use crate::panels::server::acts::explained;
-use crate::panels::size::use_size;
+use crate::panels::size::{pointed_part, use_size};
 use crate::panels::text::{ToHtml as _, counted, slotted, with_code, within};
 use crate::words;
 use web_protocol::quantity::count;
@@ -129,8 +129,8 @@ pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
 /// The chart: its properties, its history and the width of a column.
 type Chart<'a> = (&'a RevisionsProps, &'a HistoryView, usize);
 
-/// Draws the table, and reports the hovered or focused row.
-fn table(chart @ (props, ..): Chart<'_>, root: &NodeRef, light: Callback<usize>) -> Html {
+/// Draws the table, and reports the hovered or focused row. A click on a revision selects it.
+fn table(chart @ (props, history, _): Chart<'_>, root: &NodeRef, light: Callback<usize>) -> Html {
     let RevisionsProps { store, open, show_more, asks, .. } = props;
     let pointed = move |target: Option<web_sys::EventTarget>| {
         let row =
@@ -140,9 +140,15 @@ fn table(chart @ (props, ..): Chart<'_>, root: &NodeRef, light: Callback<usize>)
             light.emit(row);
         }
     };
-    let focused = pointed.clone();
+    let (focused, cut, columns) = (pointed.clone(), asks.cut.clone(), history.columns.clone());
+    let onclick = move |event: MouseEvent| {
+        let column = pointed_part(&event, "td.revisions svg", columns.len() as u64);
+        if let Some(revision) = column.and_then(|at| columns.get(usize::try_from(at).ok()?)) {
+            cut.emit(Some(*revision));
+        }
+    };
     html! {
-        <div class="history" ref={root} onmouseover={move |event: MouseEvent| pointed(event.target())}
+        <div class="history" ref={root} {onclick} onmouseover={move |event: MouseEvent| pointed(event.target())}
             onfocusin={move |event: FocusEvent| focused(event.target())}>
             <Scroll at={props.at} class="keys-list" label={words::KEYS} total={store.total} first={store.first} rows={store.keys.len()}
                 ask={asks.rows.clone()}>

@@ -62,7 +62,7 @@ pub(super) fn draw(
         | Panel::Recovery => {
             let picture = html! {
                 <>
-                    if !is_story { { queue::draw(inside.queue) }{ within("p", "note", words::disk::ALL_LOGGED) } }
+                    if !is_story { { queue::draw(inside.queue) }{ on_disk() } }
                     <Transactions transactions={inside.transactions.clone()} mode={engine.part(Part::of(node))} {is_ensemble}
                         applied={node.applied} picked={inspected.entry} follows={inspected.follows()} />
                 </>
@@ -76,4 +76,9 @@ pub(super) fn draw(
         }
     };
     html! { <>{ explained(sentences) }{ picture }</> }
+}
+
+/// Ends the part of the opened box that is in memory.
+fn on_disk() -> Html {
+    html! { <p class="band-name logged-title">{ within("b", "", words::inside::DISK[0]) }{ within("span", "", words::disk::ALL_LOGGED) }</p> }
 }

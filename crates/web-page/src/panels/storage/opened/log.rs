@@ -33,7 +33,7 @@ pub(super) fn draw(canvas: &Canvas<'_>, props: &Props, folder: &str) -> Html {
     let scale = files::scale(canvas.view);
     html! {
         <>
-            if canvas.is_raft() { { files::others(canvas, true) } }
+            if canvas.is_raft() || canvas.view.stage.is_some() { { files::others(canvas, true) } }
             { files::logs(canvas, true) }
             if let Some(selected) = opened {
                 if props.inspected.form != Form::Table { { selected.magnified(scale) } }

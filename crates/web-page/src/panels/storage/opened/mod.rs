@@ -43,10 +43,12 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
             (Some(DATABASE), database::draw(canvas, state, &props.inspected))
         }
         (Panel::Database, StateView::Trees(state)) => {
-            let newest = state.snapshot.as_ref().map(|tree| html! { <><p>{ disk::IN_SNAPSHOT.html() }</p>{ trees::nodes(canvas, tree, &|_| false) }</> });
+            let room = Room { width: size.whole_width(), lines: 4, taken: 0.0 };
+            let still = &Canvas { links: None, lit: None, ..*canvas };
+            let newest = state.snapshot.as_ref().map(|tree| html! { <><p>{ disk::IN_SNAPSHOT.html() }</p>{ trees::nodes(still, tree, panel, room, &|_| false) }</> });
             (
                 Some(folder),
-                html! { <>{ files::others(canvas, true) }{ newest }{ lists }{ files::settings(canvas, true) }</> },
+                html! { <div class="snapshot-files">{ files::others(canvas, true) }{ newest }{ lists }{ files::settings(canvas, true) }</div> },
             )
         }
         (Panel::Raft, StateView::Trees(_)) => {
