@@ -486,7 +486,7 @@ fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it
 #[test]
 fn disk_picture_counts_no_empty_snapshot_file_as_a_snapshot() {
     let mut user = User::new(&etcd(1));
-    for line in ["put pet cat", "skip-sync snapshot", "snapshot SERVER"] {
+    for line in ["put pet cat", "skip-sync snapshot", "on SERVER snapshot take"] {
         user.enter(line);
         run_for(&mut user.world, 1);
     }

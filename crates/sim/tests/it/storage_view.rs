@@ -223,8 +223,12 @@ fn check_zookeeper(viewer: &mut Viewer, world: &World, node: Node, seen: &mut Se
             .map(|logged| (logged.header.zxid.0.cast_unsigned(), put_in_transaction(&logged.txn)))
             .collect()
     };
-    let all = [&view.wal.synced[..], &view.wal.unsynced].concat();
-    seen.named += compare(&all, &transactions(&machine.disk), &format!("{what}, log files"));
+    // The end of an older file can be unsynced too.
+    let durable = transactions(&after_power_cut(&machine.disk));
+    let mut unsynced = transactions(&machine.disk);
+    unsynced.retain(|transaction| !durable.contains(transaction));
+    seen.named += compare(&view.wal.synced, &durable, &format!("{what}, synced"));
+    seen.named += compare(&view.wal.unsynced, &unsynced, &format!("{what}, not synced"));
     seen.unsynced += view.wal.unsynced.len();
     let StateView::Trees(Trees { memory, snapshot, .. }) = &view.state else { panic!("{what}") };
     let restored = open(&machine.disk).and_then(|directory| directory.database().restore().ok());
