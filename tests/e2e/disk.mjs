@@ -177,7 +177,9 @@ async function revisionByClick(visitor) {
   await play(visitor, "Write");
   await visitor.show("Key index");
   await visitor.page.locator("td.revisions .put").first().click();
-  await play(visitor, "Read at this revision", { Reply: () => visitor.says("The client gets the value cat") });
+  await press(visitor, "Read at this revision");
+  await visitor.stage("Reply");
+  await visitor.says("The client gets the value cat");
 }
 
 async function snapshotContents(visitor) {

@@ -135,7 +135,7 @@ impl ViewModel {
     }
 
     /// Under a heavy load, lets the logs and the server's panel take turns: each keeps its last picture in every other
-    /// frame. Nobody can read them at that rate, and drawing both would make the messages stutter. A paused run and a
+    /// frame. They are unreadable at that rate, and drawing both would make the messages stutter. A paused run and a
     /// stage always show one moment.
     pub(crate) fn take_turns(&mut self, before: &ViewModel) {
         let is_busy = self.playback.playing
