@@ -107,7 +107,9 @@ fn selected(wal: &DiskLog, records: &dyn Records, subject: &Subject<'_>) -> Opti
     if subject.query.record.is_some() {
         return records.at_byte(subject.query.record);
     }
-    let entry = wal.unsynced.last().or(wal.synced.last());
+    // The unsynced records can be in an older file.
+    let ends = wal.synced.last().into_iter().chain(wal.unsynced.last());
+    let entry = ends.max_by_key(|tile| records.of_entry(tile.last));
     let newest = wal.damaged.as_ref().or(entry.filter(|_| subject.stage() != Some(Stage::Replay)));
     let mut entries = subject.query.entry.into_iter().chain(newest.map(|tile| tile.last));
     entries.find_map(|index| records.of_entry(index)).or_else(|| records.at_byte(None))

@@ -475,6 +475,10 @@ fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it
         tiles.iter().filter_map(|tile| Some(tile.label.as_ref()?.to_string())).collect()
     };
     assert_eq!(labels(user.view(Opened::Log).wal.unsynced), ["/pet=dog"]);
+    let wal = user.view(Opened::Log).wal;
+    assert_eq!(wal.opened.unwrap().row.index, wal.synced.last().map(|tile| tile.last));
+    let logs = user.viewer.view(&user.world, &Query { has_logs: true, ..Query::default() }).logs;
+    assert_eq!(logs[user.node.index()].holes, [wal.unsynced[0].last]);
     user.enter("crash SERVER");
     assert_eq!(labels(user.view(Opened::Log).wal.at_power_cut), ["/pet=dog"]);
     for line in ["restart SERVER", "crash SERVER", "restart SERVER"] {
@@ -495,4 +499,16 @@ fn disk_picture_counts_no_empty_snapshot_file_as_a_snapshot() {
     assert_eq!(user.view(Opened::Log).wal.snapshot, None);
     user.enter("restart SERVER");
     assert!(user.at("Snapshot skipped").contains(".broken"));
+}
+
+#[test]
+fn disk_picture_keeps_the_promise_that_a_snapshot_skips_to_the_purge() {
+    for fault in ["heal", "skip-sync wal,snapshot"] {
+        let mut user = User::new(&etcd(3));
+        user.enter(fault);
+        (0..3).for_each(|_| user.write_many());
+        assert!(user.at("Old file kept").contains("Press Snapshot"), "{fault}");
+        user.press(&Task::Snapshot(user.node));
+        assert!(user.at("Segment deleted").contains("0-0.wal"), "{fault}");
+    }
 }
