@@ -14,9 +14,11 @@ pub(super) struct BeforePurge {
 
 impl BeforePurge {
     pub(super) fn of(world: &World, node: Node) -> Option<BeforePurge> {
-        world.spec().engine.flags().autopurge()?;
+        let rule = world.spec().engine.flags().autopurge()?;
         let machine = world.machines().get(node.index())?;
-        Some(BeforePurge { node, last_ns: machine.autopurged_ns, files: machine.disk.files() })
+        let last_ns = machine.autopurged_ns;
+        let is_due = world.next_event_ns() >= last_ns.map(|ns| ns.saturating_add(rule.interval_ns));
+        is_due.then(|| BeforePurge { node, last_ns, files: machine.disk.files() })
     }
 
     /// Describes the purge, if it has run since and has deleted something.

@@ -175,7 +175,7 @@ fn voted(
 fn synchronizing(leader: Node, learner: Node, last: Zxid, reason: SyncReason) -> StageView {
     let sentence = match reason.kind() {
         SyncKind::Diff if reason == SyncReason::Equal => {
-            say!("{learner} reports zxid {last}, and {leader} has no later transaction to send.")
+            say!("{learner} reports zxid {last}, and {leader} has committed nothing after it.")
         }
         SyncKind::Diff => say!("{leader} sends {learner} the transactions after {last}."),
         SyncKind::Trunc => {
