@@ -200,8 +200,15 @@ async function scrolledToDisk(visitor) {
   await press(visitor, "Write");
   await visitor.stage("Written");
   for (const part of [".cache .tile", ".file-bar"]) await until(`${part} on the screen`, () => isOnTop(part));
-  await visitor.show("Database");
+  await visitor.page.locator(".disk h3 > button").last().click();
+  await shows(visitor.page, ".crumb");
   await until("the path on the screen", () => isOnTop(".server-head .who"));
+}
+
+async function scrolledToFirstFile(visitor) {
+  await visitor.choose("cluster", "ZooKeeper, 1 server");
+  await shows(visitor.page, ".inside .saved");
+  await scrolledToDisk(visitor);
 }
 
 async function violationByHand(visitor) {
@@ -268,6 +275,7 @@ export const disk = [
   { claim: "disk: a click on a revision in the key index selects it", test: inWorkbench(revisionByClick) },
   { claim: "disk: a znode in a snapshot opens that snapshot, and not the tree in memory", test: inWorkbench(snapshotContents) },
   { claim: "disk: a phone scrolls to the unsynced record, and to the path of an opened box", test: inWorkbench(scrolledToDisk, { viewport: SCREENS.phone }) },
+  { claim: "disk: a phone scrolls to the first log file of ZooKeeper", test: inWorkbench(scrolledToFirstFile, { viewport: SCREENS.phone }) },
   { claim: "disk: a violation by hand marks the invariants and leaves their drawer closed", test: inWorkbench(violationByHand) },
   { claim: "disk: an fsync is switched off and on", test: inWorkbench(fsyncSwitch) },
   { claim: "disk: the crash test fits on one screen, and a cell shows its tree", test: inWorkbench(crashCell, { viewport: SCREENS.desktop }) },

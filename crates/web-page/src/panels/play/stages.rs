@@ -52,7 +52,7 @@ pub(crate) fn Stages(Props { action, situation, crash, stopped }: &Props) -> Htm
     // On a phone, an action on the disk would play below the screen.
     use_effect_with(action.can_test.then_some(action.number), |number| {
         if number.is_some() {
-            browser::reveal(".inside.tight .file-bar");
+            browser::reveal(".inside.tight .logfile > .heading");
         }
     });
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();

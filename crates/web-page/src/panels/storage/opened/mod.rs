@@ -72,7 +72,9 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
 /// Draws the transactions in memory. A story compares the logged transactions with the snapshots instead.
 fn above_transactions(canvas: &Canvas<'_>) -> Option<Html> {
     if canvas.props.setting == Setting::Guided {
-        return Some(files::others(canvas, true));
+        return Some(
+            html! { <>{ files::others(canvas, true) }{ files::settings(canvas, true) }</> },
+        );
     }
     let room = Room { width: canvas.size.whole_width(), lines: 1, taken: 0.0 };
     Some(within(
