@@ -75,9 +75,10 @@ function misplaced() {
     if (width <= 960 && (one.id !== "prompt" || height <= 512)) one.scrollIntoView({ block: "center" });
     const { left, right, top, bottom } = one.getBoundingClientRect();
     const whole = one.closest(".node") ?? one;
-    const hit = (x) => whole.contains(document.elementFromPoint(x, (top + bottom) / 2));
+    const hits = [left + 2, (left + right) / 2, right - 2].map((x) => document.elementFromPoint(x, (top + bottom) / 2));
+    const covers = hits.filter((hit) => !whole.contains(hit));
     if (top < 0 || bottom > height) found.push(`${name(one)} is not on the screen`);
-    else if (![left + 2, (left + right) / 2, right - 2].every(hit)) found.push(`${name(one)} is covered`);
+    else if (covers.length > 0) found.push(`${name(one)} is covered by ${covers[0]?.outerHTML.slice(0, 80)}`);
   }
   for (const one of pictures) one.style.pointerEvents = "";
   scrollTo(0, 0);

@@ -54,7 +54,7 @@ type StateOf<'a> = &'a dyn Fn(Zxid) -> EntryState;
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
     recovery: recovery::Cache,
-    snapshot: storage::Cache,
+    snapshots: Map<Node, storage::Cache>,
 }
 
 /// The record positions in one server's log. Only data appended since the last frame is scanned.

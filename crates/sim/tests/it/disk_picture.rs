@@ -285,6 +285,12 @@ fn disk_picture_names_the_snapshot_that_zookeeper_skips() {
     for offset in [40, newest.bytes - 1] {
         (user.world, user.viewer) = (stopped.clone(), Viewer::new());
         user.enter(&format!("flip SERVER {} {offset}", newest.path));
+        let logs =
+            user.viewer.view(&user.world, &Query { has_logs: true, ..Query::default() }).logs;
+        assert!(
+            Some(logs[0].sentinel.0) < zxid(newest.role),
+            "the log ends count a damaged snapshot"
+        );
         user.enter("restart SERVER");
         assert!(user.at("Snapshot skipped").contains(newest.name()));
     }
@@ -475,6 +481,9 @@ fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it
         tiles.iter().filter_map(|tile| Some(tile.label.as_ref()?.to_string())).collect()
     };
     assert_eq!(labels(user.view(Opened::Log).wal.unsynced), ["/pet=dog"]);
+    let mut in_memory = user.view(Opened::Log).log.unwrap().entries;
+    in_memory.retain(|tile| tile.state == TileState::Unsynced);
+    assert_eq!(labels(in_memory), ["/pet=dog"]);
     let wal = user.view(Opened::Log).wal;
     assert_eq!(wal.opened.unwrap().row.index, wal.synced.last().map(|tile| tile.last));
     let logs = user.viewer.view(&user.world, &Query { has_logs: true, ..Query::default() }).logs;

@@ -1,7 +1,7 @@
 //! Describes where a ZooKeeper server keeps its data: transactions in memory and in log files, and the tree in memory and
 //! in a snapshot file.
 
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 
 use ::zookeeper::jute::LENGTH_MAX;
 use ::zookeeper::server::View;
@@ -48,7 +48,8 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     let stage = subject.stage();
     // A standalone server ends its startup with a new snapshot, which would hide the one that it loaded.
     let disk = subject.startup.map_or(subject.disk, |(_, before)| before);
-    let (zxid, snapshot) = caches.zookeeper.snapshot.newest(disk).unzip();
+    let (zxid, snapshot) =
+        caches.zookeeper.snapshots.get_or_default(subject.node).newest(disk).cloned().unzip();
     let log = caches.zookeeper.logs.get_or_default(subject.node);
     log.follow_disk(disk, subject.power);
     let mut wal = DiskLog { snapshot: zxid.map(number), ..log.on_disk(subject, disk) };
@@ -60,7 +61,7 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         _ => server.and_then(View::database).map(|database| sample(&database.tree)),
     };
     StorageView {
-        log: server.and_then(|server| memory_log(subject, server, &wal)),
+        log: server.and_then(|server| memory_log(subject, server, &wal, &log.holes(disk))),
         wal,
         state: StateView::Trees(trees(subject, disk, memory, snapshot)),
         files: subject.files(disk, LAYOUT.data_dir, role),
@@ -121,7 +122,8 @@ fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -
     log.follow_disk(disk, (machine.boots(), machine.has_power()));
     let newest = &log.transactions[log.transactions.len().saturating_sub(LABELS)..];
     let zxid = |place: &TxnPosition| place.zxid.map(number);
-    let snapshot = snapshots(disk).last().map_or(0, |(zxid, _)| number(*zxid));
+    let snapshot = caches.zookeeper.snapshots.get_or_default(machine.node()).newest(disk);
+    let snapshot = snapshot.map_or(0, |(zxid, _)| number(*zxid));
     let stable = log.split(disk).find_map(|(synced, _)| zxid(synced.last()?)).unwrap_or(0);
     let unsynced = newest.iter().filter(|place| !log.survives(disk, place));
     LogView {
@@ -142,19 +144,28 @@ fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -
 }
 
 /// Lists the transactions in memory: those that wait to be applied and, in an ensemble, the last applied ones.
-fn memory_log(subject: &Subject<'_>, server: View<'_>, wal: &DiskLog) -> Option<MemoryLog> {
+fn memory_log(
+    subject: &Subject<'_>,
+    server: View<'_>,
+    wal: &DiskLog,
+    holes: &[RangeInclusive<u64>],
+) -> Option<MemoryLog> {
     let applied = number(server.database()?.last_processed);
     let synced = wal.synced.last().map_or(0, |tile| tile.last).max(wal.snapshot.unwrap_or(0));
+    let state = |zxid| {
+        let is_hole = Some(zxid) > wal.snapshot && holes.iter().any(|hole| hole.contains(&zxid));
+        if is_hole { TileState::Unsynced } else { state_in_memory(zxid, synced) }
+    };
     let mut row = Row::selecting(subject.query.entry);
     if let Some(peer) = server.peer() {
         for logged in peer.recent().chain(peer.uncommitted()).rev() {
             let zxid = number(logged.header.zxid);
-            row.prepend(zxid, state_in_memory(zxid, synced), || label(&logged.txn));
+            row.prepend(zxid, state(zxid), || label(&logged.txn));
         }
     } else {
         for zxid in (applied + 1..=number(server.last_prepared())).rev() {
             let read = || label(&server.pending_transaction(Zxid(zxid.cast_signed()))?.txn);
-            row.prepend(zxid, state_in_memory(zxid, synced), read);
+            row.prepend(zxid, state(zxid), read);
         }
     }
     let entries = row.tiles();
@@ -223,6 +234,13 @@ impl Log {
         })
     }
 
+    /// Returns the zxids of each file's unsynced end.
+    fn holes(&self, disk: &Disk) -> Vec<RangeInclusive<u64>> {
+        self.split(disk)
+            .filter_map(|(_, end)| Some(number(end.first()?.zxid?)..=number(end.last()?.zxid?)))
+            .collect()
+    }
+
     fn command(&self, disk: &Disk, place: &TxnPosition) -> Option<Label> {
         self.record(disk, place, |record| label(&record.what.as_ref().ok()?.txn))?
     }
@@ -242,7 +260,7 @@ impl Log {
 
 impl Cache {
     /// Returns the snapshot that a startup would load. The files are read again only after they have changed.
-    fn newest(&mut self, disk: &Disk) -> Option<(Zxid, TreeSample)> {
+    fn newest(&mut self, disk: &Disk) -> Option<&(Zxid, TreeSample)> {
         let snapshots = snapshots(disk);
         let read = |entry: &DirEntry, from: u64| {
             disk.read_range(entry.file, from..entry.len).unwrap_or_default()
@@ -259,7 +277,7 @@ impl Cache {
             });
             *self = Cache { files, newest };
         }
-        self.newest.clone()
+        self.newest.as_ref()
     }
 }
 

@@ -135,7 +135,7 @@ fn bar(canvas: &Canvas<'_>, file: &LogFile) -> Html {
         <svg width={format!("{}.{}%", width / 10, width % 10)} viewBox={format!("0 0 {width} 10")} preserveAspectRatio="none" aria-hidden="true" {onclick}>
             <rect class="records" width={synced.to_string()} height="10" />
             if file.synced_bytes < file.used_bytes { <rect class="unsynced" x={synced.to_string()} width={(x(file.used_bytes) - synced).max(6).to_string()} height="10" /> }
-            if let Some(from) = replayed_from(canvas.view, file).filter(|_| canvas.is_at(Stage::Replay)) { <rect class="replayed" x={x(from).to_string()} width={synced.saturating_sub(x(from)).to_string()} height="10" /> }
+            if let Some(from) = replayed_from(canvas.view, file).filter(|_| canvas.is_at(Stage::Replay)) { <rect class="replayed" x={x(from).to_string()} width={x(file.used_bytes).saturating_sub(x(from)).to_string()} height="10" /> }
             <path class="starts" d={lines} />
             if span < file.bytes { <path class="shortened" d="M930 11l15-12m-3 12l15-12" /> }
             <g>{ slices(canvas, file, scale) }</g>
