@@ -13,6 +13,9 @@ use bytes::Bytes;
 
 use bolt::head;
 
+/// A clone has no spare room. If it doubled at its first new key, each checkpoint would keep half-empty chunks.
+const GROWTH: usize = 32;
+
 /// Unique keys in ascending order, each with a value.
 ///
 /// * All keys share a prefix of `shared` bytes.
@@ -76,6 +79,9 @@ impl<V> Chunk<V> {
         let first = self.rows.first();
         let rest = first.and_then(|(first, _)| key.strip_prefix(&first[..self.shared]));
         let head = rest.map(head);
+        if self.rows.len() == self.rows.capacity() {
+            self.rows.reserve_exact(GROWTH);
+        }
         self.rows.insert(place, (key, value));
         match head {
             Some(head) => self.heads.insert(place, head),
