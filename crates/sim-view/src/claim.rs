@@ -18,6 +18,8 @@ pub struct LoggedWrite {
     pub label: Label,
     /// Its key or path in full, if that keeps the label's value until another request changes it.
     pub key: Option<String>,
+    /// The key or path that it deletes.
+    pub deleted: Option<String>,
     /// The revision after it, once a server has applied it.
     pub revision: Option<i64>,
 }

@@ -191,6 +191,7 @@ impl Trails {
             term: trail.term?,
             label: command.label(),
             key: command.key().filter(|_| command.sets_lasting_value()).map(str::to_owned),
+            deleted: command.key().filter(|_| command.label().is_deletion()).map(str::to_owned),
             revision: trail.revision,
         })
     }

@@ -133,7 +133,7 @@ impl Trial {
                     let Power::Failed(fatal) = self.world.machine(node).power() else {
                         return None;
                     };
-                    Some(say!("{node} exits: {}", fatal.reason))
+                    Some(say!("{node} would exit: {}", fatal.reason))
                 });
                 let error = exit.unwrap_or(error);
                 Err(say!("`{line}` would fail. {error}"))

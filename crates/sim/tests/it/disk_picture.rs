@@ -521,3 +521,16 @@ fn disk_picture_keeps_the_promise_that_a_snapshot_skips_to_the_purge() {
         assert!(user.at("Segment deleted").contains("0-0.wal"), "{fault}");
     }
 }
+
+#[test]
+fn disk_picture_finds_no_skipped_deletion_in_the_database() {
+    let mut user = User::new(&etcd(3));
+    user.enter("skip-sync wal");
+    user.write_many();
+    for line in ["put pet cat", "crash all", "restart all"] {
+        user.enter(line);
+        run_for(&mut user.world, 3);
+    }
+    user.enter("del pet");
+    assert!(user.at("Committed").contains("no majority is sure"), "{}", user.at("Committed"));
+}

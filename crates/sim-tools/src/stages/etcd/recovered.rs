@@ -76,11 +76,16 @@ pub(super) fn is_entry_of(entry: &raft::Entry, write: &LoggedWrite) -> bool {
 
 pub(super) fn shows(view: View<'_>, write: &LoggedWrite) -> bool {
     let Some((store, revision)) = view.store().zip(write.revision) else { return false };
-    let key = KeyRange::One(Bytes::from(write.key.clone().unwrap_or_default()));
+    let key =
+        KeyRange::One(Bytes::from(write.key.clone().or(write.deleted.clone()).unwrap_or_default()));
     let pair = store
         .range(&key, RangeOptions::default())
         .ok()
         .and_then(|found| found.kvs.into_iter().next());
+    // After a WAL has lost applied entries, the database has passed the index without this deletion.
+    let is_skipped = write.deleted.is_some()
+        && pair.as_ref().is_some_and(|pair| pair.create_revision <= revision);
     store.consistent_index() >= write.index
+        && !is_skipped
         && reflects(write, revision, pair.as_ref().map(|pair| (&pair.value[..], pair.mod_revision)))
 }
