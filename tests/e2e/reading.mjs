@@ -62,7 +62,7 @@ async function jello(visitor, { engine, open, key, answer }) {
   check(!text.includes("`") && !text.includes("quorarium repair"), `no backtick and no command: ${text}`);
   same(await primary.allInnerTexts(), ["Repair"], "the primary button");
   await primary.click();
-  await verdict(page, `Repaired: jello is hello again, and ${engine} starts.`);
+  await verdict(page, `Proved: jello is hello again, and ${engine} starts.`);
   same(await page.locator(".dump .hit").allInnerTexts(), ["68", "h", "Value hello"], "the restored byte");
   same(await primary.allInnerTexts(), ["Boot the repaired copy"], "the primary button, which keeps the focus");
   await page.keyboard.press("Enter");
@@ -377,7 +377,7 @@ export const reading = [
         await page.getByRole("button", { name: "Show this finding" }).first().click();
         await page.locator(".closeup", { hasText: "byte for byte" }).waitFor({ state: "detached" });
         await page.getByRole("button", { name: "Repair", exact: true }).click();
-        await verdict(page, "Repaired: etcd starts.");
+        await verdict(page, "Not proved: etcd starts, but its data may be wrong.");
         const notes = await page.locator(".notes").innerText();
         check(notes.includes("a server will serve revision 272"), "what is left");
         check(!notes.includes("not kept:"), "the database has what the missing segment had");
@@ -405,7 +405,7 @@ export const reading = [
       await visit(place, async ({ page }) => {
         await importBytes(page, source.name, source.bytes);
         await page.getByRole("button", { name: "Repair", exact: true }).click();
-        await verdict(page, "Repaired: etcd starts, but some data is lost.");
+        await verdict(page, "Lost: etcd starts, but data is missing.");
         await page.locator(".notes li", { hasText: "not kept:" }).first().waitFor();
       });
     },

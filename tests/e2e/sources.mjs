@@ -104,7 +104,7 @@ async function repaired(visitor, engine) {
   await fromTopBar(visitor, "Open a data directory");
   await button(page.getByRole("group", { name: engine }), "One flipped bit").click();
   await button(page, "Repair").click();
-  await reads(page, ".hero", `Repaired: jello is hello again, and ${engine} starts.`);
+  await reads(page, ".hero", `Proved: jello is hello again, and ${engine} starts.`);
 }
 
 async function samples(visitor, screen) {

@@ -54,6 +54,7 @@ mod usage;
 mod verify;
 mod violation;
 mod watches;
+mod witnesses;
 mod write_out;
 
 use std::process::ExitCode;

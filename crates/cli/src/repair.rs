@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use files::NewFiles;
-use files::report::Served;
+use files::report::{Proof, Served};
 use phrase::Phrase;
 use serde::Serialize;
 
@@ -14,6 +14,7 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::source::{self, Source};
 use crate::verify;
+use crate::witnesses::With;
 use crate::write_out::{self, FileWritten, Scratch};
 
 #[derive(Debug, clap::Args)]
@@ -28,6 +29,11 @@ pub(crate) struct Arguments {
     release: Option<String>,
     #[command(flatten)]
     bump: Bump,
+    #[command(flatten)]
+    with: With,
+    /// Exit with 1 unless the result is proved. It is written in any case.
+    #[arg(long = "require-proof")]
+    requires_proof: bool,
     /// Print JSON.
     #[arg(long = "json")]
     is_json: bool,
@@ -41,36 +47,54 @@ struct Report<'a> {
     #[serde(rename = "given_up")]
     discarded: &'a [Phrase],
     warnings: &'a [Phrase],
+    proof: Option<&'a Proof>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let Arguments { path, out, release, bump, is_json } = arguments;
+    let Arguments { path, out, release, bump, with, requires_proof, is_json } = arguments;
     let failure = |error: &dyn Display| Failure::state(path.display().to_string(), error);
     let release = release.as_deref();
-    let repaired: NewFiles = match source::open_for_repair(path, out)? {
+    let source = source::open_for_repair(path, out)?;
+    let witnesses = with.open(&source, |path| source::open_for_repair(path, out))?;
+    let mut repaired: NewFiles = match source {
         Source::Etcd(directory) => directory
-            .repair(verify::release(release)?, bump.revision()?, Scratch::beside(out)?)
+            .repair_with(
+                &witnesses.etcd,
+                verify::release(release)?,
+                bump.revision()?,
+                Scratch::beside(out)?,
+            )
             .map_err(|error| failure(&error))?
             .into(),
         Source::Zookeeper(directory) => {
             bump.only_for_etcd()?;
-            let repaired = directory.repair(verify::release(release)?);
+            let repaired = directory.repair_with(&witnesses.zookeeper, verify::release(release)?);
             repaired.map_err(|error| failure(&error))?.into()
         }
     };
     write_out::new_files(out, &repaired)?;
-    report(&repaired, *is_json)
+    repaired.warnings.extend(witnesses.unfit);
+    report(&repaired, *is_json)?;
+    let fails = *requires_proof && !repaired.proof.is_some_and(|proof| proof.is_proved());
+    Ok(ExitCode::from(u8::from(fails)))
 }
 
-fn report(repaired: &NewFiles, is_json: bool) -> Result<ExitCode, Failure> {
+fn report(repaired: &NewFiles, is_json: bool) -> Result<(), Failure> {
     let mut output = Output::new();
     if is_json {
-        let NewFiles { files, served, done, discarded, warnings, .. } = repaired;
+        let NewFiles { files, served, done, discarded, warnings, proof, .. } = repaired;
         let files = write_out::listed(files);
-        output.json(&Report { files, served: *served, done, discarded, warnings })?;
+        output.json(&Report {
+            files,
+            served: *served,
+            done,
+            discarded,
+            warnings,
+            proof: proof.as_ref(),
+        })?;
     } else {
         repaired.notes().iter().try_for_each(|note| output.line(&note.to_string()))?;
     }
     output.finish()?;
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }

@@ -8,9 +8,8 @@ use std::cmp::Reverse;
 
 use files::report::{Verdict, Verification};
 
-use crate::verify::sequence;
+use crate::verdict::has_repair_losses;
 use crate::{DataDir, History, Release, StateError};
-use etcd::mvcc::FileBackend;
 
 /// What a set of members has in common.
 #[derive(Debug, Clone)]
@@ -113,11 +112,6 @@ fn conflict(one: &MemberReport, other: &MemberReport) -> Result<Option<ConflictK
     } else {
         has_lost_revisions.then_some(ConflictKind::Revision)
     })
-}
-
-fn has_repair_losses(directory: &DataDir) -> bool {
-    let rows = directory.backend().ok().and_then(|file| FileBackend::new(file.file().clone()).ok());
-    rows.is_some_and(|rows| sequence::has_repair_losses(&rows))
 }
 
 /// Prefers a member that no repair has lost keys of, then the fewest conflicts, no damage and the highest revision. Among

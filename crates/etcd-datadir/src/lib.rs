@@ -9,11 +9,13 @@ mod export;
 mod fields;
 mod inspect;
 mod matching;
+mod proof;
 mod read;
 mod rehearsal;
 mod repair;
 mod state;
 mod to_disk;
+mod verdict;
 mod verify;
 
 use std::sync::{Arc, OnceLock};
@@ -37,6 +39,7 @@ pub use inspect::summary::{
     Inspection, LeaseSummary, MemberSummary, NotRead, PermissionSummary, RaftRole, RoleSummary,
     SnapshotId, SnapshotSummary, UserSummary, WalSummary,
 };
+pub use proof::Witness;
 pub use read::backend::{BackendError, BackendFile};
 pub use read::error::DataDirError;
 pub use read::kind::{Kind, is_backup, is_database, may_be_database};
@@ -303,7 +306,18 @@ impl DataDir {
         bump_revision: i64,
         store: impl PageStore + 'static,
     ) -> Result<Repaired, RepairError> {
-        repair::repair(self, release, bump_revision, store)
+        self.repair_with(&[], release, bump_revision, store)
+    }
+
+    /// Like [`DataDir::repair`], with backups and other members that can prove or supply the data.
+    pub fn repair_with(
+        &self,
+        witnesses: &[Witness],
+        release: Option<Release>,
+        bump_revision: i64,
+        store: impl PageStore + 'static,
+    ) -> Result<Repaired, RepairError> {
+        repair::repair(self, witnesses, release, bump_revision, store)
     }
 
     /// Splits a file into WAL records, database pages or a `.snap` message, with the byte range of every field.

@@ -1,9 +1,14 @@
 //! The output of `repair` or `export`: the new files and a report of what changed.
 
-use phrase::{Phrase, Say};
+use std::collections::BTreeMap;
+
+use phrase::{Phrase, Say, say};
 
 use crate::DataFile;
-use crate::report::{Note, NoteKind, Served};
+use crate::report::{Note, NoteKind, Proof, Served};
+
+/// A report lists this many findings that differ only in their numbers.
+const SIMILAR_MAX: usize = 3;
 
 /// Repaired or exported files, with notes for the user.
 #[derive(Debug, Clone, Default)]
@@ -20,13 +25,15 @@ pub struct NewFiles {
     pub discarded: Vec<Phrase>,
     /// What the operator must know before starting a server with the files.
     pub warnings: Vec<Phrase>,
+    /// The verdict of a repair. An export has none.
+    pub proof: Option<Proof>,
 }
 
 impl NewFiles {
     /// Returns all notes in display order.
     pub fn notes(&self) -> Vec<Note> {
         let notes = |kind, texts: &[Phrase]| -> Vec<Note> {
-            texts.iter().map(|text| Note { kind, text: text.clone() }).collect()
+            counted(texts).into_iter().map(|text| Note { kind, text }).collect()
         };
         let served = self.served.map(|served| served.say());
         [
@@ -34,9 +41,24 @@ impl NewFiles {
             notes(NoteKind::NotKept, &self.discarded),
             notes(NoteKind::Served, served.as_slice()),
             notes(NoteKind::Warning, &self.warnings),
+            self.proof.iter().map(Proof::line).collect(),
         ]
         .concat()
     }
+}
+
+/// Replaces repeated findings with their number. A finding begins with a file's path, unlike a list of keys.
+fn counted(lines: &[Phrase]) -> Vec<Phrase> {
+    let mut counts = BTreeMap::new();
+    let is_listed = |line: &&Phrase| {
+        let count = counts.entry(line.replace(|it: char| it.is_ascii_digit(), "")).or_insert(0);
+        *count += usize::from(line.split(' ').next().is_some_and(|word| word.contains('/')));
+        *count <= SIMILAR_MAX
+    };
+    let mut listed: Vec<Phrase> = lines.iter().filter(is_listed).cloned().collect();
+    let more = lines.len() - listed.len();
+    listed.extend((more > 0).then(|| say!("{more} more like those above; `--json` lists all")));
+    listed
 }
 
 #[cfg(test)]

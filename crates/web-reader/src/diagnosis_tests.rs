@@ -113,10 +113,10 @@ fn the_picture_shows_the_flipped_bit_before_and_after_the_repair() {
     assert_eq!(texts(&before, "mono"), sums, "as `quorarium verify` prints them");
 
     let (after, _) = repair(&mut session).expect("one bit");
-    assert_eq!(after.headline, "Repaired: `jello` is `hello` again, and etcd starts.");
+    assert_eq!(after.headline, "Proved: `jello` is `hello` again, and etcd starts.");
     assert_eq!(
         after.explanation,
-        "Nothing was lost. The repaired copy serves revision 18 with 7 keys."
+        "Reason: the complete WAL confirms all data through entry 21. The repaired copy serves revision 18 with 7 keys."
     );
     assert_eq!(after.command.as_deref(), Some("get greeting"));
     assert_eq!(texts(&after.picture, "hit"), ["68", "h"]);
@@ -125,11 +125,11 @@ fn the_picture_shows_the_flipped_bit_before_and_after_the_repair() {
 
 #[test]
 fn a_repair_that_drops_a_torn_record_does_not_claim_that_nothing_was_lost() {
-    for (engine, start) in [("etcd", "The losses"), ("zookeeper", "Every intact transaction")] {
+    for (engine, end) in [("etcd", "through entry 20."), ("zookeeper", "through transaction 0x")] {
         let mut session = session(sample(engine, "torn").files());
         diagnosis(&mut session);
         let (copy, _) = repair(&mut session).expect("the tail is cut off");
-        assert!(copy.explanation.starts_with(start), "{}", copy.explanation);
+        assert!(copy.explanation.contains(end), "{}", copy.explanation);
     }
 }
 
@@ -232,10 +232,14 @@ fn check(name: &str, files: &[DataFile]) {
     assert!(!(is_promised && has_losses), "{context}");
     // A copy with a very large node starts only with a flag, which a warning of the repair names.
     let starts = session.findings.verdict != Verdict::Refuses;
-    assert_eq!(copy.headline.starts_with("Repaired"), starts, "{context}");
+    let verdicts = ["Proved: ", "Lost: ", "Not proved: "];
+    assert_eq!(verdicts.iter().any(|it| copy.headline.starts_with(it)), starts, "{context}");
     assert_eq!(copy.needs_repair, !starts, "{context}");
     assert_eq!(copy.explanation.contains("findings remain"), starts && copy.count > 0, "{context}");
-    assert!(!(has_losses && copy.explanation.contains("Nothing was lost")), "{context}");
+    assert!(
+        !copy.headline.starts_with("Proved") || copy.explanation.contains(" through "),
+        "{context}"
+    );
 }
 
 #[test]

@@ -92,7 +92,7 @@ impl Session {
         if let Rewrite::Repair { release } = rewrite {
             let copy = self.open(folder.as_ref().unwrap_or(&name), files);
             let description = copy.map_err(|error| error.say())?.description();
-            self.repair = Some(Repair::new(&notes, &self.findings, self.flip.take()));
+            self.repair = Some(Repair::new(&notes, self.flip.take()));
             repaired = Some(Box::new(Repaired { description, diagnosis: self.verify(release)? }));
         }
         Ok(ReaderReply::Written(Box::new(Written { name, bytes, notes }), repaired))

@@ -32,7 +32,7 @@ pub struct Exported {
 impl From<Exported> for NewFiles {
     fn from(Exported { files, last, done, discarded, warnings }: Exported) -> NewFiles {
         let served = Some(Served::Transaction(last));
-        NewFiles { files, is_snapshot: false, served, done, discarded, warnings }
+        NewFiles { files, is_snapshot: false, served, done, discarded, warnings, proof: None }
     }
 }
 

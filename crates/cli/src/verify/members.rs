@@ -45,6 +45,7 @@ pub(super) fn print(
     let mut agreement =
         agreement.map_err(|error| Failure::keys(arguments.path.display().to_string(), &error))?;
     for (member, directory) in agreement.members.iter_mut().zip(&directories) {
+        directory.prove(&mut member.verification, &[]);
         objects::check(directory, &mut member.verification);
         source::check_log(&arguments.path, directory)?;
     }
@@ -98,6 +99,14 @@ impl<'a> Report<'a> {
                 within(other)
             ));
         }
+        let newest = self.members.iter().filter_map(|member| member.revision).max();
+        let behind = self
+            .members
+            .iter()
+            .filter(|it| self.agree && it.revision.is_some() && it.revision < newest);
+        lines.extend(behind.map(|Member { path, .. }| {
+            format!("{path} is behind. If it was put back from an old copy, etcd may panic (tocommit is out of range): replace the member")
+        }));
         let Some(best) = self.best else {
             lines.push(if self.agree {
                 "run `quorarium repair` on each member, and compare the results".into()

@@ -21,7 +21,9 @@ fn verify(file: &str, code: i32) -> String {
     let output = quorarium(&["verify", file]);
     let found = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(code), "{found}");
-    assert_eq!(found.contains("nothing would be lost"), code == 0, "{found}");
+    let is_proved = found.lines().last().unwrap().starts_with("Proved: ");
+    assert_eq!(found.contains("nothing would be lost"), code == 0 && is_proved, "{found}");
+    assert_eq!(found.contains("no damage was found"), code == 0 && !is_proved, "{found}");
     found
 }
 

@@ -81,3 +81,60 @@ fn age_is_named_whatever_the_file_is_called() {
         }
     }
 }
+
+#[test]
+fn proof_is_required_only_on_request_and_can_come_from_another_member() {
+    let Some(reports) = reference::data("reports6") else { return };
+    let folder = scratch("proof");
+    let repair = |input: &Path, out: &str, flags: &[&str]| {
+        let out = folder.join(out);
+        let output = quorarium(
+            &[
+                &["repair", "--json", input.to_str().unwrap(), "--out", out.to_str().unwrap()],
+                flags,
+            ]
+            .concat(),
+        );
+        assert!(out.join("member/snap/db").exists(), "{output:?}");
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        (output.status.code().unwrap(), report)
+    };
+    let member = |name| reports.join("old-copy-of-a-member.tar.gz/old-copy-of-a-member").join(name);
+    let (lossy, other) = (reports.join("old-leaf.tar.gz"), member("m1"));
+    let flags = ["--require-proof", "--with", other.to_str().unwrap()];
+    let (code, report) = repair(&lossy, "plain", &[]);
+    assert_eq!((code, &report["proof"]["status"]), (0, &"lost".into()));
+    let (code, report) = repair(&lossy, "foreign", &flags);
+    assert!(code == 1 && report["warnings"].to_string().contains("m1 proves nothing"), "{report}");
+    repair(&member("m0"), "copy", &[]);
+    fs::remove_file(folder.join("copy/member/snap/db")).unwrap();
+    // The rebuilt WAL has no entries, so it proves nothing on its own.
+    assert_eq!(repair(&folder.join("copy"), "rebuilt", &[]).1["proof"]["by"], "complete_wal");
+    assert_eq!(repair(&folder.join("rebuilt"), "alone", &flags[..1]).0, 1);
+    let (code, report) = repair(&folder.join("rebuilt"), "confirmed", &flags);
+    assert_eq!((code, &report["proof"]["by"]), (0, &"member".into()), "{report}");
+    assert!(report["proof"]["through"].is_u64());
+}
+
+#[test]
+fn causes_are_named_beside_their_symptoms() {
+    let Some(reports) = reference::data("reports6") else { return };
+    let folder = scratch("causes");
+    let printed = |arguments: &[&str]| String::from_utf8(quorarium(arguments).stdout).unwrap();
+    for (command, input, cause) in [
+        ("verify", "misdirected-refused.tar.gz", "next: a trial of `repair` has failed"),
+        ("verify", "broken-snapshots.tar.gz", "is renamed to .snap.broken"),
+        ("verify", "old-copy-of-a-member.tar.gz", "m2 is behind"),
+        ("verify", "twelve-keys.scn", "alarm NOSPACE"),
+        ("inspect", "wal-after-defrag.scn", "no snapshot covers them"),
+        ("verify", "preallocation.scn", "Proved: "),
+    ] {
+        let [mut path, out] = [&reports, &folder].map(|it| it.join(input).display().to_string());
+        if input.contains(".scn") {
+            printed(&["run", &path, "--export-node", "n1", "--out", &out]);
+            path = out;
+        }
+        let text = printed(&[command, &path]);
+        assert_eq!(text.matches(cause).count(), 1, "{text}");
+    }
+}

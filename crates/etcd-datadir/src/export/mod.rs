@@ -288,7 +288,8 @@ pub(super) fn export_state(
     discarded.extend(without_auth.then(|| users_left_out(&state)).flatten());
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: !without_auth };
     let alarms = state.store().backend().bucket(Bucket::Alarm);
-    let warnings = alarms.iter().filter_map(|(key, _)| alarm_warning(key)).collect();
+    let mut warnings: Vec<_> = alarms.iter().filter_map(|(key, _)| alarm_warning(key)).collect();
+    warnings.dedup();
     let exported = write(state, past, &identity, form, range, store)?;
     let revision = range.bumped.unwrap_or(last);
     Ok(Exported { files: exported, revision, discarded, warnings })
@@ -540,6 +541,12 @@ impl Identity {
         }
         let vote = if self.vote.0 < self.term { (self.term, 0) } else { self.vote };
         Identity { index: index.max(1), vote, tail, ..self }
+    }
+
+    /// Takes the position and the members from another member of the cluster.
+    pub(super) fn caught_up(self, other: Identity) -> Identity {
+        let vote = if self.vote.0 < other.term { (other.term, 0) } else { self.vote };
+        Identity { id: self.id, vote, ..other }
     }
 
     /// Fails if the member knows no voter and has no further entries that could name one.

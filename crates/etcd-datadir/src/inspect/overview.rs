@@ -147,6 +147,14 @@ fn wal(wal: &WalSummary) -> Vec<Fact> {
         let place = say!("term {} index {}", snapshot.term, snapshot.index);
         fact(text!("boots from snapshot"), place)
     }));
+    // By default, etcd keeps five segments.
+    facts.extend((wal.segments > 5).then(|| {
+        let reason = match &wal.snapshot {
+            None => say!("no snapshot covers them. etcd takes one every --snapshot-count entries"),
+            Some(snapshot) => say!("etcd keeps all entries after its snapshot at index {}; see --snapshot-count and --max-wals", snapshot.index),
+        };
+        fact(text!("why segments stay"), reason)
+    }));
     facts.extend(wal.end.as_ref().map(|end| {
         let what =
             if wal.torn { text!("overview" => "torn") } else { text!("overview" => "damaged") };

@@ -9,6 +9,7 @@ use super::backend::check_pair;
 use super::rows::{compacted, digest, main_of};
 use crate::BackendFile;
 use bolt::Salvaged;
+use etcd::mvcc::revision::StoredRevision;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
 use etcd::proto::mvccpb::KeyValue;
 
@@ -22,6 +23,22 @@ pub(crate) fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) 
 pub(crate) fn each_row_of_any_commit(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
     each_row(file, visit);
     file.file().root_pages().for_each(|root| each_inline_row(&file.with_root(root), visit));
+}
+
+/// Visits the valid rows of the tree and of all other leaves, some of them twice. It skips free leaves with overflow
+/// pages, which later commits may have overwritten in part.
+pub(crate) fn each_whole_row(file: &BackendFile, visit: &mut dyn FnMut(StoredRevision, &[u8])) {
+    let mut take = |name: &[u8], row: &[u8]| {
+        if let Some(at) = revision_of(name, row).and(Revision::from_bytes(name)) {
+            visit(at, row);
+        }
+    };
+    file.file().each_strewn_without_overflow(&mut take);
+    file.file().root_pages().for_each(|root| each_inline_row(&file.with_root(root), &mut take));
+    each_inline_row(file, &mut take);
+    if let Ok(tree) = FileBackend::new(file.file().clone()) {
+        tree.each(Bucket::Key, &mut take);
+    }
 }
 
 fn each_inline_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {

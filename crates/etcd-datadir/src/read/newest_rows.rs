@@ -51,6 +51,11 @@ impl NewestRows {
         self.0.iter().filter(|(_, row)| row.value.is_some()).map(|(key, row)| (key, *row))
     }
 
+    /// The revision of the last put that is a key's newest row, or 0.
+    pub(crate) fn last_put(&self) -> i64 {
+        self.live().map(|(_, row)| row.revision.main).max().unwrap_or(0)
+    }
+
     /// Whether the key has no row at `revision` or later.
     pub(crate) fn lacks(&self, key: &[u8], revision: Revision) -> bool {
         self.get(key).is_none_or(|row| row.revision < revision)

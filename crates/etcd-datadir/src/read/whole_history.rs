@@ -60,7 +60,7 @@ pub(crate) fn older_log(directory: &DataDir) -> Option<OlderLog> {
 }
 
 /// Whether the store was restored, and so has data that the WAL never had.
-fn is_restored(directory: &DataDir) -> bool {
+pub(crate) fn is_restored(directory: &DataDir) -> bool {
     vote_in_first_term(directory).is_some_and(|vote| vote != 0)
         || (restored_index(directory).is_some()
             && older_log(directory) != Some(OlderLog::ToBeApplied))

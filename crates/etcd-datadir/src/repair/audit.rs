@@ -11,11 +11,12 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use files::report::Proof;
 use phrase::{Phrase, say};
 
 use super::rebuild::read_log;
 use super::recovered_store::database_files;
-use super::{RepairError, Repaired};
+use super::{LOST_ENTRIES, RepairError, Repaired, consequences};
 use crate::read::key_writes::{KeyWrite, KeyWrites};
 use crate::read::leaves::{each_row_of_any_commit, revision_of};
 use crate::read::members;
@@ -25,7 +26,7 @@ use crate::read::rows::{Newest, compacted, digest, excerpt_up_to};
 use crate::read::wal::log_outline;
 use crate::read::writes::{may_have_refused, named};
 use crate::verify::{self, Scan, sequence};
-use crate::{DataDir, Release, State};
+use crate::{DamageAt, DamageKind, DataDir, Release, State};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend};
 use etcd::request::Range;
 
@@ -46,6 +47,8 @@ struct Evidence {
     last_kept: i64,
     /// Whether the WAL has the last entry that the result has applied.
     has_last_entry: bool,
+    /// A warning if the result has lost its authentication.
+    authentication: Option<Phrase>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,6 +69,16 @@ pub(super) fn check(
     // No key is empty, so the state indexes only what the WAL needs.
     let state = crate::state::compacted::reaching(&output, &Range::default())?;
     let kept = NewestRows::of(state.store().backend());
+    repaired.keys = kept.live().count();
+    // A torn record was never acknowledged.
+    let is_lost =
+        |it: &DamageAt| it.kind != DamageKind::Torn && it.index > Some(state.applied_index());
+    if scan.damage.iter().any(is_lost) {
+        repaired.loss.get_or_insert(LOST_ENTRIES.into());
+    }
+    if repaired.proof.is_proved() && repaired.loss.is_none() {
+        return Ok(());
+    }
     let evidence = Evidence::of(corrected, scan, &state);
     let mut behind = evidence.behind(&kept);
     let has_losses = !repaired.discarded.is_empty();
@@ -76,7 +89,6 @@ pub(super) fn check(
         let is_dropped = |write: &KeyWrite| has_losses && write.index > state.applied_index();
         behind.retain(|key, _| evidence.writes.of_key(key).last().is_some_and(is_dropped));
     }
-    repaired.keys = kept.live().count();
     // Clients may have deleted all keys, so an empty result needs evidence of a loss.
     let has_lost_all = is_certain
         || (!behind.is_empty() && state.store().revision() <= 1)
@@ -90,7 +102,44 @@ pub(super) fn check(
         compare_with_server(input, release, &evidence, &behind)?;
     }
     report(&behind, &kept, has_losses, repaired);
+    conclude(corrected, &evidence, &kept, state.store().backend(), repaired);
     Ok(())
+}
+
+/// Puts a known loss and the consequences into the verdict.
+fn conclude(
+    input: &DataDir,
+    evidence: &Evidence,
+    kept: &NewestRows,
+    result: &FileBackend,
+    repaired: &mut Repaired,
+) {
+    let (reached, last_kept) = (evidence.rows.last_put(), evidence.last_kept);
+    let loss = if repaired.chosen_history.is_some() {
+        Some(say!("the database and the WAL have different histories, and one of them is left out"))
+    } else if reached > last_kept {
+        let loss = say!(
+            "the database had reached revision {reached}, but the result ends at revision {last_kept}"
+        );
+        if repaired.discarded.is_empty() {
+            repaired.discarded.push(loss.clone());
+        }
+        Some(loss)
+    } else if sequence::has_repair_losses(result) {
+        Some(say!("part of the database is gone, with an unknown number of keys"))
+    } else {
+        repaired.loss.take()
+    };
+    let notes = [
+        evidence.authentication.clone(),
+        consequences::lost_leases(kept, result),
+        consequences::returned(kept, &evidence.rows, &evidence.writes, loss.is_some()),
+        consequences::differing_copies(input, result),
+    ];
+    repaired.proof.notes.extend(notes.into_iter().flatten());
+    if let Some(loss) = loss {
+        repaired.proof.status = Proof::lost(loss).status;
+    }
 }
 
 /// Whether the database may come from elsewhere. etcd then serves a mix of two histories, which has more keys than either
@@ -145,6 +194,9 @@ fn report(
             Behind::Certainly | Behind::Perhaps => doubtful.push(*key),
         }
     }
+    if missing.len() + older.len() > 0 {
+        repaired.loss.get_or_insert_with(|| say!("keys are missing or have old values"));
+    }
     repaired.discarded.extend(lines(&missing).map(|keys| say!("these keys: {keys}")));
     repaired
         .discarded
@@ -187,6 +239,7 @@ impl Evidence {
             compacted: compacted(backend),
             last_kept: result.store().revision(),
             has_last_entry,
+            authentication: consequences::authentication(input, &entries, backend),
         }
     }
 

@@ -2,9 +2,11 @@
 
 use phrase::say;
 
-use super::{Repaired, unchecked, was_record};
+use super::{LOST_ENTRIES, Repaired, unchecked, was_record};
+use crate::proof::Checker;
 use crate::read::kind::WAL_DIRECTORY;
 use crate::read::{etcd_2, snap};
+use crate::verdict::{proposed, unproved};
 use crate::verify::{self, Scan};
 use crate::{DamageAt, DamageKind, DataDir, DataFile, Release, Verdict};
 
@@ -22,6 +24,7 @@ pub(super) fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
             return None;
         }
         repaired.discarded.push(say!("entries {first} to {last}: they follow the damage"));
+        repaired.loss = Some(LOST_ENTRIES.into());
     }
     let mut is_behind = false;
     for file in directory.files() {
@@ -78,4 +81,22 @@ pub(super) fn if_clean(
         && found.damage.iter().all(is_tolerated);
     copy.warnings.extend(unchecked(found.not_checked));
     is_clean.then_some(copy)
+}
+
+/// Gives the verdict on a copy. Returns `None` if the checker has a better state.
+pub(super) fn unless_disproved(mut copy: Repaired, checker: &mut Checker<'_>) -> Option<Repaired> {
+    if checker.best().is_some() {
+        let state = proposed(&DataDir::from_files(copy.files.clone()).ok()?.state().ok()?);
+        let has_more = !copy.discarded.is_empty() && checker.best()?.state.index > state.index;
+        if let Some(proof) = checker.confirm(&state).filter(|_| !has_more) {
+            // So far, the warnings are the checks that were not possible.
+            return Some(Repaired { proof, warnings: Vec::new(), ..copy });
+        }
+        checker.hear(&state);
+        if checker.best()?.is_proved {
+            return None;
+        }
+    }
+    copy.proof = unproved(checker);
+    Some(copy)
 }

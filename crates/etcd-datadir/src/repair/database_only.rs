@@ -1,5 +1,6 @@
 //! Repairs a database that has no usable WAL: a snapshot file, a bare database, or a directory that has lost its WAL.
 
+use files::report::Proof;
 use phrase::{Phrase, Say, Text, say, text};
 
 use super::salvage::{salvage, scan_leaves};
@@ -10,7 +11,8 @@ use crate::read::backend::check_digest;
 use crate::read::leaves::{has_detached_rows, has_foreign_root};
 use crate::read::rows::{interrupted, newest_revision};
 use crate::state::loss::Loss;
-use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError};
+use crate::verify::sequence;
+use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError, verdict};
 use bolt::PageStore;
 use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
 
@@ -85,14 +87,20 @@ pub(super) fn snapshot(
     let (state, lost) = readable(directory).or_else(longer)?;
     let mut discarded: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
-    let exported =
-        export::export_state(directory, with_known_flaws(state, !lost.is_empty()), export, store)?;
+    let proof = verdict::of_file(directory, &directory.verify(None));
+    let mut state = with_known_flaws(state, !lost.is_empty());
+    if !proof.is_proved() {
+        // The new digest would otherwise pass for a proof.
+        sequence::mark_unproved(state.store_mut().backend_mut());
+    }
+    let exported = export::export_state(directory, state, export, store)?;
     let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
     discarded.extend(exported.discarded);
     let (files, served) = (exported.files, Some(exported.revision));
     Ok(Repaired {
         files,
         served,
+        proof,
         done,
         discarded,
         warnings: exported.warnings.into_iter().chain(wrong_digest(directory)).collect(),
@@ -136,7 +144,10 @@ pub(super) fn without_log(
     let mut warnings = vec![OWN_LOG.into()];
     warnings.extend(unchecked(vec![say!("all revisions: the WAL does not cover them")]));
     warnings.extend((members > 1).then(|| APART.into()));
-    Ok(Repaired { files: exported.files, done, discarded, warnings, ..Repaired::default() })
+    let proof = Proof::lost(say!(
+        "no WAL fits the database, so any writes after its last commit are missing"
+    ));
+    Ok(Repaired { files: exported.files, proof, done, discarded, warnings, ..Repaired::default() })
 }
 
 /// Like `without_log`, for a database next to an incomplete WAL with a different history.

@@ -16,37 +16,42 @@
 //!
 //! New files are read back and verified. [`audit`] then compares their keys with the input, and can refuse the result.
 //!
-//! Where the evidence is ambiguous, a rebuild estimates. The report lists the losses that were found, and can miss others.
-//! A result with losses is still written, so success does not prove that the result is complete.
+//! Where the evidence is ambiguous, a rebuild estimates. Only the [checker](crate::proof) can call a result proved, and its
+//! state replaces an estimate that differs. A result that is lost or not proved is still written.
 
 mod audit;
 mod compaction_marks;
+mod consequences;
 mod copy;
 mod database_only;
 mod flipped_bits;
 mod gaps;
 mod lost_keys;
 mod misnamed_rows;
+mod proposal;
 mod raft_log;
 mod rebuild;
 mod recovered_store;
 mod restored_revisions;
 mod rollback;
 mod salvage;
+mod trial;
 mod twin_rows;
 
 use files::NewFiles;
-use files::report::Served;
+use files::report::{Proof, Served};
 use phrase::{Phrase, Say, Text, say, text};
 
-use self::copy::{cut, if_clean};
+use self::copy::{cut, if_clean, unless_disproved};
 use self::database_only::{snapshot, without_log};
 use self::rebuild::rebuilt;
 use crate::export::{self, ExportError};
 use crate::matching::two_histories::{self, ChosenHistory};
+use crate::proof::{Checker, Witness};
 use crate::read::release::release_of;
 use crate::read::whole_history::older_log;
 use crate::read::{etcd_2, ignored, leftovers};
+use crate::verdict;
 use crate::verify::sequence::{self, KNOWN_FLAWS};
 use crate::verify::{self, Scan};
 use crate::{
@@ -66,6 +71,16 @@ const REJOIN: Text = text!(
     "do not start this member in its old cluster: it may have lost entries that it acknowledged. Remove the \
      member, then add it again with an empty data directory"
 );
+const LOST_ENTRIES: Text = text!("the WAL has lost entries, so the last writes are missing");
+
+/// What the result is for.
+#[derive(Debug, Clone, Copy)]
+struct Target {
+    release: Release,
+    is_patch_known: bool,
+    bump_revision: i64,
+}
+
 /// The files of a repaired directory.
 #[derive(Debug, Clone, Default)]
 pub struct Repaired {
@@ -85,16 +100,20 @@ pub struct Repaired {
     pub is_one_of_several: bool,
     /// Whether the member may have lost acknowledged entries.
     pub lacks_entries: bool,
+    /// The verdict.
+    pub proof: Proof,
+    /// A known loss, which outranks any proof.
+    loss: Option<Phrase>,
     /// The history that was used, if the input has two.
     chosen_history: Option<ChosenHistory>,
 }
 
 impl From<Repaired> for NewFiles {
     fn from(repaired: Repaired) -> NewFiles {
-        let Repaired { files, served, keys, mut done, discarded, warnings, .. } = repaired;
+        let Repaired { files, served, keys, mut done, discarded, warnings, proof, .. } = repaired;
         done.push(if keys == 1 { say!("kept 1 key") } else { say!("kept {keys} keys") });
         let (is_snapshot, served) = (export::is_snapshot(&files), served.map(Served::Revision));
-        NewFiles { files, is_snapshot, served, done, discarded, warnings }
+        NewFiles { files, is_snapshot, served, done, discarded, warnings, proof: Some(proof) }
     }
 }
 
@@ -148,6 +167,9 @@ pub enum RepairError {
         /// The consistent index.
         index: u64,
     },
+    /// The repair has failed for the first reason, and the witnesses do not fit for the second.
+    #[say("{0}. {1}")]
+    Unfit(Phrase, Phrase),
     /// The result fails verification.
     #[say("etcd still refuses to start after the repair: {0}")]
     NotRepaired(Phrase),
@@ -156,6 +178,7 @@ pub enum RepairError {
 /// Repairs a directory for `release`.
 pub(super) fn repair(
     directory: &DataDir,
+    witnesses: &[Witness],
     release: Option<Release>,
     bump_revision: i64,
     store: impl PageStore + 'static,
@@ -164,7 +187,13 @@ pub(super) fn repair(
         return Err(ExportError::UnfinishedWrite.into());
     }
     let (corrected, scan, mut done) = flipped_bits::turned_back(directory);
-    let mut repaired = of_own_files(&corrected, &scan, release, bump_revision, store)?;
+    let mut repaired = if corrected.segments().is_empty() {
+        let mut repaired = of_database(&corrected, release, bump_revision, store)?;
+        repaired.warnings.extend(verdict::without_wal(witnesses));
+        repaired
+    } else {
+        of_member(&corrected, &scan, witnesses, release, bump_revision, store)?
+    };
     audit::check(directory, (&corrected, &scan), release, &mut repaired)?;
     done.append(&mut repaired.done);
     repaired.done = done;
@@ -172,7 +201,13 @@ pub(super) fn repair(
     if is_elsewhere {
         repaired.warnings.insert(0, OWN_LOG.into());
     }
-    repaired.discarded.extend(directory.deltas_warning());
+    if let Some(deltas) = directory.deltas_warning() {
+        repaired.discarded.push(deltas);
+        repaired.proof.status = Proof::lost(say!(
+            "the changes in Gardener's deltas are missing. `export` applies them"
+        ))
+        .status;
+    }
     let mut of_source = verify::cut_off_entries(directory);
     of_source.extend(two_histories::doubt(directory));
     // Copied files already have these warnings from their verification.
@@ -182,26 +217,35 @@ pub(super) fn repair(
     Ok(repaired)
 }
 
-fn of_own_files(
+fn of_database(
     directory: &DataDir,
-    scan: &Scan,
     release: Option<Release>,
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
-    let is_patch_known = release.is_some();
-    let earlier = rollback::to_intact_commit(directory);
-    let directory = earlier.as_ref().map_or(directory, |earlier| &earlier.directory);
-    let release = release.unwrap_or_else(|| release_of(directory));
     if is_of_others(directory) {
         return Err(RepairError::NotEtcd);
     }
     if directory.kind() != Kind::Etcd {
         return snapshot(directory, bump_revision, store);
     }
-    if directory.segments().is_empty() {
-        return checked(without_log(directory, bump_revision, store)?, release, is_patch_known);
-    }
+    let repaired = without_log(directory, bump_revision, store)?;
+    checked(repaired, release.unwrap_or_else(|| release_of(directory)), release.is_some())
+}
+
+fn of_member(
+    input: &DataDir,
+    scan: &Scan,
+    witnesses: &[Witness],
+    release: Option<Release>,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let is_patch_known = release.is_some();
+    let earlier = rollback::to_intact_commit(input);
+    let directory = earlier.as_ref().map_or(input, |earlier| &earlier.directory);
+    let release = release.unwrap_or_else(|| release_of(directory));
+    let mut checker = Checker::new(input, scan, witnesses, release.rules());
     let mut done = Vec::from_iter(earlier.as_ref().map(|earlier| earlier.done.clone()));
     let with_database = etcd_2::with_database(directory)?;
     done.extend(with_database.is_some().then(|| {
@@ -210,16 +254,28 @@ fn of_own_files(
     let corrected = with_database.as_ref().unwrap_or(directory);
     let copy = cut(corrected, scan).filter(|_| bump_revision == 0 && earlier.is_none());
     let committed = earlier.as_ref().map(|earlier| earlier.committed);
-    let repaired = match copy.and_then(|copy| if_clean(copy, release, is_patch_known)) {
+    let copy = copy.and_then(|copy| if_clean(copy, release, is_patch_known));
+    let target = Target { release, is_patch_known, bump_revision };
+    let repaired = match copy.and_then(|copy| unless_disproved(copy, &mut checker)) {
         Some(copy) => copy,
-        None => rebuilt(corrected, scan, committed, release, is_patch_known, bump_revision, store)?,
+        None => {
+            rebuilt((corrected, scan), committed, &mut checker, target, store).map_err(|error| {
+                checker
+                    .unfit
+                    .iter()
+                    .fold(error, |error, unfit| RepairError::Unfit(error.say(), unfit.clone()))
+            })?
+        }
     };
     let mut repaired = checked(repaired, release, is_patch_known)?;
     if verify::is_cut_short(corrected, scan) {
         repaired.discarded.push(missing_end(scan));
         repaired.lacks_entries = true;
     }
-    repaired.warnings.extend(unreadable_end(scan));
+    repaired.warnings.extend(unreadable_end(scan).into_iter().chain(checker.unfit));
+    if repaired.lacks_entries || unreadable_end(scan).is_some() {
+        repaired.proof.notes.push(say!("The WAL may have had later writes"));
+    }
     if repaired.lacks_entries && repaired.is_one_of_several {
         repaired.warnings.push(REJOIN.into());
     }

@@ -206,6 +206,15 @@ impl State {
         Ok(state)
     }
 
+    /// The state of a store that has applied all its entries.
+    pub(crate) fn with_passwords(store: Store<FileBackend>, passwords: Passwords) -> State {
+        State { passwords, ..State::before_entries(store) }
+    }
+
+    pub(crate) fn applier(&self) -> &Applier<FileBackend> {
+        &self.applier
+    }
+
     fn before_entries(store: Store<FileBackend>) -> State {
         let backend_index = store.consistent_index();
         let (applier, mut by_release) = (Applier::of_log(store), ByRelease::default());

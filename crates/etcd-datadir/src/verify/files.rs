@@ -353,7 +353,17 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
         if !directory.files().iter().any(|file| snap::name(file) == Some(name)) {
             let path = format!("{SNAP_DIRECTORY}{:016x}-{:016x}.snap", mark.term, mark.index);
             let record = say!("snapshot at index {}, term {}", mark.index, mark.term);
-            let detail = text!("the WAL refers to it, but the file is missing");
+            let is_renamed = directory
+                .files()
+                .iter()
+                .any(|file| file.path.strip_suffix(".broken") == Some(&path));
+            let detail = if is_renamed {
+                text!(
+                    "the WAL refers to it, but it was unreadable and is renamed to .snap.broken. etcd never reads or removes such files, so you can delete them"
+                )
+            } else {
+                text!("the WAL refers to it, but the file is missing")
+            };
             found.push(DamageAt::new(&path, (0, 0), DamageKind::MissingFile, record, detail));
         }
     }

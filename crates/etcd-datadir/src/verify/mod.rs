@@ -49,7 +49,7 @@ pub(super) use against_log::Coverage;
 pub(super) use bucket_pair::InvalidRow;
 use etcd::release::Rule;
 pub(super) use files::{cut_off_entries, is_cut_short, is_stray};
-pub(super) use log_damage::{Break, Flip, Scan, scan};
+pub(super) use log_damage::{Break, Flip, IntactRecord, Scan, scan};
 use pages::PageCheck;
 pub(super) use revisions::alarm_warning;
 

@@ -41,7 +41,8 @@ fn warnings(contents: &Contents) -> Vec<Phrase> {
     let mut found: Vec<Phrase> = compaction.and_then(Compaction::broken_off).into_iter().collect();
     // Unreadable rows are reported as damage elsewhere.
     let _ = contents.each("alarm", &mut |pair| {
-        found.extend(alarm_warning(&pair.key));
+        // Each member raises its own alarm.
+        found.extend(alarm_warning(&pair.key).filter(|warning| !found.contains(warning)));
         Ok(())
     });
     found

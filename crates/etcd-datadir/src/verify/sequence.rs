@@ -23,6 +23,8 @@ pub(crate) const KNOWN_FLAWS: &[u8] = b"quorariumKnownFlaws";
 
 /// No row has this revision. In [`KNOWN_FLAWS`], it shows that a repair may have lost keys.
 const LOST_KEYS: i64 = 0;
+/// Likewise, it shows that a repair wrote a snapshot file from data that was not proved.
+const UNPROVED: i64 = 1;
 
 /// Takes the rows in order.
 pub(super) struct Sequence {
@@ -126,6 +128,13 @@ pub(crate) fn has_new_flaws(store: &Store<FileBackend>) -> bool {
 /// Whether a repair that wrote this database, or an earlier one, may have lost keys.
 pub(crate) fn has_repair_losses(backend: &FileBackend) -> bool {
     recorded(backend).contains(&LOST_KEYS)
+}
+
+/// Makes sure that the database has [`KNOWN_FLAWS`], so that its digest proves nothing.
+pub(crate) fn mark_unproved(backend: &mut FileBackend) {
+    if recorded(backend).is_empty() {
+        backend.put(Bucket::Meta, KNOWN_FLAWS, UNPROVED.to_string().into());
+    }
 }
 
 fn recorded(backend: &FileBackend) -> BTreeSet<i64> {

@@ -165,3 +165,11 @@ pub(crate) fn without_earlier_commits(mut files: Vec<DataFile>) -> Vec<DataFile>
 pub(crate) fn transaction(db: &DataFile) -> u64 {
     bolt::File::of(db).unwrap().meta().transaction
 }
+
+/// A database with the digest that `etcdctl snapshot save` appends.
+pub(crate) fn as_backup(db: &DataFile) -> DataFile {
+    let meta = *bolt::File::of(db).unwrap().meta();
+    let mut bytes = db.range(0, meta.high_water * u64::from(meta.page_bytes)).unwrap().to_vec();
+    bytes.extend(<sha2::Sha256 as sha2::Digest>::digest(&bytes));
+    DataFile::new("backup.db", bytes, 0)
+}

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 /// The layers, highest first.
 const LAYERS: &[&[&str]] = &[
     &["repair", "export", "agreement", "to_disk", "rehearsal"],
+    &["verdict"],
+    &["proof"],
     &["verify", "inspect", "fields"],
     &["state"],
     &["matching"],
@@ -74,4 +76,29 @@ fn layers_import_only_downwards() {
         }
     }
     assert!(checked > 200, "only {checked} imports were found");
+}
+
+#[test]
+fn layers_keep_the_checker_apart_from_every_inference() {
+    let files = files_in(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/proof"));
+    assert!(files.len() > 1);
+    for file in files {
+        let text = fs::read_to_string(&file).unwrap();
+        for name in imports(&text) {
+            assert!(
+                ["read", "verify", "DataDir", "Kind"].contains(&name),
+                "{file:?} imports {name}"
+            );
+        }
+        // Of `verify`, it may use the scan of the checksum chain.
+        for line in text.lines().filter(|line| line.contains("crate::verify")) {
+            assert!(line.contains("Scan") || line.contains("KNOWN_FLAWS"), "{file:?}: {line}");
+        }
+        assert!(
+            ![".verify(", ".state(", ".stale(", ".chosen_history("]
+                .iter()
+                .any(|call| text.contains(call)),
+            "{file:?}"
+        );
+    }
 }

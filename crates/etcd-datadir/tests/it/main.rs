@@ -54,6 +54,7 @@ mod running_servers;
 mod small_buckets;
 mod truncated_log;
 mod two_histories;
+mod verdicts;
 mod wal_on_disk;
 
 // `lab` imports these modules from the crate root.

@@ -5,7 +5,7 @@ use std::fmt;
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 
-use super::{Advice, DamageAt, Lost, Served, Verdict, Verification};
+use super::{Advice, DamageAt, Lost, Note, NoteKind, Proof, Served, Verdict, Verification};
 
 /// The verdict and findings for a directory, as text.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +34,8 @@ pub struct Findings {
     pub warnings: Vec<Phrase>,
     /// Checks that were not possible, and why.
     pub not_checked: Vec<Phrase>,
+    /// The verdict on the data, if it was asked for.
+    pub proof: Option<Note>,
 }
 
 /// Something that is damaged or would be lost.
@@ -77,6 +79,7 @@ impl Verification {
             lost_total: self.lost.len() as u64,
             warnings: self.warnings.clone(),
             not_checked: self.not_checked.clone(),
+            proof: self.proof.as_ref().map(Proof::line),
         }
     }
 }
@@ -139,10 +142,12 @@ impl fmt::Display for Findings {
         self.lost.iter().try_for_each(|lost| write!(f, "\nLOST {lost}"))?;
         self.warnings.iter().try_for_each(|what| write!(f, "\nWARNING: {what}"))?;
         self.not_checked.iter().try_for_each(|why| write!(f, "\nnot checked: {why}"))?;
-        if self.is_clean() {
-            f.write_str("\nnothing is damaged, nothing would be lost")
-        } else {
-            Ok(())
+        match &self.proof {
+            _ if !self.is_clean() => Ok(()),
+            Some(Note { kind: NoteKind::Proved, .. }) => {
+                f.write_str("\nnothing is damaged, nothing would be lost")
+            }
+            Some(_) | None => f.write_str("\nno damage was found"),
         }
     }
 }

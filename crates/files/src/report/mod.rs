@@ -9,6 +9,7 @@ mod lost;
 mod note;
 mod overview;
 mod piece;
+mod proof;
 mod text;
 mod verification;
 mod zxid;
@@ -20,6 +21,7 @@ pub use lost::{Lost, LostKind};
 pub use note::{Note, NoteKind};
 pub use overview::{Fact, Overview, Topic, fact};
 pub use piece::{Field, Piece};
+pub use proof::{Basis, Proof, Status, Through};
 pub use text::{excerpt, whole};
 pub use verification::{
     Advice, Quorum, Remedy, RemedyKind, Served, Uncommitted, Verdict, Verification,

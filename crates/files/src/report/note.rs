@@ -25,6 +25,12 @@ pub enum NoteKind {
     Served,
     /// What the operator must know before starting a server with the result.
     Warning,
+    /// The verdict that the data is right.
+    Proved,
+    /// The verdict that data is missing.
+    Lost,
+    /// The verdict that the data may be right or wrong.
+    Unproved,
 }
 
 impl NoteKind {
@@ -35,6 +41,9 @@ impl NoteKind {
             NoteKind::NotKept => text!("note" => "not kept: "),
             NoteKind::Served => text!("note" => "a server will serve "),
             NoteKind::Warning => text!("note" => "WARNING: "),
+            NoteKind::Proved => text!("note" => "Proved: "),
+            NoteKind::Lost => text!("note" => "Lost: "),
+            NoteKind::Unproved => text!("note" => "Not proved: "),
         }
     }
 }

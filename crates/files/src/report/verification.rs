@@ -3,7 +3,7 @@
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 
-use super::{DamageAt, Lost, Zxid};
+use super::{DamageAt, Lost, Proof, Zxid};
 
 /// What a given release of the real server does with a directory, and all damage, whether or not that server detects
 /// it.
@@ -34,6 +34,9 @@ pub struct Verification {
     /// Checks that were not possible, and why.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_checked: Vec<Phrase>,
+    /// The verdict on the data, if it was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proof: Option<Proof>,
 }
 
 impl Verification {
@@ -50,6 +53,7 @@ impl Verification {
             advice: None,
             warnings: Vec::new(),
             not_checked: Vec::new(),
+            proof: None,
         }
     }
 

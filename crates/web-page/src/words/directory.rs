@@ -106,7 +106,7 @@ pub(crate) fn written(written: &Written) -> Text {
     } else if has(NoteKind::Warning) {
         text!("The new files are ready. Read the warnings below before you use them.")
     } else {
-        text!("The new files are ready. Nothing was lost.")
+        text!("The new files are ready. No loss was found.")
     }
 }
 

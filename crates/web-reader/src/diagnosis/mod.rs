@@ -20,24 +20,16 @@ use web_protocol::reader::{Diagnosis, Link, Past, Question, ReaderReply};
 /// The facts about a repair that the verdict on its copy needs.
 #[derive(Debug)]
 pub(super) struct Repair {
-    has_losses: bool,
-    /// A warning can name writes that may be missing, or values that could not be checked.
+    verdict: Note,
     has_warnings: bool,
-    /// Whether a transaction could not be read. ZooKeeper's repair drops a torn record without listing a loss.
-    has_unreadable: bool,
     flip: Option<Flip>,
 }
 
 impl Repair {
-    /// `original` has the findings on the directory that was repaired.
-    pub(super) fn new(notes: &[Note], original: &Findings, flip: Option<Flip>) -> Repair {
-        let is_unreadable = |finding: &Finding| {
-            finding.record.is_some() && finding.damage.as_ref().is_some_and(|it| it.bit.is_none())
-        };
+    pub(super) fn new(notes: &[Note], flip: Option<Flip>) -> Repair {
         Repair {
-            has_losses: notes.iter().any(|note| note.kind == NoteKind::NotKept),
+            verdict: notes.last().expect("a repair ends with its verdict").clone(),
             has_warnings: notes.iter().any(|note| note.kind == NoteKind::Warning),
-            has_unreadable: original.damage.iter().any(is_unreadable),
             flip,
         }
     }
@@ -100,27 +92,25 @@ pub(super) fn of_copy(copy: &mut Directory, findings: &Findings, repair: &Repair
     let damage = flip.and_then(|flip| flip.in_copy(copy));
     let flip = flip.filter(|_| damage.is_some());
     let (server, starts) = (server(copy), starts(copy));
-    let has_losses = repair.has_losses || findings.lost_total > 0;
+    let Note { kind, text } = &repair.verdict;
     let headline = match flip.and_then(|flip| flip.word.as_ref()) {
-        _ if has_losses => say!("Repaired: {starts}, but some data is lost."),
+        _ if *kind == NoteKind::Lost || findings.lost_total > 0 => {
+            say!("Lost: {starts}, but data is missing.")
+        }
+        _ if *kind != NoteKind::Proved => say!("Not proved: {starts}, but its data may be wrong."),
         Some(word) => {
             let (found, written) = (word.found(), word.written());
-            say!("Repaired: `{found}` is `{written}` again, and {server} starts.")
+            say!("Proved: `{found}` is `{written}` again, and {server} starts.")
         }
-        None => say!("Repaired: {starts}."),
+        None => say!("Proved: {starts}, and its data is right."),
     };
-    let losses = if has_losses {
-        say!("The losses are listed below.")
-    } else if repair.has_warnings {
-        say!("Read the warnings below before you use the copy.")
-    } else if repair.has_unreadable && !copy.is_etcd() {
-        say!("Every intact transaction was kept.")
-    } else {
-        say!("Nothing was lost.")
-    };
+    let reason = say!("Reason: {text}.");
+    let warnings =
+        repair.has_warnings.then(|| say!("Read the warnings below before you use the copy."));
     let remains =
         (!findings.is_clean()).then(|| say!("Some findings remain; they are listed below."));
-    let explanation = Phrase::sentences([Some(losses), contents, remains].iter().flatten());
+    let explanation =
+        Phrase::sentences([Some(reason), warnings, contents, remains].iter().flatten());
     let picture = match &damage {
         Some(damage) => {
             let record = copy.record_at(&damage.file, damage.offset);

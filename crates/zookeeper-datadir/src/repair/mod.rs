@@ -18,7 +18,7 @@ mod parts;
 
 use std::cell::LazyCell;
 
-use files::report::{Advice, Lost, LostKind, Served, Verdict, Verification};
+use files::report::{Advice, Lost, LostKind, Proof, Served, Verdict, Verification};
 use files::{DataFile, NewFiles, ReadError};
 use phrase::{Phrase, Say, say};
 use zookeeper::Zxid;
@@ -29,7 +29,7 @@ use self::attempt::{Attempt, Intact, lost_record};
 use self::parts::Parts;
 use super::verify::membership::{self, Removed};
 use super::verify::{is_out_of_order, lost, oversized, without_repair};
-use super::{DataDir, Release, StateError, caveats, export, flipped_bits, order};
+use super::{DataDir, Release, StateError, Witness, caveats, export, flipped_bits, order, proof};
 
 /// `verify` tries a repair only if the newest readable snapshot has at most this many znodes. A larger tree makes the
 /// trial slow, and hardly ever ends up empty.
@@ -71,18 +71,28 @@ pub struct Repaired {
     pub discarded: Vec<Phrase>,
     /// What the operator must know before starting a server.
     pub warnings: Vec<Phrase>,
+    /// The verdict.
+    pub proof: Proof,
 }
 
 impl From<Repaired> for NewFiles {
     fn from(
-        Repaired { files, served, znodes, mut done, discarded, warnings }: Repaired,
+        Repaired { files, served, znodes, mut done, discarded, warnings, proof }: Repaired,
     ) -> NewFiles {
         done.push(match znodes {
             1 => say!("kept 1 znode, besides ZooKeeper's own"),
             _ => say!("kept {znodes} znodes, besides ZooKeeper's own"),
         });
         let served = Some(Served::Transaction(served));
-        NewFiles { files, is_snapshot: false, served, done, discarded, warnings }
+        NewFiles {
+            files,
+            is_snapshot: false,
+            served,
+            done,
+            discarded,
+            warnings,
+            proof: Some(proof),
+        }
     }
 }
 
@@ -136,6 +146,23 @@ impl DataDir {
         }
     }
 
+    /// Like [`DataDir::repair`], with other members that can confirm the tree.
+    pub fn repair_with(
+        &self,
+        witnesses: &[Witness],
+        release: Option<Release>,
+    ) -> Result<Repaired, RepairError> {
+        let mut repaired = self.repair(release)?;
+        if !witnesses.is_empty() {
+            let result = DataDir::from_files(repaired.files.clone())
+                .map_err(|error| RepairError::ReadBack(error.say()))?;
+            let restored = result.state().map_err(|error| RepairError::ReadBack(error.say()))?;
+            repaired.proof =
+                proof::with_witnesses(repaired.proof, &restored, witnesses, &mut repaired.warnings);
+        }
+        Ok(repaired)
+    }
+
     /// Whether a trial shows that `repair` refuses its result as empty.
     pub(super) fn repairs_to_nothing(&self, release: Release) -> bool {
         let mut snapshots = self.plain().database.snapshots.iter().rev();
@@ -155,6 +182,9 @@ impl DataDir {
         let mut repaired = repaired?;
         repaired.done.splice(0..0, strays.done());
         repaired.warnings.extend(strays.doubts());
+        if repaired.proof.is_proved() && self.has_doubtful_copies() {
+            repaired.proof = proof::unproved(&say!("copies of the log differ"));
+        }
         repaired.warnings.extend(strays.toolkit_choice(self, repaired.served));
         Ok(repaired)
     }
@@ -185,6 +215,15 @@ impl DataDir {
             match attempt.judge(&directory, release, source) {
                 Ok(mut repaired) => {
                     repaired.done.splice(0..0, flipped);
+                    if source == Source::Tree && repaired.proof.is_proved() {
+                        // The checksum of a new snapshot proves nothing, so check the files that it was made from.
+                        let made_from =
+                            intact.attempt(true)?.directory().map_err(RepairError::ReadBack)?;
+                        let restored = made_from
+                            .state()
+                            .map_err(|error| RepairError::ReadBack(error.say()))?;
+                        repaired.proof = made_from.check(&restored);
+                    }
                     return Ok(repaired);
                 }
                 Err(RepairError::Refused(reason)) => refusal = reason,
@@ -243,7 +282,11 @@ impl Attempt {
         let Attempt { files, done, discarded, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
         let znodes = client_znodes(&restored.database.tree);
-        Ok(Repaired { files, served, znodes, done, discarded, warnings })
+        let proof = match discarded.first() {
+            Some(loss) => Proof::lost(loss),
+            None => directory.check(&restored),
+        };
+        Ok(Repaired { files, served, znodes, done, discarded, warnings, proof })
     }
 
     /// Writes the tree as a snapshot, as ZooKeeper would at startup, so that recovery no longer meets the listed

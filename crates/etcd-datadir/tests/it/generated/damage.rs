@@ -167,6 +167,14 @@ pub(super) fn in_last_row(random: &mut Random, _: &[DataFile], rows: &[Stored]) 
     vec![Damage { path: DB.into(), change: Change::Flip(random.within(&fields), random.bit()) }]
 }
 
+/// Flips a bit at the start of the root page, which has the leases and the other small buckets.
+pub(super) fn in_root(random: &mut Random, files: &[DataFile], _: &[Stored]) -> Vec<Damage> {
+    let file = bolt::File::of(files.iter().find(|file| file.path == DB).unwrap()).unwrap();
+    let at =
+        usize::try_from(file.meta().root).unwrap() * PAGE_BYTES + random.below(2 * SECTOR_BYTES);
+    vec![Damage { path: DB.into(), change: Change::Flip(at, random.bit()) }]
+}
+
 /// Overwrites bytes among the first records of the WAL. In a complete WAL, those name the first members.
 pub(super) fn in_wal_start(random: &mut Random, files: &[DataFile], _: &[Stored]) -> Vec<Damage> {
     let segments = files.iter().filter(|file| file.path.ends_with(".wal"));

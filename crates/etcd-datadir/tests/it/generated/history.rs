@@ -19,6 +19,9 @@ use crate::lab::Lab;
 
 const RECORDED_STEPS: usize = 40;
 
+/// The rows of the leader's `lease` bucket after each request's entry.
+type Leases = BTreeMap<u64, Vec<(Bytes, Bytes)>>;
+
 /// A member's files, and what really happened.
 pub(super) struct Truth {
     pub(super) plan: Plan,
@@ -29,6 +32,9 @@ pub(super) struct Truth {
     pub(super) compacted: i64,
     /// The database after each of the last steps that changed it, oldest first.
     pub(super) databases: Vec<DataFile>,
+    /// The files of the other members.
+    pub(super) others: Vec<Vec<DataFile>>,
+    pub(super) leases: Leases,
 }
 
 pub(super) struct Written {
@@ -79,6 +85,7 @@ struct Writer {
     revision: i64,
     compacted: i64,
     lease: i64,
+    leases: Leases,
     databases: Vec<DataFile>,
     /// For each key, the revisions that clients have read.
     reads: BTreeMap<Bytes, Vec<i64>>,
@@ -126,6 +133,7 @@ impl Truth {
             revision: 1,
             compacted: 0,
             lease: 0,
+            leases: Leases::new(),
             reads,
             databases: Vec::new(),
         };
@@ -264,6 +272,12 @@ impl Writer {
             ControlFlow::Continue(())
         });
         self.revision = store.revision();
+        let leases =
+            self.leases.entry(store.consistent_index()).insert_entry(Vec::new()).into_mut();
+        store.backend().scan(Bucket::Lease, &[], None, &mut |id, row| {
+            leases.push((Bytes::copy_from_slice(id), Bytes::copy_from_slice(row)));
+            ControlFlow::Continue(())
+        });
     }
 
     fn restart(&mut self) {
@@ -303,9 +317,20 @@ impl Writer {
         } else {
             self.lab.power_cut(0, self.random.one_in(2));
         }
-        let directory = DataDir::from_disk(&self.lab.machines[0].disk, "/var/lib/etcd").unwrap();
-        let Writer { plan, rows, compacted, databases, .. } = self;
-        Truth { plan, files: directory.files().to_vec(), rows, compacted, databases }
+        let Writer { plan, lab, rows, compacted, databases, leases, .. } = self;
+        let mut members = lab
+            .machines
+            .iter()
+            .map(|it| DataDir::from_disk(&it.disk, "/var/lib/etcd").unwrap().files().to_vec());
+        Truth {
+            plan,
+            files: members.next().unwrap(),
+            rows,
+            compacted,
+            databases,
+            others: members.collect(),
+            leases,
+        }
     }
 }
 

@@ -48,7 +48,7 @@ pub(super) fn true_keys(truth: &Truth, revision: i64) -> Keys {
 }
 
 /// Returns `None` if the history has no record of the commit before.
-fn damaged(truth: &Truth, loss: Loss, random: &mut Random) -> Option<Vec<DataFile>> {
+pub(super) fn damaged(truth: &Truth, loss: Loss, random: &mut Random) -> Option<Vec<DataFile>> {
     let mut files = truth.files.clone();
     let db = files.iter_mut().find(|file| file.path == DB).unwrap();
     let commits = if loss == Loss::SeveralCommits { random.pick(&[2, 3, 4]) } else { 1 };

@@ -8,6 +8,7 @@ mod history;
 mod lost_pages;
 mod lost_writes;
 mod old_rows;
+mod proofs;
 mod rules;
 
 use std::fs;

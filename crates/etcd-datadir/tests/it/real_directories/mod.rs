@@ -4,13 +4,14 @@
 //! its database. The files of a failing seed therefore stay in Cargo's temporary directory.
 
 mod host;
+mod proofs;
 mod workload;
 mod writer;
 
 use etcd_datadir::{DataDir, Release, Verdict};
 use reference::Etcd;
 
-use self::host::{Host, Served};
+use self::host::Host;
 use self::writer::Written;
 use crate::fixtures::{DB, with_old_pages};
 use crate::machine::directory;
@@ -67,14 +68,6 @@ fn check_undamaged(host: &Host, written: &Written) -> Result<(), String> {
     require(earlier.is_clean() && is_before, || format!("the earlier database: {earlier:?}"))
 }
 
-/// Whether etcd serves the same from the earlier database. Its replay applies transactions that it had rejected while a
-/// client waited (etcd issue 18667).
-fn is_replay(host: &Host, written: &Written, served: &Served) -> bool {
-    let others = written.files.iter().filter(|file| file.path != DB);
-    let files: Vec<_> = others.chain([&written.earlier_db]).cloned().collect();
-    directory(files.clone()).verify(None).is_clean() && host.serve(&files) == *served
-}
-
 /// Loses random subsets of the page writes since the earlier database.
 fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
     let mut draw = RequestGenerator::new(written.truth.revision.unsigned_abs());
@@ -89,21 +82,18 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
             .map_err(|error| error.to_string())?;
         let served = host.serve(&repaired.files);
 
-        let is_reported = !repaired.discarded.is_empty();
-        require(
-            served == written.truth || is_reported || is_replay(host, written, &served),
-            || {
-                let kept = host.keep(&format!("damaged-{}", written.truth.hash), &files);
-                format!(
-                    "{}: revision {} of {}: {:?} {:?}",
-                    kept.display(),
-                    served.revision,
-                    written.truth.revision,
-                    repaired.done,
-                    repaired.warnings
-                )
-            },
-        )?;
+        let is_reported = !repaired.proof.is_proved();
+        require(served == written.truth || is_reported, || {
+            let kept = host.keep(&format!("damaged-{}", written.truth.hash), &files);
+            format!(
+                "{}: revision {} of {}: {:?} {:?}",
+                kept.display(),
+                served.revision,
+                written.truth.revision,
+                repaired.done,
+                repaired.warnings
+            )
+        })?;
     }
     Ok(())
 }
@@ -113,7 +103,7 @@ fn campaign(etcd: Option<Etcd>, name: &str, check: Check) {
     let Some(etcd) = etcd else { return };
     let host = Host::new(etcd, name);
     let failure = |seed| {
-        let written = Written::new(&host, seed);
+        let written = Written::new(&host, seed, false);
         let violation = check(&host, &written).err()?;
         let kept = host.keep(&format!("seed-{seed}"), &written.files);
         Some(format!("seed {seed}: {violation}\n  {:?}\n  {}", written.plan, kept.display()))
@@ -136,7 +126,7 @@ fn real_3_5_directories_get_no_finding_and_keep_their_hash_in_a_repair() {
 
 #[test]
 #[ignore = "long tier: needs a real etcd"]
-fn real_directories_with_lost_page_writes_keep_their_hash_or_report_the_loss() {
+fn real_directories_with_lost_page_writes_keep_their_hash_or_are_not_proved() {
     campaign(Etcd::v3_4(), "lost-writes", check_lost_writes);
     campaign(Etcd::v3_5(), "lost-writes", check_lost_writes);
 }

@@ -8,19 +8,27 @@ use super::host::revision_of;
 use crate::real::requests::RequestGenerator;
 use crate::real::{RealEtcd, gateway};
 
-const ROLES: [&str; 3] = ["first", "second", "third"];
+pub(super) const ROLES: [&str; 3] = ["first", "second", "third"];
 
 pub(super) struct Workload {
     draw: RequestGenerator,
     has_auth: bool,
     compacts: bool,
+    /// Whether to send only requests whose outcome is the same in every release.
+    is_plain: bool,
     /// The role, key and range end of each requested permission.
     grants: Vec<(&'static str, Bytes, Bytes)>,
 }
 
 impl Workload {
-    pub(super) fn new(seed: u64, has_auth: bool, compacts: bool) -> Workload {
-        Workload { draw: RequestGenerator::new(seed), has_auth, compacts, grants: Vec::new() }
+    pub(super) fn new(seed: u64, has_auth: bool, compacts: bool, is_plain: bool) -> Workload {
+        Workload {
+            draw: RequestGenerator::new(seed),
+            has_auth,
+            compacts,
+            is_plain,
+            grants: Vec::new(),
+        }
     }
 
     /// Creates the users, half of the leases that requests name, and enough keys for several pages.
@@ -102,7 +110,7 @@ impl Workload {
     }
 
     fn write(&mut self) -> Request {
-        match self.draw.below(10) {
+        match self.draw.below(if self.is_plain { 6 } else { 10 }) {
             0..3 => Request::Put(self.draw.put()),
             3 => Request::put(self.draw.key(), "repeated"),
             4 => self.large_put(),
@@ -134,6 +142,8 @@ impl Workload {
         let key = if self.draw.chance(6) { Bytes::new() } else { self.draw.key() };
         let end = if self.draw.chance(4) { self.draw.key() } else { self.draw.range_end() };
         let role = self.draw.pick(&ROLES);
+        let is_sent = !self.is_plain || etcd::auth::is_valid_range(&key, &end);
+        let (key, end) = if is_sent { (key, end) } else { ("data/".into(), "data0".into()) };
         _ = server.grant(role, &key, &end, self.draw.pick(&[0, 1, 2, 2, 2]));
         self.grants.push((role, key, end));
     }

@@ -79,9 +79,9 @@ impl End {
 }
 
 impl Written {
-    pub(super) fn new(host: &Host, seed: u64) -> Written {
+    pub(super) fn new(host: &Host, seed: u64, is_plain: bool) -> Written {
         let plan = Plan::new(seed);
-        let mut workload = Workload::new(seed, plan.has_auth, plan.compacts);
+        let mut workload = Workload::new(seed, plan.has_auth, plan.compacts, is_plain);
         host.install(&[]);
         let mut server = plan.start(host);
         workload.prepare(&mut server);

@@ -235,6 +235,11 @@ impl Flags for Settings {
                 self.snapshot_count =
                     value.number_in(SNAPSHOT_COUNT_MIN, SNAPSHOT_COUNT_MAX, what)?;
             }
+            // As in `zoo.cfg`, a number without a unit counts KiB.
+            "preAllocSize" if value.text.parse::<u64>().is_ok() => {
+                self.preallocation_bytes =
+                    value.number_in(4, 1 << 20, text!("a number of KiB"))? << 10;
+            }
             "preAllocSize" => self.preallocation_bytes = value.size_in(4_000, 1 << 30)?,
             "minSessionTimeout" => {
                 self.session_timeout_min_ns = Some(time_or_milliseconds(value)?);

@@ -57,9 +57,9 @@ pub(super) fn notes(written: &Written) -> Html {
     let line = |note: &Note| {
         let class = match note.kind {
             NoteKind::Done => "",
-            NoteKind::Served => "agreed",
-            NoteKind::NotKept => "broken",
-            NoteKind::Warning => "undecided",
+            NoteKind::Served | NoteKind::Proved => "agreed",
+            NoteKind::NotKept | NoteKind::Lost => "broken",
+            NoteKind::Warning | NoteKind::Unproved => "undecided",
         };
         around(
             "li",

@@ -5,8 +5,9 @@
 //! 3. What is reported as lost is lost, and what is lost is reported.
 //! 4. An undamaged directory gets no finding, and `verify` accepts the output of `repair` and `export`.
 //! 5. Advice never loses more than `repair` does ([`super::advice`]).
+//! 6. A proved tree is the true tree at its zxid, and an undamaged directory is proved.
 
-use files::report::{Served, Verdict, Verification};
+use files::report::{Proof, Served, Status, Through, Verdict, Verification};
 use files::{DataFile, NewFiles};
 use phrase::Phrase;
 use zookeeper::Zxid;
@@ -60,6 +61,7 @@ pub(super) fn undamaged(history: &History) -> Result<(), Violation> {
     require!(found.damage.is_empty() && found.warnings.is_empty(), "undamaged: {found:?}");
     let repaired = directory.repair(None).map_err(|error| format!("undamaged: {error}"))?;
     let exported = directory.export(None).map_err(|error| format!("undamaged: {error}"))?;
+    require!(repaired.proof.is_proved(), "undamaged: {:?}", repaired.proof);
     let done = [&repaired.done[..], &exported.done].concat();
     require!(done.is_empty() || lacks_acl, "undamaged: {done:?}");
     for output in [NewFiles::from(repaired), exported.into()] {
@@ -83,7 +85,10 @@ pub(super) fn damaged(
     };
     let release = dice.pick(["3.8.0", "3.8.6", "3.9.6"]).expect("a release").parse().unwrap();
     let case = Case { history, evidence, release };
-    let found = directory.verify(Some(release));
+    let mut found = directory.verify(Some(release));
+    directory.prove(&mut found, &[]);
+    case.proof_holds(found.proof.as_ref(), &data_files(folder))
+        .map_err(|what| format!("verify: {what}"))?;
     case.verification(&found, folder, dice).map_err(|what| format!("verify: {what}: {found:?}"))?;
     if let Ok(exported) = directory.export(None) {
         case.output("export", &exported.into())?;
@@ -119,6 +124,7 @@ impl Case<'_> {
         let checked = || {
             let started = Started::from(&output.files).ok_or("no server starts")?;
             self.is_accepted(output)?;
+            self.proof_holds(output.proof.as_ref(), &output.files)?;
             self.keeps_what_is_intact(&started)?;
             self.has_only_written_values(&started, output)?;
             self.reports_every_loss(&started, output)?;
@@ -128,6 +134,19 @@ impl Case<'_> {
             let notes: Vec<String> = output.notes().iter().map(ToString::to_string).collect();
             format!("{command} for {}: {what}: {notes:?}", self.release)
         })
+    }
+
+    fn proof_holds(&self, proof: Option<&Proof>, files: &[DataFile]) -> Result<(), Violation> {
+        if let Some(Status::Proved { through: Through::Transaction(zxid), .. }) =
+            proof.map(|it| &it.status)
+        {
+            let nodes = Started::from(files).map(|started| started.nodes);
+            require!(
+                nodes.is_some() && nodes.as_ref() == self.history.trees.get(zxid),
+                "a false proof at {zxid}"
+            );
+        }
+        Ok(())
     }
 
     fn is_accepted(&self, output: &NewFiles) -> Result<(), Violation> {

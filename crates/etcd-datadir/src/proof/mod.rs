@@ -1,0 +1,180 @@
+//! The checker, which decides whether a state is proved. It uses none of the inferences by which `repair` proposes one.
+//!
+//! A state is proved if it equals one of these, and the [`remains`] of the database do not contradict it:
+//!
+//! - A [`replay`] of a complete WAL, of this member or of another.
+//! - A replay of the WAL from a backup whose digest holds.
+//! - The data of another member at the same index.
+
+mod chain;
+mod equal;
+mod remains;
+mod replay;
+mod sources;
+
+use files::report::{Basis, Proof, Through};
+use phrase::{Phrase, say};
+
+use self::chain::Chain;
+pub(crate) use self::replay::Replay;
+use self::sources::{Member, intact_store};
+use crate::verify::{Scan, scan};
+use crate::{DataDir, Kind};
+use etcd::mvcc::Rules;
+
+/// A backup or another member's directory, and the name by which reports call it.
+pub type Witness = (String, DataDir);
+
+/// A state that comes from evidence.
+pub(crate) struct Source<'a> {
+    pub(crate) state: Replay,
+    pub(crate) by: Basis,
+    pub(crate) witness: Option<&'a Witness>,
+    /// False for a member's database that nothing else confirms.
+    pub(crate) is_proved: bool,
+    /// For a member, the revisions at which the directory has other rows.
+    pub(crate) differing: Vec<i64>,
+    limit: Option<Phrase>,
+}
+
+pub(crate) struct Checker<'a> {
+    /// The directory, and then the other members with its log.
+    members: Vec<Member<'a>>,
+    sources: Vec<Source<'a>>,
+    /// Why the directory's own WAL proves nothing.
+    pub(crate) doubt: Option<Phrase>,
+    /// A warning for each witness that proves nothing.
+    pub(crate) unfit: Vec<Phrase>,
+}
+
+impl<'a> Checker<'a> {
+    pub(crate) fn new(
+        directory: &'a DataDir,
+        scan: &Scan,
+        witnesses: &'a [Witness],
+        rules: Rules,
+    ) -> Checker<'a> {
+        let own = Member { directory, chain: Chain::of(directory, scan), rules };
+        let replay = own.by_complete_wal();
+        let doubt = replay.as_ref().err().cloned();
+        let sources =
+            Vec::from_iter(replay.map(|state| Source::new(state, Basis::CompleteWal, None)));
+        let mut checker = Checker { members: vec![own], sources, doubt, unfit: Vec::new() };
+        for witness @ (name, other) in witnesses {
+            let source = if other.kind() == Kind::Etcd {
+                checker.of_member(witness)
+            } else {
+                checker.of_backup(witness)
+            };
+            match source {
+                Ok(source) => checker.add(source),
+                Err(reason) => checker.unfit.push(say!("{name} proves nothing: {reason}")),
+            }
+        }
+        checker
+    }
+
+    fn of_backup(&self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
+        let (own, (name, backup)) = (&self.members[0], witness);
+        let source = |state| Source::new(state, Basis::Backup, Some(witness));
+        own.by_backup(backup).map(source).or_else(|reason| {
+            let limit = Some(say!("For leases, users and roles, this assumes that the directory was restored from {name}"));
+            Ok(Source { limit, ..source(own.by_restored_backup(backup).ok_or(reason)?) })
+        })
+    }
+
+    fn of_member(&mut self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
+        let (own, (_, directory)) = (&self.members[0], witness);
+        let chain = Chain::of(directory, &scan(directory.segments()));
+        let other = Member { directory, chain, rules: own.rules };
+        let is_linked = own.shares_log_with(&other)?;
+        self.members[1..]
+            .iter()
+            .try_for_each(|earlier| earlier.shares_log_with(&other).map(drop))?;
+        let replay = other.by_complete_wal();
+        let is_proved = replay.is_ok();
+        let mut state = replay.or_else(|_| intact_store(directory, own.rules).map(Replay::of))?;
+        other.advance(&mut state, u64::MAX)?;
+        own.advance(&mut state, u64::MAX)?;
+        if state.index < own.chain.commit {
+            return Err(say!(
+                "it ends at entry {}, and the WAL does not continue from there",
+                state.index
+            ));
+        }
+        let differing = own.compare(&state, is_linked)?;
+        self.members.push(other);
+        let limit = (!is_proved).then(|| {
+            say!("The members may share a received or restored snapshot, and any damage in it")
+        });
+        Ok(Source {
+            is_proved,
+            differing,
+            limit,
+            ..Source::new(state, Basis::Member, Some(witness))
+        })
+    }
+
+    /// Of two members that agree, the one that is ahead is proved.
+    fn add(&mut self, mut source: Source<'a>) {
+        self.hear(&source.state);
+        source.is_proved = source.is_proved
+            || self.sources.iter().any(|other| self.leads_to(&other.state, &source).is_some());
+        self.sources.push(source);
+    }
+
+    /// Counts an independent state as a second copy of each member that it leads to.
+    pub(crate) fn hear(&mut self, state: &Replay) {
+        for at in 0..self.sources.len() {
+            let source = &self.sources[at];
+            self.sources[at].is_proved = source.is_proved || self.leads_to(state, source).is_some();
+        }
+    }
+
+    /// Returns `Some` if the committed entries turn `state` into that of `source`, with whether they hide no difference.
+    fn leads_to(&self, state: &Replay, source: &Source<'_>) -> Option<bool> {
+        let (mut state, mut only_adds) = (state.clone(), true);
+        for member in &self.members {
+            only_adds &= member.advance(&mut state, source.state.index).ok()?;
+        }
+        equal::states(&state, &source.state).then_some(only_adds)
+    }
+
+    /// Proves a state that comes from the directory alone. A proved source outranks a member that agrees.
+    pub(crate) fn confirm(&self, state: &Replay) -> Option<Proof> {
+        let is_proved = self.best()?.is_proved;
+        let mut sources = self.sources.iter().filter(|source| source.is_proved == is_proved);
+        let source = sources.find(|source| self.leads_to(state, source) == Some(true))?;
+        Some(source.proof_through(state.index))
+    }
+
+    /// The proved source that reaches furthest, or else such a member.
+    pub(crate) fn best(&self) -> Option<&Source<'a>> {
+        self.sources.iter().rev().max_by_key(|source| (source.is_proved, source.state.index))
+    }
+
+    /// The state at the end of a complete WAL that ends before the database, as in a copy of a running server.
+    pub(crate) fn earlier(&self) -> Option<Source<'a>> {
+        Some(Source::new(self.members[0].by_shorter_wal()?, Basis::CompleteWal, None))
+    }
+
+    /// The last entry in the directory's checksum chain.
+    pub(crate) fn last_entry(&self) -> u64 {
+        self.members[0].chain.last()
+    }
+}
+
+impl<'a> Source<'a> {
+    fn new(state: Replay, by: Basis, witness: Option<&'a Witness>) -> Source<'a> {
+        Source { state, by, witness, is_proved: true, differing: Vec::new(), limit: None }
+    }
+
+    pub(crate) fn proof_through(&self, index: u64) -> Proof {
+        Proof::proved(self.by, Through::Entry(index.min(self.state.index)))
+            .noting(self.limit.clone())
+    }
+
+    pub(crate) fn name(&self) -> Phrase {
+        self.witness.map_or_else(|| say!("the WAL"), |(name, _)| name.into())
+    }
+}

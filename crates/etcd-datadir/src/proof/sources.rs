@@ -1,0 +1,249 @@
+//! Replays a WAL from each kind of evidence: an empty store, a backup, or another member. An error says why the evidence
+//! proves nothing.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use phrase::{Phrase, Say, say};
+
+use super::Replay;
+use super::chain::Chain;
+use super::remains::Remains;
+use crate::read::backend::check_digest;
+use crate::read::request::v3_request;
+use crate::read::rows::digest;
+use crate::read::unloaded::is_write;
+use crate::read::writes::{Writes, may_have_refused};
+use crate::read::{members, whole_history};
+use crate::verify::sequence::KNOWN_FLAWS;
+use crate::{DataDir, Kind};
+use etcd::membership::Cluster;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
+
+/// The number of a backup's last puts that are looked up in the WAL.
+const LINKED_PUTS: usize = 32;
+
+/// A member's files.
+pub(super) struct Member<'a> {
+    pub(super) directory: &'a DataDir,
+    pub(super) chain: Chain,
+    pub(super) rules: Rules,
+}
+
+impl Member<'_> {
+    pub(super) fn by_complete_wal(&self) -> Result<Replay, Phrase> {
+        let (replay, remains) = self.replayed_from_the_first()?;
+        remains.judge(replay.store(), 0).map(|_| replay)
+    }
+
+    /// Like `by_complete_wal`, for a database that may continue after the end of an undamaged WAL.
+    pub(super) fn by_shorter_wal(&self) -> Option<Replay> {
+        let (replay, mut remains) =
+            self.replayed_from_the_first().ok().filter(|_| !self.chain.ends_at_damage)?;
+        remains.truncate(replay.store().revision());
+        let is_same_history = remains.matching > 0 && remains.cuts.is_empty();
+        (is_same_history && remains.judge(replay.store(), 0).is_ok()).then_some(replay)
+    }
+
+    fn replayed_from_the_first(&self) -> Result<(Replay, Remains), Phrase> {
+        if self.chain.follows_damage {
+            return Err(say!("the WAL's checksum chain is broken"));
+        }
+        whole_history::check(self.directory, self.chain.first())?;
+        let mut remains = Remains::of(self.directory);
+        let empty =
+            Store::restore(remains.empty_backend(), self.rules).map_err(|error| error.say())?;
+        let replay = self.replayed(Replay::of(empty), Cluster::default(), &mut remains)?;
+        Ok((replay, remains))
+    }
+
+    /// Replays the entries after a backup of the same cluster.
+    pub(super) fn by_backup(&self, backup: &DataDir) -> Result<Replay, Phrase> {
+        let store = intact_store(backup, self.rules)?;
+        let cluster = backup.backend().and_then(|file| members::of_backend(&file));
+        let (cluster, index) = (cluster.map_err(|error| error.say())?, store.consistent_index());
+        if index > self.chain.last() {
+            return Err(say!("it is from entry {index}, after the end of the WAL"));
+        }
+        let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
+        let is_linked = is_listed && self.has_last_puts_of(&store);
+        self.after_backup(store, cluster, is_linked)
+    }
+
+    /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.
+    pub(super) fn by_restored_backup(&self, backup: &DataDir) -> Option<Replay> {
+        if self.chain.first() != Some(1) || !whole_history::is_restored(self.directory) {
+            return None;
+        }
+        let mut backend = intact_store(backup, self.rules).ok()?.backend().clone();
+        backend.delete(Bucket::Meta, b"consistent_index");
+        for bucket in [Bucket::Members, Bucket::MembersRemoved] {
+            backend.bucket(bucket).iter().for_each(|(id, _)| backend.delete(bucket, id));
+        }
+        self.after_backup(Store::restore(backend, self.rules).ok()?, Cluster::default(), false).ok()
+    }
+
+    fn after_backup(
+        &self,
+        store: Store<FileBackend>,
+        cluster: Cluster,
+        is_linked: bool,
+    ) -> Result<Replay, Phrase> {
+        let (mut remains, revision, since) =
+            (Remains::of(self.directory), store.revision(), store.compact_revision());
+        let backup = Replay::of(store);
+        remains.take_all(&backup);
+        let shared = remains.matching;
+        let replay = self.replayed(backup, cluster, &mut remains)?;
+        let is_linked = is_linked
+            || remains.matching > shared
+            || (shared > 0 && replay.store().revision() == revision);
+        remains.judge(replay.store(), since)?;
+        is_linked.then_some(replay).ok_or_else(unrelated)
+    }
+
+    /// Whether the entries up to a backup's index have its last puts in order, and no other put that must have succeeded.
+    fn has_last_puts_of(&self, backup: &Store<FileBackend>) -> bool {
+        let mut puts = VecDeque::new();
+        backup.backend().each(Bucket::Key, &mut |_, row| {
+            let Some(row) =
+                Row::read(row).filter(|row| row.mod_revision >= backup.compact_revision().max(1))
+            else {
+                return;
+            };
+            puts.push_front((Bytes::copy_from_slice(row.key), digest(row.value)));
+            puts.truncate(LINKED_PUTS);
+        });
+        let all = puts.len();
+        for entry in self.chain.back_from(backup.consistent_index()) {
+            let Some(writes) = v3_request(&entry).map(|request| Writes::of(*request)) else {
+                continue;
+            };
+            let before = puts.len();
+            for put in writes.all().iter().rev().filter_map(|write| write.put()) {
+                if puts.front().is_some_and(|(key, value)| {
+                    *key == put.key && (put.ignore_value || *value == digest(&put.value))
+                }) {
+                    puts.pop_front();
+                }
+            }
+            if puts.is_empty() {
+                break;
+            }
+            if puts.len() == before
+                && writes.always_puts()
+                && !may_have_refused(backup.backend(), &[entry])
+            {
+                return false;
+            }
+        }
+        puts.len() < all && (puts.is_empty() || self.chain.first() > Some(1))
+    }
+
+    /// Returns the state after the last entry that is known to be committed, and shows each new row to `remains`.
+    fn replayed(
+        &self,
+        mut replay: Replay,
+        mut cluster: Cluster,
+        remains: &mut Remains,
+    ) -> Result<Replay, Phrase> {
+        let mut committed = None;
+        let mut term =
+            self.chain.entry(replay.index).map_or(2 * replay.index.min(1), |entry| entry.term);
+        let mut restart = None;
+        for index in replay.index.saturating_add(1)..=self.chain.last() {
+            let (entry, revision) = (self.chain.entry(index)?, replay.store().revision());
+            let is_lone = self.chain.owner.is_some_and(|(id, _)| cluster.is_lone_voter(id));
+            // Members bootstrap in term 1. In a larger cluster, the leader sends again what a cut has removed.
+            restart = (entry.term > term && term > 1).then_some(revision).or(restart);
+            remains.cuts.extend(restart.take_if(|_| is_lone));
+            if index > self.chain.commit && !is_lone {
+                committed.get_or_insert_with(|| replay.clone());
+            }
+            term = entry.term;
+            replay.apply(&entry)?;
+            if !is_write(&entry) {
+                members::apply(&entry, &mut cluster)?;
+            }
+            // A server stores only the rows of committed entries.
+            if remains.take_entry(&replay, revision, is_write(&entry)) {
+                committed = None;
+            }
+        }
+        Ok(committed.unwrap_or(replay))
+    }
+
+    /// Applies the committed entries up to `end` that follow a state. Returns whether they only add revisions, and so hide
+    /// no difference between two states.
+    pub(super) fn advance(&self, replay: &mut Replay, end: u64) -> Result<bool, Phrase> {
+        let mut only_adds = true;
+        while replay.index < self.chain.commit.min(end)
+            && let Ok(entry) = self.chain.entry(replay.index + 1)
+        {
+            only_adds &= is_write(&entry) || v3_request(&entry).is_none_or(|it| it.v2.is_some());
+            replay.apply(&entry)?;
+        }
+        Ok(only_adds)
+    }
+
+    /// Fails unless `other` is another member with the same log. Returns whether both have a client's request, whose ID is
+    /// unique. Clusters with the same flags have the same IDs, so those prove nothing.
+    pub(super) fn shares_log_with(&self, other: &Member<'_>) -> Result<bool, Phrase> {
+        let (own, theirs) = self
+            .chain
+            .owner
+            .zip(other.chain.owner)
+            .ok_or_else(|| say!("the WAL has no member ID"))?;
+        if own.1 != theirs.1 {
+            return Err(say!("it belongs to another cluster"));
+        }
+        if own.0 == theirs.0 {
+            return Err(say!("it is a copy of the same member"));
+        }
+        let end = |chain: &Chain| chain.commit.min(chain.last());
+        let last = end(&self.chain).min(end(&other.chain));
+        for (own, theirs) in self.chain.back_from(last).zip(other.chain.back_from(last)) {
+            if own != theirs {
+                return Err(say!("it has another entry {}", own.index));
+            }
+            if is_write(&own) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Compares the rows with the state of another member. Returns the revisions that differ.
+    pub(super) fn compare(&self, other: &Replay, is_linked: bool) -> Result<Vec<i64>, Phrase> {
+        let mut remains = Remains::of(self.directory);
+        remains.take_all(other);
+        let is_linked = is_linked || remains.matching > 0;
+        let differing = remains.judge(other.store(), other.store().compact_revision())?;
+        is_linked.then_some(differing).ok_or_else(unrelated)
+    }
+}
+
+/// Opens the database of a backup or a member, unless it is known to be damaged.
+pub(super) fn intact_store(
+    directory: &DataDir,
+    rules: Rules,
+) -> Result<Store<FileBackend>, Phrase> {
+    match directory.kind() {
+        Kind::Bbolt => return Err(say!("a database without a WAL has no checksums")),
+        Kind::EtcdSnapshot if directory.files().iter().any(|file| check_digest(file).is_err()) => {
+            return Err(say!("its SHA-256 digest does not match"));
+        }
+        Kind::EtcdSnapshot | Kind::Etcd => {}
+    }
+    let file = directory.backend().map_err(|error| error.say())?;
+    if !file.file().check().problems.is_empty() {
+        return Err(say!("its pages are damaged"));
+    }
+    let store = file.store(rules).map_err(|error| error.say())?;
+    let is_whole = store.backend().get(Bucket::Meta, KNOWN_FLAWS).is_none();
+    is_whole.then_some(store).ok_or_else(|| say!("it comes from a repair that was not proved"))
+}
+
+fn unrelated() -> Phrase {
+    say!("nothing shows that it has the same history")
+}

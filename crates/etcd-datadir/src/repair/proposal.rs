@@ -1,0 +1,168 @@
+//! The state that a rebuild writes: from the checker's evidence if there is any, and otherwise as inferred from the directory.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use files::report::Proof;
+use phrase::{Phrase, say};
+
+use super::raft_log::RaftLog;
+use super::recovered_store::{Base, consecutive};
+use super::{LOST_ENTRIES, RepairError, Repaired, unchecked};
+use crate::export;
+use crate::matching::two_histories::ChosenHistory;
+use crate::proof::{Checker, Source};
+use crate::read::newest_rows::NewestRows;
+use crate::read::request::v3_request;
+use crate::read::rows::main_of;
+use crate::read::wal::until;
+use crate::read::writes::{Write, Writes, named};
+use crate::state::replaced_keys;
+use crate::state::replay::Booting;
+use crate::verdict::{ask_for_evidence, proposed, unproved};
+use crate::{DataDir, State};
+use etcd::mvcc::{Backend as _, Bucket, Compaction};
+
+pub(super) struct Proposal<'a> {
+    pub(super) state: State,
+    /// Whether the state lacks rows of the database.
+    pub(super) lacks_rows: bool,
+    /// The member whose data this is, if it is not the directory's.
+    pub(super) donor: Option<&'a DataDir>,
+    /// The report so far, without files.
+    pub(super) report: Repaired,
+}
+
+impl<'a> Proposal<'a> {
+    /// Applies the entries up to `end` to a recovered store.
+    pub(super) fn inferred(
+        base: Base,
+        entries: &RaftLog,
+        end: u64,
+        booting: Booting,
+    ) -> Result<Proposal<'a>, RepairError> {
+        let Base { store, lacks_rows, unrepaired, mut done, discarded, suspect, .. } = base;
+        done.extend(store.compactions().last().map(|last| export::finished(last.revision())));
+        let following: Vec<raft::Entry> = consecutive(entries, base.applied).cloned().collect();
+        let committed = until(&following, end.max(base.committed));
+        let is_incomplete = lacks_rows || !unrepaired.is_empty() || !suspect.is_empty();
+        let doubtful = doubtful_writes(committed, store.revision()).filter(|_| is_incomplete);
+        let state = match base.witness {
+            Some(left) => State::witnessed(store, committed.iter().cloned(), &|key| {
+                left.get(Bucket::Key, key)
+            })?,
+            None => State::booted(store, committed, booting)?,
+        };
+        done.extend(replaced_keys_kept(&state));
+        let mut warnings = [unrepaired, unchecked(base.not_checked)].concat();
+        warnings.extend(
+            suspect.warning().into_iter().chain(doubtful).chain(state.permission_warnings()),
+        );
+        let chosen_history = base.is_database_foreign.then_some(ChosenHistory::Log);
+        let report = Repaired { done, discarded, warnings, chosen_history, ..Repaired::default() };
+        Ok(Proposal { state, lacks_rows, donor: None, report })
+    }
+
+    /// Gives the verdict on an inferred state, or replaces it with a better one.
+    pub(super) fn checked(mut self, checker: &mut Checker<'a>) -> Proposal<'a> {
+        if checker.best().is_some() {
+            let state = proposed(&self.state);
+            let proof = checker.confirm(&state);
+            checker.hear(&state);
+            let is_better = |source: &&Source<'_>| match proof {
+                Some(_) => source.is_proved && source.state.index > state.index,
+                None => state.index <= source.state.index.max(checker.last_entry()),
+            };
+            if let Some(better) = checker.best().filter(is_better).and_then(Proposal::of_source) {
+                return better;
+            }
+            if let Some(proof) = proof {
+                // The proof settles all doubts about the database.
+                self.report.warnings.clear();
+                self.report.discarded.truncate(usize::from(self.report.chosen_history.is_some()));
+                return Proposal {
+                    lacks_rows: false,
+                    report: Repaired { proof, ..self.report },
+                    ..self
+                };
+            }
+        }
+        self.report.proof = unproved(checker);
+        self.earlier(checker).unwrap_or(self)
+    }
+
+    /// Returns a true earlier state, if this one already has other keys at that revision.
+    fn earlier(&self, checker: &Checker<'a>) -> Option<Proposal<'a>> {
+        let source = self.lacks_rows.then(|| checker.earlier())??;
+        let (revision, mut own) = (source.state.store().revision(), NewestRows::default());
+        self.state.store().backend().each(Bucket::Key, &mut |name, row| {
+            if main_of(name) <= revision {
+                own.take(name, row);
+            }
+        });
+        let proved = NewestRows::of(source.state.store().backend());
+        let is_worse = self.state.applied_index() <= source.state.index
+            && self.state.store().compact_revision() <= revision
+            && own.live().ne(proved.live());
+        let mut earlier = Proposal::of_source(&source).filter(|_| is_worse)?;
+        earlier.report.loss = Some(LOST_ENTRIES.into());
+        earlier
+            .report
+            .proof
+            .notes
+            .push(say!("The result is what the server had at entry {}", source.state.index));
+        Some(earlier)
+    }
+
+    /// Returns `None` for an unconfirmed member that has damage, or that a row of the directory contradicts.
+    pub(super) fn of_source(source: &Source<'a>) -> Option<Proposal<'a>> {
+        let (name, replay, donor) = (source.name(), &source.state, source.witness.map(|it| &it.1));
+        let proof: Proof = if source.is_proved {
+            source.proof_through(replay.index)
+        } else if source.differing.is_empty() && donor?.verify(None).is_clean() {
+            ask_for_evidence(&say!(
+                "the data is from {name}, which shows no damage, but only part of it has a second copy"
+            ))
+        } else {
+            return None;
+        };
+        let state = State::with_passwords(replay.store().clone(), replay.passwords.clone());
+        let done = vec![say!("rebuilt the database from {name}")];
+        Some(Proposal {
+            state,
+            lacks_rows: false,
+            donor,
+            report: Repaired { done, proof, ..Repaired::default() },
+        })
+    }
+}
+
+/// Names the keys of the entries that are applied to an incomplete store at `revision`. Their comparisons may fail or
+/// succeed where they did not before.
+fn doubtful_writes(entries: &[raft::Entry], revision: i64) -> Option<Phrase> {
+    let writes = entries.iter().filter_map(|entry| Some(Writes::of(*v3_request(entry)?)));
+    let keys: BTreeSet<Bytes> = writes
+        .flat_map(|writes| writes.all().iter().map(Write::first_key).collect::<Vec<_>>())
+        .collect();
+    (!keys.is_empty()).then(|| {
+        say!(
+            "the WAL was applied to an incomplete database, so revisions {} and later may differ from what clients \
+             saw. They write to {}",
+            revision + 1,
+            named(&keys.iter().collect::<Vec<_>>())
+        )
+    })
+}
+
+/// Reports the compactions that the repair runs itself because real etcd would lose keys in them.
+fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
+    let due: Vec<i64> = state.store().compactions().map(Compaction::revision).collect();
+    if due.is_empty() {
+        return Vec::new();
+    }
+    let at_risk = replaced_keys::at_risk(state.store().backend(), due[0]).into_iter();
+    at_risk
+        .filter(|one| due.contains(&one.revision))
+        .map(|one| say!("finished the compaction at revision {} and kept the keys replaced in that revision", one.revision))
+        .collect()
+}

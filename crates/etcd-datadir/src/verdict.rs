@@ -1,0 +1,126 @@
+//! Gives the verdict of `verify` on the data that etcd would serve, and explains why data is not proved.
+
+use bytes::Bytes;
+use files::report::{Basis, Proof, Through};
+use phrase::{Phrase, say};
+
+use crate::proof::{Checker, Replay, Witness};
+use crate::read::release::release_of;
+use crate::read::rows::rows_at;
+use crate::read::wal::log_outline;
+use crate::read::whole_history;
+use crate::read::writes::named;
+use crate::verify::{scan, sequence};
+use crate::{DataDir, Kind, State, Verdict, Verification};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
+
+impl DataDir {
+    /// Adds the [`Proof`] to the findings of [`DataDir::verify`], and a warning for each witness that does not fit.
+    pub fn prove(&self, found: &mut Verification, witnesses: &[Witness]) {
+        let first = log_outline(self).first().map(|entry| entry.index);
+        let proof = match whole_history::check(self, first) {
+            _ if self.kind() != Kind::Etcd => {
+                found.warnings.extend(without_wal(witnesses));
+                of_file(self, found)
+            }
+            // This saves another pass over the files.
+            Err(doubt) if witnesses.is_empty() => ask_for_evidence(&doubt),
+            Ok(()) | Err(_) => of_member(self, found, witnesses),
+        };
+        found.proof = Some(if !found.lost.is_empty() {
+            Proof::lost(say!("a server would start without the data that is marked LOST"))
+        } else if has_repair_losses(self) && !proof.is_proved() {
+            Proof::lost(say!("an earlier repair may have lost keys"))
+        } else {
+            proof
+        });
+    }
+}
+
+fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness]) -> Proof {
+    let checker = Checker::new(
+        directory,
+        &scan(directory.segments()),
+        witnesses,
+        release_of(directory).rules(),
+    );
+    found.warnings.extend(checker.unfit.iter().cloned());
+    let Some(source) = checker.best() else { return unproved(&checker) };
+    let is_usable =
+        found.verdict != Verdict::Refuses && found.damage.iter().all(|it| !it.file.ends_with("db"));
+    let state = is_usable.then(|| directory.state().ok()).flatten();
+    let state = state.filter(|state| Some(state.store().revision()) == found.revision());
+    match state.and_then(|state| checker.confirm(&proposed(&state))) {
+        Some(proof) => proof,
+        None if source.is_proved => Proof::unproved(say!(
+            "{} does not confirm these files as they are. `repair` can rebuild the data from it through entry {}",
+            source.name(),
+            source.state.index
+        )),
+        None => unproved(&checker),
+    }
+}
+
+/// Judges a snapshot file or a bare database.
+pub(crate) fn of_file(file: &DataDir, found: &Verification) -> Proof {
+    match file.backend().and_then(|backend| backend.consistent_index()) {
+        _ if file.kind() == Kind::Bbolt => {
+            Proof::unproved(say!("a database without a WAL has no checksums"))
+        }
+        _ if rows_of(file)
+            .is_some_and(|rows| rows.get(Bucket::Meta, sequence::KNOWN_FLAWS).is_some()) =>
+        {
+            Proof::unproved(say!("it comes from a repair that was not proved"))
+        }
+        Ok(index) if found.verdict != Verdict::Refuses && found.damage.is_empty() => {
+            Proof::proved(Basis::Digest, Through::Entry(index))
+        }
+        Ok(_) | Err(_) => Proof::unproved(say!(
+            "the snapshot is damaged, and any value may be wrong. Prefer an intact backup"
+        )),
+    }
+}
+
+pub(crate) fn without_wal(witnesses: &[Witness]) -> impl Iterator<Item = Phrase> {
+    let reason = say!("only a directory with a WAL can be compared with it");
+    witnesses.iter().map(move |(name, _)| say!("{name} proves nothing: {reason}"))
+}
+
+/// Explains why the checker has not confirmed a state.
+pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
+    let Some(source) = checker.best() else {
+        return ask_for_evidence(&checker.doubt.clone().unwrap_or_default());
+    };
+    let (name, index) = (source.name(), source.state.index);
+    if source.is_proved {
+        return ask_for_evidence(&say!(
+            "the database has data after entry {index}, where {name} ends"
+        ));
+    }
+    let rows = source.differing.iter().flat_map(|at| rows_at(source.state.store().backend(), *at));
+    let keys: Vec<Bytes> =
+        rows.filter_map(|(_, row)| Some(Bytes::copy_from_slice(Row::read(&row)?.key))).collect();
+    let differing = (!keys.is_empty())
+        .then(|| say!("These keys have copies that differ: {}", named(&Vec::from_iter(&keys))));
+    ask_for_evidence(&say!("{name} has other data, and nothing shows which member is right"))
+        .noting(differing)
+}
+
+pub(crate) fn ask_for_evidence(doubt: &Phrase) -> Proof {
+    Proof::unproved(say!(
+        "{doubt}. Keys may be missing or wrong. To check them, pass a backup or another member to `--with`"
+    ))
+}
+
+/// Returns a state in the checker's form.
+pub(crate) fn proposed(state: &State) -> Replay {
+    Replay::new(state.applier().clone(), state.passwords().clone(), state.applied_index())
+}
+
+pub(crate) fn has_repair_losses(directory: &DataDir) -> bool {
+    rows_of(directory).is_some_and(|rows| sequence::has_repair_losses(&rows))
+}
+
+fn rows_of(directory: &DataDir) -> Option<FileBackend> {
+    FileBackend::new(directory.backend().ok()?.file().clone()).ok()
+}

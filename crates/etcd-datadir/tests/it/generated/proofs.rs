@@ -1,0 +1,204 @@
+//! The one rule of verdicts, for all kinds of damage together: a proved result equals the truth at its entry.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use etcd::mvcc::Bucket;
+use etcd_datadir::{DataDir, DataFile, Witness};
+use files::report::{Proof, Status, Through};
+
+use super::damage::{self, Damage, stored_rows};
+use super::history::Truth;
+use super::lost_writes::{self, Loss, true_keys};
+use super::rules::main_of;
+use super::{CASES_PER_HISTORY, Choose, Random};
+use crate::fixtures::{DB, as_backup, listed};
+use crate::machine::directory;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    None,
+    Backup,
+    Members,
+    DamagedMember,
+    /// A cluster with the same IDs and another history.
+    Foreign,
+}
+
+/// Applies up to three kinds of damage.
+fn damaged(truth: &Truth, random: &mut Random) -> Vec<DataFile> {
+    let loss = random.pick(&[Loss::OneCommit, Loss::SeveralCommits]);
+    let old = random.one_in(3).then(|| lost_writes::damaged(truth, loss, random)).flatten();
+    let count = random.pick(&[1, 1, 2]) - usize::from(old.is_some());
+    with_faults(old.unwrap_or_else(|| truth.files.clone()), &truth.files, count, random)
+}
+
+fn with_faults(
+    mut files: Vec<DataFile>,
+    intact: &[DataFile],
+    count: usize,
+    random: &mut Random,
+) -> Vec<DataFile> {
+    let rare: [Choose; 5] = [
+        damage::in_meta,
+        damage::in_count,
+        damage::in_last_row,
+        damage::in_wal_start,
+        damage::in_root,
+    ];
+    let rows = stored_rows(intact);
+    for _ in 0..count {
+        let choose = if random.one_in(3) { random.pick(&rare) } else { damage::choose };
+        for one in choose(random, intact, &rows) {
+            one.apply(&mut files);
+        }
+    }
+    files
+}
+
+fn witnesses(
+    evidence: Evidence,
+    truth: &Truth,
+    foreign: &Truth,
+    random: &mut Random,
+) -> Vec<Witness> {
+    let backup = |truth: &Truth| vec![as_backup(&truth.databases[0])];
+    let files = match evidence {
+        Evidence::None => Vec::new(),
+        Evidence::Backup => vec![backup(truth)],
+        Evidence::Members => truth.others[random.below(2)..].to_vec(),
+        Evidence::DamagedMember => {
+            vec![with_faults(truth.others[0].clone(), &truth.others[0], 1, random)]
+        }
+        Evidence::Foreign => foreign.others.iter().cloned().chain([backup(foreign)]).collect(),
+    };
+    files
+        .into_iter()
+        .filter_map(|files| Some(("witness".into(), DataDir::from_files(files).ok()?)))
+        .collect()
+}
+
+/// Whether a directory has the keys, the history and the leases that the leader had after an entry.
+fn is_true(truth: &Truth, result: &DataDir, index: u64) -> bool {
+    let state = result.state().unwrap();
+    let store = state.store();
+    let written = || truth.rows.iter().filter(|(_, written)| written.index <= index);
+    let revision = written().next_back().map_or(1, |(name, _)| main_of(name));
+    let is_kept = |(name, _): &(Bytes, Bytes)| main_of(name) > store.compact_revision();
+    let history = written().map(|(name, written)| (name.clone(), written.row.clone()));
+    let leases = truth.leases.range(..=index).next_back().map_or(&[][..], |(_, leases)| leases);
+    store.revision() == revision
+        && store.compact_revision() <= truth.compacted
+        && true_keys(truth, revision).into_values().eq(listed(result, 0))
+        && store
+            .backend()
+            .bucket(Bucket::Key)
+            .into_iter()
+            .filter(is_kept)
+            .eq(history.filter(is_kept))
+        && store.backend().bucket(Bucket::Lease) == leases
+}
+
+fn holds(proof: &Proof, truth: &Truth, result: &DataDir) -> bool {
+    let Status::Proved { through: Through::Entry(index), .. } = proof.status else { return true };
+    is_true(truth, result, index)
+}
+
+/// Returns the outcome of a repair for the table, or a false proof.
+fn outcome(truth: &Truth, input: &DataDir, witnesses: &[Witness]) -> Result<&'static str, String> {
+    let mut found = input.verify(None);
+    input.prove(&mut found, witnesses);
+    if !holds(found.proof.as_ref().unwrap(), truth, input) {
+        return Err(format!("verify: {found:?}"));
+    }
+    let Ok(repaired) = input.repair_with(witnesses, None, 0, Vec::new()) else {
+        return Ok("refused");
+    };
+    let result = directory(repaired.files);
+    let is_exact = || {
+        let intact = directory(truth.files.clone()).state().unwrap().applied_index();
+        is_true(truth, &result, intact.max(result.state().unwrap().applied_index()))
+    };
+    match repaired.proof.status {
+        Status::Proved { .. } if holds(&repaired.proof, truth, &result) => Ok("proved"),
+        Status::Proved { .. } => Err(format!("repair: {:?} {:?}", repaired.proof, repaired.done)),
+        Status::Lost { .. } => Ok(if is_exact() { "lost, exact" } else { "lost, wrong" }),
+        Status::Unproved { .. } => {
+            Ok(if is_exact() { "not proved, exact" } else { "not proved, wrong" })
+        }
+    }
+}
+
+/// With `--nocapture`, it prints the table in the reference.
+#[test]
+fn generated_proofs_equal_the_truth_at_their_entry() {
+    let seeds = reference::range("SEEDS", 0..reference::by_tier(60, 2000));
+    let (mut table, mut failures) = (BTreeMap::new(), Vec::new());
+    let first = seeds.start / CASES_PER_HISTORY;
+    let mut foreign = Truth::new(first.wrapping_sub(1));
+    for history in first..seeds.end.div_ceil(CASES_PER_HISTORY) {
+        let truth = Truth::new(history);
+        let kinds = [
+            Evidence::None,
+            Evidence::None,
+            Evidence::Backup,
+            Evidence::Foreign,
+            Evidence::Members,
+            Evidence::DamagedMember,
+        ];
+        for seed in seeds.clone().filter(|seed| seed / CASES_PER_HISTORY == history) {
+            let random = &mut Random::new(!seed);
+            let Ok(input) = DataDir::from_files(damaged(&truth, random)) else { continue };
+            super::keep(input.files());
+            let evidence = random.pick(&kinds[..4 + truth.others.len()]);
+            match outcome(&truth, &input, &witnesses(evidence, &truth, &foreign, random)) {
+                Ok(outcome) => *table.entry((evidence, outcome)).or_insert(0) += 1,
+                Err(wrong) => {
+                    failures
+                        .push(format!("seed {seed}, {evidence:?}: {wrong}\n  {:?}", truth.plan));
+                }
+            }
+        }
+        foreign = truth;
+    }
+    println!("{table:?}");
+    assert!(failures.is_empty(), "{} false proofs:\n{}", failures.len(), failures.join("\n"));
+}
+
+/// Keeps the checker useful. The damage only destroys rows, because a changed row that stays valid can contradict the WAL.
+#[test]
+fn generated_proofs_follow_from_a_complete_wal_or_a_fitting_backup() {
+    super::check_histories(0..reference::by_tier(60, 1000), |truth, _, random| {
+        let first = directory(truth.files.clone()).inspect().wal?.first_index?;
+        let backup = directory(vec![as_backup(&truth.databases[0])]);
+        let state = backup.state().ok()?;
+        // Without a database, only a put that both have ties the backup to the WAL.
+        let mut puts = listed(&backup, 0)
+            .into_iter()
+            .filter(|it| it.mod_revision >= state.store().compact_revision());
+        let fits = puts.any(|put| {
+            truth
+                .rows
+                .iter()
+                .any(|(name, it)| main_of(name) == put.mod_revision && it.index >= first)
+        });
+        let witnesses =
+            if first == 1 { Vec::new() } else { fits.then_some(vec![("backup".into(), backup)])? };
+        let (mut files, page) = (truth.files.clone(), random.below(12) * 4096);
+        let change = match random.below(4) {
+            0 => damage::Change::Remove,
+            1 => damage::Change::Truncate(page),
+            _ => damage::Change::Fill(page..page + 4096, 0),
+        };
+        Damage { path: DB.into(), change: change.clone() }.apply(&mut files);
+        Some(match directory(files).repair_with(&witnesses, None, 0, Vec::new()) {
+            Ok(it)
+                if it.proof.is_proved()
+                    && holds(&it.proof, truth, &directory(it.files.clone())) =>
+            {
+                Ok(())
+            }
+            other => Err(format!("{change:?}: {:?}", other.map(|it| (it.proof, it.warnings)))),
+        })
+    });
+}

@@ -1,0 +1,120 @@
+//! The verdicts on damaged directories of real etcd, whose true keys are known.
+
+use std::fs::File;
+
+use etcd_datadir::{DataDir, Repaired};
+use files::NewFiles;
+use serde_json::{Map, Value, json};
+
+use crate::corpus;
+use crate::fixtures::{DB, as_backup, listed, restored};
+use crate::machine::{Machine, changed, directory};
+
+fn repair(name: &str) -> Option<Repaired> {
+    Some(corpus::open(&reference::data("reports6")?, name).repair(None, 0, Vec::new()).unwrap())
+}
+
+fn verdict_of_verify(input: &DataDir) -> String {
+    let mut found = input.verify(None);
+    input.prove(&mut found, &[]);
+    found.proof.unwrap().line().to_string()
+}
+
+#[test]
+fn verdicts_prove_only_what_real_etcd_had() {
+    let Some(folder) = reference::data("reports6") else { return };
+    let expected =
+        flate2::read::GzDecoder::new(File::open(folder.join("expected.json.gz")).unwrap());
+    let expected: Map<String, Value> = serde_json::from_reader(expected).unwrap();
+    let mut proved = Vec::new();
+    for (name, truth) in &expected {
+        let input = corpus::open(&folder, name);
+        assert!(!verdict_of_verify(&input).starts_with("Proved"), "{name}");
+        let repaired = input.repair(None, 0, Vec::new()).ok();
+        let is_claimed = |it: &Repaired| {
+            it.proof.is_proved() || it.proof.notes.concat().contains("what the server had")
+        };
+        let Some(repaired) = repaired.filter(is_claimed) else { continue };
+        let keys = listed(&directory(repaired.files), 0).into_iter().map(|kv| {
+            let mut crc = flate2::Crc::new();
+            crc.update(&kv.value);
+            let fields =
+                json!([crc.sum(), kv.create_revision, kv.mod_revision, kv.version, kv.lease]);
+            (String::from_utf8_lossy(&kv.key).into_owned(), fields)
+        });
+        assert_eq!(
+            Value::Object(keys.collect()),
+            truth["states"][repaired.served.unwrap().to_string()],
+            "{name}"
+        );
+        proved.push(name);
+    }
+    assert_eq!(proved, ["copy-with-complete-wal"]);
+}
+
+#[test]
+fn verdicts_name_the_consequences_in_the_last_line() {
+    for (name, start, part) in [
+        ("history-restarts", "Lost", "the result ends at revision 151"),
+        ("copy-skips-two-puts", "Not proved", "`--with`"),
+        ("entries-applied-twice", "Not proved", "Keys may be missing or wrong"),
+        ("flip-with-intact-copy", "Not proved", "copies that differ: /app/jobs/02"),
+        ("leases-dropped", "Lost", "will never expire: /app/"),
+        ("authentication-off", "Lost", "Authentication is now off"),
+        ("old-leaf", "Lost", "are back: /app/nodes/01, /app/nodes/14"),
+        ("two-holes", "Lost", "are back: /app/"),
+        ("other-keys-named", "Lost", "an unknown number of keys"),
+        ("exact-but-alarming", "Not proved", "chain is broken"),
+    ] {
+        let Some(repaired) = repair(name) else { return };
+        let lines = NewFiles::from(repaired).notes();
+        let last = lines.last().unwrap().to_string();
+        assert!(last.starts_with(start) && last.contains(part), "{name}: {last}");
+        assert!(lines.len() < 25, "{name} has {} lines", lines.len());
+    }
+}
+
+#[test]
+fn verdicts_remember_a_repair_that_lost_keys() {
+    let Some(repaired) = repair("loss-forgotten") else { return };
+    let verdict = verdict_of_verify(&directory(repaired.files));
+    assert!(verdict.starts_with("Lost: an earlier repair may have lost keys"), "{verdict}");
+}
+
+/// The backup of a server that has put a value into three keys.
+fn backup_with(value: &str) -> DataDir {
+    let mut machine = Machine::boot(&[]);
+    for key in ["a", "b", "c"] {
+        machine.put(key, value);
+    }
+    directory(vec![as_backup(machine.files().iter().find(|file| file.path == DB).unwrap())])
+}
+
+#[test]
+fn verdicts_do_not_take_the_new_digest_of_a_damaged_backup_for_a_proof() {
+    let backup = backup_with("original");
+    assert!(verdict_of_verify(&backup).starts_with("Proved"));
+    let flipped = changed(&backup.files()[0], |bytes| {
+        let at = memchr::memmem::rfind(bytes, b"original").unwrap();
+        bytes[at] ^= 1;
+    });
+    let repaired = directory(vec![flipped]).repair(None, 0, Vec::new()).unwrap();
+    assert!(!repaired.proof.is_proved());
+    assert_eq!(
+        verdict_of_verify(&directory(repaired.files)),
+        "Not proved: it comes from a repair that was not proved"
+    );
+}
+
+#[test]
+fn verdicts_accept_the_backup_of_a_restore_and_name_another() {
+    let mut machine = Machine::boot(&restored(&backup_with("first")));
+    machine.put("d", "later");
+    let input = directory(machine.files());
+    let with = |value| {
+        input.repair_with(&[("old.db".into(), backup_with(value))], None, 0, Vec::new()).unwrap()
+    };
+    assert!(with("first").proof.is_proved(), "{:?}", with("first").warnings);
+    let other = with("other");
+    assert!(!other.proof.is_proved() && other.warnings.concat().contains("old.db proves nothing"));
+}

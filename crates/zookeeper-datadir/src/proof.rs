@@ -1,0 +1,112 @@
+//! The checker, which decides whether a tree is proved.
+//!
+//! Every snapshot and record has a checksum, and zxids are consecutive within an epoch. A tree is therefore proved if the
+//! log continues its snapshot without a gap, and every digest matches. Only a digest shows that an epoch has all its
+//! transactions. Another member proves a tree that it has at the same zxid.
+
+use files::report::{Basis, Proof, Served, Status, Through, Verification};
+use phrase::{Phrase, Say, say};
+use zookeeper::database::Restored;
+use zookeeper::txnlog::Replay;
+
+use super::{DataDir, diff};
+
+/// A backup or another member's directory, and the name by which reports call it.
+pub type Witness = (String, DataDir);
+
+impl DataDir {
+    /// Adds the [`Proof`] to the findings of [`DataDir::verify`], and a warning for each witness that does not fit.
+    pub fn prove(&self, found: &mut Verification, witnesses: &[Witness]) {
+        let is_served =
+            |it: &Restored| found.served == Some(Served::Transaction(it.database.last_processed));
+        found.proof = Some(match self.state().ok().filter(is_served) {
+            _ if !found.lost.is_empty() => {
+                Proof::lost(say!("a server would start without the data that is marked LOST"))
+            }
+            Some(restored) if found.is_clean() => {
+                with_witnesses(self.check(&restored), &restored, witnesses, &mut found.warnings)
+            }
+            Some(_) | None => Proof::unproved(say!(
+                "these files have problems. `repair` checks the data that it keeps"
+            )),
+        });
+    }
+
+    /// Judges the state that was restored from this directory.
+    pub(super) fn check(&self, restored: &Restored) -> Proof {
+        let last = restored.last();
+        if let Some((after, next)) = restored.gaps.first() {
+            return Proof::lost(say!("the transactions between {after} and {next} are missing"));
+        }
+        let start = restored.complete_until;
+        let crosses_epochs = start.epoch() < last.epoch();
+        let doubt = if let Some(zxid) = restored.mismatches.first() {
+            say!("the tree does not match the digest of transaction {zxid}")
+        } else if let Some(zxid) = restored.out_of_order {
+            say!("transaction {zxid} is out of order")
+        } else if !restored.is_complete()
+            || !restored.database.tree.clone().close_without_acl().is_empty()
+        {
+            say!("the log lacks transactions that the snapshot needs")
+        } else if crosses_epochs && !self.has_last_digest(restored) {
+            say!("no digest shows that each epoch has all its transactions")
+        } else if self.has_doubtful_copies() {
+            say!("copies of the log differ")
+        } else {
+            let limit = crosses_epochs
+                .then(|| say!("Digests do not cover the sessions at the end of an epoch"));
+            return Proof::proved(Basis::Digest, Through::Transaction(last)).noting(limit);
+        };
+        unproved(&doubt)
+    }
+
+    pub(super) fn has_doubtful_copies(&self) -> bool {
+        self.strays.as_ref().is_some_and(|strays| !strays.doubts().is_empty())
+    }
+
+    /// Whether the last digest in the last epoch is that of the tree. Transactions that change no znode may have none.
+    fn has_last_digest(&self, restored: &Restored) -> bool {
+        let mut log = Replay::new(&self.plain().database.logs, restored.complete_until.next())
+            .with_length_max(i32::MAX);
+        let logged = std::iter::from_fn(|| Some(log.read().ok()??.logged));
+        let last = logged.filter(|it| {
+            it.header.zxid.epoch() == restored.last().epoch() && it.header.zxid <= restored.last()
+        });
+        let last = last.filter_map(|it| Some((it.header.zxid, it.digest?))).max();
+        last.is_some_and(|(_, digest)| digest == restored.database.tree.digest())
+    }
+}
+
+pub(super) fn unproved(doubt: &Phrase) -> Proof {
+    Proof::unproved(say!(
+        "{doubt}. Znodes may be missing or wrong. To check them, pass another member to `--with`"
+    ))
+}
+
+/// Lets witnesses whose own state is proved confirm a tree.
+pub(super) fn with_witnesses(
+    own: Proof,
+    restored: &Restored,
+    witnesses: &[Witness],
+    warnings: &mut Vec<Phrase>,
+) -> Proof {
+    let (mut proof, last) = (own, restored.last());
+    for (name, other) in witnesses {
+        let reason = match other.state_at(last) {
+            Err(error) => error.say(),
+            Ok(theirs) if !other.check(&theirs).is_proved() => say!("its own tree is not proved"),
+            Ok(theirs) if diff(&restored.database.tree, &theirs.database.tree).next().is_some() => {
+                say!("it has another tree at transaction {last}")
+            }
+            Ok(_) => {
+                if matches!(proof.status, Status::Unproved { .. }) {
+                    proof = Proof::proved(Basis::Member, Through::Transaction(last));
+                    proof.notes.push(say!("The members may share a received or restored snapshot, and any damage in it"));
+                }
+                continue;
+            }
+        };
+        warnings.push(say!("{name} proves nothing: {reason}"));
+    }
+    proof
+}
