@@ -136,10 +136,9 @@ async function shrink(visitor) {
   const { page } = visitor;
   await press(visitor, "Write 100");
   await over(visitor);
-  const log = await width(page, ".memory-log .used");
   await press(visitor, "Compact the log");
   await walk(visitor);
-  check((await width(page, ".memory-log .used")) < log / 10, "the log has shrunk");
+  check((await width(page, ".memory-log .used")) < (await width(page, ".memory-log .gauge svg")) / 10, "the log has shrunk");
   const [file, used] = [await width(page, ".database .page-file g"), await page.locator(".page-file g > :not(.is-free)").count()];
   await press(visitor, "Compact keys");
   await walk(visitor);

@@ -287,6 +287,9 @@ async function refusedValue(visitor) {
   await button(page, "Write").click();
   await visitor.says("Shorten it");
   check((await field.inputValue()) === long, "the refused value is gone");
+  await visitor.press("Events");
+  await page.locator(".log-ends").waitFor({ state: "detached" });
+  check((await field.inputValue()) === long, "the drawer has emptied the field");
   await field.fill("short");
   await button(page, "Write").click();
   await visitor.says("pet=short");

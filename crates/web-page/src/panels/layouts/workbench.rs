@@ -83,7 +83,8 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
             if !page.is_embedded { <Client {stored} server={page.client_server()} /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
             if let Some(node) = selected { <ServerActions {node} {possible} {crash} has_client={page.client_server() == Some(node)} has_marked={!page.marked.is_empty()} /> }
-            { ends }
+            // Yew matches children by position. With one child less, the client's fields would lose their text.
+            { ends.unwrap_or_default() }
         </div>
     }
 }
