@@ -1,18 +1,21 @@
 //! Gives the verdict of `verify` on the data that etcd would serve, and explains why data is not proved.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use files::report::{Basis, Proof, Through};
 use phrase::{Phrase, say};
 
-use crate::proof::{Checker, Replay, Witness};
+use crate::proof::{Checker, Replay, Source, Witness};
 use crate::read::release::release_of;
 use crate::read::rows::rows_at;
 use crate::read::wal::log_outline;
 use crate::read::whole_history;
 use crate::read::writes::named;
 use crate::verify::{scan, sequence};
-use crate::{DataDir, Kind, State, Verdict, Verification};
+use crate::{DamageAt, DamageKind, DataDir, Kind, State, Verdict, Verification};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
+use etcd::restore::DATABASE;
 
 impl DataDir {
     /// Adds the [`Proof`] to the findings of [`DataDir::verify`], and a warning for each witness that does not fit.
@@ -28,7 +31,7 @@ impl DataDir {
             Ok(()) | Err(_) => of_member(self, found, witnesses),
         };
         found.proof = Some(if !found.lost.is_empty() {
-            Proof::lost(say!("a server would start without the data that is marked LOST"))
+            Proof::lost(say!("a server would drop what is marked LOST"))
         } else if has_repair_losses(self) && !proof.is_proved() {
             Proof::lost(say!("an earlier repair may have lost keys"))
         } else {
@@ -38,27 +41,57 @@ impl DataDir {
 }
 
 fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness]) -> Proof {
-    let checker = Checker::new(
+    let mut checker = Checker::new(
         directory,
         &scan(directory.segments()),
         witnesses,
         release_of(directory).rules(),
     );
     found.warnings.extend(checker.unfit.iter().cloned());
-    let Some(source) = checker.best() else { return unproved(&checker) };
+    if let Some(loss) = checker.later_backup(witnesses) {
+        return Proof::lost(loss);
+    }
+    if checker.best().is_none() {
+        return unproved(&checker);
+    }
     let is_usable =
         found.verdict != Verdict::Refuses && found.damage.iter().all(|it| !it.file.ends_with("db"));
     let state = is_usable.then(|| directory.state().ok()).flatten();
     let state = state.filter(|state| Some(state.store().revision()) == found.revision());
-    match state.and_then(|state| checker.confirm(&proposed(&state))) {
-        Some(proof) => proof,
-        None if source.is_proved => Proof::unproved(say!(
-            "{} does not confirm these files as they are. `repair` can rebuild the data from it through entry {}",
-            source.name(),
-            source.state.index
-        )),
-        None => unproved(&checker),
+    let state = state.as_ref().map(proposed);
+    if let Some(state) = &state {
+        if let Some(proof) = checker.confirm(state) {
+            return proof;
+        }
+        checker.hear(state);
     }
+    match checker.best().filter(|source| source.is_proved) {
+        Some(source) => {
+            found.damage.extend(state.and_then(|state| wrong_rows(&state, source)));
+            Proof::unproved(say!(
+                "{} does not confirm these files as they are. `repair` can rebuild the data from it through entry {}",
+                source.name(),
+                source.state.index
+            ))
+        }
+        None if state.is_some() => unproved(&checker),
+        None => Proof::unproved(say!(
+            "these files have problems. `repair` checks the data that it keeps"
+        )),
+    }
+}
+
+/// Names the keys whose rows differ from a proved source.
+fn wrong_rows(state: &Replay, source: &Source<'_>) -> Option<DamageAt> {
+    let mut keys = BTreeSet::new();
+    source.state.store().backend().each(Bucket::Key, &mut |name, row| {
+        if state.store().backend().get(Bucket::Key, name).is_some_and(|own| own != row) {
+            keys.extend(Row::read(row).map(|row| Bytes::copy_from_slice(row.key)));
+        }
+    });
+    let detail = say!("{} has other data for {}", source.name(), named(&Vec::from_iter(&keys)));
+    let record = say!("part of a directory" => "the database");
+    (!keys.is_empty()).then(|| DamageAt::new(DATABASE, (0, 0), DamageKind::Value, record, detail))
 }
 
 /// Judges a snapshot file or a bare database.

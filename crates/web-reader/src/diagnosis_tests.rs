@@ -125,7 +125,7 @@ fn the_picture_shows_the_flipped_bit_before_and_after_the_repair() {
 
 #[test]
 fn a_repair_that_drops_a_torn_record_does_not_claim_that_nothing_was_lost() {
-    for (engine, end) in [("etcd", "through entry 20."), ("zookeeper", "through transaction 0x")] {
+    for (engine, end) in [("etcd", "through entry 21."), ("zookeeper", "through transaction 0x")] {
         let mut session = session(sample(engine, "torn").files());
         diagnosis(&mut session);
         let (copy, _) = repair(&mut session).expect("the tail is cut off");
@@ -145,7 +145,11 @@ fn repair_with_a_warning_does_not_claim_that_nothing_was_lost() {
     diagnosis(&mut session);
     let (copy, has_losses) = repair(&mut session).expect("the bytes are cut off");
     assert!(!has_losses);
-    assert!(copy.explanation.starts_with("Read the warnings below"), "{}", copy.explanation);
+    assert!(
+        copy.explanation.contains("may have had later writes. Read the warnings below"),
+        "{}",
+        copy.explanation
+    );
 }
 
 #[test]

@@ -21,7 +21,7 @@ impl DataDir {
             |it: &Restored| found.served == Some(Served::Transaction(it.database.last_processed));
         found.proof = Some(match self.state().ok().filter(is_served) {
             _ if !found.lost.is_empty() => {
-                Proof::lost(say!("a server would start without the data that is marked LOST"))
+                Proof::lost(say!("a server would drop what is marked LOST"))
             }
             Some(restored) if found.is_clean() => {
                 with_witnesses(self.check(&restored), &restored, witnesses, &mut found.warnings)
@@ -64,7 +64,7 @@ impl DataDir {
         self.strays.as_ref().is_some_and(|strays| !strays.doubts().is_empty())
     }
 
-    /// Whether the last digest in the last epoch is that of the tree. Transactions that change no znode may have none.
+    /// Whether the last digest in the last epoch matches the tree. Transactions that change no znode may have none.
     fn has_last_digest(&self, restored: &Restored) -> bool {
         let mut log = Replay::new(&self.plain().database.logs, restored.complete_until.next())
             .with_length_max(i32::MAX);

@@ -17,7 +17,7 @@ use phrase::{Phrase, say};
 
 use self::chain::Chain;
 pub(crate) use self::replay::Replay;
-use self::sources::{Member, intact_store};
+use self::sources::{Member, continues, intact_store};
 use crate::verify::{Scan, scan};
 use crate::{DataDir, Kind};
 use etcd::mvcc::Rules;
@@ -115,11 +115,24 @@ impl<'a> Checker<'a> {
         })
     }
 
-    /// Of two members that agree, the one that is ahead is proved.
+    /// If two members agree, the one that is ahead is proved.
     fn add(&mut self, mut source: Source<'a>) {
         self.hear(&source.state);
         source.is_proved = source.is_proved
             || self.sources.iter().any(|other| self.leads_to(&other.state, &source).is_some());
+        for other in self.sources.iter().filter(|other| !(other.is_proved && source.is_proved)) {
+            if self
+                .leads_to(&other.state, &source)
+                .or_else(|| self.leads_to(&source.state, other))
+                .is_none()
+            {
+                self.unfit.push(say!(
+                    "{} and {} do not confirm each other",
+                    other.name(),
+                    source.name()
+                ));
+            }
+        }
         self.sources.push(source);
     }
 
@@ -156,6 +169,20 @@ impl<'a> Checker<'a> {
     /// The state at the end of a complete WAL that ends before the database, as in a copy of a running server.
     pub(crate) fn earlier(&self) -> Option<Source<'a>> {
         Some(Source::new(self.members[0].by_shorter_wal()?, Basis::CompleteWal, None))
+    }
+
+    /// Describes the loss if a backup has later writes than the best source.
+    pub(crate) fn later_backup(&self, witnesses: &[Witness]) -> Option<Phrase> {
+        let best = &self.best()?.state;
+        let (name, _) = witnesses
+            .iter()
+            .find(|(_, it)| it.kind() == Kind::EtcdSnapshot && continues(it, best))?;
+        Some(say!("{name} has later writes than the WAL. Restore that backup instead"))
+    }
+
+    /// Whether damage follows the last entry in the directory's checksum chain.
+    pub(crate) fn ends_at_damage(&self) -> bool {
+        self.members[0].chain.ends_at_damage
     }
 
     /// The last entry in the directory's checksum chain.

@@ -145,7 +145,7 @@ impl Remains {
                 }
                 _ if revision > end => {
                     return Err(say!(
-                        "the database has revision {revision}, but the replay ends at revision {end}"
+                        "the database continues after revision {end}, where the replay ends"
                     ));
                 }
                 _ => return Err(other_write(revision)),
@@ -204,6 +204,6 @@ fn contents(row: &[u8]) -> Contents {
     (row.len(), digest(row))
 }
 
-fn other_write(revision: i64) -> Phrase {
+pub(super) fn other_write(revision: i64) -> Phrase {
     say!("the database has another write at revision {revision}")
 }

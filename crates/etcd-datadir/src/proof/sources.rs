@@ -1,23 +1,26 @@
 //! Replays a WAL from each kind of evidence: an empty store, a backup, or another member. An error says why the evidence
 //! proves nothing.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use phrase::{Phrase, Say, say};
 
 use super::Replay;
 use super::chain::Chain;
-use super::remains::Remains;
+use super::remains::{Remains, other_write};
 use crate::read::backend::check_digest;
+use crate::read::differences::{has_old_page, is_filled};
+use crate::read::leaves::each_whole_row;
 use crate::read::request::v3_request;
-use crate::read::rows::digest;
+use crate::read::rows::{digest, is_a_bit_away};
 use crate::read::unloaded::is_write;
 use crate::read::writes::{Writes, may_have_refused};
 use crate::read::{members, whole_history};
 use crate::verify::sequence::KNOWN_FLAWS;
 use crate::{DataDir, Kind};
 use etcd::membership::Cluster;
+use etcd::mvcc::revision::StoredRevision;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
 
 /// The number of a backup's last puts that are looked up in the WAL.
@@ -91,6 +94,7 @@ impl Member<'_> {
     ) -> Result<Replay, Phrase> {
         let (mut remains, revision, since) =
             (Remains::of(self.directory), store.revision(), store.compact_revision());
+        let rows = store.backend().clone();
         let backup = Replay::of(store);
         remains.take_all(&backup);
         let shared = remains.matching;
@@ -98,8 +102,31 @@ impl Member<'_> {
         let is_linked = is_linked
             || remains.matching > shared
             || (shared > 0 && replay.store().revision() == revision);
-        remains.judge(replay.store(), since)?;
+        self.check_damage(&rows, remains.judge(replay.store(), since)?)?;
         is_linked.then_some(replay).ok_or_else(unrelated)
+    }
+
+    /// A backup has no request IDs, so it may be from a cluster with the same flags and almost the same writes. Fails unless
+    /// the rows of the `differing` revisions have only a flipped bit, filled bytes or an old page.
+    fn check_damage(&self, backup: &FileBackend, differing: Vec<i64>) -> Result<(), Phrase> {
+        let (differing, mut other) = (BTreeSet::from_iter(differing), None);
+        let Some(file) = self.directory.backend().ok().filter(|_| !differing.is_empty()) else {
+            return Ok(());
+        };
+        each_whole_row(&file, &mut |StoredRevision { revision, tombstone }, row| {
+            let name: &[u8] =
+                if tombstone { &revision.to_tombstone_bytes() } else { &revision.to_bytes() };
+            let is_damage = |saved: Bytes| {
+                saved == row
+                    || [is_a_bit_away, is_filled, has_old_page].iter().any(|is| is(row, &saved))
+            };
+            if differing.contains(&revision.main)
+                && !backup.get(Bucket::Key, name).is_none_or(is_damage)
+            {
+                other = Some(revision.main);
+            }
+        });
+        other.map_or(Ok(()), |revision| Err(other_write(revision)))
     }
 
     /// Whether the entries up to a backup's index have its last puts in order, and no other put that must have succeeded.
@@ -217,10 +244,26 @@ impl Member<'_> {
     pub(super) fn compare(&self, other: &Replay, is_linked: bool) -> Result<Vec<i64>, Phrase> {
         let mut remains = Remains::of(self.directory);
         remains.take_all(other);
-        let is_linked = is_linked || remains.matching > 0;
+        let shares_rows = remains.matching > 0;
         let differing = remains.judge(other.store(), other.store().compact_revision())?;
-        is_linked.then_some(differing).ok_or_else(unrelated)
+        if !is_linked {
+            self.check_damage(other.store().backend(), differing.clone())?;
+        }
+        (is_linked || shares_rows).then_some(differing).ok_or_else(unrelated)
     }
+}
+
+/// Whether a backup has the rows of a state, and later revisions.
+pub(super) fn continues(backup: &DataDir, state: &Replay) -> bool {
+    let (store, mut remains) = (state.store(), Remains::of(backup));
+    remains.truncate(store.revision());
+    remains.take_all(state);
+    remains.matching > 0
+        && remains
+            .judge(store, store.compact_revision())
+            .is_ok_and(|differing| differing.is_empty())
+        && intact_store(backup, store.rules())
+            .is_ok_and(|later| later.revision() > store.revision())
 }
 
 /// Opens the database of a backup or a member, unless it is known to be damaged.

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use files::report::Proof;
+use files::report::{Proof, Status, Through};
 use phrase::{Phrase, say};
 
 use super::rebuild::read_log;
@@ -47,6 +47,8 @@ struct Evidence {
     last_kept: i64,
     /// Whether the WAL has the last entry that the result has applied.
     has_last_entry: bool,
+    /// Whether the result is known to lack rows.
+    lacks_rows: bool,
     /// A warning if the result has lost its authentication.
     authentication: Option<Phrase>,
 }
@@ -130,8 +132,11 @@ fn conclude(
     } else {
         repaired.loss.take()
     };
+    if let Status::Proved { through: Through::Entry(index), .. } = repaired.proof.status {
+        repaired.proof.notes.push(say!("The result is what the server had at entry {}", index));
+    }
     let notes = [
-        evidence.authentication.clone(),
+        evidence.authentication.clone().filter(|_| !repaired.proof.is_proved()),
         consequences::lost_leases(kept, result),
         consequences::returned(kept, &evidence.rows, &evidence.writes, loss.is_some()),
         consequences::differing_copies(input, result),
@@ -239,6 +244,7 @@ impl Evidence {
             compacted: compacted(backend),
             last_kept: result.store().revision(),
             has_last_entry,
+            lacks_rows: sequence::has_repair_losses(backend),
             authentication: consequences::authentication(input, &entries, backend),
         }
     }
@@ -304,7 +310,8 @@ impl Evidence {
                 Some(previous) if previous == modified && is_last => Some(Behind::Certainly),
                 None if write.is_unconditional && is_last => Some(Behind::Certainly),
                 // The stored row may come from an entry that the WAL has lost.
-                Some(_) | None => (is_last || store.get(key).is_none()).then_some(Behind::Perhaps),
+                Some(_) | None => (is_last || self.lacks_rows || store.get(key).is_none())
+                    .then_some(Behind::Perhaps),
             }
         };
         let replaced = next.filter(|next| !is_stored(next)).map(|_| Behind::Perhaps);

@@ -14,7 +14,7 @@ use crate::read::writes::named;
 use etcd::auth::is_enabled;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
 
-/// Warns if authentication is off in the result, and was or may have been on. `entries` are those of the input.
+/// Warns if authentication is off in the result, and was or may have been on. `entries` is the input's log.
 pub(super) fn authentication(
     input: &DataDir,
     entries: &[raft::Entry],

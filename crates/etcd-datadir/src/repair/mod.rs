@@ -39,7 +39,7 @@ mod trial;
 mod twin_rows;
 
 use files::NewFiles;
-use files::report::{Proof, Served};
+use files::report::{Basis, Proof, Served, Status};
 use phrase::{Phrase, Say, Text, say, text};
 
 use self::copy::{cut, if_clean, unless_disproved};
@@ -270,12 +270,18 @@ fn of_member(
     let mut repaired = checked(repaired, release, is_patch_known)?;
     if verify::is_cut_short(corrected, scan) {
         repaired.discarded.push(missing_end(scan));
+        repaired.loss.get_or_insert_with(|| say!("the end of the WAL file is missing"));
         repaired.lacks_entries = true;
     }
-    repaired.warnings.extend(unreadable_end(scan).into_iter().chain(checker.unfit));
-    if repaired.lacks_entries || unreadable_end(scan).is_some() {
+    repaired.loss = checker.later_backup(witnesses).or(repaired.loss);
+    let is_from_member = matches!(repaired.proof.status, Status::Proved { by: Basis::Member, .. });
+    if repaired.lacks_entries || (checker.ends_at_damage() && !is_from_member) {
         repaired.proof.notes.push(say!("The WAL may have had later writes"));
+        repaired.proof.notes.extend(repaired.is_one_of_several.then(|| {
+            say!("If so, etcd panics in the running cluster, and you must replace the member")
+        }));
     }
+    repaired.warnings.extend(unreadable_end(scan).into_iter().chain(checker.unfit));
     if repaired.lacks_entries && repaired.is_one_of_several {
         repaired.warnings.push(REJOIN.into());
     }

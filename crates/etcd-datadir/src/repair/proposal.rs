@@ -106,11 +106,6 @@ impl<'a> Proposal<'a> {
             && own.live().ne(proved.live());
         let mut earlier = Proposal::of_source(&source).filter(|_| is_worse)?;
         earlier.report.loss = Some(LOST_ENTRIES.into());
-        earlier
-            .report
-            .proof
-            .notes
-            .push(say!("The result is what the server had at entry {}", source.state.index));
         Some(earlier)
     }
 

@@ -90,7 +90,7 @@ fn layers_keep_the_checker_apart_from_every_inference() {
                 "{file:?} imports {name}"
             );
         }
-        // Of `verify`, it may use the scan of the checksum chain.
+        // It may use the scan of the checksum chain in `verify`.
         for line in text.lines().filter(|line| line.contains("crate::verify")) {
             assert!(line.contains("Scan") || line.contains("KNOWN_FLAWS"), "{file:?}: {line}");
         }

@@ -2,12 +2,12 @@
 
 use std::fs::File;
 
-use etcd_datadir::{DataDir, Repaired};
+use etcd_datadir::{DataDir, DataFile, Repaired};
 use files::NewFiles;
 use serde_json::{Map, Value, json};
 
 use crate::corpus;
-use crate::fixtures::{DB, as_backup, listed, restored};
+use crate::fixtures::{DB, as_backup, listed, restored, with_db_changed};
 use crate::machine::{Machine, changed, directory};
 
 fn repair(name: &str) -> Option<Repaired> {
@@ -75,6 +75,14 @@ fn verdicts_name_the_consequences_in_the_last_line() {
 }
 
 #[test]
+fn verdicts_come_with_the_keys_whose_last_write_is_before_a_hole() {
+    let Some(repaired) = repair("two-holes") else { return };
+    for key in ["nodes/10", "nodes/14", "nodes/19", "nodes/29", "users/20"] {
+        assert!(repaired.warnings.concat().contains(key), "{key}: {:?}", repaired.warnings);
+    }
+}
+
+#[test]
 fn verdicts_remember_a_repair_that_lost_keys() {
     let Some(repaired) = repair("loss-forgotten") else { return };
     let verdict = verdict_of_verify(&directory(repaired.files));
@@ -87,7 +95,11 @@ fn backup_with(value: &str) -> DataDir {
     for key in ["a", "b", "c"] {
         machine.put(key, value);
     }
-    directory(vec![as_backup(machine.files().iter().find(|file| file.path == DB).unwrap())])
+    backup_of(&machine.files())
+}
+
+fn backup_of(files: &[DataFile]) -> DataDir {
+    directory(vec![as_backup(files.iter().find(|file| file.path == DB).unwrap())])
 }
 
 #[test]
@@ -117,4 +129,40 @@ fn verdicts_accept_the_backup_of_a_restore_and_name_another() {
     assert!(with("first").proof.is_proved(), "{:?}", with("first").warnings);
     let other = with("other");
     assert!(!other.proof.is_proved() && other.warnings.concat().contains("old.db proves nothing"));
+}
+
+#[test]
+fn verdicts_of_verify_name_a_value_that_only_the_backup_shows_to_be_damaged() {
+    let mut machine = Machine::boot(&[]);
+    for key in ["first", "second", "third"] {
+        machine.put(key, &key.to_uppercase());
+    }
+    let backup = backup_of(&machine.files());
+    let mut machine = Machine::boot(&restored(&backup));
+    machine.put("d", "later");
+    let input = directory(with_db_changed(machine.files(), b"SECOND", |value| value[0] ^= 1));
+    let mut found = input.verify(None);
+    assert!(found.is_clean());
+    input.prove(&mut found, &[("old.db".into(), backup)]);
+    assert!(
+        found.damage.iter().any(|it| &*it.detail == "old.db has other data for second"),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn verdicts_count_the_later_writes_of_a_backup_as_lost() {
+    let mut machine = Machine::boot(&[]);
+    machine.put("a", "early");
+    let early = machine.files();
+    let mut machine = Machine::boot(&early);
+    (0..40).for_each(|_| machine.tick());
+    machine.put("b", "late");
+    let verdict = |backup| {
+        let repaired =
+            directory(early.clone()).repair_with(&[("new.db".into(), backup)], None, 0, Vec::new());
+        repaired.unwrap().proof.line().to_string()
+    };
+    assert!(verdict(backup_of(&machine.files())).starts_with("Lost: new.db has later writes"));
+    assert!(verdict(backup_with("foreign")).starts_with("Proved"));
 }

@@ -122,8 +122,8 @@ impl User {
                 .unwrap()
                 .map(|one| (one.offset, one.length))
                 .collect();
-            let end = records.last().map(|(offset, length)| offset + length);
-            assert_eq!((log.records, Some(log.used_bytes)), (records.len() as u64, end), "{stage}");
+            let end = records.last().map_or(0, |(offset, length)| offset + length);
+            assert_eq!((log.records, log.used_bytes), (records.len() as u64, end), "{stage}");
             assert!(
                 log.slices.iter().all(|one| records.contains(&(one.offset, one.length))),
                 "{stage}"

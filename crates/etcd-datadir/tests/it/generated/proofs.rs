@@ -132,7 +132,15 @@ fn outcome(truth: &Truth, input: &DataDir, witnesses: &[Witness]) -> Result<&'st
 /// With `--nocapture`, it prints the table in the reference.
 #[test]
 fn generated_proofs_equal_the_truth_at_their_entry() {
-    let seeds = reference::range("SEEDS", 0..reference::by_tier(60, 2000));
+    check(reference::range("SEEDS", 0..reference::by_tier(60, 2000)));
+}
+
+#[test]
+fn generated_proofs_reject_the_backup_of_a_cluster_with_almost_the_same_writes() {
+    check(100_966..100_967);
+}
+
+fn check(seeds: std::ops::Range<u64>) {
     let (mut table, mut failures) = (BTreeMap::new(), Vec::new());
     let first = seeds.start / CASES_PER_HISTORY;
     let mut foreign = Truth::new(first.wrapping_sub(1));
