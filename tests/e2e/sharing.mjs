@@ -31,10 +31,11 @@ async function offered(page, name) {
   return box.inputValue();
 }
 
-/** Plays a run until it violates an invariant, which opens the drawer. Returns the first violation. */
+/** Plays a run until it violates an invariant, with the drawer open. Returns the first violation. */
 async function broken(visitor) {
   const { page } = visitor;
   await visitor.call("load", UNLUCKY);
+  await visitor.drawer("invariants");
   await visitor.call("play", 10);
   await page.locator("#drawer").getByRole("heading", { name: /\d+ invariants? (is|are) violated/ }).waitFor();
   await visitor.call("pause");
