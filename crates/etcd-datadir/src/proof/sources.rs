@@ -15,6 +15,7 @@ use crate::read::leaves::each_whole_row;
 use crate::read::request::v3_request;
 use crate::read::rows::{digest, is_a_bit_away};
 use crate::read::unloaded::is_write;
+use crate::read::wal::Contents;
 use crate::read::writes::{Writes, may_have_refused};
 use crate::read::{members, whole_history};
 use crate::verify::sequence::KNOWN_FLAWS;
@@ -70,7 +71,13 @@ impl Member<'_> {
         }
         let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
         let is_linked = is_listed && self.has_last_puts_of(&store);
-        self.after_backup(store, cluster, is_linked)
+        let replay = self.after_backup(store, cluster, is_linked)?;
+        // The only voter applies all its entries. If the replay has stopped earlier, the backup lists other voters.
+        if replay.index < self.chain.last() && Contents::of(self.directory).is_lone(self.directory)
+        {
+            return Err(say!("it belongs to another cluster"));
+        }
+        Ok(replay)
     }
 
     /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.

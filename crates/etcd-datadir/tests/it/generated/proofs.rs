@@ -138,6 +138,7 @@ fn generated_proofs_equal_the_truth_at_their_entry() {
 #[test]
 fn generated_proofs_reject_the_backup_of_a_cluster_with_almost_the_same_writes() {
     check(100_966..100_967);
+    check(219_959..219_960);
 }
 
 fn check(seeds: std::ops::Range<u64>) {
