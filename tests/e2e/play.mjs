@@ -139,10 +139,11 @@ async function shrink(visitor) {
   await press(visitor, "Compact the log");
   await walk(visitor);
   check((await width(page, ".memory-log .used")) < (await width(page, ".memory-log .gauge svg")) / 10, "the log has shrunk");
-  const [file, used] = [await width(page, ".database .page-file g"), await page.locator(".page-file g > :not(.is-free)").count()];
+  const usedWidth = () => page.locator(".page-file g > :not(.is-free)").evaluateAll((cells) => cells.reduce((sum, cell) => sum + cell.getBBox().width, 0));
+  const [file, used] = [await width(page, ".database .page-file g"), await usedWidth()];
   await press(visitor, "Compact keys");
   await walk(visitor);
-  check((await width(page, ".database .page-file g")) >= file && (await page.locator(".page-file g > :not(.is-free)").count()) < used / 2, "the file has free space, and is no shorter");
+  check((await width(page, ".database .page-file g")) >= file && (await usedWidth()) < used / 2, "the file has free space, and is no shorter");
   await press(visitor, "Defragment");
   await walk(visitor);
   check((await width(page, ".database .page-file g")) < file / 2, "the file is shorter");
