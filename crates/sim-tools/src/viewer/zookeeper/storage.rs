@@ -273,7 +273,8 @@ impl Cache {
             let newest = snapshots.iter().rev().find_map(|(zxid, entry)| {
                 let file =
                     DataFile::new(entry.name.as_str(), Bytes::from(read(entry, 0)), entry.len);
-                Some((*zxid, sample(&SnapshotFile::of(&file)?.read(LENGTH_MAX).ok()?.tree)))
+                let snapshot = SnapshotFile::of(&file).filter(SnapshotFile::is_candidate)?;
+                Some((*zxid, sample(&snapshot.read(LENGTH_MAX).ok()?.tree)))
             });
             *self = Cache { files, newest };
         }
