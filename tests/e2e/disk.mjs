@@ -182,6 +182,25 @@ async function revisionByClick(visitor) {
   await visitor.says("The client gets the value cat");
 }
 
+/** A write keeps its color in the opened boxes in memory, and leads from there to its bytes. */
+async function fromMemory(visitor) {
+  const { page } = visitor;
+  await visitor.show("Key index");
+  await play(visitor, "Write", { Applied: () => Promise.all([shows(page, ".batch .amber", "pet=cat"), shows(page, ".revisions .put.amber")]) });
+  for (const [place, field] of [["WAL", /request.*key pet, value cat/], ["database", /value.*63 61 74/]]) {
+    await visitor.show("Raft log");
+    await page.locator(".strip .amber").click();
+    await visitor.press(`Show it in the ${place}`);
+    await shows(page, ".named-fields tr", field);
+  }
+  await visitor.choose("cluster", "ZooKeeper, 1 server");
+  await visitor.show("Data tree");
+  await play(visitor, "Write", { Applied: () => shows(page, ".tree .value .hue") });
+  await visitor.show("Queued writes");
+  await visitor.press("Show it in the log file");
+  await shows(page, ".named-fields tr", "/pet");
+}
+
 async function snapshotContents(visitor) {
   const { page } = visitor;
   await visitor.choose("cluster", "ZooKeeper, 1 server");
@@ -272,6 +291,7 @@ export const disk = [
     Object.entries(TASKS).map(([claim, test]) => ({ claim: `disk on a ${screen} screen: ${claim}`, journey: test === oneWrite && screen === "laptop", test: inWorkbench(test, { viewport }) })),
   ),
   { claim: "disk: the keyboard and a link reach an old revision, whose value stays text", test: inWorkbench(keyboardAndLinks) },
+  { claim: "disk: the opened boxes in memory color a write, and lead to its bytes", test: inWorkbench(fromMemory) },
   { claim: "disk: a click on a revision in the key index selects it", test: inWorkbench(revisionByClick) },
   { claim: "disk: a znode in a snapshot opens that snapshot, and not the tree in memory", test: inWorkbench(snapshotContents) },
   { claim: "disk: a phone scrolls to the unsynced record, and to the path of an opened box", test: inWorkbench(scrolledToDisk, { viewport: SCREENS.phone }) },

@@ -20,7 +20,7 @@ export const panels = [
           await visitor.call("play", 1);
           await until(`${commit} entries`, async () => (await visitor.state()).nodes[0].commit > commit);
           await visitor.call("pause");
-          const last = page.locator(".strip-wrap h3 span", { hasText: "last index" }).locator("b");
+          const last = page.locator(".positions span", { hasText: "last index" }).locator("b");
           await until(`the newest entry at ${height} pixels`, async () =>
             (await page.locator(".strip .index").last().innerText()) === (await last.innerText()),
           );

@@ -65,11 +65,10 @@ fn no_panel_has_a_text_of_its_own() {
 }
 
 /// Paths that may name an engine. The Directory layout is included because a directory belongs to one engine.
-const OF_ENGINES: [&str; 9] = [
+const OF_ENGINES: [&str; 8] = [
     "model/engine/",
     "words/engine.rs",
     "panels/server/mod.rs",
-    "panels/server/etcd/",
     "panels/server/zookeeper/",
     "model/directory.rs",
     "words/directory.rs",

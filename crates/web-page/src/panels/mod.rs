@@ -6,6 +6,8 @@ pub(crate) mod cluster_view;
 mod console;
 pub(crate) mod directory;
 mod drawers;
+mod entry_marks;
+mod keys;
 mod events;
 mod focus;
 mod glyph;

@@ -30,9 +30,15 @@ pub(crate) const READ_AT: Text = text!("Read at this revision");
 pub(crate) const COMPACT_TO: Text = text!("Compact up to here");
 pub(crate) const SHOW_ROW: Text = text!("Show it in the database");
 pub(crate) const SHOW_RECORD: Text = text!("Show it in the WAL");
+pub(crate) const SHOW_TRANSACTION: Text = text!("Show it in the log file");
 pub(crate) const WRITE_DISTINCT: Text = text!("Write 100 distinct keys at once");
 pub(crate) const ON_ALL_SERVERS: Text = text!("On all servers");
 pub(crate) const BOXES: Text = text!("Parts of the server");
+
+/// The closed box counts only the znodes of clients.
+pub(crate) fn all_nodes() -> String {
+    said!("{} znodes, with the server's own", super::SLOT)
+}
 
 pub(crate) const NO_SPACE: Text = text!("NOSPACE: writes fail");
 /// The steps out of that alarm.

@@ -20,16 +20,13 @@ pub(crate) const KIND: Text = text!("type");
 pub(crate) const SIZE: Text = text!("size");
 pub(crate) const HOLDS: Text = text!("a column" => "contents");
 pub(crate) const SAYS: Text = text!("a column" => "contents");
-pub(crate) const REQUEST: Text = text!("of an entry" => "request");
 pub(crate) const DATA: Text = text!("data");
 pub(crate) const STATE: Text = text!("state");
 pub(crate) const ENTRY: Text = text!("entry");
-pub(crate) const WHEN: Text = text!("appended at");
 pub(crate) const BEFORE: Text = text!("a value" => "before");
-pub(crate) const ROLE: Text = text!("role");
 pub(crate) const TERM: Text = text!("term");
 pub(crate) const VOTE: Text = text!("of a server" => "vote");
-pub(crate) const MODE: Text = text!("mode");
+pub(crate) const FIRST: Text = text!("a zxid" => "first");
 pub(crate) const LAST: Text = text!("a zxid" => "last");
 pub(crate) const COMMIT: Text = text!("an index" => "commit");
 pub(crate) const APPLIED: Text = text!("an index" => "applied");
@@ -157,10 +154,6 @@ pub(crate) fn sentinel_label(raft: &RaftView) -> String {
     said!("{}: {}", super::SENTINEL, in_term(raft.sentinel_index, raft.sentinel_term))
 }
 
-/// Describes where a log of transactions begins and ends.
-pub(crate) fn log_span(oldest: u64, newest: u64) -> String {
-    said!("log {oldest:#x} … {newest:#x}")
-}
 
 /// Describes when the next snapshot of a tree is due.
 pub(crate) fn snapshot_due(since: u64, next: u64) -> String {

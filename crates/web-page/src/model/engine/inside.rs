@@ -41,7 +41,20 @@ pub(crate) struct Zookeeper {
     pub(crate) recovery: Option<Rc<RecoveryView>>,
 }
 
+/// What the two boxes in memory have.
+pub(crate) enum Memory<'a> {
+    Revisions { log: &'a RaftView, store: &'a Rc<StoreView> },
+    Tree { queue: QueueView, log: &'a TransactionsView, tree: &'a TreeView, snapshots: &'a SnapshotsView },
+}
+
 impl Inside {
+    pub(crate) fn memory(&self) -> Memory<'_> {
+        match self {
+            Inside::Etcd(Etcd { raft, store, .. }) => Memory::Revisions { log: raft, store },
+            Inside::Zookeeper(Zookeeper { queue, transactions, tree, snapshots, .. }) => Memory::Tree { queue: *queue, log: transactions, tree, snapshots },
+        }
+    }
+
     /// Splits a frame's data into parts, reusing the unchanged parts of `before`.
     pub(crate) fn after(before: Option<&Inside>, picture: ViewFrame) -> Inside {
         let started = before.and_then(Inside::recovery);

@@ -8,7 +8,7 @@ use crate::panels::text::{ToHtml as _, with_code};
 use crate::words;
 
 /// Draws a button that runs a command in the console. Without a command it is disabled.
-pub(super) fn doing(actions: &Actions, word: &str, title: Text, line: Option<String>) -> Html {
+pub(crate) fn doing(actions: &Actions, word: &str, title: Text, line: Option<String>) -> Html {
     let (actions, is_idle) = (actions.clone(), line.is_none());
     let click = Callback::from(move |_| line.iter().for_each(|line| actions.console(None, line)));
     html! { <button disabled={is_idle} title={title.spoken()} onclick={click}>{ word }</button> }
@@ -20,7 +20,7 @@ pub(crate) fn explained(sentences: &[impl ToString]) -> Html {
 }
 
 /// Draws an explanation followed by a button.
-pub(super) fn explained_with(sentences: &[String], after: Html) -> Html {
+pub(crate) fn explained_with(sentences: &[String], after: Html) -> Html {
     html! {
         <details class="explain">
             <summary>{ words::EXPLAIN.html() }</summary>

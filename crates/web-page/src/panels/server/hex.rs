@@ -9,7 +9,7 @@ use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::reader::MASKED;
 
-use super::wal::crc;
+
 
 /// Bytes in a line.
 const LINE: usize = 8;
@@ -168,6 +168,15 @@ fn Fields(props: &FieldsProps) -> Html {
         }
     };
     html! { <table class="fields"><tbody>{ for props.fields.iter().enumerate().map(one) }</tbody></table> }
+}
+
+/// Draws the mark for a valid or invalid checksum.
+pub(crate) fn crc(ok: bool) -> Html {
+    if ok {
+        html! { <span class="crc-ok" title={words::CRC_FITS.spoken()}>{ "✓" }</span> }
+    } else {
+        html! { <span class="crc-bad" title={words::CRC_WRONG.spoken()}>{ "✗" }</span> }
+    }
 }
 
 #[cfg(test)]

@@ -1,12 +1,10 @@
-//! The server panel: the selected server's storage, and its internals. Engine-specific parts are in one folder per engine.
+//! The server panel: the selected server's storage, and its internals.
 
-mod acts;
-pub(crate) mod etcd;
+pub(crate) mod acts;
 pub(crate) mod hex;
 mod path;
 mod recovery;
-mod strip;
-pub(crate) mod wal;
+mod turns;
 mod zookeeper;
 
 pub(crate) use zookeeper::sessions;
@@ -18,6 +16,7 @@ use sim_view::{Condition, NodeView};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions, use_engine};
+use crate::model::engine::Consensus;
 use crate::model::engine::inside::Inside;
 use crate::model::inspected::{Inspected, Panel};
 use crate::model::layout::Layout;
@@ -36,11 +35,7 @@ use super::storage::{self, Storage};
 use super::text::{around, within};
 
 pub(crate) use acts::explained;
-pub(crate) use etcd::keys;
-use etcd::rebuilt;
 use recovery::Recovery;
-pub(crate) use strip::{bare_tile, struck};
-use wal::Wal;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -107,7 +102,7 @@ pub(crate) fn Server(props: &Props) -> Html {
                 if let Condition::Failed { reason } = &node.condition {
                     <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
                 }
-                if let Some(depth) = &props.depth { { boxed(props, depth, inside(&actions, engine, props, node, depth)) } }
+                if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
                 { source(tab.source(), DetailLevel::List) }
             </div>
         </section>
@@ -137,26 +132,15 @@ fn who(node: &NodeView) -> Html {
     around("h2", "who", vec![role_inline(Part::of(node)), (&node.name).into()])
 }
 
-/// Puts the contents of an opened box into its frame.
-fn boxed(props: &Props, depth: &Depth, contents: Html) -> Html {
-    if !Panel::BOXES.contains(&props.inspected.tab) {
-        return contents;
-    }
-    html! {
-        if let Some(storage) = props.storage.clone() {
-            <OpenedBox {storage} inspected={props.inspected.clone()} flipped={depth.wal.flipped.clone()}>{ contents }</OpenedBox>
-        }
-    }
-}
 
 fn inside(
     actions: &Actions,
     engine: &EngineText,
     props: &Props,
-    node: &NodeView,
+    node: &Rc<NodeView>,
     depth: &Depth,
 ) -> Html {
-    let Inspected { tab, record, .. } = props.inspected;
+    let tab = props.inspected.tab;
     match &depth.inside {
         _ if tab == Panel::Storage => {
             html! { if let Some(props) = props.storage.clone() { <Storage ..props /> } }
@@ -170,21 +154,25 @@ fn inside(
         _ if tab == Panel::Logs => html! {
             if let Some(cluster) = props.logs.clone() { <Logs {cluster} title={html! { <Pair shown={tab} /> }} selected={node.node} is_story={props.is_story} /> }
         },
-        _ if tab == Panel::Wal => html! {
-            <Wal node={node.node} wal={depth.wal.clone()} picked={record} follows={props.inspected.follows()} />
-        },
-        inside if tab == Panel::Database => html! {
-            if let Inside::Zookeeper(inside) = inside && Part::of(node).is_up() {
-                <p class="note">{ words::snapshot_due(inside.snapshots.since, inside.snapshots.count) }</p>
-            }
+        _ if Panel::BOXES.contains(&tab) => html! {
+            if let Some(storage) = props.storage.clone() { <OpenedBox {storage} inspected={props.inspected.clone()} node={node.clone()} depth={depth.clone()} /> }
         },
         _ if Part::of(node) == Part::New && tab != Panel::Ensemble => empty(&[words::NOT_STARTED]),
         inside if tab == Panel::Recovery => match inside.recovery() {
             Some(recovery) => html! { <Recovery recovery={recovery.clone()} /> },
             None => empty(&[words::START_NOT_KEPT]),
         },
-        Inside::Etcd(inside) => etcd::draw(actions, engine, &props.inspected, node, inside),
-        Inside::Zookeeper(inside) => zookeeper::draw(actions, engine, props, node, inside),
+        Inside::Etcd(inside) => without_memory(engine, node).unwrap_or_else(|| turns::draw(actions, node, &inside.turns, inside.raft.consistent_index)),
+        Inside::Zookeeper(inside) => zookeeper::draw(engine, props, node, inside),
+    }
+}
+
+/// Says why a server has nothing in memory, if that is so.
+pub(crate) fn without_memory(engine: &EngineText, node: &NodeView) -> Option<Html> {
+    match Part::of(node) {
+        Part::New => Some(empty(&[words::NOT_STARTED])),
+        Part::Booting if engine.facts.consensus == Consensus::Raft => Some(empty(&[words::RESTORING])),
+        part => (!part.is_up()).then(|| empty(&[words::SWITCHED_OFF, engine.log_is_left])),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Text;
-use sim_view::{Rebuilt, RecoveryView, StepKind, StepView, WalRow};
+use sim_view::{EntryState, Rebuilt, RebuiltLog, RecoveryView, StepKind, StepView, WalRow};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions};
@@ -11,13 +11,13 @@ use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
 use crate::panels::server::acts::explained;
 use crate::panels::server::hex::Record;
-use crate::panels::server::strip::facts;
+use crate::panels::entry_marks::{bare_tile, legend};
+use crate::panels::glyph::drawn;
 use crate::panels::source::{DetailLevel, source};
 use crate::panels::tabs::go_along;
 use crate::panels::text::ToHtml as _;
 use crate::words;
 
-use super::rebuilt;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -106,3 +106,39 @@ fn kind(kind: StepKind) -> &'static str {
         StepKind::Refused => "refused",
     }
 }
+
+/// Draws the in-memory log as far as startup has read it.
+fn rebuilt(after: &RebuiltLog) -> Html {
+    let RebuiltLog { sentinel: (index, term), entries, .. } = after;
+    let applied = after.consistent_index.map_or_else(|| "–".to_owned(), |index| index.to_string());
+    let facts = [
+        (words::TERM, after.term.to_string()),
+        (words::COMMIT, after.commit.to_string()),
+        (Text::of("consistent index"), applied),
+    ];
+    let facts = facts.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
+    let left_out = entries.first().map_or(0, |first| first.0 - index - 1);
+    let gap = if left_out > 0 { format!("<span>… {left_out} …</span>") } else { String::new() };
+    let cells = entries
+        .iter()
+        .map(|(index, term, state)| bare_tile("run", Some(*state), "", (*index, *term)));
+    let cells: String = cells.collect();
+    html! {
+        <>
+            { drawn(format!("<h3>{facts}</h3>")) }
+            <div class="recovered" role="img" aria-label={words::memory_after(after)}>
+                { drawn(format!("<div>{}{gap}{cells}</div>", bare_tile("sentinel", None, "[0]", (*index, *term)))) }
+            </div>
+            { legend(&[EntryState::Applied, EntryState::Committed, EntryState::Appended], false) }
+        </>
+    }
+}
+
+fn facts(facts: &[(Text, String)]) -> Html {
+    html! {
+        <dl class="facts">
+            { for facts.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value }</dd></div> }) }
+        </dl>
+    }
+}
+

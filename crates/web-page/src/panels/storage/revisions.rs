@@ -50,7 +50,7 @@ fn key(canvas: &Canvas<'_>, row: &IndexRow) -> Html {
     html! { <div class="key"><code title={row.key.clone()}>{ name }</code>{ style.draw(&row.revisions) }</div> }
 }
 
-fn batch(canvas: &Canvas<'_>, state: &Revisions, tiles: &[Tile]) -> Html {
+pub(super) fn batch(canvas: &Canvas<'_>, state: &Revisions, tiles: &[Tile]) -> Html {
     let style = Row {
         canvas,
         unit: Unit::Rows,

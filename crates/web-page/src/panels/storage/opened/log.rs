@@ -160,11 +160,11 @@ impl Selected<'_> {
             <>
                 { piece::title(canvas, &self.name(record), piece, (form, &[Form::Fields, Form::Bytes, Form::Table]), buttons) }
                 if form == Form::Table {
-                    { props.children.clone() }
+                    { super::records::draw(canvas.props.node, &props.depth.wal, &props.inspected) }
                 } else {
                     { piece::sector_row(piece, row.is_torn) }
                     if form == Form::Bytes || piece.fields.is_empty() {
-                        <Record piece={piece.clone()} crc={(!row.is_header).then_some((row.crc, row.crc_ok))} flipped={props.flipped.clone()} />
+                        <Record piece={piece.clone()} crc={(!row.is_header).then_some((row.crc, row.crc_ok))} flipped={props.depth.wal.flipped.clone()} />
                     } else {
                         if let Some(damage) = &piece.damage { <p class="note broken">{ damage.html() }</p> }
                         { piece::fields(piece, usize::MAX, &|group| disk::record_field(group, self.opened.kind, canvas.is_raft())) }

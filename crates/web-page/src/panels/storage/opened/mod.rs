@@ -3,19 +3,31 @@
 mod database;
 mod log;
 mod piece;
+mod entries;
+mod index;
+mod queues;
+mod raft_log;
+mod records;
+mod tree;
 
-use sim_view::{PagePick, StateView, Task};
+use std::rc::Rc;
+
+use sim_view::{NodeView, PagePick, StateView, Task, Trees};
 use yew::prelude::*;
 
-use crate::actions::{use_actions, use_engine};
+use crate::actions::{Actions, use_actions, use_engine};
 use crate::model::inspected::{Detail, Inspected, Panel};
 use crate::model::storage::Room;
 use crate::panels::size::use_size;
-use crate::panels::text::{ToHtml as _, button, within};
-use crate::words::{disk, inside};
+use crate::panels::text::{ToHtml as _, button};
+use crate::model::engine::inside::Memory;
+use crate::model::view_model::Depth;
+use crate::panels::server::without_memory;
+use crate::words::{self, EngineText, disk, inside};
 
 use super::canvas::{Canvas, Size};
-use super::{Setting, buttons, files, trees};
+use super::{Setting, buttons, files, revisions, trees};
+use index::Index;
 
 /// The database file within a data directory.
 const DATABASE: &str = "member/snap/db";
@@ -24,10 +36,8 @@ const DATABASE: &str = "member/snap/db";
 pub(crate) struct Props {
     pub(crate) storage: super::Props,
     pub(crate) inspected: Inspected,
-    /// The offsets of the bytes that the user has flipped in the selected record.
-    pub(crate) flipped: Vec<u64>,
-    /// The engine's lists for this box.
-    pub(crate) children: Html,
+    pub(crate) node: Rc<NodeView>,
+    pub(crate) depth: Depth,
 }
 
 #[component]
@@ -36,25 +46,14 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
     let (size, panel) = (Size::of(Setting::Workbench, use_size(&root)), props.inspected.tab);
     let canvas =
         &Canvas { links: Some(&actions), ..Canvas::new(&props.storage, size, engine, &actions) };
-    let (folder, lists) = (engine.facts.log_folder, props.children.clone());
+    let folder = engine.facts.log_folder;
     let (path, body) = match (panel, &canvas.view.state) {
         (Panel::Wal, _) => (Some(folder), log::draw(canvas, props, folder)),
         (Panel::Database, StateView::Revisions(state)) => {
             (Some(DATABASE), database::draw(canvas, state, &props.inspected))
         }
-        (Panel::Database, StateView::Trees(state)) => {
-            let room = Room { width: size.whole_width(), lines: 4, taken: 0.0 };
-            let still = &Canvas { links: None, lit: None, ..*canvas };
-            let newest = state.snapshot.as_ref().map(|tree| html! { <><p>{ disk::IN_SNAPSHOT.html() }</p>{ trees::nodes(still, tree, panel, room, &|_| false) }</> });
-            (
-                Some(folder),
-                html! { <div class="snapshot-files">{ files::others(canvas, true) }{ newest }{ lists }{ files::settings(canvas, true) }</div> },
-            )
-        }
-        (Panel::Raft, StateView::Trees(_)) => {
-            (None, html! { <>{ above_transactions(canvas) }{ lists }</> })
-        }
-        _ => (None, html! { <>{ revision(canvas, &props.inspected) }{ lists }</> }),
+        (Panel::Database, StateView::Trees(state)) => (Some(folder), snapshots(canvas, state, &props.depth)),
+        _ => (None, memory(canvas, &actions, engine, props)),
     };
     html! {
         <div class={classes!("opened-box", size.class, if path.is_some() { "on-disk" } else { "in-memory" })} ref={root}>
@@ -69,21 +68,40 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
     }
 }
 
-/// Draws the transactions in memory. A story compares the logged transactions with the snapshots instead.
-fn above_transactions(canvas: &Canvas<'_>) -> Option<Html> {
-    if canvas.props.setting == Setting::Guided {
-        return Some(
-            html! { <>{ files::others(canvas, true) }{ files::settings(canvas, true) }</> },
-        );
+fn snapshots(canvas: &Canvas<'_>, state: &Trees, depth: &Depth) -> Html {
+    let room = Room { width: canvas.size.whole_width(), lines: 4, taken: 0.0 };
+    let still = &Canvas { links: None, lit: None, ..*canvas };
+    html! {
+        <div class="snapshot-files">
+            { files::others(canvas, true) }
+            if let Some(tree) = &state.snapshot { <p>{ disk::IN_SNAPSHOT.html() }</p>{ trees::nodes(still, tree, Panel::Database, room, &|_| false) } }
+            if let Memory::Tree { snapshots, .. } = depth.inside.memory() && canvas.props.part.is_up() {
+                <p class="note">{ words::snapshot_due(snapshots.since, snapshots.count) }</p>
+            }
+            { files::settings(canvas, true) }
+        </div>
     }
-    let room = Room { width: canvas.size.whole_width(), lines: 1, taken: 0.0 };
-    Some(within(
-        "div",
-        "tiles",
-        super::log::tiles(canvas, Panel::Raft, room, &canvas.view.log.as_ref()?.entries, &|_| {
-            false
-        }),
-    ))
+}
+
+fn memory(canvas: &Canvas<'_>, actions: &Actions, engine: &EngineText, props: &Props) -> Html {
+    let (inspected, writes) = (&props.inspected, &canvas.props.writes);
+    match (props.depth.inside.memory(), inspected.tab, without_memory(engine, &props.node)) {
+        (Memory::Tree { queue, log, .. }, Panel::Raft, notice) => html! {
+            <>{ queues::waiting(canvas, queue) }{ notice.unwrap_or_else(|| queues::logged(canvas, actions, props, log, engine.facts.is_ensemble())) }</>
+        },
+        (.., Some(notice)) => notice,
+        (Memory::Tree { tree, .. }, ..) => tree::draw(actions, tree, writes, inspected),
+        (Memory::Revisions { log, .. }, Panel::Raft, _) => raft_log::draw(canvas, actions, &props.node, log, inspected),
+        (Memory::Revisions { store, .. }, ..) => html! {
+            <>
+                if let StateView::Revisions(state) = &canvas.view.state && let Some(tiles) = &state.batch && canvas.actions.is_some() {
+                    <div class="tiles batch">{ revisions::batch(canvas, state, tiles) }</div>
+                }
+                { revision(canvas, inspected) }
+                <Index store={store.clone()} writes={writes.clone()} open={inspected.open_keys.clone()} pointed={inspected.key.clone()} at={inspected.key_row} />
+            </>
+        },
+    }
 }
 
 /// Draws what can be done with the selected revision.

@@ -1,24 +1,29 @@
-//! Draws log entries as a strip of cells, with a summary above and the selected entry's details below.
+//! The entries of an opened box in memory: a tile for each, and the selected entry with the way to its record.
 
 use phrase::Text;
-use sim_view::{Content, EntryState};
+use sim_view::{Content, EntryState, EntryView, PagePick};
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::actions::Actions;
+use crate::actions::{Actions, use_actions};
+use crate::model::inspected::{Detail, Panel};
 use crate::model::page::PageEvent;
 use crate::model::sentence::Reference;
-use crate::panels::glyph::drawn;
-use crate::panels::scroll::Props;
+use crate::panels::entry_marks::style;
+use crate::panels::storage::canvas::Canvas;
+use crate::panels::storage::database;
+use crate::panels::scroll::{Props, use_scroll};
 use crate::panels::tabs::go_along;
-use crate::panels::text::ToHtml as _;
+use crate::panels::text::{ToHtml as _, button};
 use crate::panels::tile::contents;
-use crate::words;
+use crate::words::{self, disk, inside};
+use web_protocol::quantity::size;
 use web_protocol::Command;
 
 /// Entries in a line of the strip, as in the style sheet.
 const LINE: u32 = 8;
 
+#[derive(Properties, PartialEq)]
 pub(super) struct Strip {
     pub(super) label: Text,
     /// How many entries there are.
@@ -35,6 +40,7 @@ pub(super) struct Strip {
 }
 
 /// An entry.
+#[derive(Clone, PartialEq)]
 pub(super) struct Cell {
     pub(super) index: u64,
     pub(super) state: EntryState,
@@ -49,13 +55,14 @@ pub(super) struct Cell {
     pub(super) label: String,
 }
 
-/// Returns the list of cells.
-pub(super) fn list(actions: &Actions, strip: Strip) -> Props {
-    let Strip { label, total, first, cells, shown, picked, follows } = strip;
+#[component]
+pub(super) fn Entries(strip: &Strip) -> Html {
+    let actions = &use_actions();
+    let Strip { label, total, first, ref cells, shown, picked, follows } = *strip;
     // The tab stop must be a rendered cell.
     let ends = [cells.first(), cells.last()].map(|cell| cell.map_or(0, |cell| cell.index));
     let stop = shown.clamp(ends[0], ends[1]);
-    Props {
+    use_scroll(&Props {
         class: "strip-list",
         label,
         total,
@@ -67,9 +74,9 @@ pub(super) fn list(actions: &Actions, strip: Strip) -> Props {
         ask: actions.dispatching(PageEvent::Scroll),
         onkeydown: Callback::from(|event: KeyboardEvent| go_along(&event)),
         children: html! {
-            <ol class="strip" onclick={picking(actions)}>{ for cells.into_iter().map(|one| cell(one, shown, stop, picked.is_some())) }</ol>
+            <ol class="strip" onclick={picking(actions)}>{ for cells.iter().cloned().map(|one| cell(one, shown, stop, picked.is_some())) }</ol>
         },
-    }
+    })
 }
 
 /// Draws a cell. It is not a component, because all cells must update in the same frame. `is_picked` says that the
@@ -101,69 +108,42 @@ fn picking(actions: &Actions) -> Callback<MouseEvent> {
     })
 }
 
-/// Returns a state's CSS class.
-fn style(state: EntryState) -> &'static str {
-    match state {
-        EntryState::Unstable => "unstable",
-        EntryState::Appended | EntryState::Uncommitted => "stable",
-        EntryState::Committed => "committed",
-        EntryState::Applied => "applied",
-    }
+/// Draws named positions in one line.
+pub(super) fn positions(all: &[(Text, String)]) -> Html {
+    html! { <p class="positions">{ for all.iter().map(|(name, value)| html! { <span>{ name.html() }{ " " }<b>{ value }</b></span> }) }</p> }
 }
 
-/// Returns the markup of a tile that has only an index and a term. `at` is its position in the array, or empty.
-pub(crate) fn bare_tile(
-    class: &str,
-    state: Option<EntryState>,
-    at: &str,
-    (index, term): (u64, u64),
-) -> String {
-    let state = state.map_or("", style);
-    format!(
-        "<span class=\"entry tile {class}\" data-state=\"{state}\"><i class=\"index\">{index}</i><small>{at} t{term}</small></span>"
-    )
-}
-
-/// Returns the markup of removed entries, struck through, each with its index and term.
-pub(crate) fn struck(entries: &[(u64, u64)]) -> String {
-    let cell = |(index, term): &(u64, u64)| format!("<s>{index}<small> t{term}</small></s>");
-    entries.iter().map(cell).collect()
-}
-
-/// Draws the legend for these states.
-pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
-    let covered = format!("<span><i class=\"tile run covered\"></i>{}</span>", words::COVERED);
-    let states = states.iter().map(|state| {
-        format!(
-            "<span><i class=\"tile run\" data-state=\"{}\"><i class=\"index\"></i></i>{}</span>",
-            style(*state),
-            words::entry_word(*state)
-        )
-    });
-    let all: String = with_covered.then_some(covered).into_iter().chain(states).collect();
-    drawn(format!("<div class=\"legend-row\" aria-hidden=\"true\">{all}</div>"))
-}
-
-/// Draws the summary above the strip.
-pub(super) fn facts(facts: &[(Text, String)]) -> Html {
-    html! {
-        <dl class="facts">
-            { for facts.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value }</dd></div> }) }
-        </dl>
-    }
-}
-
-/// Draws an entry's details, with a button that seeks to when it was appended.
-pub(super) fn detail(actions: &Actions, index: u64, rows: &[(Text, String)]) -> Html {
+/// Draws the selected entry. Its buttons lead to its other places, and to the time when it was appended.
+pub(super) fn selected(canvas: &Canvas<'_>, actions: &Actions, entry: &EntryView) -> Html {
+    let EntryView { index, term, state, .. } = *entry;
+    let (name, state, to_record) = if canvas.is_raft() {
+        ((words::ENTRY, words::in_term(index, term)), words::entry_state(state), disk::SHOW_RECORD)
+    } else {
+        ((Text::of("zxid"), inside::zxid(index)), words::transaction_state(state), disk::SHOW_TRANSACTION)
+    };
+    let rows = [
+        name,
+        (words::KIND, entry.kind.to_string()),
+        (words::SAYS, entry.summary.to_string()),
+        (words::DATA, size(entry.bytes)),
+        (words::STATE, state.to_string()),
+    ];
     let actions = actions.clone();
-    let go = Callback::from(move |_| {
+    let seek = Callback::from(move |_| {
         let text = format!("index {index}");
         actions.try_to(move |id| Command::Find { id, text });
     });
+    let write = canvas.props.writes.iter().find(|write| write.entry == Some((index, term)));
+    let revision = write.filter(|_| canvas.is_raft() && entry.state == EntryState::Applied).and_then(|write| write.revision);
+    let link = |word, detail| canvas.opening(detail).map(|onclick| button("link", word, onclick));
     html! {
-        <dl class="entry-detail">
-            { for rows.iter().map(|(name, value)| html! { <><dt>{ name.html() }</dt><dd>{ value }</dd></> }) }
-            <dt>{ words::WHEN.html() }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST.html() }</button></dd>
-        </dl>
+        <>
+            <dl class="entry-detail">{ for rows.iter().map(|(name, value)| html! { <><dt>{ name.html() }</dt><dd>{ value }</dd></> }) }</dl>
+            <p class="revision-buttons">
+                if entry.state != EntryState::Unstable { { link(to_record, Detail { entry: Some(index), ..Detail::of(Panel::Wal) }) } }
+                { revision.and_then(|revision| link(disk::SHOW_ROW, database::detail(PagePick::Revision(revision)))) }
+                { button("link", words::GO_TO_FIRST, seek) }
+            </p>
+        </>
     }
 }

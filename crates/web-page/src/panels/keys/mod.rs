@@ -1,63 +1,23 @@
-//! The opened key index: each key with its revisions ([`revisions`]) and earlier values, and the last compaction.
+//! Draws keys with their [`revisions`] and earlier values, for a server and for a data directory.
+
+mod revisions;
 
 use std::rc::Rc;
 
 use ordered::Set;
-use sim_view::{HistoryView, KeyRevision, KeyView, StoreView, Window};
+use sim_view::{Color, HistoryView, KeyRevision, KeyView, StoreView, Window, WriteView};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
-use crate::actions::use_actions;
-use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
-use crate::panels::server::acts::explained;
 use crate::panels::size::{pointed_part, use_size};
-use crate::panels::text::{ToHtml as _, counted, slotted, with_code, within};
+use crate::panels::text::{ToHtml as _, counted, slotted, within};
 use crate::words;
 use web_protocol::quantity::count;
 
-use super::revisions::{self, Strip};
-
-#[derive(Properties, PartialEq)]
-pub(super) struct Props {
-    pub(super) store: Rc<StoreView>,
-    pub(super) open: Set<String>,
-    pub(super) pointed: Option<String>,
-    pub(super) at: Option<u64>,
-}
-
-#[component]
-pub(super) fn Keys(props: &Props) -> Html {
-    let actions = use_actions();
-    let store = &props.store;
-    // The worker sends the history only after this tab has asked for it.
-    let Some(history) = &store.history else { return html! {} };
-    let asks = Asks {
-        rows: actions.dispatching(PageEvent::Scroll),
-        toggle: actions.dispatching(PageEvent::ToggleKey),
-        cut: actions.dispatching(PageEvent::Cut),
-        until: actions.dispatching(PageEvent::Until),
-    };
-    html! {
-        <>
-            <p class="keys-head">
-                { counted(&words::at_revision(None), store.revision) }
-                { how_many(store) }
-                if store.compact_revision > 0 { <span>{ words::compacted(store.compact_revision) }</span> }
-                <span class="cutting">{ steps(history, &asks) }</span>
-            </p>
-            if store.keys.is_empty() {
-                <div class="empty"><p>{ words::NO_KEYS.html() }</p></div>
-            } else {
-                <Revisions store={store.clone()} open={props.open.clone()} pointed={props.pointed.clone()} at={props.at} {asks} />
-            }
-            <p class="room">{ with_code(&words::compaction(history.compaction.as_ref())) }</p>
-            <div class="picture-acts">{ explained(&words::explain_keys(store, history)) }</div>
-        </>
-    }
-}
+use revisions::Strip;
 
 /// Callbacks of the revision chart.
 #[derive(Debug, Clone, PartialEq)]
@@ -90,6 +50,9 @@ pub(crate) struct RevisionsProps {
     /// Keys with their history.
     pub(crate) store: Rc<StoreView>,
     pub(crate) open: Set<String>,
+    /// The writes that have their color.
+    #[prop_or_default]
+    pub(crate) writes: Rc<Vec<WriteView>>,
     /// Whether an expanded key shows its full values.
     #[prop_or_default]
     pub(crate) show_more: bool,
@@ -187,11 +150,16 @@ pub(crate) fn rows(
                 { for keys.iter().enumerate().map(|(row, key)| html! {
                     <Key key={key.key.clone()} {row} view={key.clone()} open={open.contains(&key.key)} {show_more} toggle={toggle.clone()}
                         is_pointed={pointed == Some(&key.key)}
-                        strip={history.and_then(|(_, history, step)| Some(Strip::of(history, history.rows.get(row)?, step)))} />
+                        strip={history.and_then(|(props, history, step)| Some(Strip::of(history, history.rows.get(row)?, step, &|at| color(&props.writes, key, at))))} />
                 }) }
             </tbody>
         </table>
     }
+}
+
+fn color(writes: &[WriteView], key: &KeyView, revision: i64) -> Option<Color> {
+    let revision = u64::try_from(revision).ok()?;
+    writes.iter().find(|write| write.revision == Some(revision) && write.label.key() == Some(&key.key)).map(|write| write.color)
 }
 
 #[derive(Properties, PartialEq)]

@@ -2,24 +2,54 @@
 //! below.
 
 use phrase::Text;
-use sim_view::{DroppedView, EntryState, EntryView, Node, RaftView, RebuiltLog, Window};
+use sim_view::{DroppedView, EntryState, EntryView, Node, NodeView, RaftView, Window};
 use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::model::card::Card;
-use crate::model::inspected::ROWS;
+use crate::model::inspected::{Inspected, ROWS};
 use crate::model::page::PageEvent;
 use crate::panels::glyph::drawn;
 use crate::panels::server::acts::{doing, explained_with};
-use crate::panels::server::strip::{Cell, Strip, bare_tile, legend, struck};
+use crate::panels::entry_marks::{legend, struck};
+use crate::panels::storage::canvas::Canvas;
 use crate::panels::text::{ToHtml as _, button, with_code};
 use crate::words;
+
+use super::entries::{Cell, Entries, Strip, positions, selected};
 
 /// A longer array scrolls.
 const VISIBLE_CELLS: u64 = 24;
 
+const STATES: [EntryState; 4] = [EntryState::Applied, EntryState::Committed, EntryState::Appended, EntryState::Unstable];
+
+pub(super) fn draw(canvas: &Canvas<'_>, actions: &Actions, node: &NodeView, raft: &RaftView, inspected: &Inspected) -> Html {
+    let (picked, follows) = (inspected.entry, inspected.follows());
+    let named = |node: Option<Node>| node.map_or_else(|| "—".to_owned(), |node| node.to_string());
+    let state = [
+        (words::TERM, node.term.to_string()),
+        (words::VOTE, named(node.vote)),
+        (Text::of("leader"), named(node.leader)),
+        (words::COMMIT, node.commit.to_string()),
+        (words::APPLIED, node.applied.to_string()),
+    ];
+    html! {
+        <>
+            <div class="strip-wrap">
+                { positions(&state) }
+                if raft.last_index < raft.first_index { <p class="positions">{ words::log_empty(raft.sentinel_index) }</p> } else { { positions(&words::log_facts(raft)) } }
+                { array(raft, html! { <Entries ..strip(raft, picked, follows) /> }) }
+                { legend(&STATES, true) }
+                { raft.dropped.as_ref().map(went) }
+                { acts(actions, node.node, raft, picked, follows) }
+            </div>
+            { raft.entry.as_ref().map(|entry| selected(canvas, actions, entry)) }
+        </>
+    }
+}
+
 /// Returns the strip of log cells. If `follows` is set, it scrolls to new entries.
-pub(super) fn strip(raft: &RaftView, picked: Option<u64>, follows: bool) -> Strip {
+fn strip(raft: &RaftView, picked: Option<u64>, follows: bool) -> Strip {
     Strip {
         label: words::RAFT_LOG,
         total: raft.last_index + 1 - raft.first_index,
@@ -46,7 +76,7 @@ fn cell_of(raft: &RaftView, entry: &EntryView) -> Cell {
 }
 
 /// Draws the array: the sentinel, and the list of the other cells.
-pub(super) fn array(raft: &RaftView, list: Html) -> Html {
+fn array(raft: &RaftView, list: Html) -> Html {
     let count = raft.last_index + 1 - raft.first_index;
     html! { <div class="ents">{ sentinel(raft) }{ list }if count > VISIBLE_CELLS { <p class="scrolls">{ "↕ " }{ words::inside::counted(words::inside::Unit::Entries, count) }</p> }</div> }
 }
@@ -71,7 +101,7 @@ fn position(raft: &RaftView, entry: &EntryView) -> String {
 }
 
 /// Draws the most recently removed entries and the reason for their removal.
-pub(super) fn went(dropped: &DroppedView) -> Html {
+fn went(dropped: &DroppedView) -> Html {
     let cells = struck(&dropped.entries);
     html! {
         <p class="went" key={format!("{} {}", dropped.first, dropped.last)}>
@@ -82,7 +112,7 @@ pub(super) fn went(dropped: &DroppedView) -> Html {
 }
 
 /// Draws the explanation, and the button that compacts the log up to the selected entry.
-pub(super) fn acts(
+fn acts(
     actions: &Actions,
     node: Node,
     raft: &RaftView,
@@ -102,29 +132,3 @@ pub(super) fn acts(
     }
 }
 
-/// Draws the in-memory log as far as startup has read it.
-pub(crate) fn rebuilt(after: &RebuiltLog) -> Html {
-    let RebuiltLog { sentinel: (index, term), entries, .. } = after;
-    let applied = after.consistent_index.map_or_else(|| "–".to_owned(), |index| index.to_string());
-    let facts = [
-        (words::TERM, after.term.to_string()),
-        (words::COMMIT, after.commit.to_string()),
-        (Text::of("consistent index"), applied),
-    ];
-    let facts = facts.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
-    let left_out = entries.first().map_or(0, |first| first.0 - index - 1);
-    let gap = if left_out > 0 { format!("<span>… {left_out} …</span>") } else { String::new() };
-    let cells = entries
-        .iter()
-        .map(|(index, term, state)| bare_tile("run", Some(*state), "", (*index, *term)));
-    let cells: String = cells.collect();
-    html! {
-        <>
-            { drawn(format!("<h3>{facts}</h3>")) }
-            <div class="recovered" role="img" aria-label={words::memory_after(after)}>
-                { drawn(format!("<div>{}{gap}{cells}</div>", bare_tile("sentinel", None, "[0]", (*index, *term)))) }
-            </div>
-            { legend(&[EntryState::Applied, EntryState::Committed, EntryState::Appended], false) }
-        </>
-    }
-}

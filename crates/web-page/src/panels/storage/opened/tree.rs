@@ -1,29 +1,25 @@
-//! The Tree panel: a ZooKeeper server's nodes as an indented list. An expanded node shows its stat.
+//! The opened data tree: its nodes as an indented list. An expanded node shows its stat.
 
 use files::report::JavaDate;
-use ordered::Set;
-use sim_view::{TreeView, ZnodeView};
+use sim_view::{TreeView, WriteView, ZnodeView};
 use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
 use crate::panels::text::{columns, counted};
-use crate::words;
+use crate::model::inspected::Inspected;
+use crate::panels::server::explained;
+use crate::panels::tile::hue;
+use crate::words::{self, disk};
 use web_protocol::quantity::count;
 
 /// Deeper nodes are not indented further.
 const DEPTH_MAX: usize = 8;
 
-/// Draws the tree; nodes in `open` show their stat. The node `key` is highlighted, or its parent if it is gone.
-/// The list scrolls to the row `at`.
-pub(super) fn draw(
-    actions: &Actions,
-    tree: &TreeView,
-    open: &Set<String>,
-    key: Option<&str>,
-    at: Option<u64>,
-) -> Html {
+/// Draws the tree. The selected node is highlighted, or its parent if it is gone.
+pub(super) fn draw(actions: &Actions, tree: &TreeView, writes: &[WriteView], inspected: &Inspected) -> Html {
+    let (open, key, at) = (&inspected.open_keys, inspected.key.as_deref(), inspected.key_row);
     let parent = key
         .and_then(|key| key.rsplit_once('/'))
         .map(|(parent, _)| if parent.is_empty() { "/" } else { parent });
@@ -33,26 +29,28 @@ pub(super) fn draw(
         <>
             <p class="keys-head">
                 { counted(&words::after_transaction(None), format!("{:#x}", tree.zxid)) }
-                { counted(&words::nodes_counted(), count(tree.total)) }
+                { counted(&disk::all_nodes(), count(tree.total)) }
             </p>
             <Scroll {at} class="keys-list" label={words::NODES} total={tree.total} first={tree.first} rows={tree.nodes.len()}
                 ask={actions.dispatching(PageEvent::Scroll)}>
                 <table class="keys-table tree">
                     { columns(&words::NODE_COLUMNS) }
-                    <tbody>{ for tree.nodes.iter().map(|node| row(node, open.contains(&node.path), pointed, &toggle)) }</tbody>
+                    <tbody>{ for tree.nodes.iter().map(|node| row(node, writes, open.contains(&node.path), pointed, &toggle)) }</tbody>
                 </table>
             </Scroll>
+            { explained(&words::TREE_EXPLAINED) }
         </>
     }
 }
 
-fn row(node: &ZnodeView, is_open: bool, pointed: Option<&str>, toggle: &Callback<String>) -> Html {
+fn row(node: &ZnodeView, writes: &[WriteView], is_open: bool, pointed: Option<&str>, toggle: &Callback<String>) -> Html {
     let path = node.path.clone();
     let click = toggle.reform(move |_: MouseEvent| path.clone());
     let (above, name) = node.path.rsplit_once('/').unwrap_or_default();
     let depth = if name.is_empty() { 0 } else { above.matches('/').count() + 1 };
     let ends = (node.ephemeral_owner != 0).then(|| words::owner(node.ephemeral_owner));
     let data = node.data.clone();
+    let write = writes.iter().find(|write| write.entry.is_some_and(|(zxid, _)| zxid == node.mzxid) && write.label.key() == Some(&node.path));
     html! {
         <>
             <tr class={classes!(is_open.then_some("whole"), (pointed == Some(&node.path)).then_some("pointed"))}>
@@ -64,7 +62,7 @@ fn row(node: &ZnodeView, is_open: bool, pointed: Option<&str>, toggle: &Callback
                     </div>
                     { for ends.or_else(|| node.ends.as_ref().map(ToString::to_string)).map(|ends| html! { <span class="lease">{ ends }</span> }) }
                 </td>
-                <td class="value" title={data.clone()}><div>{ data }</div></td>
+                <td class="value" title={data.clone()}><div class={write.map(|write| hue(write.color))}>{ data }</div></td>
                 <td class="number">{ node.version }</td>
                 <td class="number">{ node.children }</td>
                 <td class="number">{ format!("{:#x}", node.mzxid) }</td>

@@ -6,38 +6,25 @@ use phrase::Phrase;
 use sim_view::{Node, SegmentView, WalRow, WalView};
 use yew::prelude::*;
 
-use crate::actions::language::use_language;
 use crate::actions::{use_actions, use_engine};
-use crate::model::inspected::RecordPick;
+use crate::model::inspected::{Inspected, RecordPick};
 use crate::model::page::PageEvent;
 use crate::model::sentence::Reference;
 use crate::panels::position::place;
 use crate::panels::scroll::Scroll;
+use crate::panels::server::hex::{Record, crc};
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, columns};
 use crate::words::{self, EngineText};
 
-use super::hex::Record;
 
-#[derive(Properties, PartialEq)]
-pub(super) struct Props {
-    pub(super) node: Node,
-    pub(super) wal: Rc<WalView>,
-    pub(super) picked: Option<RecordPick>,
-    /// Whether the list scrolls to new records.
-    pub(super) follows: bool,
-}
-
-#[component]
-pub(super) fn Wal(props: &Props) -> Html {
-    use_language();
-    let wal = &props.wal;
+pub(super) fn draw(node: Node, wal: &Rc<WalView>, inspected: &Inspected) -> Html {
     let Some((number, record)) = &wal.record else {
         return html! { <div class="empty"><p>{ words::NO_RECORDS.html() }</p></div> };
     };
     html! {
         <div class="wal">
-            <List node={props.node} wal={wal.clone()} shown={*number} picked={props.picked.is_some()} follows={props.follows} />
+            <List {node} wal={wal.clone()} shown={*number} picked={inspected.record.is_some()} follows={inspected.follows()} />
             <Record piece={record.piece.clone()} crc={(!record.is_header).then_some((record.crc, record.crc_ok))} flipped={wal.flipped.clone()} />
         </div>
     }
@@ -158,15 +145,6 @@ fn Row(props: &RowProps) -> Html {
             <td>{ facts.crc_ok.map(crc) }</td>
             <td>{ synced(facts) }</td>
         </tr>
-    }
-}
-
-/// Draws the mark for a valid or invalid checksum.
-pub(crate) fn crc(ok: bool) -> Html {
-    if ok {
-        html! { <span class="crc-ok" title={words::CRC_FITS.spoken()}>{ "✓" }</span> }
-    } else {
-        html! { <span class="crc-bad" title={words::CRC_WRONG.spoken()}>{ "✗" }</span> }
     }
 }
 

@@ -1,0 +1,51 @@
+//! The marks of a log entry's states, for an opened log, a startup and the sandbox.
+
+use sim_view::EntryState;
+use yew::prelude::*;
+
+use crate::panels::glyph::drawn;
+use crate::words;
+
+/// Returns a state's CSS class.
+pub(crate) fn style(state: EntryState) -> &'static str {
+    match state {
+        EntryState::Unstable => "unstable",
+        EntryState::Appended | EntryState::Uncommitted => "stable",
+        EntryState::Committed => "committed",
+        EntryState::Applied => "applied",
+    }
+}
+
+/// Returns the markup of a tile that has only an index and a term. `at` is its position in the array, or empty.
+pub(crate) fn bare_tile(
+    class: &str,
+    state: Option<EntryState>,
+    at: &str,
+    (index, term): (u64, u64),
+) -> String {
+    let state = state.map_or("", style);
+    format!(
+        "<span class=\"entry tile {class}\" data-state=\"{state}\"><i class=\"index\">{index}</i><small>{at} t{term}</small></span>"
+    )
+}
+
+/// Returns the markup of removed entries, struck through, each with its index and term.
+pub(crate) fn struck(entries: &[(u64, u64)]) -> String {
+    let cell = |(index, term): &(u64, u64)| format!("<s>{index}<small> t{term}</small></s>");
+    entries.iter().map(cell).collect()
+}
+
+/// Draws the legend for these states.
+pub(crate) fn legend(states: &[EntryState], with_covered: bool) -> Html {
+    let covered = format!("<span><i class=\"tile run covered\"></i>{}</span>", words::COVERED);
+    let states = states.iter().map(|state| {
+        format!(
+            "<span><i class=\"tile run\" data-state=\"{}\"><i class=\"index\"></i></i>{}</span>",
+            style(*state),
+            words::entry_word(*state)
+        )
+    });
+    let all: String = with_covered.then_some(covered).into_iter().chain(states).collect();
+    drawn(format!("<div class=\"legend-row\" aria-hidden=\"true\">{all}</div>"))
+}
+
