@@ -38,7 +38,7 @@ use crate::read::wal::log_outline;
 use crate::read::whole_history;
 use crate::{BackendFile, DataDir};
 use bolt::Salvaged;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
+use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
 
 /// Each root page in a free page costs several passes over the file.
 const FREED_ROOTS_TRIED: usize = 6;
@@ -203,7 +203,7 @@ fn compare(directory: &DataDir, previous: &Tree<'_>, current: &Tree<'_>) -> Opti
     }
     let is_wrong = has_old_leases || !current.is_consistent();
     let is_same_end = ours.last == theirs.last;
-    if is_wrong || has_other_keys(&expected, &actual) {
+    if is_wrong {
         return intact_commit(directory, &current.file).map(Stale::LastCommit);
     }
     // An intact database outranks the replay, which may apply a request that the server denied.
@@ -252,24 +252,6 @@ impl Outline {
         });
         outline
     }
-}
-
-/// Whether `actual` lacks the last put or deletion of a key below its compact revision, where a gap shows nothing.
-fn has_other_keys(expected: &FileBackend, actual: &FileBackend) -> bool {
-    let (right, found) = (NewestRows::of(expected), NewestRows::of(actual));
-    let compacted = compacted(actual);
-    // At the compact revision itself, etcd can lose keys without any damage. See `replaced_keys`.
-    let is_lost = right.live().any(|(key, row)| {
-        row.revision.main < compacted
-            && found.lacks(key, row.revision)
-            && actual.get(Bucket::Key, &row.revision.to_bytes()).is_none()
-    });
-    let is_back = found.live().any(|(key, row)| {
-        right.get(key).is_some_and(|last| {
-            last.value.is_none() && last.revision > row.revision && last.revision.main < compacted
-        })
-    });
-    is_lost || is_back
 }
 
 fn all_rows(file: &BackendFile) -> NewestRows {
