@@ -295,7 +295,13 @@ impl DataDir {
         if leftovers::has_unfinished_write(self) {
             return Err(ExportError::UnfinishedWrite);
         }
-        export::export(self, State::before_compactions(self)?, export.into(), store)
+        export::export(
+            self,
+            export::findings(self),
+            State::before_compactions(self)?,
+            export.into(),
+            store,
+        )
     }
 
     /// Writes all readable data to a directory that `release` accepts. If the database must be rebuilt, it is written
@@ -317,7 +323,20 @@ impl DataDir {
         bump_revision: i64,
         store: impl PageStore + 'static,
     ) -> Result<Repaired, RepairError> {
-        repair::repair(self, witnesses, release, bump_revision, store)
+        repair::repair(
+            self,
+            witnesses,
+            repair::Options { release, bump_revision, marks_unproved: true },
+            store,
+        )
+    }
+
+    /// Like [`DataDir::repair`], for a simulated server. The database gets no row for the verdict, because its size is part
+    /// of a run's fingerprint.
+    pub fn repair_in_run(&self, release: Release) -> Result<Repaired, RepairError> {
+        let options =
+            repair::Options { release: Some(release), bump_revision: 0, marks_unproved: false };
+        repair::repair(self, &[], options, Vec::new())
     }
 
     /// Splits a file into WAL records, database pages or a `.snap` message, with the byte range of every field.

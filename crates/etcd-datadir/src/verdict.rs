@@ -6,7 +6,7 @@ use bytes::Bytes;
 use files::report::{Basis, Proof, Through};
 use phrase::{Phrase, say};
 
-use crate::proof::{Checker, Replay, Source, Witness};
+use crate::proof::{Checker, MARKED, Replay, Source, Witness, is_marked};
 use crate::read::release::release_of;
 use crate::read::rows::rows_at;
 use crate::read::wal::log_outline;
@@ -100,13 +100,10 @@ pub(crate) fn of_file(file: &DataDir, found: &Verification) -> Proof {
         _ if file.kind() == Kind::Bbolt => {
             Proof::unproved(say!("a database without a WAL has no checksums"))
         }
-        _ if rows_of(file)
-            .is_some_and(|rows| rows.get(Bucket::Meta, sequence::KNOWN_FLAWS).is_some()) =>
-        {
-            Proof::unproved(say!("it comes from a repair that was not proved"))
-        }
+        _ if rows_of(file).is_some_and(|rows| is_marked(&rows)) => Proof::unproved(MARKED),
         Ok(index) if found.verdict != Verdict::Refuses && found.damage.is_empty() => {
             Proof::proved(Basis::Digest, Through::Entry(index))
+                .noting([say!("Damage from before the save would not show")])
         }
         Ok(_) | Err(_) => Proof::unproved(say!(
             "the snapshot is damaged, and any value may be wrong. Prefer an intact backup"
@@ -130,6 +127,11 @@ pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
             "the database has data after entry {index}, where {name} ends"
         ));
     }
+    if rows_of(checker.directory()).is_some_and(|rows| is_marked(&rows)) {
+        return ask_for_evidence(&say!(
+            "an earlier repair was not proved, and may have copied the data of {name}"
+        ));
+    }
     let rows = source.differing.iter().flat_map(|at| rows_at(source.state.store().backend(), *at));
     let keys: Vec<Bytes> =
         rows.filter_map(|(_, row)| Some(Bytes::copy_from_slice(Row::read(&row)?.key))).collect();
@@ -141,7 +143,7 @@ pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
 
 pub(crate) fn ask_for_evidence(doubt: &Phrase) -> Proof {
     Proof::unproved(say!(
-        "{doubt}. Keys may be missing or wrong. To check them, pass a backup or another member to `--with`"
+        "{doubt}. Keys may be missing or wrong. To check them, pass a backup or another member to `--with` on the command line"
     ))
 }
 

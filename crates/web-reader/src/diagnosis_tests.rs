@@ -240,8 +240,11 @@ fn check(name: &str, files: &[DataFile]) {
     assert_eq!(verdicts.iter().any(|it| copy.headline.starts_with(it)), starts, "{context}");
     assert_eq!(copy.needs_repair, !starts, "{context}");
     assert_eq!(copy.explanation.contains("findings remain"), starts && copy.count > 0, "{context}");
+    let is_proved = copy.headline.starts_with("Proved");
+    assert!(is_proved || !copy.is_fine, "{context}");
+    // Only a record at the end of the log can go from a proved copy, and then the verdict says so.
     assert!(
-        !copy.headline.starts_with("Proved") || copy.explanation.contains(" through "),
+        !(is_proved && has_losses) || copy.explanation.contains("may have had later writes"),
         "{context}"
     );
 }

@@ -9,7 +9,7 @@ use zookeeper::{FileKind, Zxid};
 
 use super::read_back::Summary;
 use super::verify::lost;
-use super::{DataDir, Release, Repaired, StateError, caveats};
+use super::{DataDir, Release, Repaired, StateError, caveats, proof};
 
 /// The snapshot is serialized in chunks of this many bytes.
 const PIECE_BYTES: usize = 1 << 20;
@@ -17,7 +17,7 @@ const PIECE_BYTES: usize = 1 << 20;
 /// The result of an export.
 #[derive(Debug, Clone)]
 pub struct Exported {
-    /// The new files: a single snapshot.
+    /// The new files: a single snapshot, and [`NOT_PROVED`](proof::NOT_PROVED) if the source has losses or doubts.
     pub files: Vec<DataFile>,
     /// The last transaction in the snapshot.
     pub last: Zxid,
@@ -55,10 +55,12 @@ impl DataDir {
         // A snapshot may contain more than its name says, and a server must not reuse those zxids.
         let last = restored.last();
         restored.database.last_processed = last;
-        let (files, expected) =
+        let (mut files, expected) =
             (vec![snapshot(&restored.database)], Summary::of(&restored.database));
         drop(restored);
         read_back(&files, expected).map_err(StateError::ReadBack)?;
+        let is_doubtful = self.is_marked() || !discarded.is_empty() || !warnings.is_empty();
+        files.extend(is_doubtful.then(proof::mark));
         Ok(Exported { files, last, done, discarded, warnings })
     }
 

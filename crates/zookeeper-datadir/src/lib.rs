@@ -32,7 +32,7 @@ pub use export::{Exported, snapshot};
 pub use inspect::{FileSummary, Inspection, NodeCounts, SessionSummary};
 pub use listing::{NodeSummary, Subtree, largest};
 pub use log_record::{Base64, LogRecord, Operation};
-pub use proof::Witness;
+pub use proof::{NOT_PROVED, Witness};
 pub use repair::{RepairError, Repaired};
 pub use state::StateError;
 pub use survey::{LogSummary, Run, SnapshotSummary, runs};

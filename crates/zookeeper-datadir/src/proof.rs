@@ -4,6 +4,7 @@
 //! log continues its snapshot without a gap, and every digest matches. Only a digest shows that an epoch has all its
 //! transactions. Another member proves a tree that it has at the same zxid.
 
+use files::DataFile;
 use files::report::{Basis, Proof, Served, Status, Through, Verification};
 use phrase::{Phrase, Say, say};
 use zookeeper::database::Restored;
@@ -13,6 +14,15 @@ use super::{DataDir, diff};
 
 /// A backup or another member's directory, and the name by which reports call it.
 pub type Witness = (String, DataDir);
+
+/// The name of a file beside the snapshots, which ZooKeeper ignores. A snapshot's checksum would otherwise prove a tree that
+/// was written without a proof.
+pub const NOT_PROVED: &str = "quorarium-not-proved";
+
+pub(super) fn mark() -> DataFile {
+    let text = "`quorarium` wrote this tree from damaged files. Delete this file when you have checked the znodes.\n";
+    DataFile::new(format!("version-2/{NOT_PROVED}"), text.as_bytes().to_vec(), text.len() as u64)
+}
 
 impl DataDir {
     /// Adds the [`Proof`] to the findings of [`DataDir::verify`], and a warning for each witness that does not fit.
@@ -50,6 +60,8 @@ impl DataDir {
             say!("the log lacks transactions that the snapshot needs")
         } else if crosses_epochs && !self.has_last_digest(restored) {
             say!("no digest shows that each epoch has all its transactions")
+        } else if self.is_marked() {
+            say!("it comes from a repair or an export that was not proved")
         } else if self.has_doubtful_copies() {
             say!("copies of the log differ")
         } else {
@@ -58,6 +70,10 @@ impl DataDir {
             return Proof::proved(Basis::Digest, Through::Transaction(last)).noting(limit);
         };
         unproved(&doubt)
+    }
+
+    pub(super) fn is_marked(&self) -> bool {
+        self.files.iter().any(|file| file.path.ends_with(NOT_PROVED))
     }
 
     pub(super) fn has_doubtful_copies(&self) -> bool {
@@ -79,7 +95,7 @@ impl DataDir {
 
 pub(super) fn unproved(doubt: &Phrase) -> Proof {
     Proof::unproved(say!(
-        "{doubt}. Znodes may be missing or wrong. To check them, pass another member to `--with`"
+        "{doubt}. Znodes may be missing or wrong. To check them, pass another member to `--with` on the command line"
     ))
 }
 

@@ -218,6 +218,6 @@ fn repair_without_any_key_writes_nothing() {
     let out = parent.join("out");
     let message =
         refusal(&quorarium(&["repair", file.to_str().unwrap(), "--out", out.to_str().unwrap()]));
-    assert!(message.contains("copy the newest backup"), "{message}");
+    assert!(message.contains("pass the newest backup"), "{message}");
     assert_eq!(fs::read_dir(parent).unwrap().count(), 0);
 }

@@ -117,6 +117,26 @@ fn proof_is_required_only_on_request_and_can_come_from_another_member() {
 }
 
 #[test]
+fn proof_of_a_zookeeper_tree_after_a_lossy_repair_needs_another_copy() {
+    let Some(cases) = reference::data("corpus/zookeeper/d30-corrupt") else { return };
+    let (folder, whole) = (scratch("zookeeper-proof"), cases.join("c02-bitflip-old-log"));
+    for (case, with_whole) in [
+        ("c14-missing-middle-log", "Not proved"),
+        ("c08-zero-length-middle", "Proved: another member"),
+    ] {
+        let out = folder.join(case);
+        quorarium(&["repair", cases.join(case).to_str().unwrap(), "--out", out.to_str().unwrap()]);
+        for (flags, verdict) in [
+            (&[][..], "Not proved: it comes from a repair"),
+            (&["--with", whole.to_str().unwrap()], with_whole),
+        ] {
+            let report = verify(&out, flags);
+            assert!(report.lines().last().unwrap().starts_with(verdict), "{case}: {report}");
+        }
+    }
+}
+
+#[test]
 fn causes_are_named_beside_their_symptoms() {
     let Some(reports) = reference::data("reports6") else { return };
     let folder = scratch("causes");

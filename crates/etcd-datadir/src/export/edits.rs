@@ -37,18 +37,21 @@ impl DataDir {
         edits: &Edits,
         store: impl PageStore + 'static,
     ) -> Result<(Exported, Edited), ExportError> {
-        let (mut state, mut directory) = (State::before_compactions(self)?, self.clone());
+        let mut directory = self.clone();
         let (mut edited, mut discarded) = (Edited::default(), Vec::new());
         if self.kind() != Kind::Etcd {
-            edited.deltas = apply_deltas(state.store_mut(), &edits.neighbours, &mut discarded);
             let is_handled =
                 |path: &String| edits.neighbours.iter().any(|file| name(&file.path) == name(path));
             directory.ignored.retain(|path| last_of(path).is_none() || !is_handled(path));
         }
+        let (findings, mut state) = (super::findings(&directory), State::before_compactions(self)?);
+        if self.kind() != Kind::Etcd {
+            edited.deltas = apply_deltas(state.store_mut(), &edits.neighbours, &mut discarded);
+        }
         if !edits.without.is_empty() {
             edited.left_out = leave_out(state.store_mut(), &edits.without, &mut discarded)?;
         }
-        let mut exported = super::export(&directory, state, export, store)?;
+        let mut exported = super::export(&directory, findings, state, export, store)?;
         exported.discarded.extend(discarded);
         Ok((exported, edited))
     }

@@ -33,6 +33,7 @@ use crate::state::listing::Pages;
 use crate::verify::{alarm_warning, is_harmful, sequence, stale, verify_with_suspect};
 use crate::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
+    Verification,
 };
 use bolt::{BuildError, PIECE_BYTES, PageStore, Paged};
 use etcd::membership::{self, Cluster, Member, join_context, promote_context};
@@ -164,7 +165,8 @@ pub(super) struct Identity {
 /// Exports `state`, which was read from `directory`. Fails if damage hides intact revisions, which `repair` can recover.
 pub(super) fn export(
     directory: &DataDir,
-    state: State,
+    findings: (Verification, Option<Phrase>),
+    mut state: State,
     export: Export,
     store: impl PageStore + 'static,
 ) -> Result<Exported, ExportError> {
@@ -172,26 +174,43 @@ pub(super) fn export(
         return Err(ExportError::NoKeys);
     }
     let (revision, compacts_flaw) = (state.store().revision(), compacts_flaw(&state));
-    let (exported, damage) = with_findings(directory, state, export, store)?;
+    let is_in_database = |damage: &DamageAt| {
+        is_harmful(damage.kind)
+            && (directory.kind() != Kind::Etcd || crate::is_database(&damage.file))
+    };
+    if findings.1.is_some() || findings.0.damage.iter().any(is_in_database) {
+        sequence::mark_unproved(state.store_mut().backend_mut());
+    }
+    let (exported, damage) = with_findings(directory, findings, state, export, store)?;
     check_omissions(directory, &damage, revision, compacts_flaw)?;
     Ok(exported)
+}
+
+/// The database alone, if the WAL has another history.
+fn without_foreign_log(directory: &DataDir) -> Option<DataDir> {
+    (directory.chosen_history() == Some(ChosenHistory::Database)).then(|| directory.database_only())
+}
+
+/// The findings of `verify`, and the warning about the keys that it suspects. Call it before reading the state, so that the keys
+/// are not in memory twice.
+pub(super) fn findings(directory: &DataDir) -> (Verification, Option<Phrase>) {
+    verify_with_suspect(without_foreign_log(directory).as_ref().unwrap_or(directory), None, false)
 }
 
 /// Exports `state`, and lists the damage and losses of `directory`. Also returns that damage.
 pub(super) fn with_findings(
     directory: &DataDir,
+    (mut found, suspect): (Verification, Option<Phrase>),
     state: State,
     export: Export,
     store: impl PageStore + 'static,
 ) -> Result<(Exported, Vec<DamageAt>), ExportError> {
-    let without_log = (directory.chosen_history() == Some(ChosenHistory::Database))
-        .then(|| directory.database_only());
+    let without_log = without_foreign_log(directory);
     let (source, applied) = (without_log.as_ref().unwrap_or(directory), state.applied_index());
     let disputed = state.permission_warnings();
     let mut exported = export_state(source, state, export, store)?;
     exported.warnings.extend(interrupted_compaction(source).map(finished));
     exported.warnings.extend(disputed);
-    let (mut found, suspect) = verify_with_suspect(source, None, false);
     exported.warnings.extend(suspect);
     // The state includes entries that only the WAL has lost, and keys that a server would lose.
     let is_lost = |lost: &&Lost| {

@@ -17,6 +17,7 @@ use phrase::{Phrase, say};
 
 use self::chain::Chain;
 pub(crate) use self::replay::Replay;
+pub(crate) use self::sources::{MARKED, is_marked};
 use self::sources::{Member, continues, intact_store};
 use crate::verify::{Scan, scan};
 use crate::{DataDir, Kind};
@@ -138,6 +139,9 @@ impl<'a> Checker<'a> {
 
     /// Counts an independent state as a second copy of each member that it leads to.
     pub(crate) fn hear(&mut self, state: &Replay) {
+        if is_marked(state.store().backend()) {
+            return;
+        }
         for at in 0..self.sources.len() {
             let source = &self.sources[at];
             self.sources[at].is_proved = source.is_proved || self.leads_to(state, source).is_some();
@@ -156,6 +160,10 @@ impl<'a> Checker<'a> {
     /// Proves a state that comes from the directory alone. A proved source outranks a member that agrees.
     pub(crate) fn confirm(&self, state: &Replay) -> Option<Proof> {
         let is_proved = self.best()?.is_proved;
+        // A repair may have copied a marked state from that member.
+        if !is_proved && is_marked(state.store().backend()) {
+            return None;
+        }
         let mut sources = self.sources.iter().filter(|source| source.is_proved == is_proved);
         let source = sources.find(|source| self.leads_to(state, source) == Some(true))?;
         Some(source.proof_through(state.index))
@@ -185,6 +193,10 @@ impl<'a> Checker<'a> {
         self.members[0].chain.ends_at_damage
     }
 
+    pub(crate) fn directory(&self) -> &DataDir {
+        self.members[0].directory
+    }
+
     /// The last entry in the directory's checksum chain.
     pub(crate) fn last_entry(&self) -> u64 {
         self.members[0].chain.last()
@@ -198,7 +210,7 @@ impl<'a> Source<'a> {
 
     pub(crate) fn proof_through(&self, index: u64) -> Proof {
         Proof::proved(self.by, Through::Entry(index.min(self.state.index)))
-            .noting(self.limit.clone())
+            .noting(self.limit.clone()).noting(self.state.may_follow_cut.then(|| say!("This assumes that no earlier start of etcd has dropped applied entries from the WAL")))
     }
 
     pub(crate) fn name(&self) -> Phrase {

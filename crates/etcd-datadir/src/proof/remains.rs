@@ -42,6 +42,8 @@ struct Tree {
     index: u64,
     compacted: i64,
     is_intact: bool,
+    /// False if the other meta page is unreadable, and may have had a later commit.
+    is_newest: bool,
 }
 
 impl Remains {
@@ -62,7 +64,13 @@ impl Remains {
             (FileBackend::new(file.file().clone()), file.consistent_index())
         {
             let is_intact = file.file().check().problems.is_empty();
-            remains.tree = Some(Tree { compacted: compacted(&backend), backend, index, is_intact });
+            remains.tree = Some(Tree {
+                compacted: compacted(&backend),
+                backend,
+                index,
+                is_intact,
+                is_newest: file.file().previous_root().is_some(),
+            });
         }
         remains
     }
@@ -74,6 +82,11 @@ impl Remains {
 
     fn intact_tree(&self) -> Option<&Tree> {
         self.tree.as_ref().filter(|tree| tree.is_intact)
+    }
+
+    /// Whether the traces of a cut could be in lost pages.
+    pub(super) fn may_hide_cut(&self) -> bool {
+        !self.cuts.is_empty() && self.intact_tree().is_none_or(|tree| !tree.is_newest)
     }
 
     fn take(&mut self, name: &[u8], row: &[u8]) {
@@ -163,12 +176,12 @@ impl Remains {
         }
     }
 
-    /// After a cut, the database has changes that the WAL lacks, and skips the first entries of the next term.
+    /// After a cut, the database has changes that the WAL lacks, and skips the first entries of the next term. If clients
+    /// repeat a write, any later revision can be the first to show it.
     fn trace_of_cut(&self, store: &Store<FileBackend>) -> Option<Phrase> {
         let cut = *self.cuts.first()?;
         let differing = self.differing.iter().map(|it| it.0).filter(|revision| *revision > cut);
-        let skipped =
-            self.skipped.iter().copied().filter(|revision| self.cuts.contains(&(revision - 1)));
+        let skipped = self.skipped.iter().copied().filter(|revision| *revision > cut);
         let compacted = self.intact_tree().map_or(0, |tree| tree.compacted);
         let is_kept = |at: &&Revision| store.backend().get(Bucket::Key, &at.to_bytes()).is_some();
         let deleted = self

@@ -19,6 +19,8 @@ pub(crate) struct Replay {
     /// The passwords that the WAL has in clear text, by user.
     pub(crate) passwords: Map<Bytes, ClearText>,
     pub(crate) index: u64,
+    /// Whether the WAL may have been cut and continued, and no intact tree shows that it was not.
+    pub(super) may_follow_cut: bool,
 }
 
 impl Replay {
@@ -32,7 +34,7 @@ impl Replay {
         passwords: Map<Bytes, ClearText>,
         index: u64,
     ) -> Replay {
-        let mut replay = Replay { applier, passwords, index };
+        let mut replay = Replay { applier, passwords, index, may_follow_cut: false };
         replay.finish_compactions();
         replay
     }

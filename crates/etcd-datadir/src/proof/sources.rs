@@ -4,7 +4,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use bytes::Bytes;
-use phrase::{Phrase, Say, say};
+use phrase::{Phrase, Say, Text, say, text};
 
 use super::Replay;
 use super::chain::Chain;
@@ -26,6 +26,8 @@ use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
 
 /// The number of a backup's last puts that are looked up in the WAL.
 const LINKED_PUTS: usize = 32;
+
+pub(crate) const MARKED: Text = text!("it comes from a repair or an export that was not proved");
 
 /// A member's files.
 pub(super) struct Member<'a> {
@@ -70,8 +72,8 @@ impl Member<'_> {
             return Err(say!("it is from entry {index}, after the end of the WAL"));
         }
         let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
-        let is_linked = is_listed && self.has_last_puts_of(&store);
-        let replay = self.after_backup(store, cluster, is_linked)?;
+        let has_last_puts = self.has_last_puts_of(&store)?;
+        let replay = self.after_backup(store, cluster, is_listed && has_last_puts)?;
         // The only voter applies all its entries. If the replay has stopped earlier, the backup lists other voters.
         if replay.index < self.chain.last() && Contents::of(self.directory).is_lone(self.directory)
         {
@@ -136,8 +138,8 @@ impl Member<'_> {
         other.map_or(Ok(()), |revision| Err(other_write(revision)))
     }
 
-    /// Whether the entries up to a backup's index have its last puts in order, and no other put that must have succeeded.
-    fn has_last_puts_of(&self, backup: &Store<FileBackend>) -> bool {
+    /// Whether the entries up to a backup's index have its last puts in order. Fails at another put that must have succeeded.
+    fn has_last_puts_of(&self, backup: &Store<FileBackend>) -> Result<bool, Phrase> {
         let mut puts = VecDeque::new();
         backup.backend().each(Bucket::Key, &mut |_, row| {
             let Some(row) =
@@ -153,7 +155,7 @@ impl Member<'_> {
             let Some(writes) = v3_request(&entry).map(|request| Writes::of(*request)) else {
                 continue;
             };
-            let before = puts.len();
+            let (before, index) = (puts.len(), entry.index);
             for put in writes.all().iter().rev().filter_map(|write| write.put()) {
                 if puts.front().is_some_and(|(key, value)| {
                     *key == put.key && (put.ignore_value || *value == digest(&put.value))
@@ -168,10 +170,10 @@ impl Member<'_> {
                 && writes.always_puts()
                 && !may_have_refused(backup.backend(), &[entry])
             {
-                return false;
+                return Err(say!("it lacks the write of entry {index}"));
             }
         }
-        puts.len() < all && (puts.is_empty() || self.chain.first() > Some(1))
+        Ok(puts.len() < all && (puts.is_empty() || self.chain.first() > Some(1)))
     }
 
     /// Returns the state after the last entry that is known to be committed, and shows each new row to `remains`.
@@ -204,7 +206,9 @@ impl Member<'_> {
                 committed = None;
             }
         }
-        Ok(committed.unwrap_or(replay))
+        let mut replay = committed.unwrap_or(replay);
+        replay.may_follow_cut = remains.may_hide_cut();
+        Ok(replay)
     }
 
     /// Applies the committed entries up to `end` that follow a state. Returns whether they only add revisions, and so hide
@@ -290,8 +294,12 @@ pub(super) fn intact_store(
         return Err(say!("its pages are damaged"));
     }
     let store = file.store(rules).map_err(|error| error.say())?;
-    let is_whole = store.backend().get(Bucket::Meta, KNOWN_FLAWS).is_none();
-    is_whole.then_some(store).ok_or_else(|| say!("it comes from a repair that was not proved"))
+    if is_marked(store.backend()) { Err(MARKED.into()) } else { Ok(store) }
+}
+
+/// Whether `repair` or `export` wrote this database, or an earlier one, from damaged data without a proof.
+pub(crate) fn is_marked(backend: &FileBackend) -> bool {
+    backend.get(Bucket::Meta, KNOWN_FLAWS).is_some()
 }
 
 fn unrelated() -> Phrase {

@@ -85,7 +85,7 @@ pub(super) fn check(
     let mut behind = evidence.behind(&kept);
     let has_losses = !repaired.discarded.is_empty();
     let is_certain = behind.values().any(|one| *one == Behind::Certainly);
-    let has_flaws = state.store().backend().get(Bucket::Meta, sequence::KNOWN_FLAWS).is_some();
+    let has_flaws = sequence::has_known_flaws(state.store().backend());
     // Every healthy database has weak evidence, so it counts only beside another sign that rows are lost.
     if !is_certain && !has_flaws {
         let is_dropped = |write: &KeyWrite| has_losses && write.index > state.applied_index();

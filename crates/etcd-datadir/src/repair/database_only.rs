@@ -4,14 +4,15 @@ use files::report::Proof;
 use phrase::{Phrase, Say, Text, say, text};
 
 use super::salvage::{salvage, scan_leaves};
-use super::{OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_known_flaws};
+use super::{
+    OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_known_flaws, with_verdict,
+};
 use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
 use crate::read::leaves::{has_detached_rows, has_foreign_root};
 use crate::read::rows::{interrupted, newest_revision};
 use crate::state::loss::Loss;
-use crate::verify::sequence;
 use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError, verdict};
 use bolt::PageStore;
 use etcd::mvcc::{Bucket, FileBackend, Rules, Store};
@@ -88,11 +89,7 @@ pub(super) fn snapshot(
     let mut discarded: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
     let proof = verdict::of_file(directory, &directory.verify(None));
-    let mut state = with_known_flaws(state, !lost.is_empty());
-    if !proof.is_proved() {
-        // The new digest would otherwise pass for a proof.
-        sequence::mark_unproved(state.store_mut().backend_mut());
-    }
+    let state = with_verdict(state, &proof, !lost.is_empty(), true);
     let exported = export::export_state(directory, state, export, store)?;
     let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
     discarded.extend(exported.discarded);
@@ -130,7 +127,7 @@ pub(super) fn without_log(
     let state = with_known_flaws(state, !lost.is_empty());
     let is_whole = lost.is_empty() && !directory.backend().is_ok_and(|file| file.lacks_keys());
     let exported = if is_whole {
-        export::with_findings(directory, state, export, store)?.0
+        export::with_findings(directory, export::findings(directory), state, export, store)?.0
     } else {
         export::export_state(directory, state, export, store)?
     };

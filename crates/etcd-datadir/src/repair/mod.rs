@@ -79,6 +79,16 @@ struct Target {
     release: Release,
     is_patch_known: bool,
     bump_revision: i64,
+    marks_unproved: bool,
+}
+
+/// What the caller asks for.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Options {
+    pub(super) release: Option<Release>,
+    pub(super) bump_revision: i64,
+    /// Whether a rebuilt database records that it is not proved.
+    pub(super) marks_unproved: bool,
 }
 
 /// The files of a repaired directory.
@@ -179,8 +189,7 @@ pub enum RepairError {
 pub(super) fn repair(
     directory: &DataDir,
     witnesses: &[Witness],
-    release: Option<Release>,
-    bump_revision: i64,
+    options @ Options { release, bump_revision, .. }: Options,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     if leftovers::has_unfinished_write(directory) {
@@ -192,7 +201,7 @@ pub(super) fn repair(
         repaired.warnings.extend(verdict::without_wal(witnesses));
         repaired
     } else {
-        of_member(&corrected, &scan, witnesses, release, bump_revision, store)?
+        of_member(&corrected, &scan, witnesses, options, store)?
     };
     audit::check(directory, (&corrected, &scan), release, &mut repaired)?;
     done.append(&mut repaired.done);
@@ -237,8 +246,7 @@ fn of_member(
     input: &DataDir,
     scan: &Scan,
     witnesses: &[Witness],
-    release: Option<Release>,
-    bump_revision: i64,
+    Options { release, bump_revision, marks_unproved }: Options,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let is_patch_known = release.is_some();
@@ -255,7 +263,7 @@ fn of_member(
     let copy = cut(corrected, scan).filter(|_| bump_revision == 0 && earlier.is_none());
     let committed = earlier.as_ref().map(|earlier| earlier.committed);
     let copy = copy.and_then(|copy| if_clean(copy, release, is_patch_known));
-    let target = Target { release, is_patch_known, bump_revision };
+    let target = Target { release, is_patch_known, bump_revision, marks_unproved };
     let repaired = match copy.and_then(|copy| unless_disproved(copy, &mut checker)) {
         Some(copy) => copy,
         None => {
@@ -353,6 +361,17 @@ fn with_known_flaws(mut state: State, has_losses: bool) -> State {
         None => state.store_mut().backend_mut().delete(Bucket::Meta, KNOWN_FLAWS),
     }
     state
+}
+
+/// Also records that a doubtful state is not proved. A proof clears what earlier repairs have recorded.
+fn with_verdict(mut state: State, proof: &Proof, has_losses: bool, is_doubtful: bool) -> State {
+    let backend = state.store_mut().backend_mut();
+    if proof.is_proved() {
+        backend.delete(Bucket::Meta, KNOWN_FLAWS);
+    } else if is_doubtful {
+        sequence::mark_unproved(backend);
+    }
+    with_known_flaws(state, has_losses)
 }
 
 /// Whether the damage affects a record, and is not just garbage after the end of the WAL. Bytes at the start of a sector

@@ -27,6 +27,8 @@ pub(super) struct Proposal<'a> {
     pub(super) state: State,
     /// Whether the state lacks rows of the database.
     pub(super) lacks_rows: bool,
+    /// Whether the state replaces a database with findings.
+    pub(super) was_damaged: bool,
     /// The member whose data this is, if it is not the directory's.
     pub(super) donor: Option<&'a DataDir>,
     /// The report so far, without files.
@@ -60,7 +62,7 @@ impl<'a> Proposal<'a> {
         );
         let chosen_history = base.is_database_foreign.then_some(ChosenHistory::Log);
         let report = Repaired { done, discarded, warnings, chosen_history, ..Repaired::default() };
-        Ok(Proposal { state, lacks_rows, donor: None, report })
+        Ok(Proposal { state, lacks_rows, was_damaged: base.was_damaged, donor: None, report })
     }
 
     /// Gives the verdict on an inferred state, or replaces it with a better one.
@@ -126,6 +128,7 @@ impl<'a> Proposal<'a> {
         Some(Proposal {
             state,
             lacks_rows: false,
+            was_damaged: true,
             donor,
             report: Repaired { done, proof, ..Repaired::default() },
         })

@@ -6,7 +6,7 @@ use super::database_only::without_foreign_log;
 use super::proposal::Proposal;
 use super::raft_log::{self, RaftLog};
 use super::recovered_store::{base, consecutive};
-use super::{LOST_ENTRIES, RepairError, Repaired, Target, was_record, with_known_flaws};
+use super::{LOST_ENTRIES, RepairError, Repaired, Target, was_record, with_verdict};
 use crate::export::{self, Identity, Written, bumped};
 use crate::proof::Checker;
 use crate::read::snap;
@@ -22,7 +22,7 @@ pub(super) fn rebuilt(
     (directory, scan): (&DataDir, &Scan),
     rolled_back: Option<u64>,
     checker: &mut Checker<'_>,
-    Target { release, is_patch_known, bump_revision }: Target,
+    Target { release, is_patch_known, bump_revision, marks_unproved }: Target,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let (entries, identity, is_lone) = read_log(directory, scan);
@@ -43,7 +43,8 @@ pub(super) fn rebuilt(
         Some(Ok(inferred)) => Some(Ok(inferred.checked(checker))),
         failed => checker.best().and_then(Proposal::of_source).map(Ok).or(failed),
     };
-    let Some(Proposal { state, lacks_rows, donor, report }) = proposal.transpose()? else {
+    let Some(Proposal { state, lacks_rows, was_damaged, donor, report }) = proposal.transpose()?
+    else {
         return without_foreign_log(directory, bump_revision, store);
     };
     if bump_revision != 0 && !is_lone && identity.is_ok() {
@@ -94,7 +95,7 @@ pub(super) fn rebuilt(
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
     let files = export::write(
-        with_known_flaws(state, lacks_rows),
+        with_verdict(state, &report.proof, lacks_rows, was_damaged && marks_unproved),
         None,
         &identity,
         ExportAs::Directory,

@@ -57,8 +57,8 @@ const EMPTY_DIRECTORY: Text =
     text!("remove the directory and start etcd with an empty one. No write was acknowledged");
 /// For a member whose database has no rows, and whose WAL is incomplete.
 pub(crate) const USE_BACKUP: Text = text!(
-    "replace the member if its cluster has a quorum. Otherwise copy the newest backup to member/snap/db in a copy of \
-     the directory, and run `quorarium repair` on that copy: it adds the later writes, if the WAL reaches back to the backup"
+    "replace the member if its cluster has a quorum. Otherwise pass the newest backup to `quorarium repair --with`: \
+     it adds the later writes, if the WAL reaches back to the backup"
 );
 const REPAIR: Text = text!(
     "`quorarium repair` writes all readable data to a new directory that etcd can start from"

@@ -23,7 +23,7 @@ pub(crate) const KNOWN_FLAWS: &[u8] = b"quorariumKnownFlaws";
 
 /// No row has this revision. In [`KNOWN_FLAWS`], it shows that a repair may have lost keys.
 const LOST_KEYS: i64 = 0;
-/// Likewise, it shows that a repair wrote a snapshot file from data that was not proved.
+/// Likewise, it shows that the data comes from a damaged database, and was not proved.
 const UNPROVED: i64 = 1;
 
 /// Takes the rows in order.
@@ -130,11 +130,16 @@ pub(crate) fn has_repair_losses(backend: &FileBackend) -> bool {
     recorded(backend).contains(&LOST_KEYS)
 }
 
-/// Makes sure that the database has [`KNOWN_FLAWS`], so that its digest proves nothing.
+/// Records that the data is not proved. A new digest, or the member that it was copied from, would otherwise prove it.
 pub(crate) fn mark_unproved(backend: &mut FileBackend) {
-    if recorded(backend).is_empty() {
-        backend.put(Bucket::Meta, KNOWN_FLAWS, UNPROVED.to_string().into());
-    }
+    let mut known = recorded(backend);
+    known.insert(UNPROVED);
+    backend.put(Bucket::Meta, KNOWN_FLAWS, encode(&known));
+}
+
+/// Whether a repair has recorded a loss or a flaw.
+pub(crate) fn has_known_flaws(backend: &FileBackend) -> bool {
+    recorded(backend).iter().any(|revision| *revision != UNPROVED)
 }
 
 fn recorded(backend: &FileBackend) -> BTreeSet<i64> {
@@ -167,8 +172,12 @@ fn flaws_besides(
 pub(crate) fn known_flaws(store: &Store<FileBackend>, has_losses: bool) -> Option<Bytes> {
     let (mut flawed, newest) = flaws(store);
     flawed.extend((has_losses || has_repair_losses(store.backend())).then_some(LOST_KEYS));
-    let numbers: Vec<String> = flawed.union(&newest).map(i64::to_string).collect();
-    (!numbers.is_empty()).then(|| numbers.join(" ").into())
+    flawed.extend(newest.into_iter().chain(recorded(store.backend()).take(&UNPROVED)));
+    (!flawed.is_empty()).then(|| encode(&flawed))
+}
+
+fn encode(revisions: &BTreeSet<i64>) -> Bytes {
+    revisions.iter().map(i64::to_string).collect::<Vec<_>>().join(" ").into()
 }
 
 /// Reads a value of [`KNOWN_FLAWS`].

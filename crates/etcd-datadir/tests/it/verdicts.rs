@@ -2,7 +2,7 @@
 
 use std::fs::File;
 
-use etcd_datadir::{DataDir, DataFile, Repaired};
+use etcd_datadir::{DataDir, DataFile, ExportAs, Repaired};
 use files::NewFiles;
 use serde_json::{Map, Value, json};
 
@@ -114,7 +114,7 @@ fn verdicts_do_not_take_the_new_digest_of_a_damaged_backup_for_a_proof() {
     assert!(!repaired.proof.is_proved());
     assert_eq!(
         verdict_of_verify(&directory(repaired.files)),
-        "Not proved: it comes from a repair that was not proved"
+        "Not proved: it comes from a repair or an export that was not proved"
     );
 }
 
@@ -165,4 +165,27 @@ fn verdicts_count_the_later_writes_of_a_backup_as_lost() {
     };
     assert!(verdict(backup_of(&machine.files())).starts_with("Lost: new.db has later writes"));
     assert!(verdict(backup_with("foreign")).starts_with("Proved"));
+}
+
+#[test]
+fn verdicts_survive_an_export_of_damaged_or_unproved_data() {
+    let exported = |files| {
+        verdict_of_verify(&directory(
+            directory(files).export(ExportAs::Snapshot, Vec::new()).unwrap().files,
+        ))
+    };
+    let mut machine = Machine::boot(&[]);
+    for value in ["first", "second", "original"] {
+        machine.put("key", value);
+    }
+    let files = machine.files();
+    assert!(exported(files.clone()).starts_with("Proved"));
+    let damaged = with_db_changed(files, b"original", |value| value[0] ^= 1);
+    assert!(exported(damaged.clone()).starts_with("Not proved"));
+    assert!(
+        exported(directory(damaged).repair(None, 0, Vec::new()).unwrap().files)
+            .starts_with("Proved")
+    );
+    let Some(unproved) = repair("flip-with-intact-copy") else { return };
+    assert!(exported(unproved.files).starts_with("Not proved"));
 }

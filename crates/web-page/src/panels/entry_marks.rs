@@ -48,4 +48,3 @@ pub(crate) fn legend(states: &[EntryState], with_covered: bool) -> Html {
     let all: String = with_covered.then_some(covered).into_iter().chain(states).collect();
     drawn(format!("<div class=\"legend-row\" aria-hidden=\"true\">{all}</div>"))
 }
-

@@ -154,7 +154,6 @@ pub(crate) fn sentinel_label(raft: &RaftView) -> String {
     said!("{}: {}", super::SENTINEL, in_term(raft.sentinel_index, raft.sentinel_term))
 }
 
-
 /// Describes when the next snapshot of a tree is due.
 pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
     let (since, next) = (count(since), count(next));

@@ -121,7 +121,16 @@ pub(super) fn of_copy(copy: &mut Directory, findings: &Findings, repair: &Repair
         None => intact_log(copy, findings),
     };
     let command = flip.and_then(Flip::command);
-    Diagnosis { headline, explanation, picture, command, needs_repair: false, ..listed(findings) }
+    let is_fine = findings.is_fine() && *kind == NoteKind::Proved;
+    Diagnosis {
+        headline,
+        explanation,
+        picture,
+        command,
+        is_fine,
+        needs_repair: false,
+        ..listed(findings)
+    }
 }
 
 /// Returns a verdict without its sentences and its diagram.

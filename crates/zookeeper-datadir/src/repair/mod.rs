@@ -137,13 +137,7 @@ pub enum RepairError {
 impl DataDir {
     /// Repairs the directory for `release`, which defaults to the release line that wrote it.
     pub fn repair(&self, release: Option<Release>) -> Result<Repaired, RepairError> {
-        let repaired = self.salvage(release.unwrap_or_else(|| self.written_by()))?;
-        match repaired.discarded.first().filter(|_| repaired.znodes == 0) {
-            Some(loss) => {
-                Err(RepairError::Empty { loss: loss.clone(), remedy: without_repair(self) })
-            }
-            None => Ok(repaired),
-        }
+        self.repair_with(&[], release)
     }
 
     /// Like [`DataDir::repair`], with other members that can confirm the tree.
@@ -152,13 +146,22 @@ impl DataDir {
         witnesses: &[Witness],
         release: Option<Release>,
     ) -> Result<Repaired, RepairError> {
-        let mut repaired = self.repair(release)?;
+        let mut repaired = self.salvage(release.unwrap_or_else(|| self.written_by()))?;
+        if let Some(loss) = repaired.discarded.first().filter(|_| repaired.znodes == 0) {
+            return Err(RepairError::Empty { loss: loss.clone(), remedy: without_repair(self) });
+        }
         if !witnesses.is_empty() {
             let result = DataDir::from_files(repaired.files.clone())
                 .map_err(|error| RepairError::ReadBack(error.say()))?;
             let restored = result.state().map_err(|error| RepairError::ReadBack(error.say()))?;
             repaired.proof =
                 proof::with_witnesses(repaired.proof, &restored, witnesses, &mut repaired.warnings);
+        }
+        repaired.files.retain(|file| !file.path.ends_with(proof::NOT_PROVED));
+        let is_copy = repaired.done.is_empty() && repaired.discarded.is_empty();
+        if !repaired.proof.is_proved() && (!is_copy || self.is_marked()) {
+            let mark = proof::mark();
+            repaired.files.push(mark.at(self.path_of(&mark.path)));
         }
         Ok(repaired)
     }

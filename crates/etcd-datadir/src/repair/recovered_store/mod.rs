@@ -19,14 +19,14 @@ use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::leaves::{
     has_detached_rows, has_detached_start, has_foreign_root, has_uncounted_rows,
 };
-use crate::read::rows::{main_of, rows_at, with_other_buckets};
+use crate::read::rows::{main_of, rows_at};
 use crate::read::wal::until;
 use crate::read::whole_history;
 use crate::state::divergence::shared;
 use crate::state::loss::Loss;
 use crate::{
-    BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State,
-    Verification, state, verify,
+    BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, Verification,
+    state, verify,
 };
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
 
@@ -47,6 +47,8 @@ pub(super) struct Base {
     pub(crate) committed: u64,
     /// Whether the store lacks rows that the WAL could not restore.
     pub(super) lacks_rows: bool,
+    /// Whether the database had findings.
+    pub(super) was_damaged: bool,
     /// The findings whose rows were kept.
     pub(super) unrepaired: Vec<Phrase>,
     /// The remains of the original database, which show how the entries after `applied` took effect.
@@ -73,6 +75,7 @@ impl Base {
             applied,
             committed: 0,
             lacks_rows: false,
+            was_damaged: true,
             unrepaired: Vec::new(),
             witness: None,
             done,
@@ -104,10 +107,7 @@ impl Base {
 enum Source {
     /// The rows end before or after the consistent index, and the WAL proves which rows belong to that index.
     Realigned,
-    /// The WAL is complete and only the database's revisions are damaged. Revisions come from the WAL, and everything
-    /// else from the database.
-    RevisionsOfLog,
-    /// The WAL is complete, and the database has other damage or a different history. Everything comes from the WAL.
+    /// The WAL is complete, and the database has a different history.
     CompleteLog,
     /// The database opens. It is kept, with corrections from the WAL.
     OpenedStore,
@@ -120,9 +120,8 @@ enum Source {
 }
 
 /// The sources in order of preference.
-const SOURCES: [Source; 7] = [
+const SOURCES: [Source; 6] = [
     Source::Realigned,
-    Source::RevisionsOfLog,
     Source::CompleteLog,
     Source::OpenedStore,
     Source::ReadablePages,
@@ -150,8 +149,6 @@ struct Sources<'a> {
     predates_compaction: bool,
     /// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
     log: Result<u64, Phrase>,
-    /// The state replayed from a complete WAL, if the database is damaged.
-    complete: Option<State>,
 }
 
 /// Finds the best store in a directory for `release`. Returns `None` if the WAL is incomplete and has a different
@@ -176,6 +173,7 @@ pub(super) fn base(
         return Err(RepairError::RowsAhead { index: base.applied });
     }
     base.lacks_rows = !base.discarded.is_empty();
+    base.was_damaged = is_rolled_back || !sources.damage.is_empty() || !base.suspect.is_empty();
     if sources.path != DB {
         base.done.insert(0, say!("used {} as the database", sources.path));
     }
@@ -224,8 +222,6 @@ impl<'a> Sources<'a> {
         {
             store.set_consistent_index(covered.made.applied_index());
         }
-        let complete = covered.into_iter().find(|covered| covered.is_all() && !damage.is_empty());
-        let complete = complete.map(|covered| covered.made);
         Sources {
             directory,
             entries,
@@ -238,7 +234,6 @@ impl<'a> Sources<'a> {
             store,
             predates_compaction,
             log,
-            complete,
         }
     }
 }
@@ -248,13 +243,12 @@ impl Sources<'_> {
     fn base(&self, source: Source) -> Option<Base> {
         match source {
             Source::Realigned => self.realigned(),
-            Source::RevisionsOfLog => self.revisions_of_log(self.complete.as_ref()?),
-            Source::CompleteLog => {
-                let last = *self.log.as_ref().ok()?;
-                let has_all =
-                    self.complete.as_ref().is_some_and(|made| made.applied_index() <= last);
-                (self.is_of_other_store() || has_all).then(|| self.rebuilt(last))
-            }
+            Source::CompleteLog => self
+                .log
+                .as_ref()
+                .ok()
+                .filter(|_| self.is_of_other_store())
+                .map(|last| self.rebuilt(*last)),
             Source::OpenedStore => self.opened(),
             Source::ReadablePages => self.salvaged(),
             Source::UncontradictedLog => self.uncontradicted_log(),
@@ -322,23 +316,6 @@ impl Sources<'_> {
     /// Whether the database has a different history than the WAL.
     fn is_of_other_store(&self) -> bool {
         self.damage.iter().any(|damage| damage.kind == DamageKind::OtherStore)
-    }
-
-    /// Combines the revisions in `made` with the database's other buckets. Returns `None` if those are damaged too.
-    fn revisions_of_log(&self, made: &State) -> Option<Base> {
-        let is_of_keys = |damage: &DamageAt| {
-            OF_REVISIONS.contains(&damage.kind) || is_of_compaction(damage) || is_of_index(damage)
-        };
-        if !self.damage.iter().all(is_of_keys) {
-            return None;
-        }
-        let (left, _) = salvage(self.backend.as_ref().ok()?, self.rules).ok()?;
-        let backend = with_other_buckets(made.store().backend(), left.backend());
-        let applied = made.applied_index();
-        let done = vec![say!("{}: restored all revisions from the WAL", self.path)];
-        let mut store = Store::restore(backend, self.rules).ok()?;
-        store.set_consistent_index(applied);
-        Some(Base { done, ..Base::new(store, applied) })
     }
 
     /// Salvages the readable pages and restores the rest from the WAL. Returns `None` if more than revisions is damaged

@@ -168,8 +168,39 @@ fn is_live(name: &Bytes, rows: &BTreeMap<Bytes, Bytes>) -> bool {
     !is_tombstone(last)
 }
 
+/// A proved result has the rows that the server served. Without the pages that show the cut, the files equal
+/// those of a server that only restarted, so the verdict must state its assumption.
+fn check_proof(seed: u64) -> Result<(), String> {
+    let (writes, mut files) = continued(seed, 600);
+    let (served, places) = (rows(files.clone()), damage::stored_rows(&files));
+    let damage = (!places.is_empty() && !seed.is_multiple_of(3))
+        .then(|| damage::in_database(&mut Random::new(!seed), &files, &places));
+    if let Some(damage) = &damage {
+        damage.apply(&mut files);
+    }
+    super::keep(&files);
+    match directory(files).repair(None, 0, Vec::new()) {
+        Ok(it)
+            if it.proof.is_proved()
+                && !it.proof.notes.concat().contains("dropped applied entries")
+                && rows(it.files.clone()) != served =>
+        {
+            Err(format!("seed {seed}, {writes:?}, {damage:?}: {}", it.proof.line()))
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+#[test]
+fn generated_continued_wal_gives_no_false_proof() {
+    check_all(reference::range("SEEDS", 0..reference::by_tier(60, 3000)), check_proof);
+    // Repeated writes move the first missing revision away from the cut. The last seed has lost a meta page.
+    for seed in [960, 1008, 1507, 1623, 6215] {
+        assert_eq!(check_proof(seed), Ok(()));
+    }
+}
+
 fn check_all(seeds: Range<u64>, check: fn(u64) -> Result<(), String>) {
-    let seeds = reference::range("SEEDS", seeds);
     let failures: Vec<String> = seeds.filter_map(|seed| check(seed).err()).collect();
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
 }

@@ -39,9 +39,8 @@ pub(super) struct Truth {
 
 pub(super) struct Written {
     pub(super) row: Bytes,
-    /// The index and term of its entry.
+    /// The index of its entry.
     pub(super) index: u64,
-    pub(super) term: u64,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -143,8 +142,21 @@ impl Truth {
                 writer.record_database();
             }
         }
-        writer.stop()
+        let mut truth = writer.stop();
+        if plan.is_purged {
+            truth.others = truth.others.into_iter().map(purged).collect();
+        }
+        truth
     }
+}
+
+/// Keeps the last five segments, as a restart would if a snapshot covers the others.
+fn purged(files: Vec<DataFile>) -> Vec<DataFile> {
+    let is_segment = |file: &&DataFile| file.path.ends_with(".wal");
+    let Some(first) = files.iter().filter(is_segment).nth_back(4) else { return files };
+    let kept: Vec<DataFile> =
+        files.iter().filter(|file| !is_segment(file) || file.path >= first.path).cloned().collect();
+    if crate::machine::directory(kept.clone()).verify(None).is_clean() { kept } else { files }
 }
 
 impl Writer {
@@ -267,8 +279,7 @@ impl Writer {
         let from = Revision::new(self.revision + 1, 0).to_bytes();
         store.backend().scan(Bucket::Key, &from, None, &mut |name, row| {
             let (row, index) = (Bytes::copy_from_slice(row), store.consistent_index());
-            self.rows
-                .insert(Bytes::copy_from_slice(name), Written { row, index, term: view.term() });
+            self.rows.insert(Bytes::copy_from_slice(name), Written { row, index });
             ControlFlow::Continue(())
         });
         self.revision = store.revision();

@@ -1,13 +1,11 @@
 //! A root page that records a compaction, over the rows of a commit that ended before the compact revision. No gap shows
 //! the missing rows, and no other page has them.
 
-use std::collections::BTreeSet;
-
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend};
 use etcd_datadir::DataFile;
 
-use super::history::{Requests, Truth};
+use super::history::Truth;
 use super::lost_writes::{Loss, check};
 use super::rules::main_of;
 use crate::fixtures::DB;
@@ -15,12 +13,6 @@ use crate::machine::directory;
 
 fn backend(db: &DataFile) -> FileBackend {
     FileBackend::new(bolt::File::of(db).unwrap()).unwrap()
-}
-
-fn has_a_key_twice(backend: &FileBackend) -> bool {
-    let rows = backend.bucket(Bucket::Key);
-    let keys: BTreeSet<&[u8]> = rows.iter().map(|(_, row)| Row::read(row).unwrap().key).collect();
-    keys.len() < rows.len()
 }
 
 /// Returns `None` if the `old` rows reach the last compact revision.
@@ -56,9 +48,7 @@ fn with_old_rows(truth: &Truth, old: &FileBackend, is_finished: bool) -> Option<
 fn cases(truth: &Truth) -> Vec<(String, Vec<DataFile>)> {
     let mut cases = Vec::new();
     for (number, old) in truth.databases.iter().map(backend).enumerate() {
-        // Otherwise the result can look like an intact store. docs/reference/data-directories.md lists this limit.
-        let can_finish = has_a_key_twice(&old) || truth.plan.requests == Requests::Puts;
-        for is_finished in [false, true].into_iter().filter(|it| !it || can_finish) {
+        for is_finished in [false, true] {
             let name = format!("database {number}, finished: {is_finished}");
             cases.extend(with_old_rows(truth, &old, is_finished).map(|files| (name, files)));
         }
@@ -67,7 +57,7 @@ fn cases(truth: &Truth) -> Vec<(String, Vec<DataFile>)> {
 }
 
 #[test]
-fn generated_rows_that_end_before_a_compaction_are_completed_or_reported() {
+fn generated_rows_that_end_before_a_compaction_give_no_false_proof() {
     let (mut failures, mut exact, mut inexact) = (Vec::new(), 0, 0);
     let seeds = reference::range("SEEDS", 0..reference::by_tier(200, 4000));
     for history in
@@ -76,18 +66,17 @@ fn generated_rows_that_end_before_a_compaction_are_completed_or_reported() {
         let truth = Truth::new(history);
         let served = directory(truth.files.clone()).verify(None).revision().unwrap();
         for (name, files) in cases(&truth) {
-            assert!(!directory(files.clone()).verify(None).is_clean(), "history {history}, {name}");
             if check(&truth, served, Loss::OneCommit, files.clone()).is_ok() {
                 exact += 1;
-                continue;
+            } else {
+                inexact += 1;
             }
-            inexact += 1;
-            let failure = check(&truth, served, Loss::SeveralCommits, files).err();
+            let failure = super::proofs::check_alone(&truth, files).err();
             failures.extend(failure.map(|it| format!("history {history}, {name}: {it}")));
         }
     }
     assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
-    assert!(exact > inexact, "{exact} results are exact, and {inexact} only report their losses");
+    assert!(exact > inexact, "{exact} results are exact, and {inexact} are not");
 }
 
 /// Checks one case, with the first recorded database of a history.

@@ -115,6 +115,12 @@ fn outcome(truth: &Truth, input: &DataDir, witnesses: &[Witness]) -> Result<&'st
         return Ok("refused");
     };
     let result = directory(repaired.files);
+    // The result must not prove itself, or be proved by the member that it was copied from.
+    let mut again = result.verify(None);
+    result.prove(&mut again, witnesses);
+    if !holds(again.proof.as_ref().unwrap(), truth, &result) {
+        return Err(format!("verify after repair: {again:?}"));
+    }
     let is_exact = || {
         let intact = directory(truth.files.clone()).state().unwrap().applied_index();
         is_true(truth, &result, intact.max(result.state().unwrap().applied_index()))
@@ -129,6 +135,12 @@ fn outcome(truth: &Truth, input: &DataDir, witnesses: &[Witness]) -> Result<&'st
     }
 }
 
+/// Applies the rule to a directory without witnesses.
+pub(super) fn check_alone(truth: &Truth, files: Vec<DataFile>) -> Result<(), String> {
+    super::keep(&files);
+    outcome(truth, &directory(files), &[]).map(drop)
+}
+
 /// With `--nocapture`, it prints the table in the reference.
 #[test]
 fn generated_proofs_equal_the_truth_at_their_entry() {
@@ -139,6 +151,28 @@ fn generated_proofs_equal_the_truth_at_their_entry() {
 fn generated_proofs_reject_the_backup_of_a_cluster_with_almost_the_same_writes() {
     check(100_966..100_967);
     check(219_959..219_960);
+}
+
+#[test]
+fn generated_proofs_do_not_count_a_copy_of_a_member_as_a_second_member() {
+    let is_purged = |files: &Vec<DataFile>| {
+        directory(files.clone()).inspect().wal.unwrap().first_index > Some(1)
+    };
+    let truth = (0..100)
+        .map(Truth::new)
+        .find(|it| {
+            it.others.iter().chain([&it.files]).filter(|files| is_purged(files)).count() == 3
+        })
+        .unwrap();
+    let others: Vec<Witness> =
+        truth.others.iter().map(|files| ("other".into(), directory(files.clone()))).collect();
+    let input = directory(truth.files.into_iter().filter(|file| file.path != DB).collect());
+    let copy = directory(input.repair_with(&others[..1], None, 0, Vec::new()).unwrap().files);
+    let verdict = |witnesses| {
+        copy.repair_with(witnesses, None, 0, Vec::new()).unwrap().proof.line().to_string()
+    };
+    assert!(verdict(&others[..1]).contains("may have copied the data of other"));
+    assert!(verdict(&others).starts_with("Proved"), "{}", verdict(&others));
 }
 
 fn check(seeds: std::ops::Range<u64>) {

@@ -184,12 +184,15 @@ fn describe_snapshot(event: &Event) -> Option<(Tone, Phrase)> {
             (Tone::Plain, say!("compacts its raft log in memory up to index {index}"))
         }
         Event::FilePurged { file } => (Tone::Plain, say!("purges {file}")),
-        Event::SnapshotSent { index, bytes, .. } => {
-            (Tone::Undecided, say!("sends a snapshot at index {index}, {bytes} bytes"))
-        }
+        Event::SnapshotSent { index, bytes, .. } => (
+            Tone::Undecided,
+            say!(
+                "sends a snapshot at index {index}, {bytes} bytes: a follower needs compacted entries. Log compaction waits meanwhile"
+            ),
+        ),
         Event::SnapshotSendEnded { ok: true, .. } => (Tone::Agreed, say!("delivered its snapshot")),
         Event::SnapshotSendEnded { ok: false, .. } => {
-            (Tone::Broken, say!("fails to send its snapshot"))
+            (Tone::Broken, say!("gets no confirmation of its snapshot, and counts it as failed"))
         }
         Event::SnapshotReceived { index, .. } => {
             (Tone::Undecided, say!("receives a snapshot at index {index}"))

@@ -11,7 +11,7 @@ pub(super) fn repair(spec: &ClusterSpec, files: Vec<DataFile>) -> Result<Repair,
     let release =
         spec.engine.etcd().version.to_string().parse::<Release>().map_err(|error| error.say())?;
     let directory = DataDir::from_files(files).map_err(|error| error.say())?;
-    let repaired = directory.repair(Some(release), 0, Vec::new()).map_err(|error| error.say())?;
+    let repaired = directory.repair_in_run(release).map_err(|error| error.say())?;
     // Without a WAL, the result is a new cluster of one.
     let has_losses =
         repaired.lacks_entries || !repaired.discarded.is_empty() || directory.segments().is_empty();

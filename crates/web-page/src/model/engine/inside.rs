@@ -43,15 +43,25 @@ pub(crate) struct Zookeeper {
 
 /// What the two boxes in memory have.
 pub(crate) enum Memory<'a> {
-    Revisions { log: &'a RaftView, store: &'a Rc<StoreView> },
-    Tree { queue: QueueView, log: &'a TransactionsView, tree: &'a TreeView, snapshots: &'a SnapshotsView },
+    Revisions {
+        log: &'a RaftView,
+        store: &'a Rc<StoreView>,
+    },
+    Tree {
+        queue: QueueView,
+        log: &'a TransactionsView,
+        tree: &'a TreeView,
+        snapshots: &'a SnapshotsView,
+    },
 }
 
 impl Inside {
     pub(crate) fn memory(&self) -> Memory<'_> {
         match self {
             Inside::Etcd(Etcd { raft, store, .. }) => Memory::Revisions { log: raft, store },
-            Inside::Zookeeper(Zookeeper { queue, transactions, tree, snapshots, .. }) => Memory::Tree { queue: *queue, log: transactions, tree, snapshots },
+            Inside::Zookeeper(Zookeeper { queue, transactions, tree, snapshots, .. }) => {
+                Memory::Tree { queue: *queue, log: transactions, tree, snapshots }
+            }
         }
     }
 

@@ -7,8 +7,8 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::model::sandbox::{Call, Method, Returned, Sandbox};
-use crate::panels::glyph::drawn;
 use crate::panels::entry_marks::{bare_tile, struck};
+use crate::panels::glyph::drawn;
 use crate::panels::source::{DetailLevel, source};
 use crate::panels::text::{ToHtml as _, around, button, with_code, within};
 use crate::words::{self, Signature};

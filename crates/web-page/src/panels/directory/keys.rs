@@ -7,9 +7,9 @@ use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::model::directory::{Directory, ROWS, ReadingEvent};
+use crate::panels::keys::{Asks, Revisions, how_many, rows, steps};
 use crate::panels::scroll::Scroll;
 use crate::panels::server::explained;
-use crate::panels::keys::{Asks, Revisions, how_many, rows, steps};
 use crate::panels::text::{ToHtml as _, counted, with_code};
 use crate::words;
 use web_protocol::reader::{Keys, Past, Question};

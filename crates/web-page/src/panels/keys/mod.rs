@@ -159,7 +159,10 @@ pub(crate) fn rows(
 
 fn color(writes: &[WriteView], key: &KeyView, revision: i64) -> Option<Color> {
     let revision = u64::try_from(revision).ok()?;
-    writes.iter().find(|write| write.revision == Some(revision) && write.label.key() == Some(&key.key)).map(|write| write.color)
+    writes
+        .iter()
+        .find(|write| write.revision == Some(revision) && write.label.key() == Some(&key.key))
+        .map(|write| write.color)
 }
 
 #[derive(Properties, PartialEq)]

@@ -39,7 +39,12 @@ pub(super) fn column_width(history: &HistoryView, table_pixels: f64) -> usize {
 pub(super) struct Strip(String);
 
 impl Strip {
-    pub(super) fn of(history: &HistoryView, row: &KeyHistory, step: usize, color: &dyn Fn(i64) -> Option<Color>) -> Strip {
+    pub(super) fn of(
+        history: &HistoryView,
+        row: &KeyHistory,
+        step: usize,
+        color: &dyn Fn(i64) -> Option<Color>,
+    ) -> Strip {
         let width = history.columns.len() * step;
         let mut generations = Vec::new();
         let mut marks = String::new();
@@ -62,7 +67,7 @@ impl Strip {
                 ""
             };
             let hue = color(change.revision).map_or("", hue);
- marks += &path(format!("{class}{goes} {hue}").trim_end(), &shape);
+            marks += &path(format!("{class}{goes} {hue}").trim_end(), &shape);
             if change.fate == CompactionEffect::Stays {
                 marks += &path("ring", &format!("M{} 12a6 6 0 1 0 12 0a6 6 0 1 0-12 0", x - 6));
             }
@@ -208,6 +213,9 @@ mod tests {
     #[test]
     fn without_a_compaction_there_is_no_line() {
         let history = HistoryView { columns: vec![2], ..HistoryView::default() };
-        assert!(shapes(&Strip::of(&history, &KeyHistory::default(), COLUMN, &|_| None), "cut").is_empty());
+        assert!(
+            shapes(&Strip::of(&history, &KeyHistory::default(), COLUMN, &|_| None), "cut")
+                .is_empty()
+        );
     }
 }

@@ -9,8 +9,6 @@ use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::reader::MASKED;
 
-
-
 /// Bytes in a line.
 const LINE: usize = 8;
 

@@ -132,7 +132,6 @@ fn who(node: &NodeView) -> Html {
     around("h2", "who", vec![role_inline(Part::of(node)), (&node.name).into()])
 }
 
-
 fn inside(
     actions: &Actions,
     engine: &EngineText,
@@ -162,7 +161,9 @@ fn inside(
             Some(recovery) => html! { <Recovery recovery={recovery.clone()} /> },
             None => empty(&[words::START_NOT_KEPT]),
         },
-        Inside::Etcd(inside) => without_memory(engine, node).unwrap_or_else(|| turns::draw(actions, node, &inside.turns, inside.raft.consistent_index)),
+        Inside::Etcd(inside) => without_memory(engine, node).unwrap_or_else(|| {
+            turns::draw(actions, node, &inside.turns, inside.raft.consistent_index)
+        }),
         Inside::Zookeeper(inside) => zookeeper::draw(engine, props, node, inside),
     }
 }
@@ -171,7 +172,9 @@ fn inside(
 pub(crate) fn without_memory(engine: &EngineText, node: &NodeView) -> Option<Html> {
     match Part::of(node) {
         Part::New => Some(empty(&[words::NOT_STARTED])),
-        Part::Booting if engine.facts.consensus == Consensus::Raft => Some(empty(&[words::RESTORING])),
+        Part::Booting if engine.facts.consensus == Consensus::Raft => {
+            Some(empty(&[words::RESTORING]))
+        }
         part => (!part.is_up()).then(|| empty(&[words::SWITCHED_OFF, engine.log_is_left])),
     }
 }

@@ -8,16 +8,15 @@ use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions};
 use crate::model::page::PageEvent;
+use crate::panels::entry_marks::{bare_tile, legend};
+use crate::panels::glyph::drawn;
 use crate::panels::scroll::Scroll;
 use crate::panels::server::acts::explained;
 use crate::panels::server::hex::Record;
-use crate::panels::entry_marks::{bare_tile, legend};
-use crate::panels::glyph::drawn;
 use crate::panels::source::{DetailLevel, source};
 use crate::panels::tabs::go_along;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -141,4 +140,3 @@ fn facts(facts: &[(Text, String)]) -> Html {
         </dl>
     }
 }
-

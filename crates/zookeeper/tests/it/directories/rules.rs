@@ -150,9 +150,11 @@ impl Case<'_> {
     }
 
     fn is_accepted(&self, output: &NewFiles) -> Result<(), Violation> {
-        let found = DataDir::from_files(output.files.clone()).unwrap().verify(Some(self.release));
+        let result = DataDir::from_files(output.files.clone()).unwrap();
+        let mut found = result.verify(Some(self.release));
         require!(found.is_clean() && found.served == output.served, "verify rejects it: {found:?}");
-        Ok(())
+        result.prove(&mut found, &[]);
+        self.proof_holds(found.proof.as_ref(), &output.files)
     }
 
     fn keeps_what_is_intact(&self, started: &Started) -> Result<(), Violation> {

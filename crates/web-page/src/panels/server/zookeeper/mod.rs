@@ -38,9 +38,7 @@ pub(super) fn draw(
             (sessions::draw(&inside.sessions, true, key), &words::MOVES_EXPLAINED[..])
         }
         _ if !Part::of(node).is_up() => return empty(&[words::SWITCHED_OFF, engine.log_is_left]),
-        _ => {
-            (sessions::draw(&inside.sessions, false, key), &words::SESSIONS_EXPLAINED[..])
-        }
+        _ => (sessions::draw(&inside.sessions, false, key), &words::SESSIONS_EXPLAINED[..]),
     };
     html! { <>{ explained(sentences) }{ picture }</> }
 }

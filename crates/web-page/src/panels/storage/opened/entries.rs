@@ -10,15 +10,15 @@ use crate::model::inspected::{Detail, Panel};
 use crate::model::page::PageEvent;
 use crate::model::sentence::Reference;
 use crate::panels::entry_marks::style;
+use crate::panels::scroll::{Props, use_scroll};
 use crate::panels::storage::canvas::Canvas;
 use crate::panels::storage::database;
-use crate::panels::scroll::{Props, use_scroll};
 use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, button};
 use crate::panels::tile::contents;
 use crate::words::{self, disk, inside};
-use web_protocol::quantity::size;
 use web_protocol::Command;
+use web_protocol::quantity::size;
 
 /// Entries in a line of the strip, as in the style sheet.
 const LINE: u32 = 8;
@@ -119,7 +119,11 @@ pub(super) fn selected(canvas: &Canvas<'_>, actions: &Actions, entry: &EntryView
     let (name, state, to_record) = if canvas.is_raft() {
         ((words::ENTRY, words::in_term(index, term)), words::entry_state(state), disk::SHOW_RECORD)
     } else {
-        ((Text::of("zxid"), inside::zxid(index)), words::transaction_state(state), disk::SHOW_TRANSACTION)
+        (
+            (Text::of("zxid"), inside::zxid(index)),
+            words::transaction_state(state),
+            disk::SHOW_TRANSACTION,
+        )
     };
     let rows = [
         name,
@@ -134,7 +138,9 @@ pub(super) fn selected(canvas: &Canvas<'_>, actions: &Actions, entry: &EntryView
         actions.try_to(move |id| Command::Find { id, text });
     });
     let write = canvas.props.writes.iter().find(|write| write.entry == Some((index, term)));
-    let revision = write.filter(|_| canvas.is_raft() && entry.state == EntryState::Applied).and_then(|write| write.revision);
+    let revision = write
+        .filter(|_| canvas.is_raft() && entry.state == EntryState::Applied)
+        .and_then(|write| write.revision);
     let link = |word, detail| canvas.opening(detail).map(|onclick| button("link", word, onclick));
     html! {
         <>

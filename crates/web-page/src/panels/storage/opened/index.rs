@@ -52,4 +52,3 @@ pub(super) fn Index(props: &Props) -> Html {
         </>
     }
 }
-

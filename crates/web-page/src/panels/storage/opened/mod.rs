@@ -1,10 +1,10 @@
 //! One box of the storage picture, opened in place. It keeps its buttons, and leads on to one record or page.
 
 mod database;
-mod log;
-mod piece;
 mod entries;
 mod index;
+mod log;
+mod piece;
 mod queues;
 mod raft_log;
 mod records;
@@ -16,13 +16,13 @@ use sim_view::{NodeView, PagePick, StateView, Task, Trees};
 use yew::prelude::*;
 
 use crate::actions::{Actions, use_actions, use_engine};
+use crate::model::engine::inside::Memory;
 use crate::model::inspected::{Detail, Inspected, Panel};
 use crate::model::storage::Room;
-use crate::panels::size::use_size;
-use crate::panels::text::{ToHtml as _, button};
-use crate::model::engine::inside::Memory;
 use crate::model::view_model::Depth;
 use crate::panels::server::without_memory;
+use crate::panels::size::use_size;
+use crate::panels::text::{ToHtml as _, button};
 use crate::words::{self, EngineText, disk, inside};
 
 use super::canvas::{Canvas, Size};
@@ -52,7 +52,9 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
         (Panel::Database, StateView::Revisions(state)) => {
             (Some(DATABASE), database::draw(canvas, state, &props.inspected))
         }
-        (Panel::Database, StateView::Trees(state)) => (Some(folder), snapshots(canvas, state, &props.depth)),
+        (Panel::Database, StateView::Trees(state)) => {
+            (Some(folder), snapshots(canvas, state, &props.depth))
+        }
         _ => (None, memory(canvas, &actions, engine, props)),
     };
     html! {
@@ -91,7 +93,9 @@ fn memory(canvas: &Canvas<'_>, actions: &Actions, engine: &EngineText, props: &P
         },
         (.., Some(notice)) => notice,
         (Memory::Tree { tree, .. }, ..) => tree::draw(actions, tree, writes, inspected),
-        (Memory::Revisions { log, .. }, Panel::Raft, _) => raft_log::draw(canvas, actions, &props.node, log, inspected),
+        (Memory::Revisions { log, .. }, Panel::Raft, _) => {
+            raft_log::draw(canvas, actions, &props.node, log, inspected)
+        }
         (Memory::Revisions { store, .. }, ..) => html! {
             <>
                 if let StateView::Revisions(state) = &canvas.view.state && let Some(tiles) = &state.batch && canvas.actions.is_some() {

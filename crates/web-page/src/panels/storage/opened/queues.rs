@@ -20,10 +20,13 @@ use super::entries::{Cell, Entries, Strip, positions, selected};
 /// Draws the transactions in memory. A story compares the logged transactions with the snapshots instead.
 pub(super) fn waiting(canvas: &Canvas<'_>, queue: QueueView) -> Option<Html> {
     if canvas.props.setting == Setting::Guided {
-        return Some(html! { <>{ files::others(canvas, true) }{ files::settings(canvas, true) }</> });
+        return Some(
+            html! { <>{ files::others(canvas, true) }{ files::settings(canvas, true) }</> },
+        );
     }
     let room = Room { width: canvas.size.whole_width(), lines: 1, taken: 0.0 };
-    let tiles = log::tiles(canvas, Panel::Raft, room, &canvas.view.log.as_ref()?.entries, &|_| false);
+    let tiles =
+        log::tiles(canvas, Panel::Raft, room, &canvas.view.log.as_ref()?.entries, &|_| false);
     Some(html! {
         <>
             <div class="tiles">{ tiles }</div>
@@ -34,13 +37,26 @@ pub(super) fn waiting(canvas: &Canvas<'_>, queue: QueueView) -> Option<Html> {
 }
 
 /// Draws the logged transactions. In an ensemble, committing is a separate step from logging.
-pub(super) fn logged(canvas: &Canvas<'_>, actions: &Actions, props: &Props, all: &TransactionsView, is_ensemble: bool) -> Html {
+pub(super) fn logged(
+    canvas: &Canvas<'_>,
+    actions: &Actions,
+    props: &Props,
+    all: &TransactionsView,
+    is_ensemble: bool,
+) -> Html {
     let (states, sentences): (&[EntryState], _) = if is_ensemble {
-        (&[EntryState::Applied, EntryState::Committed, EntryState::Uncommitted], &words::PROPOSALS_EXPLAINED)
+        (
+            &[EntryState::Applied, EntryState::Committed, EntryState::Uncommitted],
+            &words::PROPOSALS_EXPLAINED,
+        )
     } else {
         (&[EntryState::Applied, EntryState::Appended], &words::TRANSACTIONS_EXPLAINED)
     };
-    let ends = [(words::FIRST, all.oldest), (words::LAST, all.newest), (words::APPLIED, props.node.applied)];
+    let ends = [
+        (words::FIRST, all.oldest),
+        (words::LAST, all.newest),
+        (words::APPLIED, props.node.applied),
+    ];
     html! {
         <>
             <div class="strip-wrap">

@@ -9,9 +9,9 @@ use crate::actions::Actions;
 use crate::model::card::Card;
 use crate::model::inspected::{Inspected, ROWS};
 use crate::model::page::PageEvent;
+use crate::panels::entry_marks::{legend, struck};
 use crate::panels::glyph::drawn;
 use crate::panels::server::acts::{doing, explained_with};
-use crate::panels::entry_marks::{legend, struck};
 use crate::panels::storage::canvas::Canvas;
 use crate::panels::text::{ToHtml as _, button, with_code};
 use crate::words;
@@ -21,9 +21,16 @@ use super::entries::{Cell, Entries, Strip, positions, selected};
 /// A longer array scrolls.
 const VISIBLE_CELLS: u64 = 24;
 
-const STATES: [EntryState; 4] = [EntryState::Applied, EntryState::Committed, EntryState::Appended, EntryState::Unstable];
+const STATES: [EntryState; 4] =
+    [EntryState::Applied, EntryState::Committed, EntryState::Appended, EntryState::Unstable];
 
-pub(super) fn draw(canvas: &Canvas<'_>, actions: &Actions, node: &NodeView, raft: &RaftView, inspected: &Inspected) -> Html {
+pub(super) fn draw(
+    canvas: &Canvas<'_>,
+    actions: &Actions,
+    node: &NodeView,
+    raft: &RaftView,
+    inspected: &Inspected,
+) -> Html {
     let (picked, follows) = (inspected.entry, inspected.follows());
     let named = |node: Option<Node>| node.map_or_else(|| "—".to_owned(), |node| node.to_string());
     let state = [
@@ -131,4 +138,3 @@ fn acts(
         </div>
     }
 }
-

@@ -17,7 +17,6 @@ use crate::panels::tabs::go_along;
 use crate::panels::text::{ToHtml as _, columns};
 use crate::words::{self, EngineText};
 
-
 pub(super) fn draw(node: Node, wal: &Rc<WalView>, inspected: &Inspected) -> Html {
     let Some((number, record)) = &wal.record else {
         return html! { <div class="empty"><p>{ words::NO_RECORDS.html() }</p></div> };

@@ -5,11 +5,11 @@ use sim_view::{TreeView, WriteView, ZnodeView};
 use yew::prelude::*;
 
 use crate::actions::Actions;
+use crate::model::inspected::Inspected;
 use crate::model::page::PageEvent;
 use crate::panels::scroll::Scroll;
-use crate::panels::text::{columns, counted};
-use crate::model::inspected::Inspected;
 use crate::panels::server::explained;
+use crate::panels::text::{columns, counted};
 use crate::panels::tile::hue;
 use crate::words::{self, disk};
 use web_protocol::quantity::count;
@@ -18,7 +18,12 @@ use web_protocol::quantity::count;
 const DEPTH_MAX: usize = 8;
 
 /// Draws the tree. The selected node is highlighted, or its parent if it is gone.
-pub(super) fn draw(actions: &Actions, tree: &TreeView, writes: &[WriteView], inspected: &Inspected) -> Html {
+pub(super) fn draw(
+    actions: &Actions,
+    tree: &TreeView,
+    writes: &[WriteView],
+    inspected: &Inspected,
+) -> Html {
     let (open, key, at) = (&inspected.open_keys, inspected.key.as_deref(), inspected.key_row);
     let parent = key
         .and_then(|key| key.rsplit_once('/'))
@@ -43,14 +48,23 @@ pub(super) fn draw(actions: &Actions, tree: &TreeView, writes: &[WriteView], ins
     }
 }
 
-fn row(node: &ZnodeView, writes: &[WriteView], is_open: bool, pointed: Option<&str>, toggle: &Callback<String>) -> Html {
+fn row(
+    node: &ZnodeView,
+    writes: &[WriteView],
+    is_open: bool,
+    pointed: Option<&str>,
+    toggle: &Callback<String>,
+) -> Html {
     let path = node.path.clone();
     let click = toggle.reform(move |_: MouseEvent| path.clone());
     let (above, name) = node.path.rsplit_once('/').unwrap_or_default();
     let depth = if name.is_empty() { 0 } else { above.matches('/').count() + 1 };
     let ends = (node.ephemeral_owner != 0).then(|| words::owner(node.ephemeral_owner));
     let data = node.data.clone();
-    let write = writes.iter().find(|write| write.entry.is_some_and(|(zxid, _)| zxid == node.mzxid) && write.label.key() == Some(&node.path));
+    let write = writes.iter().find(|write| {
+        write.entry.is_some_and(|(zxid, _)| zxid == node.mzxid)
+            && write.label.key() == Some(&node.path)
+    });
     html! {
         <>
             <tr class={classes!(is_open.then_some("whole"), (pointed == Some(&node.path)).then_some("pointed"))}>
