@@ -130,7 +130,10 @@ fn proof_of_a_zookeeper_tree_after_a_lossy_repair_needs_another_copy() {
             (&[][..], "Not proved: it comes from a repair"),
             (&["--with", whole.to_str().unwrap()], with_whole),
         ] {
-            let report = verify(&out, flags);
+            let report = String::from_utf8(
+                quorarium(&[&["verify", out.to_str().unwrap()], flags].concat()).stdout,
+            )
+            .unwrap();
             assert!(report.lines().last().unwrap().starts_with(verdict), "{case}: {report}");
         }
     }

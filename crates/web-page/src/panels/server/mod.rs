@@ -170,12 +170,10 @@ fn inside(
 
 /// Says why a server has nothing in memory, if that is so.
 pub(crate) fn without_memory(engine: &EngineText, node: &NodeView) -> Option<Html> {
-    match Part::of(node) {
-        Part::New => Some(empty(&[words::NOT_STARTED])),
-        Part::Booting if engine.facts.consensus == Consensus::Raft => {
-            Some(empty(&[words::RESTORING]))
-        }
-        part => (!part.is_up()).then(|| empty(&[words::SWITCHED_OFF, engine.log_is_left])),
+    match (Part::of(node), engine.facts.consensus) {
+        (Part::New, _) => Some(empty(&[words::NOT_STARTED])),
+        (Part::Booting, Consensus::Raft) => Some(empty(&[words::RESTORING])),
+        (part, _) => (!part.is_up()).then(|| empty(&[words::SWITCHED_OFF, engine.log_is_left])),
     }
 }
 

@@ -23,8 +23,8 @@ pub(super) fn draw(
 ) -> Html {
     let (is_ensemble, key) = (engine.facts.is_ensemble(), inspected.key.as_deref());
     // The panels of the whole ensemble remain when the selected server is down.
-    let (picture, sentences) = match inspected.tab {
-        Panel::Ensemble => {
+    let (picture, sentences) = match (inspected.tab, is_ensemble) {
+        (Panel::Ensemble, _) => {
             let pointed = match inspected.entry {
                 _ if !is_story => Pointed::Nothing,
                 Some(zxid) => Pointed::Transaction(zxid),
@@ -33,10 +33,10 @@ pub(super) fn draw(
             };
             (ensemble::overview(&inside.ensemble, pointed, writes), &words::ENSEMBLE_EXPLAINED[..])
         }
-        Panel::Leader => (ensemble::internals(&inside.ensemble), &words::PROPOSALS_EXPLAINED[..]),
-        Panel::Sessions if is_ensemble => {
-            (sessions::draw(&inside.sessions, true, key), &words::MOVES_EXPLAINED[..])
+        (Panel::Leader, _) => {
+            (ensemble::internals(&inside.ensemble), &words::PROPOSALS_EXPLAINED[..])
         }
+        (_, true) => (sessions::draw(&inside.sessions, true, key), &words::MOVES_EXPLAINED[..]),
         _ if !Part::of(node).is_up() => return empty(&[words::SWITCHED_OFF, engine.log_is_left]),
         _ => (sessions::draw(&inside.sessions, false, key), &words::SESSIONS_EXPLAINED[..]),
     };
