@@ -8,7 +8,6 @@ use phrase::{Phrase, say};
 
 use crate::proof::{Checker, MARKED, Replay, Source, Witness, is_marked};
 use crate::read::release::release_of;
-use crate::read::rows::rows_at;
 use crate::read::wal::log_outline;
 use crate::read::whole_history;
 use crate::read::writes::named;
@@ -119,31 +118,34 @@ pub(crate) fn without_wal(witnesses: &[Witness]) -> impl Iterator<Item = Phrase>
 /// Explains why the checker has not confirmed a state.
 pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
     let Some(source) = checker.best() else {
-        return ask_for_evidence(&checker.doubt.clone().unwrap_or_default());
+        let ask = if checker.unfit.is_empty() { ask_for_evidence } else { ask_for_more };
+        return ask(&checker.doubt.clone().unwrap_or_default());
     };
     let (name, index) = (source.name(), source.state.index);
     if source.is_proved {
-        return ask_for_evidence(&say!(
-            "the database has data after entry {index}, where {name} ends"
-        ));
+        return ask_for_more(&say!("the database has data after entry {index}, where {name} ends"));
     }
     if rows_of(checker.directory()).is_some_and(|rows| is_marked(&rows)) {
-        return ask_for_evidence(&say!(
+        return ask_for_more(&say!(
             "an earlier repair was not proved, and may have copied the data of {name}"
         ));
     }
-    let rows = source.differing.iter().flat_map(|at| rows_at(source.state.store().backend(), *at));
-    let keys: Vec<Bytes> =
-        rows.filter_map(|(_, row)| Some(Bytes::copy_from_slice(Row::read(&row)?.key))).collect();
-    let differing = (!keys.is_empty())
-        .then(|| say!("These keys have copies that differ: {}", named(&Vec::from_iter(&keys))));
-    ask_for_evidence(&say!("{name} has other data, and nothing shows which member is right"))
+    let differing =
+        source.differing_keys().map(|keys| say!("These keys have copies that differ: {}", keys));
+    ask_for_more(&say!("{name} has other data, and nothing shows which member is right"))
         .noting(differing)
 }
 
-pub(crate) fn ask_for_evidence(doubt: &Phrase) -> Proof {
+fn ask_for_evidence(doubt: &Phrase) -> Proof {
     Proof::unproved(say!(
         "{doubt}. Keys may be missing or wrong. To check them, pass a backup or another member to `--with` on the command line"
+    ))
+}
+
+/// For a doubt that the evidence so far has left.
+pub(crate) fn ask_for_more(doubt: &Phrase) -> Proof {
+    Proof::unproved(say!(
+        "{doubt}. Keys may be missing or wrong. To check them, add a further backup or member with `--with`"
     ))
 }
 

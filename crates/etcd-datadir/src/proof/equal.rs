@@ -51,6 +51,16 @@ pub(super) fn small_buckets(one: &FileBackend, other: &FileBackend) -> bool {
     contents(one) == contents(other)
 }
 
+/// Compares the password hashes, except where the replay has only the clear text.
+pub(super) fn hashes(stored: &FileBackend, replay: &Replay) -> bool {
+    let users = |backend| {
+        decoded(backend, Bucket::AuthUsers, |it: User| it.password)
+            .into_iter()
+            .filter(|(name, _)| !replay.passwords.contains_key(name))
+    };
+    users(stored).eq(users(replay.store().backend()))
+}
+
 fn decoded<M: Message + Default, T>(
     backend: &FileBackend,
     bucket: Bucket,

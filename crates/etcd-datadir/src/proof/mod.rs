@@ -12,16 +12,21 @@ mod remains;
 mod replay;
 mod sources;
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
 use files::report::{Basis, Proof, Through};
 use phrase::{Phrase, say};
 
 use self::chain::Chain;
 pub(crate) use self::replay::Replay;
+use self::sources::{Continued, Member, continues, intact_store};
 pub(crate) use self::sources::{MARKED, is_marked};
-use self::sources::{Member, continues, intact_store};
+use crate::read::rows::rows_at;
+use crate::read::writes::named;
 use crate::verify::{Scan, scan};
 use crate::{DataDir, Kind};
-use etcd::mvcc::Rules;
+use etcd::mvcc::{Row, Rules};
 
 /// A backup or another member's directory, and the name by which reports call it.
 pub type Witness = (String, DataDir);
@@ -31,9 +36,9 @@ pub(crate) struct Source<'a> {
     pub(crate) state: Replay,
     pub(crate) by: Basis,
     pub(crate) witness: Option<&'a Witness>,
-    /// False for a member's database that nothing else confirms.
+    /// False for a member's database, or the backup of a restore, that nothing else confirms.
     pub(crate) is_proved: bool,
-    /// For a member, the revisions at which the directory has other rows.
+    /// The revisions at which the directory has other rows.
     pub(crate) differing: Vec<i64>,
     limit: Option<Phrase>,
 }
@@ -77,11 +82,22 @@ impl<'a> Checker<'a> {
 
     fn of_backup(&self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
         let (own, (name, backup)) = (&self.members[0], witness);
-        let source = |state| Source::new(state, Basis::Backup, Some(witness));
-        own.by_backup(backup).map(source).or_else(|reason| {
-            let limit = Some(say!("For leases, users and roles, this assumes that the directory was restored from {name}"));
-            Ok(Source { limit, ..source(own.by_restored_backup(backup).ok_or(reason)?) })
-        })
+        let (continued, is_proved) =
+            own.by_backup(backup).map(|it| (it, true)).or_else(|reason| {
+                // Rows do not tell the backup of a restore from one with the same keys and other users.
+                let restored = own.by_restored_backup(backup).ok_or(reason)?;
+                match restored.has_same_buckets {
+                    Some(false) => Err(say!("it has other leases, users or roles")),
+                    same => Ok((restored, same.is_some())),
+                }
+            })?;
+        let Continued { state, differing, has_same_buckets } = continued;
+        let mut source =
+            Source { is_proved, differing, ..Source::new(state, Basis::Backup, Some(witness)) };
+        let buckets = (has_same_buckets == Some(false)).then(|| say!("leases, users or roles"));
+        let overruled: Vec<_> = source.differing_keys().into_iter().chain(buckets).collect();
+        source.limit = (!overruled.is_empty()).then(|| say!("This assumes that {name} was right when it was saved. The directory had other data for {}", Phrase::list(overruled)));
+        Ok(source)
     }
 
     fn of_member(&mut self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
@@ -150,6 +166,8 @@ impl<'a> Checker<'a> {
 
     /// Returns `Some` if the committed entries turn `state` into that of `source`, with whether they hide no difference.
     fn leads_to(&self, state: &Replay, source: &Source<'_>) -> Option<bool> {
+        // An estimate that has lost its users equals a backup from before they were added.
+        (source.is_proved || source.by == Basis::Member).then_some(())?;
         let (mut state, mut only_adds) = (state.clone(), true);
         for member in &self.members {
             only_adds &= member.advance(&mut state, source.state.index).ok()?;
@@ -211,6 +229,15 @@ impl<'a> Source<'a> {
     pub(crate) fn proof_through(&self, index: u64) -> Proof {
         Proof::proved(self.by, Through::Entry(index.min(self.state.index)))
             .noting(self.limit.clone()).noting(self.state.may_follow_cut.then(|| say!("This assumes that no earlier start of etcd has dropped applied entries from the WAL")))
+    }
+
+    /// Names the keys of the differing revisions.
+    pub(crate) fn differing_keys(&self) -> Option<Phrase> {
+        let rows = self.differing.iter().flat_map(|at| rows_at(self.state.store().backend(), *at));
+        let keys: BTreeSet<Bytes> = rows
+            .filter_map(|(_, row)| Some(Bytes::copy_from_slice(Row::read(&row)?.key)))
+            .collect();
+        (!keys.is_empty()).then(|| named(&Vec::from_iter(&keys)))
     }
 
     pub(crate) fn name(&self) -> Phrase {

@@ -84,6 +84,11 @@ impl Remains {
         self.tree.as_ref().filter(|tree| tree.is_intact)
     }
 
+    /// Whether the replay has had the tree's leases, users and roles. `None` without a tree.
+    pub(super) fn confirms_buckets(&self) -> Option<bool> {
+        self.tree.as_ref().map(|_| self.has_same_buckets)
+    }
+
     /// Whether the traces of a cut could be in lost pages.
     pub(super) fn may_hide_cut(&self) -> bool {
         !self.cuts.is_empty() && self.intact_tree().is_none_or(|tree| !tree.is_newest)
@@ -132,7 +137,8 @@ impl Remains {
         if let Some(tree) =
             self.tree.as_ref().filter(|tree| !self.has_same_buckets && state.index >= tree.index)
         {
-            self.has_same_buckets = equal::small_buckets(&tree.backend, state.store().backend());
+            self.has_same_buckets = equal::small_buckets(&tree.backend, state.store().backend())
+                && equal::hashes(&tree.backend, state);
         }
     }
 

@@ -36,6 +36,15 @@ pub(super) struct Member<'a> {
     pub(super) rules: Rules,
 }
 
+/// A backup with the WAL applied to it.
+pub(super) struct Continued {
+    pub(super) state: Replay,
+    /// The backup's revisions at which the directory has other rows.
+    pub(super) differing: Vec<i64>,
+    /// Whether the directory has the same leases, users and roles. `None` if they are unreadable.
+    pub(super) has_same_buckets: Option<bool>,
+}
+
 impl Member<'_> {
     pub(super) fn by_complete_wal(&self) -> Result<Replay, Phrase> {
         let (replay, remains) = self.replayed_from_the_first()?;
@@ -64,18 +73,19 @@ impl Member<'_> {
     }
 
     /// Replays the entries after a backup of the same cluster.
-    pub(super) fn by_backup(&self, backup: &DataDir) -> Result<Replay, Phrase> {
+    pub(super) fn by_backup(&self, backup: &DataDir) -> Result<Continued, Phrase> {
         let store = intact_store(backup, self.rules)?;
         let cluster = backup.backend().and_then(|file| members::of_backend(&file));
         let (cluster, index) = (cluster.map_err(|error| error.say())?, store.consistent_index());
         if index > self.chain.last() {
-            return Err(say!("it is from entry {index}, after the end of the WAL"));
+            return Err(say!("it is from entry {index}, and the WAL does not continue from there"));
         }
         let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
         let has_last_puts = self.has_last_puts_of(&store)?;
         let replay = self.after_backup(store, cluster, is_listed && has_last_puts)?;
         // The only voter applies all its entries. If the replay has stopped earlier, the backup lists other voters.
-        if replay.index < self.chain.last() && Contents::of(self.directory).is_lone(self.directory)
+        if replay.state.index < self.chain.last()
+            && Contents::of(self.directory).is_lone(self.directory)
         {
             return Err(say!("it belongs to another cluster"));
         }
@@ -83,7 +93,7 @@ impl Member<'_> {
     }
 
     /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.
-    pub(super) fn by_restored_backup(&self, backup: &DataDir) -> Option<Replay> {
+    pub(super) fn by_restored_backup(&self, backup: &DataDir) -> Option<Continued> {
         if self.chain.first() != Some(1) || !whole_history::is_restored(self.directory) {
             return None;
         }
@@ -100,7 +110,7 @@ impl Member<'_> {
         store: Store<FileBackend>,
         cluster: Cluster,
         is_linked: bool,
-    ) -> Result<Replay, Phrase> {
+    ) -> Result<Continued, Phrase> {
         let (mut remains, revision, since) =
             (Remains::of(self.directory), store.revision(), store.compact_revision());
         let rows = store.backend().clone();
@@ -111,8 +121,13 @@ impl Member<'_> {
         let is_linked = is_linked
             || remains.matching > shared
             || (shared > 0 && replay.store().revision() == revision);
-        self.check_damage(&rows, remains.judge(replay.store(), since)?)?;
-        is_linked.then_some(replay).ok_or_else(unrelated)
+        let has_same_buckets = remains.confirms_buckets();
+        let mut differing = remains.judge(replay.store(), since)?;
+        self.check_damage(&rows, differing.clone())?;
+        differing.retain(|at| *at <= revision);
+        is_linked
+            .then_some(Continued { state: replay, differing, has_same_buckets })
+            .ok_or_else(unrelated)
     }
 
     /// A backup has no request IDs, so it may be from a cluster with the same flags and almost the same writes. Fails unless
@@ -173,7 +188,9 @@ impl Member<'_> {
                 return Err(say!("it lacks the write of entry {index}"));
             }
         }
-        Ok(puts.len() < all && (puts.is_empty() || self.chain.first() > Some(1)))
+        let has_earlier =
+            self.chain.first() > Some(1) || whole_history::is_restored(self.directory);
+        Ok(puts.len() < all && (puts.is_empty() || has_earlier))
     }
 
     /// Returns the state after the last entry that is known to be committed, and shows each new row to `remains`.

@@ -4,9 +4,7 @@ use files::report::Proof;
 use phrase::{Phrase, Say, Text, say, text};
 
 use super::salvage::{salvage, scan_leaves};
-use super::{
-    OWN_LOG, RepairError, Repaired, compaction_marks, unchecked, with_known_flaws, with_verdict,
-};
+use super::{OWN_LOG, RepairError, Repaired, Target, compaction_marks, unchecked, with_verdict};
 use crate::export::{self, Export};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
@@ -117,14 +115,14 @@ fn wrong_digest(directory: &DataDir) -> Option<Phrase> {
 /// Exports a backend without a WAL as a new cluster, with a new WAL at its consistent index.
 pub(super) fn without_log(
     directory: &DataDir,
-    bump_revision: i64,
+    Target { bump_revision, marks_unproved, .. }: Target,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let (state, lost) = readable(directory)?;
     let mut members = 0;
     state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
     let export = Export { bump_revision, ..ExportAs::Directory.into() };
-    let state = with_known_flaws(state, !lost.is_empty());
+    let state = with_verdict(state, &Proof::default(), !lost.is_empty(), marks_unproved);
     let is_whole = lost.is_empty() && !directory.backend().is_ok_and(|file| file.lacks_keys());
     let exported = if is_whole {
         export::with_findings(directory, export::findings(directory), state, export, store)?.0
@@ -150,10 +148,10 @@ pub(super) fn without_log(
 /// Like `without_log`, for a database next to an incomplete WAL with a different history.
 pub(super) fn without_foreign_log(
     directory: &DataDir,
-    bump_revision: i64,
+    target: Target,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
-    let mut repaired = without_log(&directory.database_only(), bump_revision, store)?;
+    let mut repaired = without_log(&directory.database_only(), target, store)?;
     repaired.done = vec![say!("wrote a new database, WAL and snapshot from the database only")];
     repaired.chosen_history = Some(ChosenHistory::Database);
     repaired.discarded.insert(0, ChosenHistory::Database.other().into());

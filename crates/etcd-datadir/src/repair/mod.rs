@@ -189,7 +189,7 @@ pub enum RepairError {
 pub(super) fn repair(
     directory: &DataDir,
     witnesses: &[Witness],
-    options @ Options { release, bump_revision, .. }: Options,
+    options: Options,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     if leftovers::has_unfinished_write(directory) {
@@ -197,13 +197,13 @@ pub(super) fn repair(
     }
     let (corrected, scan, mut done) = flipped_bits::turned_back(directory);
     let mut repaired = if corrected.segments().is_empty() {
-        let mut repaired = of_database(&corrected, release, bump_revision, store)?;
+        let mut repaired = of_database(&corrected, options, store)?;
         repaired.warnings.extend(verdict::without_wal(witnesses));
         repaired
     } else {
         of_member(&corrected, &scan, witnesses, options, store)?
     };
-    audit::check(directory, (&corrected, &scan), release, &mut repaired)?;
+    audit::check(directory, (&corrected, &scan), options.release, &mut repaired)?;
     done.append(&mut repaired.done);
     repaired.done = done;
     let is_elsewhere = directory.log_folder().is_some() || older_log(directory).is_some();
@@ -228,8 +228,7 @@ pub(super) fn repair(
 
 fn of_database(
     directory: &DataDir,
-    release: Option<Release>,
-    bump_revision: i64,
+    Options { release, bump_revision, marks_unproved }: Options,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     if is_of_others(directory) {
@@ -238,8 +237,10 @@ fn of_database(
     if directory.kind() != Kind::Etcd {
         return snapshot(directory, bump_revision, store);
     }
-    let repaired = without_log(directory, bump_revision, store)?;
-    checked(repaired, release.unwrap_or_else(|| release_of(directory)), release.is_some())
+    let (is_patch_known, release) =
+        (release.is_some(), release.unwrap_or_else(|| release_of(directory)));
+    let target = Target { release, is_patch_known, bump_revision, marks_unproved };
+    checked(without_log(directory, target, store)?, release, is_patch_known)
 }
 
 fn of_member(
@@ -284,7 +285,9 @@ fn of_member(
     repaired.loss = checker.later_backup(witnesses).or(repaired.loss);
     let is_from_member = matches!(repaired.proof.status, Status::Proved { by: Basis::Member, .. });
     if repaired.lacks_entries || (checker.ends_at_damage() && !is_from_member) {
-        repaired.proof.notes.push(say!("The WAL may have had later writes"));
+        repaired.proof.notes.push(say!(
+            "But the end of the WAL is damaged or missing, and may have had later writes"
+        ));
         repaired.proof.notes.extend(repaired.is_one_of_several.then(|| {
             say!("If so, etcd panics in the running cluster, and you must replace the member")
         }));

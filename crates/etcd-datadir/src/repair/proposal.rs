@@ -19,7 +19,7 @@ use crate::read::wal::until;
 use crate::read::writes::{Write, Writes, named};
 use crate::state::replaced_keys;
 use crate::state::replay::Booting;
-use crate::verdict::{ask_for_evidence, proposed, unproved};
+use crate::verdict::{ask_for_more, proposed, unproved};
 use crate::{DataDir, State};
 use etcd::mvcc::{Backend as _, Bucket, Compaction};
 
@@ -117,7 +117,7 @@ impl<'a> Proposal<'a> {
         let proof: Proof = if source.is_proved {
             source.proof_through(replay.index)
         } else if source.differing.is_empty() && donor?.verify(None).is_clean() {
-            ask_for_evidence(&say!(
+            ask_for_more(&say!(
                 "the data is from {name}, which shows no damage, but only part of it has a second copy"
             ))
         } else {

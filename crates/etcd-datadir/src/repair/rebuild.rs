@@ -22,7 +22,7 @@ pub(super) fn rebuilt(
     (directory, scan): (&DataDir, &Scan),
     rolled_back: Option<u64>,
     checker: &mut Checker<'_>,
-    Target { release, is_patch_known, bump_revision, marks_unproved }: Target,
+    target @ Target { release, is_patch_known, bump_revision, marks_unproved }: Target,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let (entries, identity, is_lone) = read_log(directory, scan);
@@ -45,7 +45,7 @@ pub(super) fn rebuilt(
     };
     let Some(Proposal { state, lacks_rows, was_damaged, donor, report }) = proposal.transpose()?
     else {
-        return without_foreign_log(directory, bump_revision, store);
+        return without_foreign_log(directory, target, store);
     };
     if bump_revision != 0 && !is_lone && identity.is_ok() {
         return Err(RepairError::BumpOfOne);

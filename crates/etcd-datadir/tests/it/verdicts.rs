@@ -2,6 +2,7 @@
 
 use std::fs::File;
 
+use etcd::request::{LeaseGrant, Request};
 use etcd_datadir::{DataDir, DataFile, ExportAs, Repaired};
 use files::NewFiles;
 use serde_json::{Map, Value, json};
@@ -143,7 +144,10 @@ fn verdicts_of_verify_name_a_value_that_only_the_backup_shows_to_be_damaged() {
     let input = directory(with_db_changed(machine.files(), b"SECOND", |value| value[0] ^= 1));
     let mut found = input.verify(None);
     assert!(found.is_clean());
-    input.prove(&mut found, &[("old.db".into(), backup)]);
+    let witnesses = [("old.db".into(), backup)];
+    let proof = input.repair_with(&witnesses, None, 0, Vec::new()).unwrap().proof;
+    assert!(proof.notes.concat().contains("had other data for second"), "{proof:?}");
+    input.prove(&mut found, &witnesses);
     assert!(
         found.damage.iter().any(|it| &*it.detail == "old.db has other data for second"),
         "{found:?}"
@@ -188,4 +192,28 @@ fn verdicts_survive_an_export_of_damaged_or_unproved_data() {
     );
     let Some(unproved) = repair("flip-with-intact-copy") else { return };
     assert!(exported(unproved.files).starts_with("Not proved"));
+}
+
+#[test]
+fn verdicts_tell_the_backup_of_a_restore_from_one_with_the_same_keys() {
+    let mut machine = Machine::boot(&[]);
+    machine.put("a", "first");
+    let files = machine.files();
+    let mut machine = Machine::boot(&files);
+    (0..40).for_each(|_| machine.tick());
+    machine.call(Request::LeaseGrant(LeaseGrant { id: 7, ttl: 1000 })).unwrap();
+    let (before, after) = (backup_of(&files), backup_of(&machine.files()));
+    let mut machine = Machine::boot(&restored(&after));
+    machine.put("b", "later");
+    let files = machine.files();
+    let with = |files, backup| {
+        directory(files).repair_with(&[("old.db".into(), backup)], None, 0, Vec::new()).unwrap()
+    };
+    assert!(with(files.clone(), after).proof.is_proved());
+    let wrong = with(files.clone(), before);
+    assert!(!wrong.proof.is_proved() && wrong.done.is_empty(), "{:?}", wrong.done);
+    assert!(wrong.warnings.concat().contains("other leases"), "{:?}", wrong.warnings);
+    let own = backup_of(&files);
+    let rebuilt = with(files.into_iter().filter(|file| file.path != DB).collect(), own);
+    assert_eq!((rebuilt.keys, rebuilt.proof.is_proved()), (2, true));
 }
