@@ -132,8 +132,7 @@ pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
     }
     let differing =
         source.differing_keys().map(|keys| say!("These keys have copies that differ: {}", keys));
-    ask_for_more(&say!("{name} has other data, and nothing shows which member is right"))
-        .noting(differing)
+    ask_for_more(&say!("{name} has other data, and nothing shows which is right")).noting(differing)
 }
 
 fn ask_for_evidence(doubt: &Phrase) -> Proof {

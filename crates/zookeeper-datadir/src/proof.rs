@@ -67,7 +67,14 @@ impl DataDir {
         } else {
             let limit = crosses_epochs
                 .then(|| say!("Digests do not cover the sessions at the end of an epoch"));
-            return Proof::proved(Basis::Digest, Through::Transaction(last)).noting(limit);
+            let end = self
+                .database
+                .logs
+                .is_empty()
+                .then(|| say!("There is no log, so any later transactions are missing"));
+            return Proof::proved(Basis::Digest, Through::Transaction(last))
+                .noting(limit)
+                .noting(end);
         };
         unproved(&doubt)
     }

@@ -36,7 +36,7 @@ pub(crate) struct Source<'a> {
     pub(crate) state: Replay,
     pub(crate) by: Basis,
     pub(crate) witness: Option<&'a Witness>,
-    /// False for a member's database, or the backup of a restore, that nothing else confirms.
+    /// False for a member's database that nothing else confirms, and for a backup that may not fit.
     pub(crate) is_proved: bool,
     /// The revisions at which the directory has other rows.
     pub(crate) differing: Vec<i64>,
@@ -82,21 +82,31 @@ impl<'a> Checker<'a> {
 
     fn of_backup(&self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
         let (own, (name, backup)) = (&self.members[0], witness);
-        let (continued, is_proved) =
-            own.by_backup(backup).map(|it| (it, true)).or_else(|reason| {
-                // Rows do not tell the backup of a restore from one with the same keys and other users.
-                let restored = own.by_restored_backup(backup).ok_or(reason)?;
-                match restored.has_same_buckets {
-                    Some(false) => Err(say!("it has other leases, users or roles")),
-                    same => Ok((restored, same.is_some())),
-                }
-            })?;
-        let Continued { state, differing, has_same_buckets } = continued;
+        let (continued, is_restored) = match own.by_backup(backup) {
+            Ok(continued) => (continued, false),
+            Err(reason) => {
+                (own.by_restored_backup(backup).ok_or_else(|| own.or_restored(reason))?, true)
+            }
+        };
+        let Continued { state, differing, has_same_buckets, has_last_commit } = continued;
+        // No entry ties the backup of a restore to the WAL. One with the same keys can have other users, or lack a lease
+        // that a later write needs.
+        let is_proved = match (is_restored, has_same_buckets) {
+            (true, Some(false)) => return Err(say!("it has other leases, users or roles")),
+            (true, _) => has_last_commit,
+            (false, same) => same != Some(false),
+        };
         let mut source =
             Source { is_proved, differing, ..Source::new(state, Basis::Backup, Some(witness)) };
-        let buckets = (has_same_buckets == Some(false)).then(|| say!("leases, users or roles"));
-        let overruled: Vec<_> = source.differing_keys().into_iter().chain(buckets).collect();
-        source.limit = (!overruled.is_empty()).then(|| say!("This assumes that {name} was right when it was saved. The directory had other data for {}", Phrase::list(overruled)));
+        source.limit = match source.differing_keys() {
+            Some(keys) => Some(say!(
+                "This assumes that {name} was right when it was saved. The directory had other data for {}",
+                keys
+            )),
+            None => has_same_buckets.is_none().then(|| {
+                say!("This assumes that {name} is from this cluster, and not from a copy of it")
+            }),
+        };
         Ok(source)
     }
 
@@ -132,8 +142,17 @@ impl<'a> Checker<'a> {
         })
     }
 
-    /// If two members agree, the one that is ahead is proved.
+    /// If two members agree, the one that is ahead is proved. A backup that a proved source contradicts is not.
     fn add(&mut self, mut source: Source<'a>) {
+        let was_proved = source.is_proved;
+        for other in self.sources.iter_mut().filter(|other| was_proved && other.is_proved) {
+            if other.state.index == source.state.index
+                && !equal::states(&other.state, &source.state)
+            {
+                other.is_proved &= other.by != Basis::Backup;
+                source.is_proved &= source.by != Basis::Backup;
+            }
+        }
         self.hear(&source.state);
         source.is_proved = source.is_proved
             || self.sources.iter().any(|other| self.leads_to(&other.state, &source).is_some());

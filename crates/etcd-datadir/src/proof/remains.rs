@@ -84,14 +84,18 @@ impl Remains {
         self.tree.as_ref().filter(|tree| tree.is_intact)
     }
 
-    /// Whether the replay has had the tree's leases, users and roles. `None` without a tree.
-    pub(super) fn confirms_buckets(&self) -> Option<bool> {
-        self.tree.as_ref().map(|_| self.has_same_buckets)
+    /// Whether the replay has had the tree's leases, users and roles. `None` without a tree that reaches entry `first`.
+    pub(super) fn confirms_buckets(&self, first: u64) -> Option<bool> {
+        self.tree.as_ref().filter(|tree| tree.index >= first).map(|_| self.has_same_buckets)
     }
 
     /// Whether the traces of a cut could be in lost pages.
     pub(super) fn may_hide_cut(&self) -> bool {
-        !self.cuts.is_empty() && self.intact_tree().is_none_or(|tree| !tree.is_newest)
+        !self.cuts.is_empty() && !self.has_last_commit()
+    }
+
+    pub(super) fn has_last_commit(&self) -> bool {
+        self.intact_tree().is_some_and(|tree| tree.is_newest)
     }
 
     fn take(&mut self, name: &[u8], row: &[u8]) {

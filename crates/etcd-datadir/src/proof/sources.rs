@@ -43,6 +43,8 @@ pub(super) struct Continued {
     pub(super) differing: Vec<i64>,
     /// Whether the directory has the same leases, users and roles. `None` if they are unreadable.
     pub(super) has_same_buckets: Option<bool>,
+    /// Whether the directory has all pages of its last commit.
+    pub(super) has_last_commit: bool,
 }
 
 impl Member<'_> {
@@ -105,6 +107,15 @@ impl Member<'_> {
         self.after_backup(Store::restore(backend, self.rules).ok()?, Cluster::default(), false).ok()
     }
 
+    /// Adds to the reason against a backup that the directory may have been restored from it.
+    pub(super) fn or_restored(&self, reason: Phrase) -> Phrase {
+        if whole_history::is_restored(self.directory) {
+            say!("{reason}. The database does not show that it was restored from this file")
+        } else {
+            reason
+        }
+    }
+
     fn after_backup(
         &self,
         store: Store<FileBackend>,
@@ -116,17 +127,18 @@ impl Member<'_> {
         let rows = store.backend().clone();
         let backup = Replay::of(store);
         remains.take_all(&backup);
-        let shared = remains.matching;
+        let (shared, first) = (remains.matching, backup.index);
         let replay = self.replayed(backup, cluster, &mut remains)?;
         let is_linked = is_linked
             || remains.matching > shared
             || (shared > 0 && replay.store().revision() == revision);
-        let has_same_buckets = remains.confirms_buckets();
+        let (has_same_buckets, has_last_commit) =
+            (remains.confirms_buckets(first), remains.has_last_commit());
         let mut differing = remains.judge(replay.store(), since)?;
         self.check_damage(&rows, differing.clone())?;
         differing.retain(|at| *at <= revision);
         is_linked
-            .then_some(Continued { state: replay, differing, has_same_buckets })
+            .then_some(Continued { state: replay, differing, has_same_buckets, has_last_commit })
             .ok_or_else(unrelated)
     }
 

@@ -8,7 +8,7 @@ use files::NewFiles;
 use serde_json::{Map, Value, json};
 
 use crate::corpus;
-use crate::fixtures::{DB, as_backup, listed, restored, with_db_changed};
+use crate::fixtures::{DB, as_backup, listed, restored, with_db_changed, without_pages};
 use crate::machine::{Machine, changed, directory};
 
 fn repair(name: &str) -> Option<Repaired> {
@@ -216,4 +216,36 @@ fn verdicts_tell_the_backup_of_a_restore_from_one_with_the_same_keys() {
     let own = backup_of(&files);
     let rebuilt = with(files.into_iter().filter(|file| file.path != DB).collect(), own);
     assert_eq!((rebuilt.keys, rebuilt.proof.is_proved()), (2, true));
+}
+
+#[test]
+fn verdicts_doubt_the_backup_of_a_twin_cluster_with_another_lease() {
+    let [own, twin] = [7, 8].map(|id| {
+        let mut machine = Machine::boot(&restored(&backup_with("first")));
+        (0..40).for_each(|_| machine.tick());
+        machine.call(Request::LeaseGrant(LeaseGrant { id, ttl: 1000 })).unwrap();
+        machine.put("d", "later");
+        machine.files()
+    });
+    let backups = [&twin, &own].map(|files| ("old.db".into(), backup_of(files)));
+    let emptied = directory(own.iter().filter(|file| file.path != DB).cloned().collect());
+    let proof =
+        |input: &DataDir, backups| input.repair_with(backups, None, 0, Vec::new()).unwrap().proof;
+    assert!(!proof(&directory(own), &backups[..1]).is_proved());
+    assert!(!proof(&emptied, &backups).is_proved());
+    assert!(proof(&emptied, &backups[..1]).notes.concat().contains("not from a copy"));
+}
+
+#[test]
+fn verdicts_use_the_backup_of_a_restore_for_lost_pages_without_a_proof() {
+    let backup = backup_with("first");
+    let mut machine = Machine::boot(&restored(&backup));
+    for number in 0..20 {
+        machine.put(&format!("key/{number}"), &"x".repeat(600));
+    }
+    let files = machine.files();
+    let damaged = directory(without_pages(files.clone(), b"first"));
+    let repaired = damaged.repair_with(&[("old.db".into(), backup)], None, 0, Vec::new()).unwrap();
+    assert!(!repaired.proof.is_proved());
+    assert_eq!(listed(&directory(repaired.files), 0), listed(&directory(files), 0));
 }

@@ -169,7 +169,7 @@ fn is_live(name: &Bytes, rows: &BTreeMap<Bytes, Bytes>) -> bool {
 }
 
 /// A proved result has the rows that the server served. Without the pages that show the cut, the files equal
-/// those of a server that only restarted, so the verdict must state its assumption.
+/// the files of a server that only restarted, so the verdict must state its assumption.
 fn check_proof(seed: u64) -> Result<(), String> {
     let (writes, mut files) = continued(seed, 600);
     let (served, places) = (rows(files.clone()), damage::stored_rows(&files));
