@@ -186,7 +186,11 @@ async function revisionByClick(visitor) {
 async function fromMemory(visitor) {
   const { page } = visitor;
   await visitor.show("Key index");
-  await play(visitor, "Write", { Applied: () => Promise.all([shows(page, ".batch .amber", "pet=cat"), shows(page, ".revisions .put.amber")]) });
+  await press(visitor, "Write");
+  await visitor.stage("Applied");
+  await Promise.all([shows(page, ".batch .amber", "pet=cat"), shows(page, ".revisions .put.amber")]);
+  await legible(visitor, "the key index");
+  await visitor.stage("In the database");
   for (const [place, field] of [["WAL", /request.*key pet, value cat/], ["database", /value.*63 61 74/]]) {
     await visitor.show("Raft log");
     await page.locator(".strip .amber").click();
@@ -195,7 +199,9 @@ async function fromMemory(visitor) {
   }
   await visitor.choose("cluster", "ZooKeeper, 1 server");
   await visitor.show("Data tree");
-  await play(visitor, "Write", { Applied: () => shows(page, ".tree .value .hue") });
+  await press(visitor, "Write");
+  await visitor.stage("Applied");
+  await shows(page, ".tree .value .hue");
   await visitor.show("Queued writes");
   await visitor.press("Show it in the log file");
   await shows(page, ".named-fields tr", "/pet");
