@@ -126,8 +126,8 @@ pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
         return ask_for_more(&say!("the database has data after entry {index}, where {name} ends"));
     }
     if rows_of(checker.directory()).is_some_and(|rows| is_marked(&rows)) {
-        return ask_for_more(&say!(
-            "an earlier repair was not proved, and may have copied the data of {name}"
+        return Proof::unproved(say!(
+            "an earlier repair was not proved, and may have copied the data of {name}. Repair the original with a further `--with`"
         ));
     }
     let differing =

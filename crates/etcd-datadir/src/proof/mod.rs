@@ -8,6 +8,7 @@
 
 mod chain;
 mod equal;
+mod last_puts;
 mod remains;
 mod replay;
 mod sources;
@@ -38,6 +39,8 @@ pub(crate) struct Source<'a> {
     pub(crate) witness: Option<&'a Witness>,
     /// False for a member's database that nothing else confirms, and for a backup that may not fit.
     pub(crate) is_proved: bool,
+    /// Whether it only confirms an equal state. A member that shares no request may be from a cluster with the same flags.
+    pub(crate) only_confirms: bool,
     /// The revisions at which the directory has other rows.
     pub(crate) differing: Vec<i64>,
     limit: Option<Phrase>,
@@ -135,7 +138,8 @@ impl<'a> Checker<'a> {
             say!("The members may share a received or restored snapshot, and any damage in it")
         });
         Ok(Source {
-            is_proved,
+            is_proved: is_proved && is_linked,
+            only_confirms: !is_linked,
             differing,
             limit,
             ..Source::new(state, Basis::Member, Some(witness))
@@ -154,8 +158,8 @@ impl<'a> Checker<'a> {
             }
         }
         self.hear(&source.state);
-        source.is_proved = source.is_proved
-            || self.sources.iter().any(|other| self.leads_to(&other.state, &source).is_some());
+        source.is_proved =
+            source.is_proved || self.sources.iter().any(|other| self.proves(&other.state, &source));
         for other in self.sources.iter().filter(|other| !(other.is_proved && source.is_proved)) {
             if self
                 .leads_to(&other.state, &source)
@@ -179,8 +183,12 @@ impl<'a> Checker<'a> {
         }
         for at in 0..self.sources.len() {
             let source = &self.sources[at];
-            self.sources[at].is_proved = source.is_proved || self.leads_to(state, source).is_some();
+            self.sources[at].is_proved = source.is_proved || self.proves(state, source);
         }
+    }
+
+    fn proves(&self, state: &Replay, source: &Source<'_>) -> bool {
+        !source.only_confirms && self.leads_to(state, source).is_some()
     }
 
     /// Returns `Some` if the committed entries turn `state` into that of `source`, with whether they hide no difference.
@@ -208,7 +216,10 @@ impl<'a> Checker<'a> {
 
     /// The proved source that reaches furthest, or else such a member.
     pub(crate) fn best(&self) -> Option<&Source<'a>> {
-        self.sources.iter().rev().max_by_key(|source| (source.is_proved, source.state.index))
+        self.sources
+            .iter()
+            .rev()
+            .max_by_key(|source| (source.is_proved, !source.only_confirms, source.state.index))
     }
 
     /// The state at the end of a complete WAL that ends before the database, as in a copy of a running server.
@@ -242,7 +253,15 @@ impl<'a> Checker<'a> {
 
 impl<'a> Source<'a> {
     fn new(state: Replay, by: Basis, witness: Option<&'a Witness>) -> Source<'a> {
-        Source { state, by, witness, is_proved: true, differing: Vec::new(), limit: None }
+        Source {
+            state,
+            by,
+            witness,
+            is_proved: true,
+            only_confirms: false,
+            differing: Vec::new(),
+            limit: None,
+        }
     }
 
     pub(crate) fn proof_through(&self, index: u64) -> Proof {

@@ -24,6 +24,8 @@ pub(super) struct Remains {
     rows: BTreeMap<Name, Vec<Contents>>,
     tree: Option<Tree>,
     pub(super) matching: usize,
+    /// The puts among them. A tombstone has only a key, so it can match by chance.
+    pub(super) matching_puts: usize,
     /// The revisions that differ, and whether damage can explain it.
     differing: Vec<(i64, bool)>,
     /// The rows that no page has, in order.
@@ -102,7 +104,10 @@ impl Remains {
         let Some(at) = Revision::from_bytes(name) else { return };
         match self.rows.remove(&(at.revision, at.tombstone)) {
             None => self.absent.push(at.revision),
-            Some(copies) if copies.contains(&contents(row)) => self.matching += 1,
+            Some(copies) if copies.contains(&contents(row)) => {
+                self.matching += 1;
+                self.matching_puts += usize::from(!at.tombstone);
+            }
             Some(copies) => self
                 .differing
                 .push((at.revision.main, copies.iter().any(|copy| copy.0 == row.len()))),

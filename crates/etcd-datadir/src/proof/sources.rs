@@ -1,7 +1,7 @@
 //! Replays a WAL from each kind of evidence: an empty store, a backup, or another member. An error says why the evidence
 //! proves nothing.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use phrase::{Phrase, Say, Text, say, text};
@@ -13,19 +13,15 @@ use crate::read::backend::check_digest;
 use crate::read::differences::{has_old_page, is_filled};
 use crate::read::leaves::each_whole_row;
 use crate::read::request::v3_request;
-use crate::read::rows::{digest, is_a_bit_away};
+use crate::read::rows::is_a_bit_away;
 use crate::read::unloaded::is_write;
 use crate::read::wal::Contents;
-use crate::read::writes::{Writes, may_have_refused};
 use crate::read::{members, whole_history};
 use crate::verify::sequence::KNOWN_FLAWS;
 use crate::{DataDir, Kind};
 use etcd::membership::Cluster;
 use etcd::mvcc::revision::StoredRevision;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
-
-/// The number of a backup's last puts that are looked up in the WAL.
-const LINKED_PUTS: usize = 32;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
 
 pub(crate) const MARKED: Text = text!("it comes from a repair or an export that was not proved");
 
@@ -83,7 +79,11 @@ impl Member<'_> {
             return Err(say!("it is from entry {index}, and the WAL does not continue from there"));
         }
         let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
-        let has_last_puts = self.has_last_puts_of(&store)?;
+        let has_last_puts = super::last_puts::are_in_wal(
+            &store,
+            &self.chain,
+            whole_history::is_restored(self.directory),
+        )?;
         let replay = self.after_backup(store, cluster, is_listed && has_last_puts)?;
         // The only voter applies all its entries. If the replay has stopped earlier, the backup lists other voters.
         if replay.state.index < self.chain.last()
@@ -127,11 +127,16 @@ impl Member<'_> {
         let rows = store.backend().clone();
         let backup = Replay::of(store);
         remains.take_all(&backup);
-        let (shared, first) = (remains.matching, backup.index);
+        let (shared, first) = (remains.matching_puts, backup.index);
         let replay = self.replayed(backup, cluster, &mut remains)?;
         let is_linked = is_linked
-            || remains.matching > shared
-            || (shared > 0 && replay.store().revision() == revision);
+            || remains.matching_puts > shared
+            || (shared > 0
+                && !self
+                    .chain
+                    .back_from(replay.index)
+                    .take_while(|entry| entry.index > first)
+                    .any(|entry| is_write(&entry)));
         let (has_same_buckets, has_last_commit) =
             (remains.confirms_buckets(first), remains.has_last_commit());
         let mut differing = remains.judge(replay.store(), since)?;
@@ -163,46 +168,6 @@ impl Member<'_> {
             }
         });
         other.map_or(Ok(()), |revision| Err(other_write(revision)))
-    }
-
-    /// Whether the entries up to a backup's index have its last puts in order. Fails at another put that must have succeeded.
-    fn has_last_puts_of(&self, backup: &Store<FileBackend>) -> Result<bool, Phrase> {
-        let mut puts = VecDeque::new();
-        backup.backend().each(Bucket::Key, &mut |_, row| {
-            let Some(row) =
-                Row::read(row).filter(|row| row.mod_revision >= backup.compact_revision().max(1))
-            else {
-                return;
-            };
-            puts.push_front((Bytes::copy_from_slice(row.key), digest(row.value)));
-            puts.truncate(LINKED_PUTS);
-        });
-        let all = puts.len();
-        for entry in self.chain.back_from(backup.consistent_index()) {
-            let Some(writes) = v3_request(&entry).map(|request| Writes::of(*request)) else {
-                continue;
-            };
-            let (before, index) = (puts.len(), entry.index);
-            for put in writes.all().iter().rev().filter_map(|write| write.put()) {
-                if puts.front().is_some_and(|(key, value)| {
-                    *key == put.key && (put.ignore_value || *value == digest(&put.value))
-                }) {
-                    puts.pop_front();
-                }
-            }
-            if puts.is_empty() {
-                break;
-            }
-            if puts.len() == before
-                && writes.always_puts()
-                && !may_have_refused(backup.backend(), &[entry])
-            {
-                return Err(say!("it lacks the write of entry {index}"));
-            }
-        }
-        let has_earlier =
-            self.chain.first() > Some(1) || whole_history::is_restored(self.directory);
-        Ok(puts.len() < all && (puts.is_empty() || has_earlier))
     }
 
     /// Returns the state after the last entry that is known to be committed, and shows each new row to `remains`.

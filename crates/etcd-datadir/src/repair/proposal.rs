@@ -116,7 +116,10 @@ impl<'a> Proposal<'a> {
         let (name, replay, donor) = (source.name(), &source.state, source.witness.map(|it| &it.1));
         let proof: Proof = if source.is_proved {
             source.proof_through(replay.index)
-        } else if source.differing.is_empty() && donor?.verify(None).is_clean() {
+        } else if !source.only_confirms
+            && source.differing.is_empty()
+            && donor?.verify(None).is_clean()
+        {
             ask_for_more(&say!(
                 "the data is from {name}, which shows no damage, but only part of it has a second copy"
             ))

@@ -148,9 +148,10 @@ fn generated_proofs_equal_the_truth_at_their_entry() {
 }
 
 #[test]
-fn generated_proofs_reject_the_backup_of_a_cluster_with_almost_the_same_writes() {
-    check(100_966..100_967);
-    check(219_959..219_960);
+fn generated_proofs_reject_the_files_of_a_cluster_with_almost_the_same_writes() {
+    for seed in [100_966, 219_959, 402_163, 402_169, 405_721, 406_079, 411_078, 415_516] {
+        check(seed..seed + 1);
+    }
 }
 
 #[test]
@@ -172,7 +173,7 @@ fn generated_proofs_do_not_count_a_copy_of_a_member_as_a_second_member() {
         copy.repair_with(witnesses, None, 0, Vec::new()).unwrap().proof.line().to_string()
     };
     assert!(verdict(&others[..1]).contains("may have copied the data of other"));
-    assert!(verdict(&others).starts_with("Proved"), "{}", verdict(&others));
+    assert!(input.repair_with(&others, None, 0, Vec::new()).unwrap().proof.is_proved());
 }
 
 fn check(seeds: std::ops::Range<u64>) {
