@@ -52,6 +52,11 @@ pub(super) fn rebuilt(
     }
     let (applied, mut report) = (state.applied_index(), report);
     let tail: Vec<raft::Entry> = consecutive(&entries, applied).cloned().collect();
+    // The only voter also applies these entries. The checker leaves them out only if its backup lists other voters.
+    if is_lone && !tail.is_empty() && report.proof.is_proved() {
+        report.proof =
+            crate::verdict::ask_for_more(&say!("nothing confirms the entries after {applied}"));
+    }
     let donor = donor.filter(|donor| !donor.segments().is_empty());
     let early_end = early_end(&entries, scan, applied);
     let gone = known_of(directory, scan, applied, report.chosen_history.is_some());

@@ -149,7 +149,7 @@ fn generated_proofs_equal_the_truth_at_their_entry() {
 
 #[test]
 fn generated_proofs_reject_the_files_of_a_cluster_with_almost_the_same_writes() {
-    for seed in [100_966, 219_959, 402_163, 402_169, 405_721, 406_079, 411_078, 415_516] {
+    for seed in [100_966, 219_959, 402_163, 402_169, 405_721, 406_079, 411_078, 415_516, 508_400] {
         check(seed..seed + 1);
     }
 }
