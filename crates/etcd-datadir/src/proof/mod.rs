@@ -138,8 +138,8 @@ impl<'a> Checker<'a> {
             say!("The members may share a received or restored snapshot, and any damage in it")
         });
         Ok(Source {
-            is_proved: is_proved && is_linked,
-            only_confirms: !is_linked,
+            is_proved,
+            only_confirms: !is_linked && !is_proved,
             differing,
             limit,
             ..Source::new(state, Basis::Member, Some(witness))
