@@ -52,7 +52,7 @@ pub(super) fn are_in_wal(
             }
         }
         last_request = last_request.or(writes.puts().next().map(|_| index));
-        // A retry can stand in for an earlier put, so the revisions around an entry are certain only after the last put.
+        // A retry can match an earlier put, so the revisions around an entry are certain only after the last put.
         let must_write = writes.always_puts()
             || guard.is_some_and(|guard| {
                 before == all && writes.has_plain_puts() && guard.shows_write_after(backup, newest)

@@ -126,7 +126,8 @@ impl<'a> Checker<'a> {
         let mut state = replay.or_else(|_| intact_store(directory, own.rules).map(Replay::of))?;
         other.advance(&mut state, u64::MAX)?;
         own.advance(&mut state, u64::MAX)?;
-        if state.index < own.chain.commit {
+        // A member that has lost its consistent index does not reach its own commit index.
+        if state.index < own.chain.commit.max(other.chain.commit.min(other.chain.last())) {
             return Err(say!(
                 "it ends at entry {}, and the WAL does not continue from there",
                 state.index

@@ -24,7 +24,7 @@ pub(super) struct Remains {
     rows: BTreeMap<Name, Vec<Contents>>,
     tree: Option<Tree>,
     pub(super) matching: usize,
-    /// The puts among them. A tombstone has only a key, so it can match by chance.
+    /// The puts among them. A tombstone has only a key, so an unrelated one can match.
     pub(super) matching_puts: usize,
     /// The revisions that differ, and whether damage can explain it.
     differing: Vec<(i64, bool)>,

@@ -78,7 +78,7 @@ pub(super) fn check(
     if scan.damage.iter().any(is_lost) {
         repaired.loss.get_or_insert(LOST_ENTRIES.into());
     }
-    if repaired.proof.is_proved() && repaired.loss.is_none() {
+    if repaired.proof.is_proved() && repaired.loss.is_none() && repaired.chosen_history.is_none() {
         return Ok(());
     }
     let evidence = Evidence::of(corrected, scan, &state);

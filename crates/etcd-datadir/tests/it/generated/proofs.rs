@@ -176,6 +176,11 @@ fn generated_proofs_do_not_count_a_copy_of_a_member_as_a_second_member() {
     assert!(input.repair_with(&others, None, 0, Vec::new()).unwrap().proof.is_proved());
 }
 
+#[test]
+fn generated_proofs_reject_a_member_that_has_lost_its_consistent_index() {
+    check(603_353..603_354);
+}
+
 fn check(seeds: std::ops::Range<u64>) {
     let (mut table, mut failures) = (BTreeMap::new(), Vec::new());
     let first = seeds.start / CASES_PER_HISTORY;
