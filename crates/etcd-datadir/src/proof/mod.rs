@@ -122,7 +122,7 @@ impl<'a> Checker<'a> {
             .iter()
             .try_for_each(|earlier| earlier.shares_log_with(&other).map(drop))?;
         let replay = other.by_complete_wal();
-        let is_proved = replay.is_ok();
+        let is_complete = replay.is_ok();
         let mut state = replay.or_else(|_| intact_store(directory, own.rules).map(Replay::of))?;
         other.advance(&mut state, u64::MAX)?;
         own.advance(&mut state, u64::MAX)?;
@@ -135,12 +135,12 @@ impl<'a> Checker<'a> {
         }
         let differing = own.compare(&state, is_linked)?;
         self.members.push(other);
-        let limit = (!is_proved).then(|| {
+        let limit = (!is_complete).then(|| {
             say!("The members may share a received or restored snapshot, and any damage in it")
         });
         Ok(Source {
-            is_proved,
-            only_confirms: !is_linked && !is_proved,
+            is_proved: is_complete && is_linked,
+            only_confirms: !is_linked,
             differing,
             limit,
             ..Source::new(state, Basis::Member, Some(witness))

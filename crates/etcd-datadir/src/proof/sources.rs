@@ -242,7 +242,10 @@ impl Member<'_> {
                 return Ok(true);
             }
         }
-        Ok(false)
+        // Uncommitted entries may differ within a cluster, but an equal request links the logs too.
+        let last = self.chain.last().min(other.chain.last());
+        let mut pairs = self.chain.back_from(last).zip(other.chain.back_from(last));
+        Ok(pairs.any(|(own, theirs)| own == theirs && is_write(&own)))
     }
 
     /// Compares the rows with the state of another member. Returns the revisions that differ.
