@@ -1,27 +1,19 @@
 // node tests/e2e/install.mjs FOLDER: installs the CLI in each documented way, outside the checkout, and uses its web app.
 //
-// FOLDER has the output of `cargo xtask dist`. The install from a git URL builds the last commit. The output has the form
-// that `xtask/src/tally.rs` counts.
+// FOLDER has the output of `cargo xtask dist`. The install from a git URL builds the last commit.
 
-import { execFileSync, spawn } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { spawn } from "node:child_process";
+import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { Visitor, check, closeBrowser, inWindow, same, until } from "./harness.mjs";
+import { Visitor, check, inWindow, same, until } from "./harness.mjs";
+import { inFolders, run, toolchain } from "./outside.mjs";
 
 const [built, checkout] = [resolve(process.argv[2]), resolve(".")];
 
-function run(folder, command, variables = {}) {
-  const env = { ...process.env, QUORARIUM_SITE: "", ...variables };
-  return execFileSync(command[0], command.slice(1), { cwd: folder, env, encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 26 });
-}
-
 function fromGit(folder) {
-  // The folder has no toolchain file, and the machine may have no default toolchain.
-  const [RUSTUP_TOOLCHAIN] = run(checkout, ["rustup", "show", "active-toolchain"]).split(" ");
   const install = ["cargo", "install", "--locked", "--git", pathToFileURL(checkout).href, "--features", "web-app", "quorarium"];
-  run(folder, [...install, "--root", folder], { RUSTUP_TOOLCHAIN });
+  run(folder, [...install, "--root", folder], toolchain());
   return join(folder, "bin/quorarium");
 }
 
@@ -84,19 +76,7 @@ async function useLab(program, folder) {
 }
 
 const ways = { "a wheel": fromWheel, "a release, by the GitHub Action": fromAction, "a git URL": fromGit };
-let failed = 0;
-for (const [source, install] of Object.entries(ways)) {
-  const [folder, began] = [mkdtempSync(join(tmpdir(), "quorarium-install-")), Date.now()];
-  const claim = `install: the CLI from ${source} serves a web app that survives a leader's crash`;
-  try {
-    await useLab(install(folder), folder);
-    console.log(`ok      ${claim} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
-  } catch (error) {
-    failed += 1;
-    console.log(`FAILED  ${claim}\n${error.stack}`);
-  }
-  rmSync(folder, { recursive: true });
-}
-await closeBrowser();
-console.log(`result: ${Object.keys(ways).length - failed} passed; ${failed} failed; 0 skipped; 0 ignored`);
-process.exit(failed === 0 ? 0 : 1);
+await inFolders(Object.entries(ways).map(([source, install]) => ({
+  claim: `install: the CLI from ${source} serves a web app that survives a leader's crash`,
+  test: (folder) => useLab(install(folder), folder),
+})));

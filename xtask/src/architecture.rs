@@ -7,9 +7,18 @@ use serde_json::Value;
 
 use crate::{process, tools};
 
-/// The crates that only test, measure or build.
-const OMITTED: [&str; 7] =
-    ["bench", "conformance", "fuzz", "reference", "wasm-tests", "workspace-hack", "xtask"];
+/// The crates that only test, measure or build, and the examples.
+const OMITTED: [&str; 9] = [
+    "bench",
+    "browser",
+    "raftexample",
+    "conformance",
+    "fuzz",
+    "reference",
+    "wasm-tests",
+    "workspace-hack",
+    "xtask",
+];
 
 /// The dependencies of each crate, by folder name.
 type Graph = BTreeMap<String, BTreeSet<String>>;

@@ -35,13 +35,20 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         return instructions::run(arguments);
     }
     let Some((area, options)) = arguments.split_first() else {
-        return Err("missing benchmark area: expected raft, etcd, sim, zookeeper or page".into());
+        return Err(
+            "missing benchmark area: expected raft, etcd, sim, zookeeper, core or page".into()
+        );
     };
+    if area == "core" {
+        return core();
+    }
     if area == "page" {
         return page(options);
     }
     if !AREAS.contains(&area.as_str()) {
-        return Err(format!("unknown area `{area}`: expected {} or page", AREAS.join(", ")).into());
+        return Err(
+            format!("unknown area `{area}`: expected {}, core or page", AREAS.join(", ")).into()
+        );
     }
     build(area)?;
     let mut words = vec!["report".to_owned(), area.clone()];
@@ -55,6 +62,16 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     }
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     process::exit_code_of(PROGRAM, &words)
+}
+
+/// Measures the example page of `quorarium-core`, and a flush to IndexedDB.
+fn core() -> Result<ExitCode, Failure> {
+    tools::ensure(&[Build::Release.tools(), &[Tool::Chromium]].concat())?;
+    crate::download_size::check_example()?;
+    let mut cargo = crate::test::in_browser()?;
+    cargo.args(["--package=quorarium-core", "--features=indexed-db", "--bench=flush"]);
+    let status = cargo.args(["--profile=page", "--", "--nocapture"]).status()?;
+    Ok(if status.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Measures the built site in a headless browser.

@@ -18,6 +18,20 @@ const FIRST_VISIT: u64 = 3_500;
 /// The limit for each program that loads on demand, in KB.
 const ON_DEMAND: u64 = 1_500;
 
+/// Where Trunk builds `examples/browser`.
+pub(crate) const EXAMPLE: &str = "target/browser-example";
+
+/// The limit for that page, in KB.
+const EXAMPLE_PAGE: u64 = 300;
+
+/// Builds the example page, prints its size, and fails if that is above its limit.
+pub(crate) fn check_example() -> Result<(), Failure> {
+    crate::process::run("trunk", &["build", "--release", "--config", "examples/browser"])?;
+    let size = weigh(Path::new(EXAMPLE))?.iter().map(|(_, bytes)| bytes).sum::<u64>().div_ceil(KB);
+    println!("example page: {size} KB compressed, limit {EXAMPLE_PAGE} KB");
+    if size <= EXAMPLE_PAGE { Ok(()) } else { Err("the example page is above its limit".into()) }
+}
+
 /// Prints the sizes of the built site in `folder`, and fails if one is above its limit.
 pub(crate) fn check(folder: &str) -> Result<(), Failure> {
     check_sizes(folder, &weigh(Path::new(folder))?)

@@ -11,6 +11,8 @@ use crate::{Failure, fmt, process, site};
 const NATIVE: &[&str] = &["--workspace", "--exclude=quorarium-app", "--exclude=quorarium-web-*"];
 const WASM: &[&str] = &[
     "--package=quorarium-app",
+    "--package=browser-example",
+    "--package=quorarium-core",
     "--package=quorarium-web-*",
     "--package=quorarium-wasm-tests",
     "--no-deps",

@@ -38,8 +38,8 @@ const USAGE: &str = "\
 usage: cargo xtask COMMAND
 
   serve [TRUNK ARGS]    serve the web app on http://127.0.0.1:8080; --release serves the optimized build
-  test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm, page, checks
-                        or install; `page WORD…` runs the browser tests whose name contains a WORD
+  test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm, page, checks,
+                        install or library; `page WORD…` runs the browser tests whose name contains a WORD
   install [CARGO ARGS]  install the CLI with the web app built in
   setup [--long]        install the tools for `serve` and for the short or long test tier
   lint [--no-clippy]    check formatting, scripts and workflows, and run clippy
@@ -52,7 +52,7 @@ usage: cargo xtask COMMAND
   proto                 generate the code for etcd's messages from crates/etcd/proto
   conformance DIR       run upstream's data-driven raft cases from DIR
   bench AREA [--json] [--wasm] [--wasm-page] [--filter WORD] [--repetitions N]
-                        run the benchmarks for raft, etcd, sim, zookeeper or page
+                        run the benchmarks for raft, etcd, sim, zookeeper, core or page
   bench --check-instructions | --record-instructions
                         compare instruction counts with the committed values, or update those values
   compare A..B          check that seeds A to B-1 of chaos.scn give equal runs natively and in wasm

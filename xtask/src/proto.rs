@@ -14,8 +14,11 @@ pub(crate) const GENERATOR: [&str; 3] =
     ["--manifest-path=xtask/proto/Cargo.toml", "--target-dir=target/proto", "--locked"];
 /// The files and folders that the checksum covers. No folder has subfolders.
 const INPUTS: [&str; 3] = ["crates/etcd/proto", "xtask/proto/src", "xtask/proto/Cargo.lock"];
-const CODE: [&str; 2] =
-    ["crates/etcd/src/proto/generated", "crates/serve/src/etcd/messages/generated.rs"];
+const CODE: [&str; 3] = [
+    "crates/core/src/proto/generated",
+    "crates/etcd/src/proto/generated",
+    "crates/serve/src/etcd/messages/generated.rs",
+];
 const DESCRIPTORS: &str = "crates/serve/descriptors.bin";
 const CHECKSUM: &str = "xtask/proto/checksum.txt";
 

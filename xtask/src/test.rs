@@ -3,7 +3,7 @@
 //!
 //! A tier has three parts: `native` (libtest and doc tests), `page` (end-to-end tests of the built site) and `wasm`
 //! (determinism and storage in a web worker). A failed part does not stop the run. The long tier also checks rustdoc,
-//! the instruction counts and the ways to `install`. See docs/internals/testing.md.
+//! the instruction counts, the ways to `install` and the `library`. See docs/internals/testing.md.
 //!
 //! A tool that cannot be installed fails the run, after the parts that can do without it have run.
 
@@ -31,6 +31,8 @@ enum Part {
     Checks,
     /// Installs the CLI as a user does. It is too slow for the short tier.
     Install,
+    /// Uses `quorarium-core` as a user does. It is too slow for the short tier.
+    Library,
 }
 
 /// The tests that the command line selects.
@@ -66,6 +68,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
             Part::Wasm => wasm(&plan, &mut report)?,
             Part::Checks => checks(&mut report)?,
             Part::Install => install(&mut report)?,
+            Part::Library => library(&mut report)?,
         }
     }
     if let Some(missing) = &missing {
@@ -84,8 +87,9 @@ pub(crate) fn tools_of_tier(is_long: bool) -> Vec<Tool> {
 impl Plan {
     fn whole(is_long: bool) -> Plan {
         let parts = [Part::Native, Part::Page, Part::Wasm].into_iter();
-        let parts =
-            parts.chain([Part::Checks, Part::Install].into_iter().filter(|_| is_long)).collect();
+        let parts = parts
+            .chain([Part::Checks, Part::Install, Part::Library].into_iter().filter(|_| is_long))
+            .collect();
         Plan { is_long, parts, words: Vec::new() }
     }
 
@@ -98,10 +102,11 @@ impl Plan {
                 ["native"] => vec![Part::Native],
                 ["wasm"] => vec![Part::Wasm],
                 ["checks"] => vec![Part::Checks],
-                ["install"] => vec![Part::Install],
+                ["library"] => vec![Part::Library],
+["install"] => vec![Part::Install],
                 ["page", ..] => vec![Part::Page],
                 _ => return Err(
-                    "usage: cargo xtask test [--long] [native|wasm|checks|install|page [WORD…]]"
+                    "usage: cargo xtask test [--long] [native|wasm|checks|install|library|page [WORD…]]"
                         .into(),
                 ),
             };
@@ -144,6 +149,9 @@ impl Plan {
                 let others = [Tool::Maturin, Tool::Node, Tool::NpmPackages, Tool::Chromium];
                 [Build::Release.tools(), &others].concat()
             }
+            (Part::Library, _) => {
+                [Build::Release.tools(), &[Tool::Node, Tool::NpmPackages, Tool::Chromium]].concat()
+            }
             (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
             (Part::Page, is_long) => {
                 let browsers: &[Tool] =
@@ -176,7 +184,12 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     options.extend(plan.is_long.then_some("--include-ignored"));
     report.step("native tests", cargo.args(test).args(["--tests", "--"]).args(options))?;
     // `--doc` ignores `doctest = false`, and would build the web app natively although it has no doc tests.
-    let examples = ["--doc", "--exclude=quorarium-app", "--exclude=quorarium-web-*"];
+    let examples = [
+        "--doc",
+        "--exclude=browser-example",
+        "--exclude=quorarium-app",
+        "--exclude=quorarium-web-*",
+    ];
     report.step("documentation examples", Command::new("cargo").args(test).args(examples))?;
     Ok(())
 }
@@ -204,16 +217,30 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
 }
 
 fn wasm(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
+    let selection = ["--package", "quorarium-wasm-tests", "--profile", plan.build().profile()];
+    report.step("wasm tests", in_browser()?.args(selection))?;
+    Ok(())
+}
+
+/// Returns a `cargo test` that runs wasm-bindgen-test in headless Chromium.
+pub(crate) fn in_browser() -> Result<Command, Failure> {
     let browser = Browser::installed()?;
     let mut cargo = Command::new("cargo");
     cargo
-        .args(["test", "--package", "quorarium-wasm-tests", "--target", site::TARGET])
-        .args(["--profile", plan.build().profile()])
+        .args(["test", "--target", site::TARGET])
         .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner")
         .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", browser.write_capabilities()?)
         .env("CHROMEDRIVER", browser.driver)
         .env("WASM_BINDGEN_TEST_TIMEOUT", "300");
-    report.step("wasm tests", &mut cargo)?;
+    Ok(cargo)
+}
+
+fn library(report: &mut Report) -> Result<(), Failure> {
+    if report.attempt("build the example page", download_size::check_example) {
+        let mut node = Command::new("node");
+        node.args(["tests/e2e/library.mjs", download_size::EXAMPLE]);
+        report.step("library tests", node.env("CHROMIUM", Browser::installed()?.program))?;
+    }
     Ok(())
 }
 
@@ -333,11 +360,11 @@ mod tests {
 
     #[test]
     fn missing_tools_fail_the_run_and_stop_only_the_parts_that_need_them() {
-        use Part::{Install, Page, Wasm};
+        use Part::{Install, Library, Page, Wasm};
         for (is_long, tool, expected) in [
             (false, Tool::Node, &[Page][..]),
             (false, Tool::Chromium, &[Page, Wasm]),
-            (true, Tool::Trunk, &[Page, Install]),
+            (true, Tool::Trunk, &[Page, Install, Library]),
             (true, Tool::Etcd, &[]),
         ] {
             let missing = Missing(vec![(tool, "needs root".into())]);

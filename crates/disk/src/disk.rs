@@ -94,6 +94,12 @@ impl Disk {
         }
     }
 
+    /// Changes the capacity. Pages above it stay.
+    pub fn set_capacity(&mut self, bytes: u64) {
+        self.capacity_bytes = bytes;
+        self.feed.metadata = true;
+    }
+
     /// Returns how many times [`Disk::corrupt`] has changed a byte. When this count changes, cached reads may be stale.
     pub fn corruptions(&self) -> u32 {
         self.corruptions

@@ -6,7 +6,7 @@
 //! with the location of the problem. `docs/reference/compatibility.md` lists the behavior that differs between
 //! releases. The API may change in any release.
 //!
-//! `examples/raftexample` builds a small replicated store from [`wal`], [`snap`] and [`raft`].
+//! The WAL, the snapshot files and the MVCC store come from `quorarium-core`.
 //!
 //! The entry point is [`server::Server`], which takes inputs and produces effects. The crate [`bolt`] has the format of
 //! the database file, and `etcd_datadir` verifies and repairs data directories. The modules, in reading order:
@@ -58,18 +58,17 @@
 
 pub mod apply;
 pub mod auth;
-pub mod bugs;
 pub mod flags;
-pub mod hex;
 pub mod lease;
 pub mod membership;
-pub mod mvcc;
 pub mod proto;
 pub mod release;
 pub mod request;
 pub mod restore;
 pub mod server;
-pub mod snap;
 pub mod v2store;
 pub mod wal;
 pub mod watch;
+
+#[doc(inline)]
+pub use quorarium_core::{bugs, hex, mvcc, snap};

@@ -2,6 +2,7 @@
 
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
+use web_db::StoreError;
 
 use crate::RunId;
 
@@ -105,6 +106,23 @@ pub enum StorageStatus {
         /// The error message.
         message: Phrase,
     },
+}
+
+impl From<StoreError> for StorageStatus {
+    fn from(error: StoreError) -> StorageStatus {
+        let message = phrase::Say::say(&error);
+        match error {
+            StoreError::Lost { .. } => StorageStatus::HeldByOtherTab,
+            StoreError::Full { .. } => StorageStatus::Full { message },
+            StoreError::Damaged(_) => StorageStatus::Damaged { message },
+            StoreError::Newer { .. } => StorageStatus::Newer { message },
+            StoreError::Missing { .. } | StoreError::Blocked => StorageStatus::Missing { message },
+            StoreError::Closed
+            | StoreError::Deleted
+            | StoreError::OutOfOrder { .. }
+            | StoreError::Aborted { .. } => StorageStatus::Failing { message },
+        }
+    }
 }
 
 /// A short form for error messages.

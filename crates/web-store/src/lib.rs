@@ -1,55 +1,14 @@
-//! Persists sessions in IndexedDB as a redo log, with one database per session.
-//!
-//! The live world is in RAM and is written to IndexedDB in batches called slices. A slice is one readwrite transaction
-//! that contains the changed disk pages, the recorded actions and the head (all other world state). Most slices are
-//! appended as a redo record. Periodically, a slice is a checkpoint, which writes the changed pages in place and
-//! deletes the redo records. The store therefore stays about as large as the simulated disks.
+//! The saved clusters of the web app. Each is a session of [`web_db`], whose items this crate re-exports.
 //!
 //! | module | contents |
 //! |---|---|
-//! | [`layout`] | object stores and keys |
-//! | [`record`] | the checksummed record format |
-//! | [`mod@slice`] | the content of one transaction |
-//! | [`backlog`] | pending changes and the next slice |
-//! | [`stored`] | rebuilds a session from its records |
-//! | `database` | the transactions (browser only), built on `request` and `keys` |
-//! | `lock` | one writer per session (browser only) |
 //! | [`sessions`] | the list of sessions |
 //! | `registry` | stores that list (browser only) |
-//! | [`mod@file`] | the same records as a file |
-//!
-//! Guarantees:
-//! - A slice is stored atomically, and only after the previous slice.
-//! - If there are two writers, the last to open the session wins. The other writer's next transaction aborts with an
-//!   error.
-//! - For any record contents, opening returns either a session or an error that names the object store and the key.
+//! | [`mod@file`] | the records of a session as a file |
 
-pub mod backlog;
-#[cfg(target_arch = "wasm32")]
-pub mod database;
-pub mod error;
 pub mod file;
 #[cfg(target_arch = "wasm32")]
-mod keys;
-pub mod layout;
-#[cfg(target_arch = "wasm32")]
-pub mod lock;
-pub mod memory;
-pub mod record;
-#[cfg(target_arch = "wasm32")]
 pub mod registry;
-#[cfg(target_arch = "wasm32")]
-mod request;
 pub mod sessions;
-pub mod slice;
-pub mod stored;
 
-pub use backlog::{Backlog, Changes, Source};
-pub use error::StoreError;
-pub use layout::{Address, Key, Note, Store};
-pub use record::Damage;
-pub use slice::{Head, Slice, Write};
-pub use stored::{Records, Stored, StoredDisk, StoredPage, Writer};
-
-#[cfg(test)]
-mod tests;
+pub use web_db::*;

@@ -2,7 +2,7 @@
 //!
 //! | Output | Contents | Module |
 //! |---|---|---|
-//! | `crates/etcd/src/proto/generated` | the structs that a server reads and stores | [`structs`] |
+//! | `src/proto/generated` in `core` and `etcd` | the structs that a server reads and stores | [`structs`] |
 //! | | the `Show` implementations | [`show`] |
 //! | | the tables of `layout` and `strict` | [`tables`] |
 //! | `crates/serve/src/etcd/messages/generated.rs` | the structs that only `serve` needs | [`structs`] |
@@ -26,6 +26,7 @@ use prost_reflect::{DescriptorPool, MessageDescriptor};
 type Failure = Box<dyn std::error::Error>;
 
 const SOURCES: &str = "crates/etcd/proto";
+const CORE_FOLDER: &str = "crates/core/src/proto/generated";
 const ETCD_FOLDER: &str = "crates/etcd/src/proto/generated";
 const SERVE_FILE: &str = "crates/serve/src/etcd/messages/generated.rs";
 const DESCRIPTORS_FILE: &str = "crates/serve/descriptors.bin";
@@ -57,21 +58,29 @@ fn compile<'a>(
     Ok(compiler.descriptor_pool())
 }
 
-/// Replaces the whole folder, so that no module outlives its source.
 fn write_etcd(pool: &DescriptorPool) -> Result<(), Failure> {
-    let public = structs::etcd_modules(pool)?.into_iter().map(|(name, code)| ("pub", name, code));
+    let mut structs = structs::etcd_modules(pool)?;
+    *structs.entry("etcdserverpb").or_default() +=
+        "pub use quorarium_core::proto::metadata::Metadata;\n";
+    let public = structs.into_iter().map(|(name, code)| ("pub", name, code));
     let private = [
         ("pub(super)", "layouts", tables::layouts(pool)),
         ("pub(super)", "shapes", tables::shapes(pool)),
         ("", "show", show::implementations(pool)),
     ];
-    let folder = Path::new(ETCD_FOLDER);
+    let (core, etcd) = public.chain(private).partition(|(_, name, _)| names::CORE.contains(name));
+    write_modules(Path::new(CORE_FOLDER), core)?;
+    write_modules(Path::new(ETCD_FOLDER), etcd)
+}
+
+/// Replaces the whole folder, so that no module outlives its source.
+fn write_modules(folder: &Path, modules: Vec<(&str, &str, String)>) -> Result<(), Failure> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;
     }
     fs::create_dir(folder)?;
     let mut index = [HEAD, ETCD_LINTS].concat();
-    for (visibility, name, code) in public.chain(private) {
+    for (visibility, name, code) in modules {
         fs::write(folder.join(format!("{name}.rs")), format!("{HEAD}\n{code}"))?;
         index.extend([visibility, " mod ", name, ";\n"]);
     }

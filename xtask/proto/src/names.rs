@@ -8,6 +8,9 @@ use crate::Failure;
 /// The only module that belongs to `serve`. Its messages stay out of `etcd`, which the web app's build waits for.
 pub const SERVE: &str = "messages";
 
+/// The modules that belong to `quorarium-core`.
+pub const CORE: [&str; 6] = ["metadata", "mvccpb", "raftpb", "shapes", "snappb", "walpb"];
+
 /// Each file with the Rust module of its structs.
 pub const MODULES: &[(&str, &str)] = &[
     ("authpb.proto", "authpb"),
@@ -16,6 +19,7 @@ pub const MODULES: &[(&str, &str)] = &[
     ("logged.proto", "etcdserverpb"),
     ("leasepb.proto", "leasepb"),
     ("membership.proto", "membership"),
+    ("metadata.proto", "metadata"),
     ("mvccpb.proto", "mvccpb"),
     ("raftpb.proto", "raftpb"),
     ("rpc.proto", "rpc"),

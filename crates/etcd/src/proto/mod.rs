@@ -10,17 +10,13 @@
 //! Decoding checks wire types strictly. etcd relies on that to tell v3 requests from v2 requests in its log. See
 //! [`LoggedRequest::decode`].
 
-mod convert;
 mod generated;
 pub mod go;
 pub mod layout;
 mod logged;
-pub mod strict;
 mod text;
-pub mod usual;
 
-pub use generated::{
-    authpb, calls, etcdserverpb, leasepb, membership, mvccpb, raftpb, rpc, snappb, walpb,
-};
+pub use generated::{authpb, calls, etcdserverpb, leasepb, membership, rpc};
 pub use logged::LoggedRequest;
+pub use quorarium_core::proto::{mvccpb, raftpb, snappb, strict, usual, walpb};
 pub use text::{Field, FieldValue};

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, Ticket};
 use raft::{Entry, MemoryStorage, Message, RawNode, Role, SoftState};
 
+use super::ElectionTimeouts;
 use super::auth::AuthState;
 use super::autocompact::AutoCompaction;
 use super::batches::Batches;
@@ -15,7 +16,6 @@ use super::compactions::Compactions;
 use super::connections::Connections;
 use super::corruption::Corruption;
 use super::decision::{Decision, RaftDecision};
-use super::election::ElectionTimeouts;
 use super::ids::ProposalIds;
 use super::leases::LeaseWork;
 use super::log_work::Dropped;

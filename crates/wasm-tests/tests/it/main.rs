@@ -6,6 +6,7 @@
 
 #[path = "../../../sim/tests/determinism.rs"]
 mod determinism;
+mod indexed_db;
 mod store;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);

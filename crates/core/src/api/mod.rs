@@ -1,0 +1,18 @@
+//! The documented API. It checks its arguments, and drives the hidden state machines until their fsyncs have completed.
+//! No type of a hidden module appears in a signature.
+
+pub(crate) mod bolt;
+pub(crate) mod change;
+pub(crate) mod crash_test;
+pub(crate) mod disk;
+pub(crate) mod election;
+pub(crate) mod error;
+#[cfg(all(feature = "indexed-db", target_arch = "wasm32"))]
+pub(crate) mod indexed_db;
+mod recovery;
+pub(crate) mod store;
+pub(crate) mod wal;
+mod writer;
+
+/// The limit for an entry or a value. A torn WAL record of 10 MiB would look like damage.
+const VALUE_BYTES_MAX: usize = 8 << 20;

@@ -1,0 +1,103 @@
+//! Opens the WAL at its newest snapshot, and undoes a save that a crash has interrupted.
+
+use prost::Message as _;
+
+use crate::proto::walpb;
+use crate::snap::{self, SnapName};
+use crate::wal::{self, Decoder, RecordKind, Segment, SnapshotMark, WalError, WalOptions};
+use crate::{Disk, Error, Recovered};
+
+/// The folders of the segments and of the snapshots.
+pub(super) fn folders(directory: &str) -> [String; 2] {
+    ["wal", "snap"].map(|name| format!("{directory}/{name}"))
+}
+
+pub(super) fn recover(
+    disk: &mut Disk,
+    directory: &str,
+    options: WalOptions,
+) -> Result<(wal::Wal, Recovered), Error> {
+    let [segments, snapshots] = folders(directory);
+    // Opening the WAL syncs its parents, which makes this directory durable too.
+    disk.create_dir(&snapshots)?;
+    if !disk.exists(&segments) {
+        if disk.list(&snapshots)?.iter().any(|name| SnapName::parse(name).is_some()) {
+            return Err(Error::damaged(&segments, "is missing, but there are snapshots"));
+        }
+        wal::Wal::create(&mut disk.device, &segments, b"", options)?.wait(&mut disk.device)?;
+    }
+    let marks = wal::Wal::snapshots(&disk.device, &segments)?;
+    let snap::Loaded { snapshot, broken } =
+        snap::load_newest(&mut disk.device, &snapshots, &marks)?;
+    let cut = cut_tail(disk, &segments, &marks)?;
+    let snapshot = snapshot.map(|(_, snapshot)| snapshot);
+    let from = snapshot.as_ref().map(SnapshotMark::of).unwrap_or_default();
+    let (log, wal::Replay { entries, hard_state, .. }) =
+        match (replay(disk, &segments, &from, options), broken.first()) {
+            // The log may not reach back far enough to replace a damaged snapshot.
+            (Err(Error::Damaged(detail)), Some(error)) => {
+                return Err(Error::Damaged(format!("{error}; without it: {detail}")));
+            }
+            (replayed, _) => replayed?,
+        };
+    let repairs = broken.iter().map(ToString::to_string).chain(cut).collect();
+    Ok((log, Recovered { snapshot, entries, hard_state, repairs }))
+}
+
+fn replay(
+    disk: &mut Disk,
+    segments: &str,
+    from: &SnapshotMark,
+    options: WalOptions,
+) -> Result<(wal::Wal, wal::Replay), Error> {
+    let (mut log, replay) = wal::Wal::open(&mut disk.device, segments, from, options, &mut |_| {})?;
+    if replay.hard_state.commit > log.last_index() {
+        return Err(Error::damaged(
+            segments,
+            format!("committed entry {} is missing", log.last_index() + 1),
+        ));
+    }
+    log.wait(&mut disk.device)?;
+    Ok((log, replay))
+}
+
+/// Moves what follows the last complete save to a new file, and describes that. Damage can look like a torn record, so
+/// the copy is durable first. `wal::repair` follows etcd, which copies the whole segment and does not sync the copy.
+fn cut_tail(
+    disk: &mut Disk,
+    segments: &str,
+    marks: &[SnapshotMark],
+) -> Result<Option<String>, Error> {
+    let Some(name) = wal::directory_names(&disk.device, segments)?.pop() else { return Ok(None) };
+    let end = end_of_saves(wal::read_segment(&disk.device, segments, name)?, marks)?;
+    let path = format!("{segments}/{name}");
+    let tail = disk.read_range(&path, end..disk.device.data_end(disk.device.open(&path)?))?;
+    let Some(last) = tail.iter().rposition(|byte| *byte != 0) else { return Ok(None) };
+
+    let mut copies = (1..u32::MAX).map(|number| format!("{path}.{number}.broken"));
+    let copy = copies.find(|copy| !disk.exists(copy)).ok_or(Error::NoSpace)?;
+    disk.write(&copy, 0, &tail[..=last])?;
+    disk.sync(&copy)?;
+    disk.sync(segments)?;
+    disk.set_len(&path, end)?;
+    Ok(Some(format!("torn record at offset {end}: moved {} bytes to {copy}", last + 1)))
+}
+
+/// A last record that names a snapshot above the commit index is incomplete. A later entry would make it look installed.
+fn end_of_saves(segment: Segment, marks: &[SnapshotMark]) -> Result<u64, WalError> {
+    let segments = [segment];
+    let (mut decoder, mut last) = (Decoder::new(&segments), None);
+    loop {
+        match decoder.next_record() {
+            Ok(Some(record)) => last = Some(record),
+            Err(error) if !error.is_torn() => return Err(error),
+            Ok(None) | Err(_) => break,
+        }
+    }
+    let is_unconfirmed = |record: &wal::Record| {
+        record.kind == RecordKind::Snapshot
+            && walpb::Snapshot::decode(record.data.clone().unwrap_or_default())
+                .is_ok_and(|found| marks.iter().all(|mark| mark.index != found.index))
+    };
+    Ok(last.filter(is_unconfirmed).map_or(decoder.end(), |record| record.position).offset)
+}

@@ -1,0 +1,230 @@
+//! The WAL and its snapshot files as one log. It rejects a save that recovery could not read back.
+
+use raft::{Entry, HardState, Snapshot};
+
+use super::VALUE_BYTES_MAX;
+use super::change::copy;
+use super::disk::BYTES_MAX;
+use super::error::require;
+use super::recovery::{folders, recover};
+use super::writer::Writer;
+use crate::snap::{SaveFile, SnapName};
+use crate::wal::{self, SegmentName, SnapshotMark, WalOptions};
+use crate::{Disk, Error};
+
+/// Only whole segments are purged, and etcd's 64 MB would take a lot of a browser's memory.
+const SEGMENT_BYTES: u64 = 1 << 20;
+
+/// A write-ahead log with snapshots, in etcd's formats. Its directory has the folders `wal` and `snap`.
+///
+/// For a plain log, use [`append`](Wal::append) and [`checkpoint`](Wal::checkpoint). For Raft, pass each `Ready` to
+/// [`save_snapshot`](Wal::save_snapshot) and then to [`save`](Wal::save). What a call has saved survives a crash.
+///
+/// ```
+/// use quorarium_core::{Disk, Unsynced, Wal};
+///
+/// let mut disk = Disk::new();
+/// let (mut wal, _) = Wal::open(&mut disk, "/log")?;
+/// wal.append(&mut disk, "add 1")?;
+/// wal.append(&mut disk, "add 2")?;
+/// wal.checkpoint(&mut disk, "sum 3")?;
+/// wal.append(&mut disk, "add 4")?;
+///
+/// disk.crash(Unsynced::Lost);
+///
+/// let (_, recovered) = Wal::open(&mut disk, "/log")?;
+/// assert_eq!(recovered.snapshot.unwrap().data, "sum 3");
+/// assert_eq!(recovered.entries[0].data, "add 4");
+/// # Ok::<(), quorarium_core::Error>(())
+/// ```
+#[derive(Debug)]
+pub struct Wal {
+    log: wal::Wal,
+    writer: Writer,
+    snapshot: SnapshotMark,
+    /// The term of each entry after the snapshot.
+    terms: Vec<u64>,
+}
+
+/// What [`Wal::open`] has found.
+///
+/// ```
+/// use quorarium_core::{Disk, Unsynced, Wal};
+///
+/// let mut disk = Disk::new();
+/// let (mut wal, _) = Wal::open(&mut disk, "/log")?;
+/// // Cut the power between an append and its fsync, and keep only the first sector.
+/// disk.lose_power_after(1);
+/// assert!(wal.append(&mut disk, [7; 2000]).is_err());
+/// disk.crash(Unsynced::Torn(1));
+///
+/// let (_, recovered) = Wal::open(&mut disk, "/log")?;
+/// assert_eq!((recovered.entries.len(), recovered.repairs.len()), (0, 1));
+/// # Ok::<(), quorarium_core::Error>(())
+/// ```
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct Recovered {
+    /// The newest snapshot.
+    pub snapshot: Option<Snapshot>,
+    /// The entries after the snapshot.
+    pub entries: Vec<Entry>,
+    /// The last term, vote and commit index.
+    pub hard_state: HardState,
+    /// Describes what was cut off the log, and each unreadable snapshot that the log can do without. Their bytes stay in
+    /// `.broken` files until you remove them. The wording may change.
+    pub repairs: Vec<String>,
+}
+
+impl Wal {
+    /// Opens and replays the log in a directory, or creates it. Segments have 1 MiB.
+    ///
+    /// A torn record ends the log, and other damage is [`Error::Damaged`]. As in etcd, damage in the last segment can look
+    /// torn if it changes a length, or if the record has a sector of zeros. See [`Recovered::repairs`].
+    pub fn open(disk: &mut Disk, directory: &str) -> Result<(Wal, Recovered), Error> {
+        Wal::open_with_segment_bytes(disk, directory, SEGMENT_BYTES)
+    }
+
+    /// Like [`Wal::open`], with a size of 1 KiB to 1 GiB for new segments.
+    pub fn open_with_segment_bytes(
+        disk: &mut Disk,
+        directory: &str,
+        segment_bytes: u64,
+    ) -> Result<(Wal, Recovered), Error> {
+        require((1024..=BYTES_MAX).contains(&segment_bytes), "a segment has 1 KiB to 1 GiB")?;
+        // A rest that is shorter than a header would read as a torn record.
+        let segment_bytes = segment_bytes.next_multiple_of(wal::FRAME_HEADER_BYTES);
+        let options = WalOptions { segment_bytes, ..WalOptions::default() };
+        let (writer, (log, recovered)) =
+            Writer::open(disk, directory, |disk| recover(disk, directory, options))?;
+        let snapshot = recovered.snapshot.as_ref().map(SnapshotMark::of).unwrap_or_default();
+        let terms = recovered.entries.iter().map(|entry| entry.term).collect();
+        Ok((Wal { log, writer, snapshot, terms }, recovered))
+    }
+
+    /// The index of the last entry or snapshot, or 0.
+    pub fn last_index(&self) -> u64 {
+        self.snapshot.index + self.terms.len() as u64
+    }
+
+    /// Appends an entry of at most 8 MiB, and returns its index. The first index is 1.
+    pub fn append(&mut self, disk: &mut Disk, data: impl AsRef<[u8]>) -> Result<u64, Error> {
+        let (index, term) = (self.last_index() + 1, self.last_term());
+        self.save(disk, &[Entry { index, term, data: copy(data), ..Entry::default() }], None)?;
+        Ok(index)
+    }
+
+    /// Saves `state` as a snapshot that replaces all entries. There must be an entry since the last snapshot.
+    pub fn checkpoint(&mut self, disk: &mut Disk, state: impl AsRef<[u8]>) -> Result<(), Error> {
+        require(!self.terms.is_empty(), "there is no new entry for a checkpoint")?;
+        let mut snapshot = Snapshot { data: copy(state), ..Snapshot::default() };
+        (snapshot.metadata.index, snapshot.metadata.term) = (self.last_index(), self.last_term());
+        self.save_snapshot(disk, &snapshot)
+    }
+
+    /// Saves consecutive entries and then the hard state. The entries replace those from their first index on, which must be
+    /// uncommitted. A crash during the call can keep the first few.
+    pub fn save(
+        &mut self,
+        disk: &mut Disk,
+        entries: &[Entry],
+        hard_state: Option<HardState>,
+    ) -> Result<(), Error> {
+        let first = entries.first().map_or(self.last_index() + 1, |entry| entry.index);
+        self.check(first, entries, hard_state)?;
+        self.writer.write(disk, |disk| save(&mut self.log, disk, entries, hard_state))?;
+        self.terms.truncate(self.position(first));
+        self.terms.extend(entries.iter().map(|entry| entry.term));
+        Ok(())
+    }
+
+    /// Saves a snapshot of committed entries, and purges the segments and snapshots that it replaces. The later entries
+    /// stay only if the log has the snapshot's index and term, as in Raft.
+    pub fn save_snapshot(&mut self, disk: &mut Disk, snapshot: &Snapshot) -> Result<(), Error> {
+        let (mark, state) = (SnapshotMark::of(snapshot), self.log.hard_state());
+        let (index, last) = (mark.index, self.snapshot.index);
+        require(index > last, format_args!("snapshot {index} is not after snapshot {last}"))?;
+        require(index < 1 << 63, "an index is below 2^63")?;
+        let at = self.position(index);
+        let is_in_log = self.terms.get(at) == Some(&mark.term);
+        require(
+            is_in_log || index > state.commit,
+            format_args!("committed entry {index} has another term"),
+        )?;
+
+        // Recovery accepts a snapshot only after its file, its record, and a commit index that reaches it.
+        let vote = if mark.term > state.term { 0 } else { state.vote };
+        let state =
+            HardState { term: state.term.max(mark.term), vote, commit: state.commit.max(index) };
+        self.writer.write(disk, |disk| {
+            let (device, [_, snapshots]) = (&mut disk.device, folders(self.writer.path()));
+            SaveFile::snap(device, &snapshots, snapshot)?.wait(device)?;
+            self.log.save_snapshot(device, &mark)?;
+            save(&mut self.log, disk, &[], Some(state))?;
+            self.log.release_to(index);
+            purge(disk, self.writer.path(), self.log.first_held(), index)
+        })?;
+        self.terms = if is_in_log { self.terms.split_off(at + 1) } else { Vec::new() };
+        self.snapshot = mark;
+        Ok(())
+    }
+
+    fn last_term(&self) -> u64 {
+        self.terms.last().copied().unwrap_or(self.snapshot.term.max(1))
+    }
+
+    /// The place in `terms` of an index after the snapshot.
+    fn position(&self, index: u64) -> usize {
+        usize::try_from(index - self.snapshot.index - 1).unwrap_or(usize::MAX)
+    }
+
+    fn check(&self, first: u64, entries: &[Entry], state: Option<HardState>) -> Result<(), Error> {
+        let (commit, last) = (self.log.hard_state().commit, self.last_index());
+        require(first > commit, format_args!("entry {first} is not after commit index {commit}"))?;
+        require(first <= last + 1, format_args!("entry {first} does not follow entry {last}"))?;
+        for (entry, index) in entries.iter().zip(first..) {
+            require(entry.index == index, format_args!("entry {index} is missing"))?;
+            require(entry.data.len() <= VALUE_BYTES_MAX, "an entry has at most 8 MiB")?;
+        }
+        let last = first + entries.len() as u64 - 1;
+        require(
+            state.is_none_or(|state| state.term >= self.log.hard_state().term),
+            "the term must not go back",
+        )?;
+        let is_within = state.is_none_or(|state| (commit..=last).contains(&state.commit));
+        require(is_within, format_args!("the commit index must be from {commit} to {last}"))
+    }
+}
+
+fn save(
+    log: &mut wal::Wal,
+    Disk { device, .. }: &mut Disk,
+    entries: &[Entry],
+    state: Option<HardState>,
+) -> Result<(), Error> {
+    log.save(device, entries, state.as_ref())?;
+    // etcd does not sync a new commit index.
+    if entries.is_empty() && state.is_some() {
+        log.sync(device)?;
+    }
+    log.wait(device)?;
+    log.take_events();
+    Ok(())
+}
+
+fn purge(disk: &mut Disk, directory: &str, first: SegmentName, index: u64) -> Result<(), Error> {
+    let [segments, snapshots] = folders(directory);
+    for name in disk.list(&segments)? {
+        if SegmentName::parse(&name).is_some_and(|name| name < first) {
+            // A gap between segments would break the checksum chain, so each removal is synced before the next.
+            disk.remove(&format!("{segments}/{name}"))?;
+            disk.sync(&segments)?;
+        }
+    }
+    for name in disk.list(&snapshots)? {
+        if SnapName::parse(&name).is_some_and(|name| name.index < index) {
+            disk.remove(&format!("{snapshots}/{name}"))?;
+        }
+    }
+    disk.sync(&snapshots)
+}

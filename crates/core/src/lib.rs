@@ -1,0 +1,32 @@
+#![doc = include_str!("../README.md")]
+
+mod api;
+
+pub use api::bolt::Bolt;
+pub use api::change::Change;
+pub use api::crash_test::{CrashFailure, CrashPoint, Outcome, crash_test};
+pub use api::disk::{Disk, Unsynced};
+pub use api::election::ElectionTimeouts;
+pub use api::error::Error;
+#[cfg(all(feature = "indexed-db", target_arch = "wasm32"))]
+pub use api::indexed_db::IndexedDb;
+pub use api::store::{KeyValue, Store};
+pub use api::wal::{Recovered, Wal};
+#[doc(no_inline)]
+pub use bytes::Bytes;
+#[doc(no_inline)]
+pub use raft;
+
+// The state machines under the API, which a simulated server drives one fsync at a time. They may change in any release.
+#[doc(hidden)]
+pub mod bugs;
+#[doc(hidden)]
+pub mod hex;
+#[doc(hidden)]
+pub mod mvcc;
+#[doc(hidden)]
+pub mod proto;
+#[doc(hidden)]
+pub mod snap;
+#[doc(hidden)]
+pub mod wal;

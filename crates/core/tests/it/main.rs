@@ -1,0 +1,20 @@
+//! Tests of the documented API. `crates/wasm-tests` has those of `IndexedDb`.
+#![allow(
+    clippy::missing_assert_message,
+    clippy::unwrap_used,
+    reason = "the comparison is the claim"
+)]
+
+mod crash_test;
+mod store;
+mod wal;
+
+use quorarium_core::Disk;
+
+/// Returns a clone of the disk with one flipped bit.
+fn flipped(disk: &Disk, path: &str, offset: u64) -> Disk {
+    let mut disk = disk.clone();
+    let byte = disk.read_range(path, offset..offset + 1).unwrap()[0];
+    disk.write(path, offset, &[byte ^ 1 << (offset % 7)]).unwrap();
+    disk
+}

@@ -1,0 +1,138 @@
+//! `Store` and `Bolt` under crashes, damage and misuse.
+
+use quorarium_core::{Bolt, Change, Disk, Error, Store, Unsynced, crash_test};
+
+const PATH: &str = "/data/db";
+
+fn pair(number: u64) -> [Change; 2] {
+    ["a", "b"].map(|key| Change::put(key, number.to_string().repeat(700)))
+}
+
+#[test]
+fn store_keeps_each_write_whole_through_any_crash() {
+    let work = |disk: &mut Disk, saved: &mut u64| {
+        let mut store = Store::open(disk, PATH)?;
+        for index in 1..=4 {
+            store.apply(disk, index, &pair(index))?;
+            *saved = index;
+            if index == 3 {
+                store.compact(disk, store.revision())?;
+                store.defragment(disk)?;
+            }
+        }
+        Ok(())
+    };
+    crash_test(&Disk::new(), work, |disk, saved| {
+        let mut store = Store::open(disk, PATH)?;
+        let index = store.applied_index();
+        assert!(index == *saved || index == saved + 1);
+        let values: Vec<_> = store.list("").into_iter().map(|it| it.value).collect();
+        assert_eq!(values, vec![index.to_string().repeat(700); if index == 0 { 0 } else { 2 }]);
+        assert!(index < 4 || store.get_at("a", 3) == Err(Error::Compacted));
+        (1..=5).try_for_each(|index| store.apply(disk, index, &pair(index)).map(drop))?;
+        assert_eq!((store.revision(), disk.list("/data")?), (6, vec!["db".to_owned()]));
+        Ok(())
+    })
+    .unwrap();
+}
+
+#[test]
+fn bolt_commits_to_several_buckets_at_once() {
+    let work = |disk: &mut Disk, is_saved: &mut bool| {
+        let [a, b] = pair(1);
+        Bolt::open(disk, PATH)?.write(disk, &[("x", a), ("y", b)])?;
+        *is_saved = true;
+        Ok(())
+    };
+    crash_test(&Disk::new(), work, |disk, is_saved| {
+        let db = Bolt::open(disk, PATH)?;
+        assert_eq!(db.get("x", "a"), db.get("y", "b"));
+        assert!(!is_saved || (db.list("y", "b").len(), db.list("y", "a").len()) == (1, 0));
+        Ok(())
+    })
+    .unwrap();
+}
+
+#[test]
+fn store_shrinks_by_compaction_and_defragmentation() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    let mut store = Store::open(&mut disk, PATH)?;
+    let changes: Vec<_> = (0..100).map(|key| Change::put([key], [7; 200])).collect();
+    (0..25).try_for_each(|_| store.write(&mut disk, &changes).map(drop))?;
+    let (before, keys) = (disk.used_bytes(), store.list(""));
+    store.compact(&mut disk, 26)?;
+    store.defragment(&mut disk)?;
+    assert!(disk.used_bytes() < before / 8);
+    assert_eq!((store.oldest_revision(), Store::open(&mut disk, PATH)?.list("")), (26, keys));
+    Ok(())
+}
+
+#[test]
+fn store_refuses_a_stale_handle() -> Result<(), Error> {
+    let causes: [fn(&mut Disk); 7] = [
+        |disk| disk.crash(Unsynced::Kept),
+        |disk| drop(Bolt::open(disk, PATH)),
+        |disk| *disk = disk.clone(),
+        |disk| disk.set_len(PATH, 0).unwrap(),
+        |disk| disk.write(PATH, 0, b"backup").unwrap(),
+        |disk| disk.remove(PATH).unwrap(),
+        |disk| disk.rename("/data", "/old").unwrap(),
+    ];
+    for cause in causes {
+        let mut disk = Disk::new();
+        let mut store = Store::open(&mut disk, PATH)?;
+        cause(&mut disk);
+        assert_eq!(store.put(&mut disk, "a", "1"), Err(Error::Closed(PATH.into())));
+    }
+    Ok(())
+}
+
+#[test]
+fn store_forgets_a_write_that_does_not_fit() -> Result<(), Error> {
+    let mut disk = Disk::with_capacity(64 << 10);
+    let mut store = Store::open(&mut disk, PATH)?;
+    store.put(&mut disk, "a", "old")?;
+    assert_eq!(store.put(&mut disk, "a", vec![7; 100_000]), Err(Error::NoSpace));
+    assert_eq!(store.get("a").unwrap().value, "old");
+    assert_eq!(store.delete(&mut disk, "a"), Err(Error::Closed(PATH.into())));
+    assert_eq!(Store::open(&mut disk, PATH)?.put(&mut disk, "a", "new"), Ok(3));
+    Ok(())
+}
+
+#[test]
+fn store_rejects_bad_arguments_and_stays_open() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    let mut store = Store::open(&mut disk, PATH)?;
+    for path in ["", "/", "db", "/data//db", "/data/db/", "/data", "/data/db/x"] {
+        assert!(matches!(Store::open(&mut disk, path), Err(Error::Invalid(_))), "{path}");
+    }
+    for (key, value) in [(0, 1), (32_769, 1), (1, (8 << 20) + 1)] {
+        let changes = [Change::put("a", ""), Change::put(vec![1; key], vec![1; value])];
+        assert!(matches!(store.write(&mut disk, &changes), Err(Error::Invalid(_))));
+    }
+    assert!(matches!(store.apply(&mut disk, 0, &pair(1)), Err(Error::Invalid(_))));
+    assert_eq!(store.compact(&mut disk, 2), Err(Error::FutureRevision));
+    assert_eq!(store.put(&mut disk, vec![1; 32_768], vec![1; 8 << 20]), Ok(2));
+    Ok(())
+}
+
+#[test]
+fn store_with_a_flipped_bit_is_damaged_or_usable() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    let mut store = Store::open(&mut disk, PATH)?;
+    store.write(&mut disk, &[Change::put("a", "1"), Change::put("b", "1")])?;
+    store.compact(&mut disk, 2)?;
+    store.delete(&mut disk, "a")?;
+    for offset in (0..disk.used_bytes()).filter(|offset| offset % 4096 < 900) {
+        let disk = &mut super::flipped(&disk, PATH, offset);
+        match Store::open(disk, PATH) {
+            Ok(mut store) => {
+                let revision = store.put(disk, "b", "2")?;
+                store.compact(disk, revision)?;
+                assert!(store.list("").iter().any(|it| it.value == "2"), "{offset}");
+            }
+            Err(error) => assert!(matches!(error, Error::Damaged(_)), "{offset}: {error}"),
+        }
+    }
+    Ok(())
+}

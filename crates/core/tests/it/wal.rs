@@ -1,0 +1,206 @@
+//! `Wal` under crashes, damage and misuse.
+
+use quorarium_core::raft::{Entry, HardState, Snapshot};
+use quorarium_core::wal::{ReadMode, Segment, SegmentName, SnapshotMark, WalError, replay};
+use quorarium_core::{Disk, Error, Recovered, Store, Unsynced, Wal, crash_test};
+
+fn open(disk: &mut Disk) -> Result<(Wal, Recovered), Error> {
+    Wal::open_with_segment_bytes(disk, "/a/log", 1024)
+}
+
+fn entries(term: u64, indexes: impl IntoIterator<Item = u64>) -> Vec<Entry> {
+    let entry = |index| Entry { term, index, data: vec![7; 400].into(), ..Entry::default() };
+    indexes.into_iter().map(entry).collect()
+}
+
+fn snapshot(term: u64, index: u64) -> Snapshot {
+    let mut snapshot = Snapshot::default();
+    (snapshot.metadata.term, snapshot.metadata.index) = (term, index);
+    snapshot
+}
+
+/// Recovers a text, and appends to it until it has this many pieces.
+fn extend(disk: &mut Disk, pieces: u8, saved: &mut Vec<u8>) -> Result<(), Error> {
+    let (mut wal, found) = open(disk)?;
+    let parts =
+        found.snapshot.iter().map(|it| &it.data).chain(found.entries.iter().map(|it| &it.data));
+    *saved = parts.flatten().copied().collect();
+    for piece in (1..=pieces).skip(saved.len() / 600) {
+        assert_eq!(wal.append(disk, [piece; 600])?, u64::from(piece));
+        saved.extend([piece; 600]);
+        if piece % 3 == 0 {
+            wal.checkpoint(disk, &saved)?;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn wal_keeps_its_appends_through_any_crash_and_continues() {
+    let whole: Vec<u8> = (1..=8).flat_map(|piece| [piece; 600]).collect();
+    let work = |disk: &mut Disk, saved: &mut Vec<u8>| Ok(extend(disk, 7, saved)?);
+    crash_test(&Disk::new(), work, |disk, saved| {
+        let mut found = Vec::new();
+        extend(disk, 0, &mut found)?;
+        assert!(found.starts_with(saved));
+        extend(disk, 8, &mut found)?;
+        disk.crash(Unsynced::Lost);
+        extend(disk, 0, &mut found)?;
+        assert_eq!(found, whole);
+        Ok(())
+    })
+    .unwrap();
+}
+
+#[test]
+fn wal_installs_a_snapshot_atomically_and_continues() {
+    let mut disk = Disk::new();
+    open(&mut disk).unwrap().0.save(&mut disk, &entries(1, 1..=6), None).unwrap();
+    for (term, index, last) in [(1, 4, 6), (2, 4, 4), (2, 9, 9)] {
+        let work = |disk: &mut Disk, is_saved: &mut bool| {
+            let (mut wal, _) = open(disk)?;
+            wal.save_snapshot(disk, &snapshot(term, index))?;
+            assert_eq!(wal.last_index(), last);
+            *is_saved = true;
+            Ok(())
+        };
+        crash_test(&disk, work, |disk, is_saved| {
+            let (mut wal, found) = open(disk)?;
+            assert!(found.snapshot.is_some() || !is_saved);
+            assert_eq!(
+                found.entries,
+                entries(1, found.snapshot.map_or(1..=6, |_| index + 1..=last))
+            );
+            let appended = wal.append(disk, "next")?;
+            assert_eq!(open(disk)?.0.last_index(), appended);
+            Ok(())
+        })
+        .unwrap();
+    }
+}
+
+#[test]
+fn wal_purges_what_a_checkpoint_replaces() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    extend(&mut disk, 30, &mut Vec::new())?;
+    assert!(
+        disk.list("/a/log/wal")?.len() <= 3 && disk.list("/a/log/snap")?.len() == 1,
+        "{disk:?}"
+    );
+    Ok(())
+}
+
+#[test]
+fn wal_names_a_damaged_file_and_changes_nothing() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    extend(&mut disk, 7, &mut Vec::new())?;
+    for folder in ["/a/log/snap", "/a/log/wal"] {
+        let name = disk.list(folder)?.into_iter().find(|name| name.contains('-')).unwrap();
+        let mut disk = super::flipped(&disk, &format!("{folder}/{name}"), 400);
+        let before = format!("{disk:?}");
+        let error = open(&mut disk).unwrap_err();
+        assert!(matches!(&error, Error::Damaged(text) if text.contains(&name)), "{error}");
+        assert_eq!(format!("{disk:?}"), before);
+    }
+    Ok(())
+}
+
+#[test]
+fn wal_rejects_what_it_could_not_read_back() -> Result<(), Error> {
+    let disk = &mut Disk::new();
+    let (mut wal, _) = open(disk)?;
+    let commit = |commit| Some(HardState { term: 1, vote: 1, commit });
+    wal.save(disk, &entries(1, 1..=3), commit(2))?;
+    for result in [
+        wal.save(disk, &entries(1, [5]), None),
+        wal.save(disk, &entries(1, [4, 6]), None),
+        wal.save(disk, &entries(2, [2]), None),
+        wal.save(disk, &[], commit(1)),
+        wal.save(disk, &[], Some(HardState { commit: 2, ..HardState::default() })),
+        wal.save(disk, &[], commit(4)),
+        wal.save_snapshot(disk, &snapshot(1, 0)),
+        wal.save_snapshot(disk, &snapshot(2, 2)),
+        wal.save_snapshot(disk, &snapshot(2, u64::MAX)),
+        wal.append(disk, vec![1; (8 << 20) + 1]).map(drop),
+    ] {
+        assert!(matches!(result, Err(Error::Invalid(_))), "{result:?}");
+    }
+    wal.save(disk, &entries(2, [3]), None)?;
+    wal.save(disk, &[], commit(3))?;
+    disk.crash(Unsynced::Lost);
+    let (_, found) = open(disk)?;
+    assert_eq!((found.entries[2].term, Some(found.hard_state)), (2, commit(3)));
+    Ok(())
+}
+
+#[test]
+fn wal_that_is_new_has_the_snapshot_record_that_a_tool_starts_from() -> Result<(), Error> {
+    let mut disk = Disk::new();
+    open(&mut disk)?.0.save(&mut disk, &entries(1, [1]), None)?;
+    let name = SegmentName { sequence: 0, first_index: 0 };
+    let segments = [Segment::new(name, &disk.read(&format!("/a/log/wal/{name}"))?.into(), 1024)];
+    let read = |index| {
+        replay(&segments, &SnapshotMark::new(index, 0), ReadMode::Read).map(|it| it.entries)
+    };
+    assert_eq!(read(0), Ok(entries(1, [1])));
+    assert_eq!(read(1), Err(WalError::SnapshotNotFound { index: 1 }));
+    Ok(())
+}
+
+#[test]
+fn wal_keeps_the_bytes_that_it_cuts_off_through_any_crash() -> Result<(), Error> {
+    const SEGMENT: &str = "/log/wal/0000000000000000-0000000000000000.wal";
+    // A longer length, and a length of zero, in the first entry.
+    for (offset, damage) in [(57, &[16][..]), (56, &[0; 8])] {
+        let mut disk = Disk::new();
+        let (mut wal, _) = Wal::open_with_segment_bytes(&mut disk, "/log", 8192)?;
+        wal.append(&mut disk, [7; 600])?;
+        wal.append(&mut disk, "last")?;
+        disk.write(SEGMENT, offset, damage)?;
+        disk.sync(SEGMENT)?;
+        assert_eq!(wal.append(&mut disk, ""), Err(Error::Closed("/log".into())));
+        let open = |disk: &mut Disk| Wal::open_with_segment_bytes(disk, "/log", 8192);
+        assert_eq!(open(&mut disk.clone())?.1.repairs.len(), 1);
+        crash_test(
+            &disk,
+            |disk, ()| Ok(open(disk).map(drop)?),
+            |disk, ()| {
+                open(disk)?;
+                let read = |name: &String| disk.read(&format!("/log/wal/{name}")).unwrap();
+                assert!(
+                    disk.list("/log/wal")?.iter().map(read).any(|bytes| bytes.ends_with(b"last"))
+                );
+                Ok(())
+            },
+        )
+        .unwrap();
+    }
+    Ok(())
+}
+
+#[test]
+fn wal_recovers_beside_a_store_on_a_mostly_full_disk() -> Result<(), Error> {
+    let disk = &mut Disk::with_capacity(200_000);
+    Store::open(disk, "/member/snap/db")?;
+    let (mut wal, _) = Wal::open(disk, "/member")?;
+    wal.append(disk, vec![7; 150_000])?;
+    disk.lose_power_after(1);
+    assert_eq!(wal.append(disk, [7; 2000]), Err(Error::PowerLost));
+    disk.crash(Unsynced::Torn(1));
+    disk.set_capacity(disk.used_bytes());
+    assert_eq!(Wal::open(disk, "/member").err(), Some(Error::NoSpace));
+    disk.set_capacity(200_000);
+    assert_eq!(Wal::open(disk, "/member")?.0.last_index(), 1);
+    Ok(())
+}
+
+#[test]
+fn wal_reopens_with_any_rest_of_a_segment() -> Result<(), Error> {
+    for len in 920..980 {
+        let disk = &mut Disk::new();
+        Wal::open_with_segment_bytes(disk, "/log", 1027)?.0.append(disk, vec![7; len])?;
+        let (wal, found) = Wal::open(disk, "/log")?;
+        assert_eq!((wal.last_index(), found.repairs.len()), (1, 0), "{len}");
+    }
+    Ok(())
+}
