@@ -122,17 +122,19 @@ impl Disk {
     /// Writes at `offset`. Creates the file if it is missing, and never shortens it.
     pub fn write(&mut self, path: &str, offset: u64, data: &[u8]) -> Result<(), Error> {
         check_len(offset.saturating_add(data.len() as u64))?;
-        self.close_owner(path);
         let file =
             if self.exists(path) { self.device.open(path) } else { self.device.create(path) };
-        Ok(self.device.write(file?, offset, data)?)
+        self.device.write(file?, offset, data)?;
+        self.close(path);
+        Ok(())
     }
 
     /// Truncates a file, or extends it with zeros.
     pub fn set_len(&mut self, path: &str, len: u64) -> Result<(), Error> {
         check_len(len)?;
-        self.close_owner(path);
-        Ok(self.device.set_len(self.device.open(path)?, len)?)
+        self.device.set_len(self.device.open(path)?, len)?;
+        self.close(path);
+        Ok(())
     }
 
     /// Renames a file or directory atomically. It replaces a file or an empty directory.
@@ -180,17 +182,20 @@ impl Disk {
         self.device.arm_crash(operations.saturating_add(1));
     }
 
-    /// Closes the database that is this file, or the log that has it as a segment.
-    fn close_owner(&mut self, file: &str) {
-        let is_own = |rest: &str| rest.is_empty() || rest.starts_with("/wal/");
-        self.writers.retain(|open| !file.strip_prefix(&**open).is_some_and(is_own));
-    }
-
-    /// Closes the writers at and below a path.
+    /// Closes the logs and databases that a change to this path affects.
     fn close(&mut self, path: &str) {
-        let is_below = |rest: &str| rest.is_empty() || rest.starts_with('/');
-        self.writers.retain(|open| !open.strip_prefix(path).is_some_and(is_below));
+        let extension = path.rsplit('.').next();
+        self.writers.retain(|open| {
+            let [segments, snapshots] = super::recovery::folders(open);
+            let is_segment = is_within(path, &segments) && extension != Some("broken");
+            let is_snapshot = is_within(path, &snapshots) && extension == Some("snap");
+            !(is_within(open, path) || path == snapshots || is_segment || is_snapshot)
+        });
     }
+}
+
+fn is_within(path: &str, directory: &str) -> bool {
+    path.strip_prefix(directory).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Returns the directory and the name of a log or database. Each has only one spelling, so that it has only one writer.

@@ -4,7 +4,7 @@ use prost::Message as _;
 
 use crate::proto::walpb;
 use crate::snap::{self, SnapName};
-use crate::wal::{self, Decoder, RecordKind, Segment, SnapshotMark, WalError, WalOptions};
+use crate::wal::{self, Decoder, RecordKind, Segment, SnapshotMark, WalOptions};
 use crate::{Disk, Error, Recovered};
 
 /// The folders of the segments and of the snapshots.
@@ -68,8 +68,11 @@ fn cut_tail(
     segments: &str,
     marks: &[SnapshotMark],
 ) -> Result<Option<String>, Error> {
-    let Some(name) = wal::directory_names(&disk.device, segments)?.pop() else { return Ok(None) };
-    let end = end_of_saves(wal::read_segment(&disk.device, segments, name)?, marks)?;
+    let mut last = None;
+    for name in wal::directory_names(&disk.device, segments)? {
+        last = Some((name, end_of_saves(wal::read_segment(&disk.device, segments, name)?, marks)?));
+    }
+    let Some((name, end)) = last else { return Ok(None) };
     let path = format!("{segments}/{name}");
     let tail = disk.read_range(&path, end..disk.device.data_end(disk.device.open(&path)?))?;
     let Some(last) = tail.iter().rposition(|byte| *byte != 0) else { return Ok(None) };
@@ -84,15 +87,22 @@ fn cut_tail(
 }
 
 /// A last record that names a snapshot above the commit index is incomplete. A later entry would make it look installed.
-fn end_of_saves(segment: Segment, marks: &[SnapshotMark]) -> Result<u64, WalError> {
+fn end_of_saves(segment: Segment, marks: &[SnapshotMark]) -> Result<u64, Error> {
     let segments = [segment];
-    let (mut decoder, mut last) = (Decoder::new(&segments), None);
+    let (mut decoder, mut last, mut has_header) = (Decoder::new(&segments), None, false);
     loop {
         match decoder.next_record() {
-            Ok(Some(record)) => last = Some(record),
-            Err(error) if !error.is_torn() => return Err(error),
+            Ok(Some(record)) => {
+                has_header |= record.kind == RecordKind::Metadata;
+                last = Some(record);
+            }
+            Err(error) if !error.is_torn() => return Err(error.into()),
             Ok(None) | Err(_) => break,
         }
+    }
+    // A segment gets its name after its header is synced, so no crash tears that.
+    if !has_header {
+        return Err(Error::damaged(&segments[0].name.to_string(), "its header is incomplete"));
     }
     let is_unconfirmed = |record: &wal::Record| {
         record.kind == RecordKind::Snapshot

@@ -71,16 +71,19 @@ pub struct Recovered {
     pub entries: Vec<Entry>,
     /// The last term, vote and commit index.
     pub hard_state: HardState,
-    /// Describes what was cut off the log, and each unreadable snapshot that the log can do without. Their bytes stay in
-    /// `.broken` files until you remove them. The wording may change.
+    /// Describes what was cut off the log, and each unreadable snapshot that the log can do without. Their bytes go to
+    /// `.broken` files, which no checkpoint purges. The wording may change.
     pub repairs: Vec<String>,
 }
 
 impl Wal {
     /// Opens and replays the log in a directory, or creates it. Segments have 1 MiB.
     ///
-    /// A torn record ends the log, and other damage is [`Error::Damaged`]. As in etcd, damage in the last segment can look
-    /// torn if it changes a length, or if the record has a sector of zeros. See [`Recovered::repairs`].
+    /// A torn record ends the log, and a wrong checksum is [`Error::Damaged`]. The format has etcd's limits:
+    ///
+    /// - Damage in the last segment can look torn if it changes a length, or if the record has a sector of zeros. See
+    ///   [`Recovered::repairs`].
+    /// - No checksum covers a record's type, and nothing shows that the last records or segments are missing.
     pub fn open(disk: &mut Disk, directory: &str) -> Result<(Wal, Recovered), Error> {
         Wal::open_with_segment_bytes(disk, directory, SEGMENT_BYTES)
     }
@@ -217,13 +220,13 @@ fn purge(disk: &mut Disk, directory: &str, first: SegmentName, index: u64) -> Re
     for name in disk.list(&segments)? {
         if SegmentName::parse(&name).is_some_and(|name| name < first) {
             // A gap between segments would break the checksum chain, so each removal is synced before the next.
-            disk.remove(&format!("{segments}/{name}"))?;
+            disk.device.remove(&format!("{segments}/{name}"))?;
             disk.sync(&segments)?;
         }
     }
     for name in disk.list(&snapshots)? {
         if SnapName::parse(&name).is_some_and(|name| name.index < index) {
-            disk.remove(&format!("{snapshots}/{name}"))?;
+            disk.device.remove(&format!("{snapshots}/{name}"))?;
         }
     }
     disk.sync(&snapshots)

@@ -9,7 +9,7 @@ use crate::{Disk, Error};
 pub(super) struct Writer(Arc<str>);
 
 impl Writer {
-    /// Closes any earlier writer, and runs `open`. Damaged files, and a full disk, stay as they were.
+    /// Closes any earlier writer, and runs `open`. If that fails while the disk has power, the files stay as they were.
     pub(super) fn open<T>(
         disk: &mut Disk,
         path: &str,
@@ -19,7 +19,7 @@ impl Writer {
         disk.writers.retain(|open| **open != *path);
         let before = disk.device.clone();
         let opened = open(disk);
-        if matches!(opened, Err(Error::Damaged(_) | Error::NoSpace)) {
+        if opened.is_err() && !disk.device.tripped() {
             disk.device = before;
         }
         let (writer, opened) = (Writer(path.into()), opened?);

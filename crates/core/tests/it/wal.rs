@@ -204,3 +204,25 @@ fn wal_reopens_with_any_rest_of_a_segment() -> Result<(), Error> {
     }
     Ok(())
 }
+
+#[test]
+fn wal_closes_when_a_segment_changes_and_refuses_one_without_its_header() -> Result<(), Error> {
+    type Damage = fn(&mut Disk, &str) -> Result<(), Error>;
+    let damages: [Damage; 4] = [
+        |disk, path| disk.write(path, 2, &[1]),
+        |disk, path| disk.write(path, 0, &[0; 512]),
+        |disk, path| disk.set_len(path, 16),
+        |disk, path| disk.write("/empty", 0, b"").and_then(|()| disk.rename("/empty", path)),
+    ];
+    for (sequence, first_index) in [(0, 0), (1, 2)] {
+        for damage in damages {
+            let disk = &mut Disk::new();
+            let (mut wal, _) = open(disk)?;
+            wal.append(disk, [7; 1100])?;
+            damage(disk, &format!("/a/log/wal/{}", SegmentName { sequence, first_index }))?;
+            assert!(matches!(wal.append(disk, ""), Err(Error::Closed(_))));
+            assert!(matches!(open(disk), Err(Error::Damaged(_))), "{disk:?}");
+        }
+    }
+    Ok(())
+}
