@@ -196,6 +196,8 @@ impl<'a> Checker<'a> {
     fn leads_to(&self, state: &Replay, source: &Source<'_>) -> Option<bool> {
         // An estimate that has lost its users equals a backup from before they were added.
         (source.is_proved || source.by == Basis::Member).then_some(())?;
+        // A database can have leases and users from after its consistent index, so a later state does not confirm that index.
+        (source.is_proved || state.index <= source.state.index).then_some(())?;
         let (mut state, mut only_adds) = (state.clone(), true);
         for member in &self.members {
             only_adds &= member.advance(&mut state, source.state.index).ok()?;

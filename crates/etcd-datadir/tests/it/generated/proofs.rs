@@ -181,6 +181,11 @@ fn generated_proofs_reject_a_member_that_has_lost_its_consistent_index() {
     check(603_353..603_354);
 }
 
+#[test]
+fn generated_proofs_reject_a_member_whose_database_is_ahead_of_its_consistent_index() {
+    check(706_892..706_893);
+}
+
 fn check(seeds: std::ops::Range<u64>) {
     let (mut table, mut failures) = (BTreeMap::new(), Vec::new());
     let first = seeds.start / CASES_PER_HISTORY;
