@@ -42,7 +42,7 @@ async function reloads(open) {
   for (const key of ["<b>", "a=b", "c", "d", "e", "键"]) same(await put(page, key), `Saved ${key}.`, "the status");
   check((await status(await open())).includes("open in another tab"), "a second tab is refused");
   same(await keysAfterReload(page), "<b> a=b c d e 键", "the keys");
-  check((await page.textContent("#events")).includes("starts from snapshot 5 and 2 entries"), "it uses its snapshot");
+  check((await page.textContent("#events")).includes("snapshot 5, and reads the WAL up to entry 7"), "it uses its snapshot");
 }
 
 async function racesWithoutLocks(open, context) {

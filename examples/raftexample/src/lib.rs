@@ -42,8 +42,8 @@ impl Server {
         let mut events: Vec<_> =
             recovered.repairs.iter().map(|it| format!("finds damage: {it}")).collect();
         let snapshot = recovered.snapshot.unwrap_or_default();
-        let (index, count) = (snapshot.metadata.index, recovered.entries.len());
-        events.push(format!("starts from snapshot {index} and {count} entries in the WAL"));
+        let (index, last) = (snapshot.metadata.index, wal.last_index());
+        events.push(format!("starts from snapshot {index}, and reads the WAL up to entry {last}"));
 
         let keys = decode(&snapshot)?;
         let mut storage = MemoryStorage::with_conf_state(ConfState::of_voters(members.to_vec()));
