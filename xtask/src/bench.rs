@@ -64,7 +64,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     process::exit_code_of(PROGRAM, &words)
 }
 
-/// Measures the example page of `quorarium-core`, and a flush to IndexedDB.
+/// Measures the example page of `quorarium-core`, and a flush of its disk.
 fn core() -> Result<ExitCode, Failure> {
     tools::ensure(&[Build::Release.tools(), &[Tool::Chromium]].concat())?;
     crate::download_size::check_example()?;

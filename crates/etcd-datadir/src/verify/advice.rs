@@ -281,8 +281,12 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
         );
     }
     let first = log_outline(directory).first().map(|first| first.index);
+    // A damaged page can hide rows that `repair` still finds.
+    let is_damaged = directory.backend().is_ok_and(|file| !file.file().check().problems.is_empty());
     let cause = if directory.stale() == Some(Stale::Root) {
         say!("the root page of the database has old contents, so etcd takes the database for empty")
+    } else if database == 0 && is_damaged {
+        say!("the database has a damaged page, and etcd finds no consistent index in it")
     } else if database == 0 {
         say!(
             "the database is missing or empty, but etcd needs it for the snapshot at entry {snapshot}"
@@ -300,7 +304,9 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
                 "the WAL still has entry {first} and later: `quorarium repair` applies them to the database"
             )),
         ),
-        None if database == 0 && has_no_rows(directory) => Advice::new(cause, RemedyKind::RepairAndMore.with(USE_BACKUP)),
+        None if database == 0 && !is_damaged && has_no_rows(directory) => {
+            Advice::new(cause, RemedyKind::RepairAndMore.with(USE_BACKUP))
+        }
         None => Advice::new(cause, remedy(directory)),
     }
 }

@@ -146,6 +146,8 @@ fn generated_flips_in_element_counts_give_no_false_proof() {
     check(0..reference::by_tier(50, 1000), damage::in_count);
     // The `key` bucket is inline, so the flip hides the `meta` bucket.
     check_each(&[410_663], damage::in_count);
+    // The flip hides the `key` bucket too, so the database looks empty.
+    check(938..939, damage::in_count);
 }
 
 #[test]
