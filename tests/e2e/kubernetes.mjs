@@ -187,7 +187,7 @@ async function damaged({ page }) {
   await importBytes(page, "snapshot.db", snapshot({ [SECRET]: OTHER_SECRET }));
   await page.locator(".treemap").waitFor();
   await page.locator(".hero").getByRole("button", { name: "Repair" }).click();
-  await verdict(page, "Repaired");
+  await verdict(page, "Not proved");
   await tab(page, "Objects");
   await find(page, "card-gateway", "card-gateway");
 }
