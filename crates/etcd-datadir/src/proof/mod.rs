@@ -151,9 +151,10 @@ impl<'a> Checker<'a> {
     fn add(&mut self, mut source: Source<'a>) {
         let was_proved = source.is_proved;
         for other in self.sources.iter_mut().filter(|other| was_proved && other.is_proved) {
-            if other.state.index == source.state.index
-                && !equal::states(&other.state, &source.state)
-            {
+            // Two replays of one WAL must end alike. A backup with other voters can apply more entries.
+            let must_agree =
+                other.state.index == source.state.index || other.by == Basis::CompleteWal;
+            if must_agree && !equal::states(&other.state, &source.state) {
                 other.is_proved &= other.by != Basis::Backup;
                 source.is_proved &= source.by != Basis::Backup;
             }

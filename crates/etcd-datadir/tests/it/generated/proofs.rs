@@ -186,6 +186,11 @@ fn generated_proofs_reject_a_member_whose_database_is_ahead_of_its_consistent_in
     check(706_892..706_893);
 }
 
+#[test]
+fn generated_proofs_prefer_the_complete_wal_to_a_backup_that_reaches_further() {
+    check(808_536..808_537);
+}
+
 fn check(seeds: std::ops::Range<u64>) {
     let (mut table, mut failures) = (BTreeMap::new(), Vec::new());
     let first = seeds.start / CASES_PER_HISTORY;
