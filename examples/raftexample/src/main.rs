@@ -109,9 +109,9 @@ impl Cluster {
         Err(format!("{key} was not committed").into())
     }
 
-    /// Writes twelve keys. n3 misses seven of them, and then needs a snapshot.
+    /// Writes the rest of twelve keys. n3 misses seven of them, and then needs a snapshot.
     fn write_keys(&mut self) -> Result<(), Failure> {
-        for number in 1..=12 {
+        for number in self.committed.len() + 1..=12 {
             self.isolated = (3..=9).contains(&number).then_some(3);
             self.put(&format!("k{number}"))?;
         }
@@ -162,15 +162,20 @@ mod tests {
         ended
     }
 
-    /// Restarts all machines. They must have the committed keys, and accept another.
+    /// Restarts all machines. They must have the committed keys, and accept the rest.
     fn check(disks: Vec<Disk>, committed: &[String]) -> Outcome {
         let mut cluster = Cluster::on(disks);
         cluster.crash(Unsynced::Lost);
-        cluster.put("later")?;
-        cluster.count_keys()?;
-        let mut keys = committed.iter().map(String::as_str).chain(["later"]);
-        let lost = keys.find(|key| cluster.servers().any(|server| !server.keys.contains_key(*key)));
-        lost.map_or(Ok(()), |key| Err(format!("{key} is lost").into()))
+        cluster.committed = committed.to_vec();
+        cluster.write_keys()?;
+        let counts = cluster.count_keys()?;
+        let is_lost =
+            |key: &&String| cluster.servers().any(|server| !server.keys.contains_key(*key));
+        if let Some(key) = committed.iter().find(is_lost) {
+            return Err(format!("{key} is lost").into());
+        }
+        assert_eq!(counts, [12; 3], "the keys on each server");
+        Ok(())
     }
 
     #[test]

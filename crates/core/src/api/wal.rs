@@ -231,3 +231,23 @@ fn purge(disk: &mut Disk, directory: &str, first: SegmentName, index: u64) -> Re
     }
     disk.sync(&snapshots)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn power_loss_without_wal_fsyncs_is_noticed() {
+        let mut disk = Disk::new();
+        Wal::open(&mut disk, "/log").unwrap();
+        disk.device.skip_syncs(vec![disk::Purpose::Log]);
+        let work = |disk: &mut Disk, saved: &mut u64| {
+            *saved = Wal::open(disk, "/log")?.0.append(disk, "entry")?;
+            Ok(())
+        };
+        let failure = crate::crash_test(&disk, work, |disk, saved| {
+            Ok(require(Wal::open(disk, "/log")?.0.last_index() >= *saved, "lost")?)
+        });
+        assert_eq!(failure.unwrap_err().message, "lost", "an acknowledged entry is gone");
+    }
+}
