@@ -103,7 +103,7 @@ impl Plan {
                 ["wasm"] => vec![Part::Wasm],
                 ["checks"] => vec![Part::Checks],
                 ["library"] => vec![Part::Library],
-["install"] => vec![Part::Install],
+                ["install"] => vec![Part::Install],
                 ["page", ..] => vec![Part::Page],
                 _ => return Err(
                     "usage: cargo xtask test [--long] [native|wasm|checks|install|library|page [WORD…]]"

@@ -52,11 +52,11 @@ pub async fn acquire(name: &str, ask: Ask, on_stolen: impl FnOnce() + 'static) -
     };
     spawn_local(async move {
         if let Err(error) = JsFuture::from(ended).await {
-            let reason = error.dyn_ref().map(DomException::name).unwrap_or_default();
+            let code = error.dyn_ref().map(DomException::code);
+            let has_timed_out =
+                matches!(code, Some(DomException::TIMEOUT_ERR | DomException::ABORT_ERR));
             match tell.take() {
-                Some(tell) if reason == "TimeoutError" || reason == "AbortError" => {
-                    drop(tell.send(None));
-                }
+                Some(tell) if has_timed_out => drop(tell.send(None)),
                 // The lock was never granted.
                 Some(tell) => drop(tell.send(Some(Lock { release: None }))),
                 None => on_stolen(),

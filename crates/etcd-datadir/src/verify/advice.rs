@@ -282,10 +282,11 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     }
     let first = log_outline(directory).first().map(|first| first.index);
     // A damaged page can hide rows that `repair` still finds.
-    let is_damaged = directory.backend().is_ok_and(|file| !file.file().check().problems.is_empty());
+    let is_damaged = database == 0
+        && directory.backend().is_ok_and(|file| !file.file().check().problems.is_empty());
     let cause = if directory.stale() == Some(Stale::Root) {
         say!("the root page of the database has old contents, so etcd takes the database for empty")
-    } else if database == 0 && is_damaged {
+    } else if is_damaged {
         say!("the database has a damaged page, and etcd finds no consistent index in it")
     } else if database == 0 {
         say!(
