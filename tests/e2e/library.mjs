@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { check, inWindow, moment, same, serve, until } from "./harness.mjs";
 import { inFolders, run, toolchain } from "./outside.mjs";
+import { CORE_DISKS, restore } from "./releases.mjs";
 
 const [example, word = ""] = process.argv.slice(2);
 
@@ -19,7 +20,7 @@ async function inTabs(folder, test) {
     await page.goto(server.address);
     return page;
   };
-  await inWindow((context) => test(() => open(context), context), {}, { drawsLess: false }).finally(() => server.close());
+  await inWindow((context) => test(() => open(context), context, server.address), {}, { drawsLess: false }).finally(() => server.close());
 }
 
 const status = (page) => until("the status", async () => (await page.textContent("#status")).match(/^.*[^…]$/)?.[0]);
@@ -44,6 +45,13 @@ async function reloads(open) {
   same(await keysAfterReload(page), "<b> a=b c d e 键", "the keys");
   check((await page.textContent("#events")).includes("snapshot 5, and reads the WAL up to entry 7"), "it uses its snapshot");
 }
+
+const opensSample = ({ file, keys }) => async (open, context, address) => {
+  await restore(context, address, file);
+  const page = await open();
+  same(await put(page, "new"), "Saved new.", "the status");
+  same(await keysAfterReload(page), `${keys} new`, "the keys");
+};
 
 async function racesWithoutLocks(open, context) {
   await context.addInitScript(() => delete Navigator.prototype.locks);
@@ -119,6 +127,7 @@ function packages(folder) {
 
 await inFolders([
   { claim: "library: the example page keeps its keys through a reload and a second tab", test: () => inTabs(example, reloads) },
+  ...CORE_DISKS.map((sample) => ({ claim: `library: the example page opens ${sample.file}`, test: () => inTabs(example, opensSample(sample)) })),
   { claim: "library: the example page has one writer without Web Locks", test: () => inTabs(example, racesWithoutLocks) },
   { claim: "library: the example page loses nothing to a full quota", test: () => inTabs(example, fillsTheQuota) },
   { claim: "library: the README's examples run from a git URL, natively and in a browser", test: dependsByGit },

@@ -147,10 +147,9 @@ async function isWhole(visitor, stored) {
 }
 
 async function opens({ address }, { release, file, sessions }) {
-  const { made_by, databases, state } = JSON.parse(gunzipSync(await readFile(join(FOLDER, file))));
-  same(made_by, release, `the release of ${file}`);
   await inWindow(async (context) => {
-    await store(await bystander(context, address), databases);
+    const { made_by, state } = await restore(context, address, file);
+    same(made_by, release, `the release of ${file}`);
     const visitor = await Visitor.arrive(context, address);
     await visitor.page.locator(".notice", { hasText: /from (its|their) own disks?/ }).waitFor();
     const { event, nodes } = await visitor.state();
@@ -204,9 +203,19 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
   }
 }
 
+/** The disks that examples/browser has stored through `IndexedDb`, with their keys. library.mjs opens them. */
+export const CORE_DISKS = [{ file: "0951e2eb/core-disk.json.gz", keys: "a b c d e f" }];
+
+/** Puts a sample's databases into the browser, and returns the sample. */
+export async function restore(context, address, file) {
+  const sample = JSON.parse(gunzipSync(await readFile(join(FOLDER, file))));
+  await store(await bystander(context, address), sample.databases);
+  return sample;
+}
+
 async function allListed() {
   const found = await readdir(FOLDER, { recursive: true });
-  const listed = [...SAMPLES, ...SAVED_FILES, ...ATTEMPTS, ...SCREENS].map(({ file }) => file);
+  const listed = [...SAMPLES, ...SAVED_FILES, ...ATTEMPTS, ...SCREENS, ...CORE_DISKS].map(({ file }) => file);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
