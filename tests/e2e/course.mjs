@@ -257,7 +257,7 @@ export const course = [
   { claim: "course: a challenge has Undo, hints, a run without the bug, and a link that the CLI judges", test: (place) => visit(place, oneChallenge, LAPTOP) },
   { claim: "course: an attempt survives a reload and Back, and a dead end offers Undo", test: (place) => visit(place, keptAttempt, LAPTOP) },
   { claim: "course: a teacher is told the line of a step that is never reached", test: (place) => at(place, "#stories", unreachedStep) },
-  ...Object.entries({ en: ["sentinel", "tombstone", "keyIndex", "MVCC", "boltdb", "HardState", "raftexample", "FileTxnLog", "AppendEntries", "RequestVote", "nextIndex", "votedFor"], "zh-CN": ["哨兵", "墓碑", "sentinel", "MVCC"] }).map(([locale, terms]) => ({
+  ...Object.entries({ en: ["sentinel", "tombstone", "keyIndex", "MVCC", "boltdb", "HardState", "znode", "checksum", "fuzzy", "joint consensus", "FileTxnLog", "AppendEntries", "RequestVote", "nextIndex", "votedFor"], "zh-CN": ["哨兵", "墓碑", "sentinel", "MVCC"] }).map(([locale, terms]) => ({
     claim: `course: the search knows the terms of the source (${locale})`,
     test: (place) => at(place, "#stories/all", (visitor) => search(visitor, terms), { locale }),
   })),

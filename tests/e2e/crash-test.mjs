@@ -150,5 +150,5 @@ export const crashTest = [
     claim: "crash test: on a phone, the grid opens in view",
     test: ({ address }) => visit({ address: `${address}#workbench` }, opensInViewOnPhone, { viewport: SCREENS.phone }),
   },
-  ...onScreens("the lesson ends in the grid", "#why-fsync/7", lesson),
+  ...onScreens("the lesson ends in the grid", "#why-fsync/8", lesson),
 ];

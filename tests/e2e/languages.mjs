@@ -152,7 +152,7 @@ async function switching(context, address) {
   await button(page, "分享").click();
   const link = await until("the link", () => page.getByLabel("链接").inputValue());
   check(link.startsWith(`${address}zh-CN.html#s1=`), link);
-  check(/og:title" content="让 etcd 集群宕机/.test(await (await fetch(link)).text()), "the card of the link is Chinese without a script");
+  check(/og:title" content="让 etcd 集群崩溃/.test(await (await fetch(link)).text()), "the card of the link is Chinese without a script");
   await visitor.call("flushed");
   await page.goto(address);
   await visitor.drawer("console");

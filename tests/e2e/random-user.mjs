@@ -17,7 +17,7 @@ const ACTS = 40;
 
 const PLACES = [
   "", "#welcome", "#workbench", "#workbench", "#course", "#stories", "#stories/all", "#directory", "#sample/etcd-flipped",
-  "#one-server", "#figure-8/4", "#why-fsync/7", "#zookeeper-files", "#challenge/take-the-lead", "#exercise/member-down", "#no-such-story", "#s1=cut",
+  "#one-server", "#figure-8/4", "#why-fsync/8", "#zookeeper-files", "#challenge/take-the-lead", "#exercise/member-down", "#no-such-story", "#s1=cut",
 ];
 const LINES = ["get k0", "crash leader", "restart all", "status", "help", "nonsense '", "etcdctl member list", "中文"];
 const KEYS = ["Escape", "ArrowRight", "PageDown", "PageUp"];

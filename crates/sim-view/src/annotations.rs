@@ -27,6 +27,8 @@ pub struct Annotations {
     pub unsynced: Vec<Node>,
     /// The servers that have run, and are no longer members.
     pub removed: Vec<Node>,
+    /// The leader, and each server to which all its appends are lost.
+    pub lossy: Vec<(Node, Node)>,
 }
 
 /// A value of a key.

@@ -150,6 +150,8 @@ pub struct DiskLog {
     pub opened: Option<Box<OpenedRecord>>,
     /// The last entry that the newest snapshot file covers.
     pub snapshot: Option<u64>,
+    /// The term and the number of members in that file, if it is a small, readable Raft snapshot.
+    pub snapshot_metadata: Option<(u64, usize)>,
     /// The entry that triggers the next snapshot, if the server is running and does not choose it at random.
     pub next_snapshot: Option<u64>,
     /// The commit index in the synced records, if the log stores one.

@@ -61,6 +61,8 @@ pub struct TryView {
 pub struct Staging {
     /// The stage of the server's last startup that Storage shows.
     pub stage: Option<Stage>,
+    /// The log record that is opened: the number of its file, and the offset of one of its bytes.
+    pub record: Option<(u64, u64)>,
     /// The key whose value the servers show.
     pub follow: Option<String>,
     /// The parts of the pictures that are not drawn until a step introduces their word.

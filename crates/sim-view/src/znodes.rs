@@ -109,6 +109,8 @@ pub struct SessionView {
     pub client: Option<SessionClient>,
     /// Whether the client is connected. If not, the server waits for it to reconnect.
     pub is_connected: bool,
+    /// The number of pings that a simulated client has sent on this connection.
+    pub pings: u64,
     /// The client's current or last server, if known.
     pub server: Option<Node>,
     /// The session timeout in milliseconds.

@@ -9,6 +9,8 @@ mod pattern;
 mod po;
 pub(crate) mod site;
 pub(crate) mod stories;
+#[cfg(test)]
+mod terms;
 
 pub(crate) use english::files_in;
 

@@ -34,19 +34,39 @@ const PANELS: [&str; 13] = [
 ];
 
 /// The clauses that can follow `look`, in any order.
-pub(super) const CLAUSES: [&str; 10] =
-    ["stage", "follow", "hide", "show", "focus", "figure", "word", "click", "beside", "source"];
+pub(super) const CLAUSES: [&str; 11] = [
+    "stage", "follow", "hide", "show", "focus", "figure", "word", "click", "beside", "source",
+    "record",
+];
 
 /// The parts of the pictures that `hide` and `show` accept.
-pub const PARTS: [&str; 18] = [
+pub const PARTS: [&str; 21] = [
     "client", "log", "leader", "majority", "commit", "timer", "term", "vote", "forecast",
     "raft-log", "WAL", "index", "batch", "database", "sentinel", "snapshot", "sizes", "names",
+    "cluster", "fields", "zxid",
 ];
 
 /// The parts that `focus` accepts.
-const FOCUSED: [&str; 11] = [
-    "raft-log", "WAL", "index", "batch", "database", "sentinel", "snapshot", "timer", "vote",
-    "zxid", "order",
+const FOCUSED: [&str; 19] = [
+    "raft-log",
+    "WAL",
+    "index",
+    "batch",
+    "database",
+    "sentinel",
+    "snapshot",
+    "timer",
+    "vote",
+    "zxid",
+    "order",
+    "limit",
+    "files",
+    "checksum",
+    "padding",
+    "meta",
+    "consistent-index",
+    "queue",
+    "row",
 ];
 
 /// The commands that `click` can announce.
@@ -150,6 +170,11 @@ fn staging(words: &mut Words, context: Context) -> Result<Staging, Problem> {
                 let names = argument(text!("names for the logs, such as `a,b,c`"))?;
                 staging.figure = names.split(',').map(str::to_owned).collect();
             }
+            "record" => {
+                let mut number = |what| words.expect(what)?.number_in(0, u64::MAX, what);
+                let file = number(text!("the number of a log file"))?;
+                staging.record = Some((file, number(text!("an offset in that file"))?));
+            }
             "hide" => staging.hide = parts(words, &PARTS)?,
             "show" => staging.show = parts(words, &PARTS)?,
             "focus" => staging.focus = parts(words, &FOCUSED)?,
@@ -179,7 +204,7 @@ fn parts(words: &mut Words, known: &[&str]) -> Result<Vec<String>, Problem> {
 }
 
 fn write_staging(f: &mut fmt::Formatter<'_>, staging: &Staging) -> fmt::Result {
-    let Staging { stage, follow, hide, show, focus, figure, word, click, beside, sources } =
+    let Staging { stage, follow, hide, show, focus, figure, word, click, beside, sources, record } =
         staging;
     let list = |items: &[String]| (!items.is_empty()).then(|| quoted(&items.join(",")));
     let arguments = [
@@ -193,6 +218,7 @@ fn write_staging(f: &mut fmt::Formatter<'_>, staging: &Staging) -> fmt::Result {
         click.as_ref().map(|(node, verb)| format!("{node} {verb}")),
         beside.as_deref().map(quoted),
         list(sources),
+        record.map(|(file, offset)| format!("{file} {offset}")),
     ];
     CLAUSES.iter().zip(arguments).try_for_each(|(clause, argument)| {
         argument.map_or(Ok(()), |argument| write!(f, "{clause} {argument} "))

@@ -5,6 +5,8 @@ use sim::base::{Node, Outcome, RequestKind, Role};
 use sim::engine::Ended;
 use sim::machine::{Machine, Power};
 use sim::scenario::{Action, Condition, Expected, Fault, Move, Received};
+use sim::trace::TraceEvent;
+use sim::view::StorageChange;
 
 use super::election::refusals;
 use super::losses::Holdings;
@@ -78,6 +80,7 @@ impl Snapshot {
         if let Move::Campaign(node) = played {
             sentences.extend(self.failed_campaign(*node, &after, table));
         }
+        sentences.extend(self.installations(table));
         sentences.extend(self.holdings.lost_until(&after.holdings, &table.world));
         let clients = table.world.clients();
         let ended = clients.console_ended().filter(|ended| ended.at_ns >= self.now_ns);
@@ -91,6 +94,17 @@ impl Snapshot {
             sentences.push(say!("The watch is canceled, because its next revision is compacted."));
         }
         if sentences.is_empty() { after.leader() } else { Phrase::sentences(sentences) }
+    }
+
+    /// Names the servers that have installed the leader's snapshot since.
+    fn installations(&self, table: &Table) -> impl Iterator<Item = Phrase> {
+        let world = &table.world;
+        world.trace().notable().filter(|record| record.at_ns >= self.now_ns).filter_map(|record| {
+            let TraceEvent::Reported(node, event) = &record.what else { return None };
+            let is_database = event.storage_change() == Some(StorageChange::SnapshotInstalled)
+                && !world.has_connections();
+            is_database.then(|| say!("The leader sends its database to {node}."))
+        })
     }
 
     /// Describes what the comparison does not show.

@@ -104,7 +104,7 @@ fn client(ClientAction { command, .. }: &ClientAction, server: Option<Node>) -> 
         Label::Put { value, .. } if Color::named(&value).is_some() => {
             (say!("Write {value}"), say!("Write to {node}"), sends)
         }
-        Label::Put { key, .. } => (say!("Write {key}"), say!("Write to {node}"), sends),
+        Label::Put { key, value } => (say!("Write {key}={value}"), say!("Write to {node}"), sends),
         Label::Other(_) if line.contains(" --consistency=s") => (
             say!("Local read"),
             say!("Local read: {node}"),

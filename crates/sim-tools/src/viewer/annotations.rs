@@ -47,6 +47,12 @@ pub(super) fn annotations(
             .flat_map(|key| world.machines().iter().map(|machine| value(key, machine)))
             .collect(),
         remarks: Vec::new(),
+        lossy: world
+            .leader()
+            .into_iter()
+            .flat_map(|from| world.up().map(move |to| (from, to)))
+            .filter(|(from, to)| world.network().loses_appends(*from, *to))
+            .collect(),
         clients: activity.map(|activity| clients(world, activity, is_guided)).unwrap_or_default(),
         tallies: activity
             .map(|activity| tallies(world, activity, nodes, is_guided))

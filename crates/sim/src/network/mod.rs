@@ -33,7 +33,7 @@ use self::flights::{Lane, Queued};
 use crate::base::{Node, Span};
 use crate::engine::Message;
 use crate::rng::Stream;
-use crate::rule::{Links, Rule, Rules};
+use crate::rule::{Effect, Links, MessageKind, Rule, Rules};
 use crate::scenario::FaultNames;
 use connections::Connection;
 use cuts::Cuts;
@@ -263,6 +263,12 @@ impl Network {
 
     pub(crate) fn set(&mut self, rule: Rule) {
         self.rules.set(rule);
+    }
+
+    /// Whether a rule loses every append on a link.
+    pub fn loses_appends(&self, from: Node, to: Node) -> bool {
+        from != to
+            && self.rules.of(from, to, MessageKind::Append).any(|it| it == Effect::Loss(1_000_000))
     }
 
     /// Returns the rules and one-way cuts as scenario commands.

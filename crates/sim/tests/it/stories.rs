@@ -14,7 +14,7 @@ use sim_tools::timeline::Timeline;
 use sim_tools::viewer::Viewer;
 
 /// The scenarios that the gallery lists with a reading time, by name, in the groups that start with one of `marks`.
-fn listed(marks: &[char]) -> Vec<(String, Scenario)> {
+pub(crate) fn listed(marks: &[char]) -> Vec<(String, Scenario)> {
     let www = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www");
     let gallery = std::fs::read_to_string(www.join("gallery.txt")).expect("there is a gallery");
     let (mut found, mut is_wanted) = (Vec::new(), false);
@@ -34,22 +34,23 @@ fn stories() -> Vec<(String, Scenario)> {
     listed(&['+', '=', '-'])
 }
 
-fn lessons() -> Vec<(String, Scenario)> {
+pub(crate) fn lessons() -> Vec<(String, Scenario)> {
     listed(&['+'])
 }
 
 /// The story as it is, and without its bug if it has one.
-fn versions(scenario: Scenario) -> Vec<Scenario> {
+pub(crate) fn versions(scenario: Scenario) -> Vec<Scenario> {
     let mut fixed = scenario.clone();
     fixed.lines.retain(|line| !line.is_bug());
     if fixed == scenario { vec![scenario] } else { vec![scenario, fixed] }
 }
 
 /// A step of a story, with the data that the web app draws there.
-struct Step {
+pub(crate) struct Step {
     cue: Cue,
     remark: Remark,
     view: View,
+    pub(crate) world: World,
     /// The step's conditions that are false there. A `then` step has the conditions of the step before it.
     unmet: Vec<String>,
     /// Whether those conditions say that a server is down or has exited.
@@ -57,7 +58,7 @@ struct Step {
 }
 
 impl Step {
-    fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.view.cluster.narration.as_ref().expect("a step has a sentence").text
     }
 }
@@ -73,7 +74,7 @@ fn remarks(scenario: &Scenario) -> impl Iterator<Item = (&Cue, &Remark)> {
 }
 
 /// Plays a story and returns the steps that it reaches.
-fn play(scenario: &Scenario) -> Vec<Step> {
+pub(crate) fn play(scenario: &Scenario) -> Vec<Step> {
     let (mut timeline, mut viewer) = (Timeline::new(World::of_scenario(scenario)), Viewer::new());
     let (mut steps, mut when) = (Vec::new(), &Vec::new());
     for (number, (cue, remark)) in (1..).zip(remarks(scenario)) {
@@ -98,7 +99,14 @@ fn play(scenario: &Scenario) -> Vec<Step> {
         };
         let mut view = viewer.view(world, &query);
         (view.cluster.now_ns, view.cluster.narration) = (at_ns, narration);
-        steps.push(Step { cue: cue.clone(), remark: remark.clone(), view, unmet, awaits_outage });
+        steps.push(Step {
+            cue: cue.clone(),
+            remark: remark.clone(),
+            view,
+            world: world.clone(),
+            unmet,
+            awaits_outage,
+        });
     }
     steps
 }
@@ -128,7 +136,7 @@ fn is_drawn(step: &Step, look: &HighlightView) -> bool {
             is_up && awaited_key(&step.cue).is_none_or(has)
         }
         ("sessions", Inside::Zookeeper(_)) => is_up,
-        ("storage" | "messages" | "crash-test", _) => is_up || step.awaits_outage,
+        ("storage" | "messages" | "crash-test" | "database", _) => is_up || step.awaits_outage,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {

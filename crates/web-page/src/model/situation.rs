@@ -21,9 +21,17 @@ pub(crate) enum Situation {
     /// A leader, and a member that is not running.
     Incomplete(Node, Node),
     Led(Node),
+    /// A leader, while a lesson has given the user a task.
+    Tasked(Node),
 }
 
 impl Situation {
+    /// Leaves out the suggestion of what to do, if the user has a task already.
+    pub(crate) fn with_task(self, has_task: bool) -> Situation {
+        let (Situation::Alone(node) | Situation::Led(node)) = self else { return self };
+        if has_task { Situation::Tasked(node) } else { self }
+    }
+
     pub(crate) fn of(scene: &ViewModel) -> Situation {
         let all = |is_so: fn(Part) -> bool| scene.nodes.iter().map(Part::of).all(is_so);
         match scene.leader {

@@ -6,7 +6,7 @@ use sim_view::exercise::{ExerciseView, Verdict};
 use sim_view::{ChallengeView, HighlightView, NarrationView, Node, PagePick, TryView};
 
 use super::address::Address;
-use super::inspected::Panel;
+use super::inspected::{Panel, RecordPick};
 use super::layout::{Layout, Origin};
 use super::page::Page;
 use super::scenarios::{Scenario, WITHOUT_BUG, named};
@@ -148,6 +148,8 @@ impl Page {
         if let Some(look) = narration.look.as_ref().filter(|_| !keeps_selection) {
             self.point_at(look);
             self.inspected.stage = narration.staging.stage;
+            self.inspected.record =
+                narration.staging.record.map(|(segment, offset)| RecordPick { segment, offset });
         }
     }
 

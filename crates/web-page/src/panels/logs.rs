@@ -169,7 +169,7 @@ impl Cluster {
             }
             Cell::Missing => return plain("none", String::new()),
             Cell::Compacted => return plain("compacted", String::new()),
-            Cell::Sentinel(_) => return plain("compacted", words::IN_SNAPSHOT.to_string()),
+            Cell::Sentinel(_) => return plain("compacted", words::DISCARDED.to_string()),
             Cell::Entries { last, .. } if is_folded => {
                 return html! { <span class={classes!("same", width)} data-name={names(last)}>{ "…" }</span> };
             }
@@ -388,7 +388,7 @@ fn opening(actions: &Actions, node: Node, index: u64) -> Callback<MouseEvent> {
 enum Width {
     Entry,
     Range,
-    /// Wide enough for the word "snapshot".
+    /// Wide enough for the word "discarded".
     Sentinel,
     Fold,
 }

@@ -93,7 +93,7 @@ pub(crate) fn contents(content: &Content) -> (&'static str, Html) {
     match content {
         Content::Command(label) => (
             hue(label.color()),
-            html! { <code title={label.to_string()}>{ in_column(label) }</code> },
+            html! { <code title={label.to_string()} data-name={name_of(label)}>{ in_column(label) }</code> },
         ),
         Content::Empty => ("run", within("span", "", words::EMPTY_ENTRY[1])),
         Content::Internal => ("run", within("span", "", words::play::SETUP_ENTRY)),

@@ -47,6 +47,10 @@ pub(crate) fn servers_can(mut servers: Vec<Node>) -> String {
     if servers.is_empty() { said!("any server can") } else { said!("{node} can") }
 }
 
+pub(crate) fn violated_before(invariants: u64) -> String {
+    said!("✗ {invariants} outside this test")
+}
+
 pub(crate) fn fold(is_unfolded: bool, rows: usize) -> String {
     if is_unfolded { said!("Fold equal rows") } else { said!("Show all {rows} rows in order") }
 }

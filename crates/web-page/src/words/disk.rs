@@ -148,6 +148,10 @@ pub(crate) fn role(file: &DiskFile, is_raft: bool) -> Option<String> {
     })
 }
 
+pub(crate) fn snapshot_metadata(term: u64, members: usize) -> String {
+    said!("term {term} · members: {members}")
+}
+
 pub(crate) fn position(index: u64, is_raft: bool) -> String {
     if is_raft { super::inside::entry(index) } else { zxid(index) }
 }

@@ -95,7 +95,15 @@ pub(crate) fn vote_note(vote: Option<sim_view::Node>, term: u64) -> [String; 2] 
 /// Takes a zxid apart.
 pub(crate) fn zxid_note(zxid: u64) -> [String; 2] {
     let (epoch, counter) = (zxid >> 32, zxid & 0xffff_ffff);
-    [format!("{epoch:#x} {counter:08x}"), said!("epoch {epoch}, write {counter}")]
+    [format!("{epoch:#x} {counter:08x}"), said!("epoch {epoch}, number {counter}")]
+}
+
+pub(crate) fn appends_lost() -> String {
+    said!("✕ appends are lost")
+}
+
+pub(crate) fn pings(count: u64) -> String {
+    said!("Pings received: {count}")
 }
 
 /// Returns the name that the Raft paper has for a type of message.

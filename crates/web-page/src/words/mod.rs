@@ -393,7 +393,7 @@ pub(crate) const NO_KEYS: Text = text!("No keys yet.");
 pub(crate) const NO_KEYS_THERE: Text = text!("No keys at this revision.");
 pub(crate) const NO_RECORDS: Text = text!("No records yet.");
 pub(crate) const NO_SESSIONS: Text = text!("No sessions. A client's first command begins one.");
-pub(crate) const CLIENT_GONE: Text = text!("not connected");
+pub(crate) const CLIENT_GONE: Text = text!("not connected, may reconnect");
 pub(crate) const EPHEMERALS: Text = text!("Ephemeral nodes");
 pub(crate) const WATCHED: Text = text!("of a session" => "Watches");
 

@@ -81,6 +81,7 @@ pub(crate) fn situation(situation: Situation) -> String {
                 "{leader} is the leader. {down} is down, and must later catch up with every write that it misses."
             )
         }
+        Situation::Tasked(node) => said!("{node} is the leader."),
         Situation::Led(node) => {
             said!("{node} is the leader. Write a value, and cut the power on its way to the disk.")
         }

@@ -23,7 +23,7 @@ pub(crate) const MESSAGES_LABEL: [Text; 2] = [text!("Messages"), text!("H: heart
 /// Entry points: their kind, their title and what they show.
 pub(crate) const FIRST_LESSON: &str = "one-server";
 pub(crate) const TO_STORY: [Text; 3] = [
-    text!("Course · 25 lessons"),
+    text!("Course · 30 lessons"),
     text!("Start the course"),
     text!("From one server and one value to elections, crashes and compaction."),
 ];

@@ -84,6 +84,11 @@ impl Server {
         &self.zookeeper
     }
 
+    /// Counts the pings on the connection of a simulated client's session.
+    pub fn pings_of(&self, session: i64) -> u64 {
+        self.clients.pings_of(session)
+    }
+
     /// Finds the client that owns a session.
     pub fn client_of(&self, session: i64) -> Option<SessionClient> {
         self.clients.client_of(session)

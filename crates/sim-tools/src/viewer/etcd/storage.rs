@@ -2,11 +2,11 @@
 
 use ::etcd::mvcc::backend::Busy;
 use ::etcd::server::View;
-use ::etcd::snap::SnapName;
+use ::etcd::snap::{self, SnapName};
 use ::etcd::wal::SegmentName;
-use disk::Disk;
-use sim::engine::etcd::DATA_DIR;
+use disk::{DirEntry, Disk};
 use sim::engine::etcd::wording::content;
+use sim::engine::etcd::{DATA_DIR, SNAP_DIR};
 use sim::view::{
     Content, DiskLog, FileRole, Label, MemoryLog, Stage, StateView, StorageChange, StorageView,
     TileState, Transfer,
@@ -26,12 +26,19 @@ pub(crate) const READERS: Readers = Readers {
     newest_key: |server| key_index::newest_key(server.etcd().server().view().store()?),
 };
 
+/// A larger snapshot file, which has v2 keys, is too slow to decode for every frame.
+const SNAPSHOT_BYTES_MAX: u64 = 64 << 10;
+
 fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     let (server, stage) =
         (subject.server.map(|server| server.etcd().server().view()), subject.stage());
-    let mut read = |disk| DiskLog {
-        next_snapshot: server.map(|server| server.log().next_snapshot),
-        ..caches.etcd.disk_log(subject, disk)
+    let mut read = |disk| {
+        let log = caches.etcd.disk_log(subject, disk);
+        DiskLog {
+            next_snapshot: server.map(|server| server.log().next_snapshot),
+            snapshot_metadata: log.snapshot.and_then(|index| snapshot_metadata(disk, index)),
+            ..log
+        }
     };
     let before = subject.startup.map(|(_, disk)| read(disk));
     let was_torn =
@@ -51,6 +58,16 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         stages: Vec::new(),
         stage,
     }
+}
+
+fn snapshot_metadata(disk: &Disk, index: u64) -> Option<(u64, usize)> {
+    let is_it = |file: &DirEntry| {
+        role(&file.name) == FileRole::Snapshot(index) && file.len <= SNAPSHOT_BYTES_MAX
+    };
+    let file = disk.list(SNAP_DIR).ok()?.into_iter().find(is_it)?;
+    let bytes = disk.read_range(file.file, 0..file.len).ok()?;
+    let metadata = snap::decode(&file.name, &bytes.into()).ok()?.metadata;
+    Some((metadata.term, metadata.conf_state.voters.len() + metadata.conf_state.learners.len()))
 }
 
 /// The first stage of a startup shows the disk as the server has found it.

@@ -102,6 +102,9 @@ fn session(
         id,
         client: servers.find_map(|server| server.zookeeper().client_of(id)).or_else(console_client),
         is_connected: at.is_some(),
+        pings: at
+            .and_then(|(node, ..)| cluster.machines[node.index()].server())
+            .map_or(0, |server| server.zookeeper().pings_of(id)),
         server: at.map(|(node, ..)| node).or(last),
         timeout_ms: 0,
         left_ms: 0,

@@ -4,6 +4,7 @@
 //! the world, without any code of `sim_tools`. [`WORDS`] ties a sentence to its claims.
 
 mod experiment;
+mod lessons;
 mod planted;
 mod user;
 

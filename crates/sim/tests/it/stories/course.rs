@@ -6,7 +6,7 @@ use sim::scenario::{Action, Remark, Statement};
 use super::{Step, lessons, listed, play, remarks, stories, versions};
 
 /// The starts of the sentences that state a rule or a definition, which would be wrong in fewer words.
-const RULES: [&str; 11] = [
+const RULES: [&str; 12] = [
     "No quorum has answered",
     "So two logs with the same term",
     "So a follower confirms only",
@@ -14,6 +14,7 @@ const RULES: [&str; 11] = [
     "An entry that reaches a majority",
     "n2 wins, and entry 9 survives",
     "Any new majority",
+    "Any three of four",
     "The numbered order",
     "A *serializable* read",
     "As in Raft, the winner",
@@ -30,8 +31,8 @@ fn shown() -> Vec<(String, Scenario)> {
 #[test]
 fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
     let (shown, mut wrong) = (shown(), Vec::new());
-    assert_eq!(lessons().len(), 25);
-    assert!(shown.len() <= 25 + 15, "the library lists at most 15 stories");
+    assert_eq!(lessons().len(), 30);
+    assert!(shown.len() <= 30 + 15, "the library lists at most 15 stories");
     for (name, scenario) in shown {
         for step in versions(scenario).iter().flat_map(play) {
             let text = step.text();
@@ -46,10 +47,15 @@ fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
 }
 
 #[test]
-fn lesson_about_storage_ends_with_a_task() {
+fn lesson_about_storage_asks_a_question_and_ends_with_a_task() {
     let lessons = lessons();
     let place = |name: &str| lessons.iter().position(|(own, _)| own == name).expect("it is listed");
-    for (name, scenario) in &lessons[place("a-write")..=place("compaction")] {
+    let chapters = [
+        place("a-write")..=place("file-size"),
+        place("etcd-and-zookeeper")..=place("ensemble-stale-read"),
+    ];
+    for (name, scenario) in chapters.into_iter().flat_map(|chapter| &lessons[chapter]) {
+        assert!(remarks(scenario).any(|(_, remark)| matches!(remark, Remark::Ask(_))), "{name}");
         let last = versions(scenario.clone()).last().map(play).and_then(|mut steps| steps.pop());
         assert!(last.and_then(|step| step.view.cluster.narration?.task).is_some(), "{name}");
     }
@@ -157,7 +163,14 @@ fn a_source_clause_names_only_functions_that_have_a_link() {
     }
     assert_eq!(
         linking,
-        ["lost-or-kept", "compaction", "ensemble-stale-read"],
-        "the ends of chapters"
+        [
+            "inside-the-wal",
+            "database-commit",
+            "lost-or-kept",
+            "raft-log",
+            "file-size",
+            "zookeeper-log",
+            "ensemble-stale-read"
+        ]
     );
 }

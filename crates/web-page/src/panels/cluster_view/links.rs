@@ -6,6 +6,7 @@ use sim_view::{Node, NodeView, ZabPhase};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
+use crate::words;
 
 use super::geometry::{Point, px};
 use super::ring::Ring;
@@ -53,6 +54,21 @@ pub(super) fn votes(ring: &Ring, nodes: &[NodeView]) -> Html {
         Some(format!("M{}", corners.map(|at| format!("{} {} ", px(at.x), px(at.y))).concat()))
     };
     html! { <path class="votes-for" d={nodes.iter().filter_map(arrow).collect::<String>()} /> }
+}
+
+/// Marks the links that lose all appends. Several labels would overlap, so only the first has one.
+pub(super) fn lossy(ring: &Ring, links: &[(Node, Node)]) -> Html {
+    let mark = |(at, (from, to)): (usize, &(Node, Node))| {
+        let (from, to) = ring.lane(from.index(), to.index())?;
+        let middle = from.towards(to, 0.5);
+        Some(html! {
+            <g class="lossy">
+                <line x1={px(from.x)} y1={px(from.y)} x2={px(to.x)} y2={px(to.y)} />
+                if at == 0 { <text x={px(middle.x)} y={px(middle.y)}>{ words::appends_lost() }</text> }
+            </g>
+        })
+    };
+    html! { <g>{ for links.iter().enumerate().filter_map(mark) }</g> }
 }
 
 fn link(props: &Props, one: usize, other: usize) -> Option<Html> {

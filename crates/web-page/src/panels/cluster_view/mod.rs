@@ -139,6 +139,7 @@ pub(crate) fn ClusterDiagram(props: &Props) -> Html {
             <svg ref={place} {class} onclick={clicking(&actions, purpose)} viewBox={format!("0 0 {} {}", extent.width, extent.height)}>
                 { partition::draw(&ring, scene) }
                 <Links ring={ring.clone()} groups={scene.groups.clone()} />
+                { links::lossy(&ring, &scene.annotations.lossy) }
                 { clients::cards(&ring, &scene.annotations, &scene.writes) }
                 { clients::tallies(&ring, &scene.annotations, part) }
                 { notes::draw(&ring, &notes) }

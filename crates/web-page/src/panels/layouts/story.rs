@@ -96,7 +96,8 @@ fn one_run(
     if let Some((other, own)) = staging.beside.clone().zip(storage::Props::of(page)) {
         return html! { <Both {own} {other} step={page.story.reached.unwrap_or(1).max(1)} /> };
     }
-    let has_panel = !staging.hide.iter().any(|part| part == "log");
+    let [has_panel, has_cluster] =
+        ["log", "cluster"].map(|part| !staging.hide.iter().any(|it| it == part));
     if let Some(server) =
         page.looked_at().filter(|_| [Panel::Storage.id(), CRASH_TEST].contains(&panel))
     {
@@ -114,7 +115,7 @@ fn one_run(
     }
     html! {
         <>
-            <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} card={page.picked_card().cloned()} purpose={Purpose::Story(Box::new(staging))} />
+            if has_cluster { <ClusterDiagram scene={scene.clone()} motion={motion.clone()} selected={page.selected} card={page.picked_card().cloned()} purpose={Purpose::Story(Box::new(staging))} /> }
             if panel == "console" {
                 <section class="server"><Console transcript={page.console.clone()} clients={scene.clients.clone()} playing=true is_story=true /></section>
             } else if has_panel {

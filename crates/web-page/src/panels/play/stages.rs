@@ -38,7 +38,7 @@ impl Props {
         let selected = remedies.iter().find(|(node, _)| Some(*node) == page.selected);
         Some(Props {
             action: scene.action.clone(),
-            situation: Situation::of(scene),
+            situation: Situation::of(scene).with_task(page.story.trial.is_some()),
             crash: crash::Props::of(page),
             stopped: selected.or(remedies.first()).copied(),
         })

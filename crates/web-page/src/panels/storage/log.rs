@@ -16,7 +16,7 @@ use crate::words::inside as words;
 use super::arrows::{self, Lane};
 use super::canvas::{Canvas, vacant};
 use super::row::{INSET, Row};
-use super::{buttons, files, gauge};
+use super::{Setting, buttons, files, gauge};
 
 /// The room that the log files keep for a damaged record, in ems.
 const DAMAGE_EMS: f64 = 9.5;
@@ -136,16 +136,21 @@ fn damaged_end(canvas: &Canvas<'_>) -> Option<Html> {
 fn snapshots(canvas: &Canvas<'_>) -> Html {
     let wal = &canvas.view.wal;
     let next = wal.next_snapshot.filter(|_| canvas.actions.is_some());
+    let limit = wal.next_snapshot.filter(|_| canvas.props.setting == Setting::Guided);
     let is_new = canvas.has_changed(StorageChange::SnapshotSaved)
         || canvas.has_changed(StorageChange::SnapshotInstalled)
         || canvas.is_at(Stage::Load);
     html! {
         <div class="notes">
             if let Some(index) = wal.snapshot {
-                <p class={classes!("note", "snap", is_new.then_some("marked"))} data-name={Reference::Entry(index).id()}>{ counted(&words::snapshot_at(), index) }</p>
+                <p class={classes!("note", "snap", is_new.then_some("marked"))} data-name={Reference::Entry(index).id()}>
+                    { counted(&words::snapshot_at(), index) }
+                    if let Some((term, members)) = wal.snapshot_metadata.filter(|_| canvas.size.is_large()) { <span class="metadata">{ disk::snapshot_metadata(term, members) }</span> }
+                </p>
             } else if next.is_none() {
                 <p class="note">{ words::NO_SNAPSHOT.html() }</p>
             }
+            if let Some(index) = limit { <p class="note limit">{ counted(&words::next_snapshot_at(), index) }</p> }
             if let Some(index) = next { <div class="note next-snapshot">{ slotted(&words::next_snapshot_at(), buttons::next_snapshot(canvas, index)) }</div> }
         </div>
     }

@@ -1,6 +1,6 @@
 //! The right side of the picture for a tree: its nodes in memory and in the newest snapshot.
 
-use sim_view::{Stage, StorageChange, Tile, TileState, Transfer, TreeSample, Trees};
+use sim_view::{Outcome, Stage, StorageChange, Tile, TileState, Transfer, TreeSample, Trees};
 use web_protocol::quantity::count;
 use yew::prelude::*;
 
@@ -8,11 +8,13 @@ use crate::model::inspected::{Detail, Panel};
 use crate::model::storage::Room;
 use crate::model::view_model::Part;
 use crate::panels::text::ToHtml as _;
+use crate::panels::tile::code;
+use crate::words::disk;
 use crate::words::inside::{self as words, Unit};
 
 use super::canvas::{Canvas, vacant};
 use super::row::Row;
-use super::{buttons, files, gauge};
+use super::{Setting, buttons, files, gauge};
 
 const ROOT: &str = "/";
 
@@ -29,9 +31,23 @@ fn memory(canvas: &Canvas<'_>, state: &Trees) -> Html {
         <div class={classes!("place", "tree", canvas.has_changed(StorageChange::SnapshotInstalled).then_some("changed"))}>
             { canvas.heading(Panel::Keys, words::DATA_TREE, Some(words::KEYS_AND_VALUES), Html::default()) }
             <div class="twigs"><code>{ ROOT }</code>{ nodes(canvas, tree, Panel::Keys, canvas.size.room, &arrives) }</div>
+            { overwritten(canvas, tree) }
             { gauge::draw(state.nodes, &words::down_from(all, state.nodes.before.map(count))) }
         </div>
     }
+}
+
+/// Strikes through the value that the newest write has replaced, beside a server that keeps it as a revision.
+fn overwritten(canvas: &Canvas<'_>, tree: &TreeSample) -> Option<Html> {
+    let newest = tree.nodes.last().filter(|_| canvas.props.setting == Setting::Paired)?;
+    let old = canvas.props.writes.iter().rfind(|write| {
+        write.label.key() == newest.label.key()
+            && write.outcome == Some(Outcome::Acknowledged)
+            && write.entry.is_some_and(|(zxid, _)| zxid < newest.zxid)
+    })?;
+    Some(
+        html! { <p class="tile flat lost">{ code(&old.label) }<small>{ disk::OVERWRITTEN.html() }</small></p> },
+    )
 }
 
 fn snapshot(canvas: &Canvas<'_>, state: &Trees) -> Html {

@@ -34,6 +34,8 @@ pub(super) struct Connection {
     pub(super) last_xid: i32,
     pub(super) timeout_ms: i32,
     pub(super) last_sent_ns: u64,
+    /// The number of pings that the server has received.
+    pub(super) pings: u64,
     /// The client has ended its session.
     pub(super) is_closing: bool,
 }

@@ -78,6 +78,10 @@ impl Clients {
         })
     }
 
+    pub(super) fn pings_of(&self, session: i64) -> u64 {
+        self.connections.iter().rfind(|one| one.session == session).map_or(0, |one| one.pings)
+    }
+
     fn connection(&mut self, stream: u64) -> Option<&mut Connection> {
         self.connections.iter_mut().find(|one| one.stream == stream)
     }
@@ -91,6 +95,7 @@ impl Clients {
         let due = self.connections.iter_mut().filter(is_due);
         let pings = due.map(|one| {
             one.last_sent_ns = now_ns;
+            one.pings += 1;
             client_input(one.stream, ClientMessage::Ping)
         });
         let pings: Vec<ServerInput> = pings.collect();
@@ -140,6 +145,7 @@ impl Clients {
                     last_xid: session.last_xid,
                     timeout_ms: 0,
                     last_sent_ns: now_ns,
+                    pings: 0,
                     is_closing: false,
                 };
                 self.connections.push(connection);
@@ -162,10 +168,12 @@ impl Clients {
                 self.sockets.get_or_default(stream).sent(call);
                 vec![client_input(stream, call.message().clone())]
             }
-            StreamInput::Ping if self.connection(stream).is_some() => {
+            StreamInput::Ping => {
+                let Some(connection) = self.connection(stream) else { return Vec::new() };
+                connection.pings += 1;
                 vec![client_input(stream, ClientMessage::Ping)]
             }
-            StreamInput::Ping | StreamInput::Taken(_) | StreamInput::OpenWatch { .. } => Vec::new(),
+            StreamInput::Taken(_) | StreamInput::OpenWatch { .. } => Vec::new(),
             StreamInput::Close => {
                 self.sockets.remove(&stream);
                 self.connections.retain(|one| one.stream != stream);

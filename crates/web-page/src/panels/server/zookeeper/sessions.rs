@@ -8,6 +8,9 @@ use crate::panels::text::{around, within};
 use crate::words;
 use web_protocol::quantity::span;
 
+/// The most pings that get a dot.
+const PINGS_MAX: u64 = 10;
+
 /// Draws the sessions. Only a server that tracks their timeouts knows how much time is left. The
 /// owner of the `pointed` node is highlighted.
 pub(crate) fn draw(
@@ -59,9 +62,14 @@ fn session(session: &SessionView, is_ensemble: bool, is_timed: bool) -> Vec<Html
         } else {
             within("p", "left", words::untimed(&span(timeout_ms * 1_000_000)))
         },
+        pings(session.pings),
         paths(words::EPHEMERALS, &ephemerals.collect::<Vec<_>>(), session.ephemerals_total),
         paths(words::WATCHED, &watches.collect::<Vec<_>>(), session.watches_total),
     ]
+}
+
+fn pings(count: u64) -> Html {
+    html! { if count > 0 { <p class="pings">{ words::pings(count) }{ for (0..count.min(PINGS_MAX)).map(|_| html! { <i /> }) }</p> } }
 }
 
 fn time_left(left_ms: u64, timeout_ms: u64) -> Html {

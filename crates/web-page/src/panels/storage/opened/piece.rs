@@ -44,7 +44,7 @@ pub(super) fn fields(
     let row = |group: &Group<'_>| {
         let (name, meaning) = describe(group);
         html! {
-            <tr class={(group.field.ok == Some(false)).then_some("wrong")}>
+            <tr class={(group.field.ok == Some(false)).then_some("wrong")} data-field={group.field.name.clone()}>
                 <th scope="row">{ name }</th><td><code>{ hex(piece, &group.bytes) }</code></td><td>{ words::shortened(&meaning, 160) }</td>
             </tr>
         }

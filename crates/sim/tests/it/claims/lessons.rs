@@ -1,0 +1,114 @@
+//! A lesson's claim about a write or a file holds in the same experiment as a stage's.
+
+use sim::view::Claim::{
+    AheadOf, Committed, DatabaseAt, DoesNotStart, DoesNotSurvive, HasFile, Keeps, Lost, NoQuorum,
+    OnMajority, Shows, Shrunk, Survives,
+};
+use sim::view::{Claim, Label, LoggedWrite, Saved};
+use sim::{Node, World};
+
+use super::{WORDS, experiment};
+use crate::stories::{Step, lessons, listed, play, versions};
+
+const N1: Node = Node(1);
+const N2: Node = Node(2);
+const N3: Node = Node(3);
+/// Stands for the event of the step before.
+const BEFORE: u64 = 0;
+
+/// A lesson, a part of a step's text, and what it claims.
+type Row = (&'static str, &'static str, fn(&World) -> Claim);
+
+const ROWS: &[Row] = &[
+    ("three-servers", "color=blue is committed", |at| Committed(write(at, "blue"))),
+    ("a-write", "Could a power cut still lose it", |at| DoesNotSurvive(N1, write(at, "dog"))),
+    ("a-write", "onto n1’s disk", |at| Survives(N1, write(at, "dog"))),
+    ("a-write", "not a majority yet", |at| OnMajority(N1, write(at, "dog"), false)),
+    ("a-write", "A majority has synced", |at| OnMajority(N1, write(at, "dog"), true)),
+    ("a-write", "it is committed", |at| Committed(write(at, "dog"))),
+    ("a-write", "waits in memory", |_| Keeps(N1, Saved::Database(12), false)),
+    ("a-write", "goes to the *database*", |_| Keeps(N1, Saved::Database(12), true)),
+    ("power-cut", "not in the database yet", |_| Keeps(N1, Saved::Database(12), false)),
+    ("power-cut", "pet=fox is not synced", |at| DoesNotSurvive(N1, write(at, "fox"))),
+    ("power-cut", "pet=dog survived", |at| Shows(N1, write(at, "dog"), true)),
+    ("power-cut", "pet=fox is gone", |at| Lost(write(at, "fox"))),
+    ("inside-the-wal", "share the next one", |at| DoesNotSurvive(N1, write(at, "red"))),
+    ("inside-the-wal", "What does a restart do", |_| DoesNotStart(N2)),
+    ("inside-the-wal", "*purge*", |_| HasFile(N1, format!("{0:016}-{0:016}.wal", 0), false)),
+    ("database-commit", "overwrites no page", |_| DatabaseAt(N1, 8)),
+    ("database-commit", "old tree is whole", |_| DatabaseAt(N1, 8)),
+    ("database-commit", "includes entry 55", |_| Keeps(N1, Saved::Database(55), true)),
+    ("database-commit", "the copies are synced", |_| Keeps(N1, Saved::Database(56), false)),
+    ("database-commit", "the new tree is the", |_| Keeps(N1, Saved::Database(56), true)),
+    ("early-answer", "sure to keep", |at| DoesNotSurvive(N2, write(at, "red"))),
+    ("early-answer", "only one disk", |at| OnMajority(N1, write(at, "red"), false)),
+    ("early-answer", "majority has lost it", |at| OnMajority(N2, write(at, "red"), false)),
+    ("early-answer", "a majority of the disks", |at| OnMajority(N2, write(at, "blue"), true)),
+    ("why-fsync", "pet=cat is on disk", |at| Survives(N1, write(at, "cat"))),
+    ("why-fsync", "sure to survive", |at| DoesNotSurvive(N1, write(at, "dog"))),
+    ("why-fsync", "it is lost", |at| Lost(write(at, "dog"))),
+    ("why-fsync", "pet=fox is on disk", |at| Survives(N1, write(at, "fox"))),
+    ("lost-or-kept", "write is lost", |at| Lost(write(at, "red"))),
+    ("lost-or-kept", "write is kept", |at| OnMajority(N3, write(at, "round"), true)),
+    ("snapshot-and-tail", "saves its effect", |_| Keeps(N1, Saved::Database(1001), true)),
+    ("snapshot-and-tail", "drops old entries", |_| Keeps(N1, Saved::Snapshot(1001), true)),
+    ("raft-log", "Until it is synced", |at| DoesNotSurvive(N1, write(at, "cat"))),
+    ("raft-log", "moves entry 9", |at| Survives(N1, write(at, "cat"))),
+    ("file-size", "no shorter", |_| shrunk(false)),
+    ("file-size", "is shorter", |_| shrunk(true)),
+    ("figure-8", "is lost", |_| Lost(photo())),
+    ("membership", "Two of four is no majority", |_| NoQuorum),
+    ("membership", "it is committed", |at| Committed(write(at, "blue"))),
+    ("etcd-and-zookeeper", "first sync", |at| Survives(N1, write(at, "dog"))),
+    ("zookeeper-beside", "is in the log", |at| Survives(N3, write(at, "dog"))),
+    ("ensemble-highest-zxid", "is higher than n2’s", |_| AheadOf(N1, N2)),
+    ("zookeeper-log", "It is not synced", |at| DoesNotSurvive(N1, write(at, "dog"))),
+    ("zookeeper-log", "`commit` syncs", |at| Survives(N1, write(at, "dog"))),
+];
+
+/// Returns the last write of a value.
+fn write(world: &World, value: &str) -> LoggedWrite {
+    let all = world.trails().all().filter_map(|trail| world.trails().logged(trail.request));
+    all.filter(|write| write.label.to_string().ends_with(value)).last().expect(value)
+}
+
+/// The write of a load has no trace.
+fn photo() -> LoggedWrite {
+    let (label, key) = (Label::put(b"photo", b"000"), Some("photo".to_owned()));
+    LoggedWrite { index: 9, term: 2, label, key, deleted: None, revision: Some(2) }
+}
+
+fn shrunk(is_so: bool) -> Claim {
+    Shrunk { node: N1, since: BEFORE, has_fewer_pages: is_so, is_shorter: is_so }
+}
+
+/// Returns the false claims of a step, and the phrases that lack one.
+fn faults(step: &Step, before: &Step, claims: &[Claim]) -> Vec<String> {
+    let world_at = |event| if event == BEFORE { &before.world } else { &step.world }.clone();
+    let is_false = |claim: &&Claim| !experiment::confirms(claim, step.world.event(), &world_at);
+    let unclaimed = WORDS.iter().filter(|(_, kind)| !claims.iter().any(kind));
+    let unclaimed =
+        unclaimed.flat_map(|(phrases, _)| *phrases).filter(|it| step.text().contains(**it));
+    let wrong = claims.iter().filter(is_false).map(|claim| format!("false: {claim:?}"));
+    wrong.chain(unclaimed.map(|phrase| format!("no claim for `{phrase}`"))).collect()
+}
+
+#[test]
+fn claims_of_lessons_hold() {
+    let beside = listed(&['-']).into_iter().filter(|(name, _)| name == "zookeeper-beside");
+    let (mut unused, mut wrong) = (ROWS.to_vec(), Vec::new());
+    for (name, scenario) in lessons().into_iter().chain(beside) {
+        for steps in versions(scenario).iter().map(play) {
+            for (at, step) in steps.iter().enumerate() {
+                let applies = |row: &Row| row.0 == name && step.text().contains(row.1);
+                unused.retain(|row| !applies(row));
+                let claims: Vec<Claim> =
+                    ROWS.iter().filter(|row| applies(row)).map(|row| row.2(&step.world)).collect();
+                let faults = faults(step, &steps[at.saturating_sub(1)], &claims);
+                wrong.extend(faults.iter().map(|fault| format!("{name}/{}: {fault}", at + 1)));
+            }
+        }
+    }
+    wrong.extend(unused.iter().map(|(name, text, _)| format!("{name} does not say `{text}`")));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
