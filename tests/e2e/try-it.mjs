@@ -1,6 +1,6 @@
 // Does the task at the end of each lesson about storage with the mouse, and checks the result that the lesson predicts.
 
-import { same } from "./harness.mjs";
+import { check, same } from "./harness.mjs";
 import { accessible } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
@@ -22,6 +22,11 @@ async function power(page, name, action) {
 
 async function restartAll(page) {
   for (const name of ["n1", "n2", "n3"]) await power(page, name, "Restart");
+}
+
+async function answers(visitor, line, text) {
+  const output = await visitor.type(line);
+  check(output.includes(text), `${line}: ${output}`);
 }
 
 const TASKS = {
@@ -71,16 +76,50 @@ const TASKS = {
     // An installed snapshot would have taken the place of this entry.
     await shows(page, ".inside .logfile .tile", "pet=green");
   },
-  async compaction(page) {
-    const size = async () => Number(await page.locator(".database [data-pages]").getAttribute("data-pages"));
-    await button(page, "Write 100").click();
-    await shows(page, ".index .gauge", "102 revisions");
-    await button(page, "Compact keys").click();
-    await shows(page, ".play-stages .sentence", "has deleted the old rows");
-    const before = await size();
-    await button(page, "Defragment").click();
-    await page.locator(".database .page-file rect.is-removed").waitFor();
-    same((await size()) < before, true, "the database shrinks");
+  async "inside-the-wal"(page) {
+    await page.locator(".magnified button.tile").first().click();
+    await button(page, "Flip a bit here").click();
+    await shows(page, ".magnified .tile", "corrupt");
+    await page.locator("#server-n1:not(.down)").waitFor();
+  },
+  async "database-commit"(page) {
+    for (const [value, meta] of [["owl", 1], ["bee", 0]]) {
+      await write(page, value);
+      await shows(page, `.tree-page[data-page="${meta}"]`, "current");
+    }
+  },
+  async "raft-log"(page) {
+    await write(page, "owl");
+    await shows(page, "#server-n1", "owl");
+    await select(page, "n1");
+    await shows(page, ".strip .entry", /owl\[1\]/);
+  },
+  async compaction(_, visitor) {
+    await answers(visitor, "get pet --rev 6", "cat");
+    await answers(visitor, "get pet --rev 5", "has been compacted");
+  },
+  retry: (_, visitor) => answers(visitor, "etcdctl --endpoints=n3:2379 get color -w json", '"mod_revision":5'),
+  "etcd-and-zookeeper": (_, visitor) => answers(visitor, "get pet --rev 3", "cat"),
+  async "zookeeper-session"(_, visitor) {
+    await answers(visitor, "create -e /mine 1", "Created");
+    await visitor.output("close");
+    check((await visitor.run("as C get /mine")).error.includes("does not exist"), "the znode is deleted");
+  },
+  async "zookeeper-log"(page) {
+    await write(page, "owl");
+    for (const name of ["log.1a", "log.18"]) await shows(page, ".log-files .file-name", name);
+  },
+  async "ensemble-stale-read"(_, visitor) {
+    await visitor.output("as reader set /color blue");
+    await answers(visitor, "as reader get /color", "blue");
+  },
+  async "file-size"(page) {
+    await write(page, "owl");
+    await shows(page, ".client-card:has(.bad)", "owl");
+    await button(page, "3. Disarm").click();
+    await page.locator(".alarm").waitFor({ state: "detached" });
+    await write(page, "bee");
+    await shows(page, ".client-card:has(.good)", "bee");
   },
 };
 

@@ -10,7 +10,7 @@ use crate::proto::metadata::Metadata;
 /// Why a log cannot be read or written.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WalError {
-    /// The last record is torn. This is the only damage that [`super::repair`] can fix.
+    /// The last record is torn. This is the only damage that `repair` can fix.
     #[error("{file}: offset {offset}: unexpected EOF (expected a whole record)")]
     UnexpectedEof {
         /// Segment.

@@ -19,7 +19,7 @@
 //! state. The first segment starts with crc 0, the metadata and a snapshot record at index 0.
 //!
 //! Reading has no side effects. [`Decoder`] turns [`Segment`]s into records, or returns a typed error with the file and
-//! offset. [`replay`] builds a server's startup state from those records. [`Wal`] writes the log, as a state machine
+//! offset. `replay` builds a server's startup state from those records. [`Wal`] writes the log, as a state machine
 //! driven by the disk's fsync tickets.
 
 mod append;

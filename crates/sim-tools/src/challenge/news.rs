@@ -80,13 +80,13 @@ impl Snapshot {
         if let Move::Campaign(node) = played {
             sentences.extend(self.failed_campaign(*node, &after, table));
         }
-        sentences.extend(self.installations(table));
         sentences.extend(self.holdings.lost_until(&after.holdings, &table.world));
         let clients = table.world.clients();
         let ended = clients.console_ended().filter(|ended| ended.at_ns >= self.now_ns);
         sentences.extend(
             ended.flat_map(|ended| [Some(response(ended)), near_miss(ended, table)]).flatten(),
         );
+        sentences.extend(self.installations(table));
         if clients.all_pending().any(|operation| operation.started_ns >= self.now_ns) {
             sentences.push(say!("The client waits."));
         }

@@ -65,7 +65,8 @@ pub(crate) const COVERED: Text = text!("log file" => "before the snapshot");
 pub(crate) const ROLL_LOG: Text = text!("Roll the log");
 pub(crate) const NAME_NOT_SYNCED: Text = text!("name not synced");
 pub(crate) const CURRENT: Text = text!("meta page" => "current");
-pub(crate) const REPLACED: Text = text!("copied →");
+pub(crate) const COPIED: Text = text!("copied →");
+pub(crate) const EMPTIED: Text = text!("page" => "emptied");
 
 pub(crate) const LOG_EXPLAINED: [Text; 3] = [
     text!(
@@ -141,7 +142,9 @@ pub(crate) fn file_state(file: &DiskFile) -> String {
 pub(crate) fn role(file: &DiskFile, is_raft: bool) -> Option<String> {
     Some(match file.role {
         FileRole::NextLog => said!("the next segment"),
-        FileRole::Snapshot(index) => said!("up to {}", position(index, is_raft)),
+        FileRole::Snapshot(index) if is_raft => said!("up to {}", position(index, is_raft)),
+        // A fuzzy snapshot can have later changes too.
+        FileRole::Snapshot(index) => said!("complete up to {}", zxid(index)),
         FileRole::NextDatabase => said!("not in use"),
         FileRole::Broken => said!("kept with its damage"),
         FileRole::Log | FileRole::Database | FileRole::Other => return None,

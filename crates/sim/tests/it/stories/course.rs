@@ -17,7 +17,7 @@ const RULES: [&str; 12] = [
     "Any three of four",
     "The numbered order",
     "A *serializable* read",
-    "As in Raft, the winner",
+    "As in Raft, a vote",
     "This is a *split vote*",
 ];
 

@@ -129,7 +129,7 @@ fn Pair(&PairProps { shown }: &PairProps) -> Html {
 }
 
 fn who(node: &NodeView) -> Html {
-    around("h2", "who", vec![role_inline(Part::of(node)), (&node.name).into()])
+    html! { <h2 class="who" data-name={node.name.clone()}>{ role_inline(Part::of(node)) }{ &node.name }</h2> }
 }
 
 fn inside(

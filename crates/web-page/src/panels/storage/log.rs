@@ -132,11 +132,11 @@ fn damaged_end(canvas: &Canvas<'_>) -> Option<Html> {
     })
 }
 
-/// Says where the last snapshot is and, in the workbench, when the next one is due.
+/// Says where the last snapshot is and when the next one is due. A story's `focus` reveals the details.
 fn snapshots(canvas: &Canvas<'_>) -> Html {
     let wal = &canvas.view.wal;
     let next = wal.next_snapshot.filter(|_| canvas.actions.is_some());
-    let limit = wal.next_snapshot.filter(|_| canvas.props.setting == Setting::Guided);
+    let is_guided = canvas.props.setting == Setting::Guided;
     let is_new = canvas.has_changed(StorageChange::SnapshotSaved)
         || canvas.has_changed(StorageChange::SnapshotInstalled)
         || canvas.is_at(Stage::Load);
@@ -145,12 +145,12 @@ fn snapshots(canvas: &Canvas<'_>) -> Html {
             if let Some(index) = wal.snapshot {
                 <p class={classes!("note", "snap", is_new.then_some("marked"))} data-name={Reference::Entry(index).id()}>
                     { counted(&words::snapshot_at(), index) }
-                    if let Some((term, members)) = wal.snapshot_metadata.filter(|_| canvas.size.is_large()) { <span class="metadata">{ disk::snapshot_metadata(term, members) }</span> }
+                    if let Some((term, members)) = wal.snapshot_metadata.filter(|_| is_guided) { <span class="metadata">{ disk::snapshot_metadata(term, members) }</span> }
                 </p>
             } else if next.is_none() {
                 <p class="note">{ words::NO_SNAPSHOT.html() }</p>
             }
-            if let Some(index) = limit { <p class="note limit">{ counted(&words::next_snapshot_at(), index) }</p> }
+            if let Some(index) = wal.next_snapshot.filter(|_| is_guided) { <p class="note limit">{ counted(&words::next_snapshot_at(), index) }</p> }
             if let Some(index) = next { <div class="note next-snapshot">{ slotted(&words::next_snapshot_at(), buttons::next_snapshot(canvas, index)) }</div> }
         </div>
     }
