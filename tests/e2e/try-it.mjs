@@ -9,7 +9,7 @@ const shows = (page, selector, hasText) => page.locator(selector, { hasText }).f
 const select = (page, name) => page.locator(`#server-${name}`).click();
 
 async function write(page, value) {
-  await page.getByLabel("Value", { exact: true }).fill(value);
+  await page.getByLabel(/^(Value|Data)$/).fill(value);
   await button(page, "Write").click();
 }
 

@@ -97,7 +97,7 @@ const MOMENTS = {
   "snapshot-and-tail/3": "It needs no keys",
   "far-behind/5": "sends its whole database",
   "snapshot-and-tail/4": "drops old entries from memory",
-  "inside-the-wal/10": "a purge deletes them",
+  "inside-the-wal/10": "A purge deletes segments",
   "compaction/5": "newest revision stays",
   "file-size/8": "copies the remaining rows",
   "compaction/2": "called a tombstone",

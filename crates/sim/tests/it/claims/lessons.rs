@@ -35,6 +35,7 @@ const ROWS: &[Row] = &[
     ("inside-the-wal", "share the next one", |at| DoesNotSurvive(N1, write(at, "red"))),
     ("inside-the-wal", "What does a restart do", |_| DoesNotStart(N2)),
     ("inside-the-wal", "*purge*", |_| HasFile(N1, format!("{0:016}-{0:016}.wal", 0), false)),
+    ("database-commit", "database has its value", |at| Survives(N1, write(at, "cat"))),
     ("database-commit", "overwrites no page", |_| DatabaseAt(N1, 8)),
     ("database-commit", "old tree is whole", |_| DatabaseAt(N1, 8)),
     ("database-commit", "includes entry 55", |_| Keeps(N1, Saved::Database(55), true)),
