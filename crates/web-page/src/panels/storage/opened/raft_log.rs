@@ -112,7 +112,7 @@ fn went(dropped: &DroppedView) -> Html {
     let cells = struck(&dropped.entries);
     html! {
         <p class="went" key={format!("{} {}", dropped.first, dropped.last)}>
-            if dropped.last - dropped.first >= dropped.entries.len() as u64 { { "… " } }
+            if dropped.entries.first().is_some_and(|(index, _)| *index > dropped.first) { { "… " } }
             { drawn(format!("<span class=\"cells\" aria-hidden=\"true\">{cells}</span>")) }
             { with_code(&words::dropped(dropped)) }
         </p>
