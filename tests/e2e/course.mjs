@@ -247,11 +247,39 @@ async function looks(visitor, screen) {
   await look("map", ".resume");
   await open(page, "#three-servers/10");
   await look("lesson", "[data-arrived=true] .target");
+  await open(page, "#inside-the-wal/5");
+  await look("record", "[data-arrived=true] .sectors");
   await play(page, (await challenge(page, "ok-means-ok")).slice(0, 2));
   await look("challenge", ".goals .met");
 }
 
+/** What the pictures draw for a sentence: an address, a selector and its text. */
+const DRAWN = [
+  ["power-cut/4", ".snap .metadata", "term 2 · members: 3"],
+  ["inside-the-wal/2", ".named-fields th", "HardState"],
+  ["inside-the-wal/5", ".sectors .missing", "only zeros"],
+  ["inside-the-wal/7", ".named-fields td", "value bat"],
+  ["snapshot-and-tail/1", ".note.limit", "1001"],
+  ["far-behind/2", ".compacted", "discarded"],
+  ["raft-log/8", ".went", "dropped 10 entries"],
+  ["file-size/4", ".room", "queued"],
+  ["etcd-and-zookeeper/2", ".tree .lost", "/pet=cat"],
+  ["zookeeper-session/1", ".pings", "Pings received: 4"],
+  ["zookeeper-log/8", ".snapshot-files", /snapshot\.16.*0x19\/pet=fox/],
+  ["challenge/no-appends", ".lossy text", "appends are lost"],
+];
+
+async function drawn({ page }) {
+  for (const [address, selector, hasText] of DRAWN) {
+    await open(page, `#${address}`);
+    await page.locator(`[data-arrived=true] ${selector}`, { hasText }).first().waitFor();
+  }
+  await play(page, (await challenge(page, "no-appends")).slice(0, 2));
+  await page.locator(".news", { hasText: "sends its database to n3" }).waitFor();
+}
+
 export const course = [
+  { claim: "course: the pictures draw what their sentences are about", test: (place) => visit(place, drawn, LAPTOP) },
   { claim: "course: every challenge is solved with clicks", test: (place) => visit(place, everyChallenge, LAPTOP) },
   { claim: "course: the first lesson takes a click and an answer, and its tick survives a reload", journey: true, test: (place) => visit(place, firstLesson, LAPTOP) },
   { claim: "course: a challenge has Undo, hints, a run without the bug, and a link that the CLI judges", test: (place) => visit(place, oneChallenge, LAPTOP) },

@@ -16,6 +16,9 @@ use crate::scenario::{
 };
 use crate::view::{HighlightView, NarrationView, Staging};
 
+/// The parts that only `hide` hides. A lesson that defines the word "cluster" must still draw one.
+const WITHOUT_WORD: [&str; 3] = ["cluster", "fields", "zxid"];
+
 /// How long after its line a jump to a stop waits for the stop's conditions, in virtual time.
 const PATIENCE_NS: u64 = 120_000_000_000;
 
@@ -192,7 +195,9 @@ impl Narration {
     /// before it.
     fn staging(&self, number: usize) -> Staging {
         let (past, later) = self.stops.split_at(number.max(1));
-        let introduces = |stop: &Stop, part: &str| stop.staging.word.as_deref() == Some(part);
+        let introduces = |stop: &Stop, part: &str| {
+            stop.staging.word.as_deref() == Some(part) && !WITHOUT_WORD.contains(&part)
+        };
         let is_hidden = |part: &&str| {
             let has = |parts: &[String]| parts.iter().any(|own| own == part);
             let shows = |stop: &Stop| introduces(stop, part) || has(&stop.staging.show);

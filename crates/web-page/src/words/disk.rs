@@ -144,7 +144,7 @@ pub(crate) fn role(file: &DiskFile, is_raft: bool) -> Option<String> {
         FileRole::NextLog => said!("the next segment"),
         FileRole::Snapshot(index) if is_raft => said!("up to {}", position(index, is_raft)),
         // A fuzzy snapshot can have later changes too.
-        FileRole::Snapshot(index) => said!("complete up to {}", zxid(index)),
+        FileRole::Snapshot(index) => said!("started at {}", zxid(index)),
         FileRole::NextDatabase => said!("not in use"),
         FileRole::Broken => said!("kept with its damage"),
         FileRole::Log | FileRole::Database | FileRole::Other => return None,

@@ -54,7 +54,7 @@ const ROWS: &[Row] = &[
     ("snapshot-and-tail", "saves its effect", |_| Keeps(N1, Saved::Database(1001), true)),
     ("snapshot-and-tail", "drops old entries", |_| Keeps(N1, Saved::Snapshot(1001), true)),
     ("raft-log", "Until it is synced", |at| DoesNotSurvive(N1, write(at, "cat"))),
-    ("raft-log", "moves entry 9", |at| Survives(N1, write(at, "cat"))),
+    ("raft-log", "After the fsync", |at| Survives(N1, write(at, "cat"))),
     ("file-size", "no shorter", |_| shrunk(false)),
     ("file-size", "is shorter", |_| shrunk(true)),
     ("figure-8", "is lost", |_| Lost(photo())),
