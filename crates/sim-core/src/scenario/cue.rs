@@ -35,8 +35,17 @@ const PANELS: [&str; 13] = [
 
 /// The clauses that can follow `look`, in any order.
 pub(super) const CLAUSES: [&str; 11] = [
-    "stage", "follow", "hide", "show", "focus", "figure", "word", "click", "beside", "source",
-    "record",
+    "stage",
+    "follow",
+    "hide",
+    "show",
+    "focus",
+    "figure",
+    "word",
+    "click",
+    "beside",
+    "source",
+    "open-record",
 ];
 
 /// The parts of the pictures that `hide` and `show` accept.
@@ -170,7 +179,7 @@ fn staging(words: &mut Words, context: Context) -> Result<Staging, Problem> {
                 let names = argument(text!("names for the logs, such as `a,b,c`"))?;
                 staging.figure = names.split(',').map(str::to_owned).collect();
             }
-            "record" => {
+            "open-record" => {
                 let mut number = |what| words.expect(what)?.number_in(0, u64::MAX, what);
                 let file = number(text!("the number of a log file"))?;
                 staging.record = Some((file, number(text!("an offset in that file"))?));

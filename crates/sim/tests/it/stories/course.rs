@@ -182,9 +182,11 @@ fn clauses_open_a_record_and_a_later_word_does_not_hide_the_cluster() {
             "cluster etcd\n1s look wal n1 {clause} note a\n2s word cluster note b\n"
         ))
     };
-    let first = play(&story("record 0 16").unwrap()).remove(0).view.cluster.narration.unwrap();
+    let first = play(&story("open-record 0 16").unwrap()).remove(0).view.cluster.narration.unwrap();
     assert_eq!((first.staging.record, first.staging.hide), (Some((0, 16)), Vec::new()));
-    for clause in ["record", "record 0", "record -1 0", "record 0 18446744073709551616"] {
+    for clause in
+        ["open-record", "open-record 0", "open-record -1 0", "open-record 0 18446744073709551616"]
+    {
         assert!(story(clause).is_err(), "{clause}");
     }
 }
