@@ -359,6 +359,10 @@ impl Actions {
         browser::ask_to_keep();
         self.ask(|id| Command::Console { id, at, line: typed, drive: false });
         self.dispatch(PageEvent::Asked(line.to_owned()));
+        // A lesson leaves its run paused, and its task expects a response.
+        if self.page().story.trial.is_some() {
+            self.send(Command::Play { speed: None });
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use crate::model::card::{Card, Share, SharedRun};
 use crate::model::course;
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::Listing;
-use crate::model::story::{Trial, commands};
+use crate::model::story::Trial;
 use web_protocol::{Command, ExerciseAct};
 
 use super::{Actions, browser, navigation};
@@ -64,10 +64,6 @@ pub(crate) fn try_it(actions: &Actions) {
     let task = page.narration().and_then(|narration| narration.task.clone());
     let sequel = page.listed().map(|_| sequel(&page));
     navigation::open_workbench(actions);
-    // A typed read gets no response while time is paused.
-    if task.as_ref().is_some_and(|it| commands(&it.task).next().is_some()) {
-        actions.send(Command::Play { speed: None });
-    }
     actions.dispatch(PageEvent::Try(task.map(|task| Trial { task, sequel })));
 }
 
