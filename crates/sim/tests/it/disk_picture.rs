@@ -181,8 +181,10 @@ fn disk_picture_shows_a_commit_copy_a_path_and_a_power_cut_leave_the_old_tree() 
     );
     user.at("Pages copied");
     assert_eq!(copies(&user.tree()), [Mark::Unsynced; 3]);
+    let free = user.tree().file.free;
     user.enter("crash SERVER");
     user.at("Commit lost");
+    assert_eq!(user.tree().file.free, free + 3);
     assert_eq!(
         (copies(&user.tree()), user.tree().metas[0].transaction),
         (vec![Mark::Lost; 3], before.transaction)

@@ -44,15 +44,25 @@ pub(crate) fn parent(cell: &Cell<'_>, above: &[Cell<'_>]) -> Option<usize> {
     })
 }
 
+/// Whether a commit copies a page that it replaces, or has deleted all its rows. `None` if the listed copies do not tell.
+pub(crate) fn is_copied(page: &TreePage, copies: &[TreeLevel]) -> Option<bool> {
+    let Some((first, last)) = page.revisions else { return Some(true) };
+    let ranges = || copies.iter().flat_map(|level| &level.pages).filter_map(|copy| copy.revisions);
+    if ranges().flat_map(|(from, to)| [from, to]).any(|row| (first..=last).contains(&row)) {
+        return Some(true);
+    }
+    let has_unlisted = copies.iter().any(|level| level.pages.len() < level.total);
+    (!has_unlisted && !ranges().any(|(from, to)| from < first && last < to)).then_some(false)
+}
+
 #[cfg(test)]
 mod tests {
     use sim_view::Mark;
 
     use super::*;
 
-    #[test]
-    fn page_tree_keeps_the_most_important_pages_and_counts_the_rest() {
-        let page = |(position, rank)| TreePage {
+    fn page((position, rank): (usize, usize)) -> TreePage {
+        TreePage {
             id: 0,
             position,
             parent: 0,
@@ -66,7 +76,22 @@ mod tests {
             writes: Vec::new(),
             mark: Mark::Durable,
             is_replaced: false,
+        }
+    }
+
+    #[test]
+    fn page_tree_calls_a_leaf_copied_or_emptied_only_if_the_copies_show_it() {
+        let leaf = |rows| TreePage { revisions: Some(rows), ..page((0, 0)) };
+        let fate = |rows, total| {
+            is_copied(&leaf((5, 9)), &[TreeLevel { pages: vec![leaf(rows)], total, shared: 0 }])
         };
+        assert_eq!([fate((5, 10), 1), fate((2, 6), 2)], [Some(true); 2]);
+        assert_eq!(fate((10, 12), 1), Some(false));
+        assert_eq!([fate((2, 12), 1), fate((10, 12), 2)], [None; 2]);
+    }
+
+    #[test]
+    fn page_tree_keeps_the_most_important_pages_and_counts_the_rest() {
         let level = TreeLevel {
             pages: [(0, 2), (50, 0), (98, 3), (99, 1)].map(page).into(),
             total: 100,

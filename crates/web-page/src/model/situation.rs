@@ -54,3 +54,16 @@ impl Situation {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Situation::{AllDown, Alone, Led, Tasked};
+    use super::*;
+
+    #[test]
+    fn situation_suggests_nothing_during_a_task_and_still_reports_a_fault() {
+        let (all, tasked) = ([Alone(Node(1)), Led(Node(1)), AllDown], Tasked(Node(1)));
+        assert_eq!(all.map(|one| one.with_task(true)), [tasked, tasked, AllDown]);
+        assert_eq!(all.map(|one| one.with_task(false)), all);
+    }
+}

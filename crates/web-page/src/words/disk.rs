@@ -40,7 +40,7 @@ pub(crate) fn all_nodes() -> String {
     said!("{} znodes, with the server's own", super::SLOT)
 }
 
-pub(crate) const NO_SPACE: Text = text!("NOSPACE: writes fail");
+pub(crate) const NO_SPACE: Text = text!("NOSPACE: puts fail");
 /// The steps out of that alarm.
 pub(crate) const WAY_OUT: [Text; 3] =
     [text!("1. Compact"), text!("2. Defragment all"), text!("3. Disarm")];
@@ -258,7 +258,7 @@ pub(crate) fn folded(pages: usize, is_short: bool) -> String {
 }
 
 pub(crate) fn shared(pages: usize) -> String {
-    said!("← {} shared", count(pages as u64))
+    said!("{} not copied", count(pages as u64))
 }
 
 pub(crate) fn pages(file: &PageStrip) -> String {

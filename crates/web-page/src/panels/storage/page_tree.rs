@@ -3,11 +3,10 @@
 //! A level is a row of equally wide cells, so the edges between two levels follow from the numbers of cells, and nothing
 //! is measured. The copies of an unfinished commit are in a second lane, below the meta page that will point to them.
 
-use phrase::Text;
 use sim_view::{Mark, MetaPage, PagePick, PageRow, PageTree, TreeLevel, TreePage};
 use yew::prelude::*;
 
-use crate::model::page_tree::{Cell, fold, parent};
+use crate::model::page_tree::{Cell, fold, is_copied, parent};
 use crate::panels::text::ToHtml as _;
 use crate::panels::tile::{code, hue};
 use crate::words::disk as words;
@@ -122,27 +121,12 @@ impl Drawing<'_> {
                 if !self.is_small || is_alone || !has_rows { <span>{ &name }</span> }
                 if has_rows { { self.rows(page) } }
                 if let Some(row) = page.writes.last().filter(|_| !self.is_small) { { code(&row.label) } }
-                if page.is_replaced && !self.is_small && !self.canvas.props.is_loaded { <em>{ self.fate(page).html() }</em> }
+                if let Some(is_copied) = is_copied(page, &self.tree.copies).filter(|_| page.is_replaced && !self.is_small && !self.canvas.props.is_loaded) {
+                    <em>{ (if is_copied { words::COPIED } else { words::EMPTIED }).html() }</em>
+                }
             </>
         };
         self.frame(page.id, classes!(look(page.mark), has_rows.then_some("leaf")), &name, contents)
-    }
-
-    /// Says what the commit does with a page that it replaces. A leaf whose rows are all deleted has no copy.
-    fn fate(&self, page: &TreePage) -> Text {
-        let Some((first, last)) = page.revisions else { return words::COPIED };
-        let mut copies = self
-            .tree
-            .copies
-            .iter()
-            .flat_map(|level| &level.pages)
-            .filter_map(|copy| copy.revisions);
-        let has_unlisted = self.tree.copies.iter().any(|level| level.pages.len() < level.total);
-        if has_unlisted || copies.any(|(from, to)| from <= last && first <= to) {
-            words::COPIED
-        } else {
-            words::EMPTIED
-        }
     }
 
     fn frame(&self, id: u64, class: Classes, name: &str, contents: Html) -> Html {

@@ -108,7 +108,8 @@ pub(super) fn state(state: TileState) -> Option<&'static str> {
         TileState::Plain => None,
         TileState::Unsynced => Some("unsynced"),
         TileState::Compacted => Some("compacted"),
-        TileState::Torn | TileState::Corrupt => Some("partial"),
+        TileState::Torn => Some("partial"),
+        TileState::Corrupt => Some("partial corrupt"),
         TileState::Lost | TileState::Overwritten => Some("lost"),
         TileState::Kept => Some("kept"),
     }

@@ -204,7 +204,10 @@ fn strip(page_bytes: u64, pages: u64, used: &[(u64, u64, Mark)]) -> PageStrip {
     let mut cells = vec![Mark::Free; cell(pages.saturating_add(per_cell - 1))];
     let mut free = pages;
     for &(first, count, mark) in used {
-        free = free.saturating_sub(count);
+        // No tree refers to the copies of a lost commit. The first two pages are the meta pages.
+        if mark != Mark::Lost || first < 2 {
+            free = free.saturating_sub(count);
+        }
         for own in
             cells.get_mut(cell(first)..=cell(first.saturating_add(count - 1))).into_iter().flatten()
         {
