@@ -57,6 +57,8 @@ const ROWS: &[Row] = &[
     ("raft-log", "After the fsync", |at| Survives(N1, write(at, "cat"))),
     ("file-size", "no shorter", |_| shrunk(false)),
     ("file-size", "is shorter", |_| shrunk(true)),
+    ("figure-8", "on two of three disks", |_| Survives(N1, photo())),
+    ("figure-8", "and answers OK", |_| Shows(N1, photo(), true)),
     ("figure-8", "is lost", |_| Lost(photo())),
     ("membership", "Two of four is no majority", |_| NoQuorum),
     ("membership", "it is committed", |at| Committed(write(at, "blue"))),
@@ -75,7 +77,7 @@ fn write(world: &World, value: &str) -> LoggedWrite {
 
 /// The write of a load has no trace.
 fn photo() -> LoggedWrite {
-    let (label, key) = (Label::put(b"photo", b"000"), Some("photo".to_owned()));
+    let (label, key) = (Label::put(b"photo", &vec![b'0'; 1_000_000]), Some("photo".to_owned()));
     LoggedWrite { index: 9, term: 2, label, key, deleted: None, revision: Some(2) }
 }
 

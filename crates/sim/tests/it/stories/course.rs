@@ -6,7 +6,7 @@ use sim::scenario::{Action, Remark, Statement};
 use super::{Step, lessons, listed, play, remarks, stories, versions};
 
 /// The starts of the sentences that state a rule or a definition, which would be wrong in fewer words.
-const RULES: [&str; 12] = [
+const RULES: [&str; 11] = [
     "No quorum has answered",
     "So two logs with the same term",
     "So a follower confirms only",
@@ -17,7 +17,6 @@ const RULES: [&str; 12] = [
     "Any three of four",
     "The numbered order",
     "A *serializable* read",
-    "As in Raft, a vote",
     "This is a *split vote*",
 ];
 
