@@ -46,11 +46,12 @@ async function reloads(open) {
   check((await page.textContent("#events")).includes("snapshot 5, and reads the WAL up to entry 7"), "it uses its snapshot");
 }
 
-const opensSample = ({ file, keys }) => async (open, context, address) => {
+const opensSample = ({ file, rows }) => async (open, context, address) => {
   await restore(context, address, file);
   const page = await open();
   same(await put(page, "new"), "Saved new.", "the status");
-  same(await keysAfterReload(page), `${keys} new`, "the keys");
+  await keysAfterReload(page);
+  same(await page.textContent("#keys"), [...rows, "new = v"].join("\n"), "the keys and values");
 };
 
 async function racesWithoutLocks(open, context) {

@@ -204,7 +204,7 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
 }
 
 /** The disks that examples/browser has stored through `IndexedDb`, with their keys. library.mjs opens them. */
-export const CORE_DISKS = [{ file: "0951e2eb/core-disk.json.gz", keys: "a b c d e f" }];
+export const CORE_DISKS = [{ file: "0951e2eb/core-disk.json.gz", rows: [..."abcdef"].map((key) => `${key} = ${key}${key}`) }];
 
 /** Puts a sample's databases into the browser, and returns the sample. */
 export async function restore(context, address, file) {
