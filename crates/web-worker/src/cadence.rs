@@ -15,6 +15,8 @@ const FRAME_MS: u32 = 30;
 const HEARTBEAT_FRAME_MS: u32 = 150;
 /// The same while the simulation cannot keep up, and needs the time itself.
 const BEHIND_FRAME_MS: u32 = 100;
+/// The same while a crash test fills its grid. Nothing else moves.
+const GRID_FRAME_MS: u32 = 200;
 /// For how long a session stays responsive after a command.
 const ATTENTION_MS: u32 = 1_000;
 
@@ -51,7 +53,9 @@ impl Cadence {
     /// Returns whether a run that moves should send its next frame.
     pub fn is_frame_due(&self, run: &Run, real_ns: u64) -> bool {
         let playback = run.playback(false);
-        let every_ms = if playback.playing && playback.behind {
+        let every_ms = if run.is_crash_testing() {
+            GRID_FRAME_MS
+        } else if playback.playing && playback.behind {
             BEHIND_FRAME_MS
         } else if !self.is_idle(run, real_ns) {
             FRAME_MS

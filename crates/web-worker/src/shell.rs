@@ -29,7 +29,7 @@ use web_store::database::Database;
 use web_store::lock::{Ask, Lock};
 use web_store::{Slice, StoreError};
 
-/// The time budget of a turn, in milliseconds. A browser waits at least 4 ms between two turns.
+/// The time budget of a turn, in milliseconds.
 const PATIENCE_MS: f64 = 40.0;
 /// Milliseconds between updates of the link that is reported on a panic.
 const LIFELINE_EVERY_MS: f64 = 1_000.0;
@@ -255,13 +255,13 @@ impl Shell {
         if IS_DEAD.get() {
             return;
         }
-        let began_ms = self.now_ms();
+        // A browser delays every timer by at least 4 ms. One that is set before a long turn is due when the turn ends.
+        self.set_timer(self.session.borrow().as_ref().map_or(TURN_MS, Session::turn_ms));
         if !self.is_changing.get() {
             self.turn();
         }
-        let took_ms = nanoseconds(self.now_ms() - began_ms) / 1_000_000;
-        let turn_ms = self.session.borrow().as_ref().map_or(TURN_MS, Session::turn_ms);
-        self.set_timer(turn_ms.saturating_sub(u32::try_from(took_ms).unwrap_or(u32::MAX)));
+        // The turn may have given a resting session work.
+        self.set_timer(TURN_MS);
     }
 
     fn turn(self: &Rc<Self>) {

@@ -205,8 +205,9 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, results: &mut C
 /// Whether every possible quorum includes a server that matches `is`.
 fn every_quorum_has_one(shadows: &Shadows, conf: &ConfState, is: impl Fn(&Shadow) -> bool) -> bool {
     let blocks = |voters: &[u64]| {
-        let no = voters.iter().filter(|id| !shadows.of_member(**id).is_some_and(&is)).count();
-        !voters.is_empty() && no <= voters.len() / 2
+        let mut yes = voters.iter().filter(|id| shadows.of_member(**id).is_some_and(&is));
+        // Half of the voters leave no majority without them.
+        !voters.is_empty() && yes.nth(voters.len().div_ceil(2) - 1).is_some()
     };
     blocks(&conf.voters) || blocks(&conf.voters_outgoing)
 }

@@ -13,9 +13,11 @@ use sim::trace::Mark;
 use sim::view::timeline::RequestRow;
 use sim::world::{Delivery, World};
 
-/// The number of events between checkpoints, which a browser replays in about 0.1 s.
+/// The number of events between the checkpoints of a small cluster.
 const SPACING: u64 = 2_048;
-/// The maximum number of checkpoints. At this spacing, they cover one busy minute.
+/// The same for a large one. Going back replays up to this many events.
+const SPACING_MAX: u64 = 8_192;
+/// The maximum number of checkpoints. They cover one busy minute of a small cluster.
 pub const MOMENTS_MAX: usize = 60;
 /// The minimum limit on checkpoints, however large the disks are.
 const MOMENTS_MIN: u64 = 12;
@@ -144,7 +146,7 @@ impl History {
     pub(super) fn keep(&mut self, world: &World) {
         let event = world.event();
         let place = self.moments.partition_point(|moment| moment.event() <= event);
-        let is_far = |moment: &Arc<World>| moment.event().abs_diff(event) >= SPACING;
+        let is_far = |moment: &Arc<World>| moment.event().abs_diff(event) >= spacing(world);
         if self.moments[place - 1..].iter().take(2).all(is_far) {
             self.moments.insert(place, Arc::new(world.checkpoint()));
             let most = moments_max(world);
@@ -180,6 +182,11 @@ impl History {
         self.requests.retain(|row| row.event <= last.event());
         self.violations = last.checks().results().violations().len();
     }
+}
+
+/// A checkpoint copies a part of every server, but an event runs only one. So more servers get fewer checkpoints.
+fn spacing(world: &World) -> u64 {
+    (SPACING * (world.machines().len() as u64 / 5)).clamp(SPACING, SPACING_MAX)
 }
 
 /// Returns the limit on checkpoints for a world of this size.

@@ -107,7 +107,7 @@ impl Run {
         self.change_crash_test(CrashTestAct::Close);
     }
 
-    pub(super) fn is_crash_testing(&self) -> bool {
+    pub(crate) fn is_crash_testing(&self) -> bool {
         self.crash_test.as_ref().is_some_and(|open| open.test.grid().conclusion.is_none())
     }
 
