@@ -16,17 +16,21 @@ const BYTES_A_MS = 9_000_000 / 8 / 1_000;
 const PACKET = 16_384;
 const PLAYED_MS = 8_000;
 
-/** Serves a site with gzip. All responses share one link; the browser's own throttling would not cover workers. */
+/** Serves a site's Brotli files, or else gzip. All responses share one link; the browser's own throttling would not cover workers. */
 async function serveSlowly(directory) {
   const files = new Map();
-  for (const name of await readdir(directory)) if (name !== "docs") files.set(name, gzipSync(await readFile(join(directory, name)), { level: 9 }));
+  for (const name of await readdir(directory)) {
+    if (name === "docs") continue;
+    const bytes = await readFile(join(directory, name));
+    files.set(name, name.endsWith(".br") ? bytes : gzipSync(bytes, { level: 9 }));
+  }
   let freeAt = 0;
   const server = createServer(async (request, response) => {
     const name = request.url.slice(1) || "index.html";
-    const body = files.get(name);
+    const [encoding, body] = files.has(`${name}.br`) ? ["br", files.get(`${name}.br`)] : ["gzip", files.get(name)];
     await moment(ROUND_TRIP_MS);
     if (!body) return response.writeHead(404).end();
-    response.writeHead(200, { "content-type": contentType(name), "content-encoding": "gzip" });
+    response.writeHead(200, { "content-type": contentType(name), "content-encoding": encoding });
     for (let at = 0; at < body.length; at += PACKET) {
       const packet = body.subarray(at, at + PACKET);
       // A timer that fires late must not leave the link idle.

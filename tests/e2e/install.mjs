@@ -55,12 +55,17 @@ function failure(work) {
   }
 }
 
-async function useLab(program, folder) {
+async function useLab(program, folder, isFromDist) {
   const lab = spawn(program, ["lab", "--port", "0"], { cwd: folder, stdio: ["pipe", "pipe", "inherit"] });
   let printed = "";
   lab.stdout.on("data", (text) => (printed += text));
   try {
     const [address] = await until("the address", () => printed.match(/http:\S+(?=\s)/));
+    const [wasm] = (await (await fetch(address)).text()).match(/page-\w+\.wasm/);
+    const responses = await Promise.all(["br", "gzip"].map((coding) => fetch(address + wasm, { headers: { "accept-encoding": coding } })));
+    same(responses.map(({ headers }) => headers.get("content-encoding")), [isFromDist ? "br" : null, null], "the encodings");
+    const [decoded, plain] = await Promise.all(responses.map(async (response) => Buffer.from(await response.arrayBuffer())));
+    check(decoded.equals(plain), "both encodings give the same program");
     await inWindow(async (context) => {
       const visitor = await Visitor.arrive(context, address);
       await visitor.hurry();
@@ -78,5 +83,5 @@ async function useLab(program, folder) {
 const ways = { "a wheel": fromWheel, "a release, by the GitHub Action": fromAction, "a git URL": fromGit };
 await inFolders(Object.entries(ways).map(([source, install]) => ({
   claim: `install: the CLI from ${source} serves a web app that survives a leader's crash`,
-  test: (folder) => useLab(install(folder), folder),
+  test: (folder) => useLab(install(folder), folder, install !== fromGit),
 })));

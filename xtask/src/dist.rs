@@ -1,6 +1,6 @@
 //! `cargo xtask dist`: builds the distributable files.
 //!
-//! - `dist/`: the static site, for any web server and any path;
+//! - `dist/`: the static site, for any web server and any path, with Brotli copies of its large files;
 //! - `target/dist/quorarium-VERSION-site.tar.gz`: the site as an archive, in a folder named `quorarium`;
 //! - `target/dist/quorarium`: the CLI with the web app built in (`quorarium lab`);
 //! - `target/dist/quorarium-VERSION-….whl`: that executable as a Python wheel;
@@ -17,10 +17,12 @@ use flate2::write::GzEncoder;
 
 use crate::site::Build;
 use crate::tools::Tool;
-use crate::{Failure, download_size, tools};
+use crate::{Failure, download_size, process, tools};
 
 const SITE: &str = "dist";
 pub(crate) const FOLDER: &str = "target/dist";
+/// Selects the program that writes the Brotli files, in a Cargo command.
+pub(crate) const COMPRESSOR: [&str; 3] = ["--package=xtask", "--bin=compress", "--features=brotli"];
 
 /// Builds everything, or only the site.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
@@ -55,6 +57,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
             }
         }
     }
+    process::run("cargo", &[&["run", "--quiet", "--release"][..], &COMPRESSOR, &[SITE]].concat())?;
     println!("{SITE}/: the site, for any static web server");
     std::fs::create_dir_all(FOLDER)?;
     let name = format!("{FOLDER}/quorarium-{}-site.tar.gz", env!("CARGO_PKG_VERSION"));

@@ -263,9 +263,12 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
         clippy.args(["--", "-Dwarnings"]);
         clippy
     });
-    // The generator is outside the workspace, so nothing else in a tier builds it.
-    let mut generator = Command::new("cargo");
-    generator.arg("clippy").args(proto::GENERATOR).args(["--", "-Dwarnings"]);
+    // No other step builds these two programs with clippy.
+    let [generator, compressor] = [proto::GENERATOR, dist::COMPRESSOR].map(|program| {
+        let mut clippy = Command::new("cargo");
+        clippy.arg("clippy").args(program).args(["--", "-Dwarnings"]);
+        clippy
+    });
     let mut instructions = Command::new("cargo");
     instructions.args(["xtask", "bench", "--check-instructions"]);
     for (name, mut command) in [
@@ -273,6 +276,7 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
         ("clippy, Raft benchmark", raft_clippy),
         ("clippy, simulator benchmark", sim_clippy),
         ("clippy, generator", generator),
+        ("clippy, compressor", compressor),
         ("instruction counts", instructions),
     ] {
         if report.step(name, &mut command)? {

@@ -10,7 +10,7 @@ use hyper::body::{Bytes, Incoming};
 use hyper::http::response::Builder;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Method, Request, Response, header};
+use hyper::{HeaderMap, Method, Request, Response, header};
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio::runtime::{self, Runtime};
@@ -116,6 +116,7 @@ impl Lab {
         let mut response = Response::builder()
             .header(header::CONTENT_TYPE, file.content_type)
             .header(header::CACHE_CONTROL, file.caching)
+            .header(header::VARY, "Accept-Encoding")
             .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
         if let Some(policy) = self.site.policy() {
             response = response.header(header::CONTENT_SECURITY_POLICY, policy);
@@ -124,7 +125,12 @@ impl Lab {
             // Prevent clickjacking: a page that framed the web app could trick the user into controlling the cluster.
             response = response.header(header::X_FRAME_OPTIONS, "DENY");
         }
-        response.body(file.bytes.to_vec().into())
+        match file.brotli.filter(|_| accepts_brotli(request.headers())) {
+            Some(bytes) => {
+                response.header(header::CONTENT_ENCODING, "br").body(bytes.to_vec().into())
+            }
+            None => response.body(file.bytes.to_vec().into()),
+        }
     }
 
     fn redirect(&self, path: &str) -> Answer {
@@ -150,6 +156,37 @@ fn is_for_localhost(request: &Request<Incoming>) -> bool {
     host.is_some_and(|host| host.split(':').next() == Some("localhost"))
 }
 
+/// Whether `Accept-Encoding` names Brotli with a weight above zero.
+fn accepts_brotli(headers: &HeaderMap) -> bool {
+    let lists =
+        headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|list| list.to_str().ok());
+    lists.flat_map(|list| list.split(',')).any(|coding| {
+        let (name, weight) = coding.split_once(';').unwrap_or((coding, "q=1"));
+        name.trim().eq_ignore_ascii_case("br")
+            && weight.contains(|digit| matches!(digit, '1'..='9'))
+    })
+}
+
 fn text(status: u16) -> Builder {
     Response::builder().status(status).header(header::CONTENT_TYPE, "text/plain; charset=utf-8")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lab_sends_brotli_only_to_a_client_that_accepts_it() {
+        let accepts = |list: &str| {
+            accepts_brotli(&HeaderMap::from_iter([(
+                header::ACCEPT_ENCODING,
+                list.parse().unwrap(),
+            )]))
+        };
+        assert_eq!(["gzip, deflate, br, zstd", "BR", "br ; q=0.5"].map(accepts), [true; 3]);
+        assert_eq!(
+            ["", "gzip", "brotli", "br;q=0", "br; q=0.00, gzip;q=1"].map(accepts),
+            [false; 5]
+        );
+    }
 }

@@ -22,6 +22,8 @@ pub(super) struct Site {
 #[derive(Debug, PartialEq)]
 pub(super) struct Served<'a> {
     pub(super) bytes: &'a [u8],
+    /// The same content in Brotli, if the site has it.
+    pub(super) brotli: Option<&'a [u8]>,
     pub(super) content_type: &'static str,
     pub(super) caching: &'static str,
 }
@@ -73,7 +75,8 @@ impl Site {
         let content_type = content_type(&path);
         let is_document = content_type.starts_with("text/html");
         let caching = if is_document { "no-cache" } else { "max-age=31536000, immutable" };
-        Some(Served { bytes, content_type, caching })
+        let brotli = self.files.get(&format!("{path}.br")).map(Vec::as_slice);
+        Some(Served { bytes, brotli, content_type, caching })
     }
 
     pub(super) fn policy(&self) -> Option<&str> {
