@@ -7,6 +7,7 @@
 mod architecture;
 mod bench;
 mod compare;
+mod compiler;
 mod dist;
 mod download_size;
 #[cfg(test)]
@@ -20,6 +21,7 @@ mod manual;
 mod names;
 mod peers;
 mod process;
+mod progress;
 mod proto;
 mod serve;
 mod site;
@@ -59,7 +61,9 @@ usage: cargo xtask COMMAND
 ";
 
 fn main() -> ExitCode {
-    match run() {
+    let arguments: Vec<_> = std::env::args_os().skip(1).collect();
+    let result = if compiler::is_call(&arguments) { compiler::run(&arguments) } else { run() };
+    match result {
         Ok(code) => code,
         Err(failure) => {
             eprintln!("xtask: {failure}");

@@ -1,6 +1,6 @@
 //! Runs child processes, and forwards or captures their output.
 
-use crate::Failure;
+use crate::{Failure, compiler};
 use std::ffi::OsStr;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
@@ -35,6 +35,7 @@ pub(crate) fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
 pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<bool, Failure> {
     let program = command.get_program().to_string_lossy().into_owned();
     forget_package(command);
+    compiler::wrap(command);
     let mut child = command
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -60,10 +61,12 @@ pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<
     Ok(child.wait()?.success())
 }
 
-fn command(program: &str) -> Command {
+/// Returns a command with the environment that every child process gets.
+pub(crate) fn command(program: &str) -> Command {
     let mut command = Command::new(program);
     adapt_no_color(&mut command, std::env::var_os("NO_COLOR").as_deref());
     forget_package(&mut command);
+    compiler::wrap(&mut command);
     command
 }
 

@@ -12,6 +12,8 @@ use crate::{Failure, process, words};
 
 /// The target of everything that runs in a browser.
 pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
+/// Selects the page and its workers in a Cargo command.
+pub(crate) const PROGRAMS: [&str; 3] = ["--package=quorarium-app", "--target", TARGET];
 
 /// One of the two builds of the web app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,23 +43,18 @@ impl Build {
         }
     }
 
+    /// Returns the arguments with which Cargo compiles all programs, as Trunk would one by one.
+    pub(crate) fn cargo_arguments(self) -> Vec<&'static str> {
+        [&["build", "--bins", "--profile", self.profile()], &PROGRAMS[..]].concat()
+    }
+
     /// Builds the site into `folder`.
     pub(crate) fn site(self, folder: &str) -> Result<(), Failure> {
         if self == Build::Quick {
             return process::run("trunk", &["build", "--dist", folder]);
         }
         // Cargo links the binaries in parallel. Trunk would link them one at a time.
-        let programs = ["--bin", "page", "--bin", "worker", "--bin", "reader", "--bin", "decoder"];
-        let build = [
-            "build",
-            "--package",
-            "quorarium-app",
-            "--target",
-            TARGET,
-            "--profile",
-            self.profile(),
-        ];
-        process::run("cargo", &[&build[..], &programs].concat())?;
+        process::run("cargo", &self.cargo_arguments())?;
         process::run("trunk", &["build", "--release", "--dist", folder])
     }
 }
