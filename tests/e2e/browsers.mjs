@@ -1,5 +1,5 @@
 // Repeats the main user journeys in Firefox and WebKit, which have their own layout, storage, locks, workers and
-// back/forward cache. The user only clicks and types. With SCREENSHOTS=DIR, each layout's picture is saved there.
+// back/forward cache. Only one case uses the API. With SCREENSHOTS=DIR, each layout's picture is saved there.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -131,6 +131,22 @@ const JOURNEYS = {
     await guest.sees("main .node");
     same(await guest.tab.evaluate(() => localStorage.getItem("quorarium-finished")), "challenge/take-the-lead", "the ticks");
   },
+  async "a worker that cannot keep up still takes commands"(guest) {
+    await guest.sees(".node.leader");
+    const isPaused = await guest.tab.evaluate(async () => {
+      const { quorarium } = window;
+      const later = () => new Promise((done) => setTimeout(done, 3_000));
+      await quorarium.load("cluster etcd nodes=25 seed=1\n0s load put key=user/{0..999} rate=200/s\n");
+      await quorarium.play(10);
+      await later();
+      await quorarium.pause();
+      const { event } = await quorarium.state();
+      await later();
+      return event > 0 && (await quorarium.state()).event === event;
+    });
+    same(isPaused, true, "the run has played and then paused");
+  },
+
   async "a shared link opens in another tab, which can be left and returned to"(guest, { arrive, address }) {
     await guest.writes();
     await guest.click("Share");
