@@ -200,7 +200,7 @@ const flip = (remedy) => async (visitor) => {
   await press(visitor, "Write");
   await over(visitor);
   await press(visitor, "Flip a bit");
-  await walk(visitor, { Exit: () => shows(page, ".inside .logfile .tile.torn", "corrupt") });
+  await walk(visitor, { Exit: () => shows(page, ".inside .logfile .tile.corrupt:not(.torn)", "corrupt") });
   await press(visitor, `${remedy} ${server}`);
   await walk(visitor, { Ready: () => shows(page, `#server-${server} .value`, "cat") });
 };

@@ -123,9 +123,11 @@ fn damaged_end(canvas: &Canvas<'_>) -> Option<Html> {
         return is_cut.then(|| html! { <p class="tile flat ghost">{ words::CUT_OFF.html() }</p> });
     };
     let label = tile.label.as_ref();
+    let is_corrupt = tile.state == TileState::Corrupt;
+    let look = if is_corrupt { "partial corrupt" } else { "torn" };
     Some(html! {
-        <@{canvas.tag()} class={classes!("tile", "flat", "torn", label.map(|label| hue(label.color())))} onclick={canvas.opening(detail(Panel::Wal, tile))}>
-            <svg viewBox="0 0 100 50" preserveAspectRatio="none" aria-hidden="true"><path d="M1 1H90l8 8-9 8 10 8-10 8 9 8-7 8H1z" /></svg>
+        <@{canvas.tag()} class={classes!("tile", "flat", look, label.map(|label| hue(label.color())))} onclick={canvas.opening(detail(Panel::Wal, tile))}>
+            if !is_corrupt { <svg viewBox="0 0 100 50" preserveAspectRatio="none" aria-hidden="true"><path d="M1 1H90l8 8-9 8 10 8-10 8 9 8-7 8H1z" /></svg> }
             <i>{ words::damage(tile.state).html() }</i>
             { label.map(code) }
         </@>

@@ -133,6 +133,9 @@ impl Selected<'_> {
             {
                 within("p", "tile ghost", disk::CUT_END)
             }
+            (Some(tile), _) if tile.state == TileState::Corrupt => {
+                within("p", "tile partial corrupt", inside::damage(tile.state))
+            }
             (Some(tile), _) => within("p", "tile partial", inside::damage(tile.state)),
             (None, Some(tile)) => {
                 html! { <p class="tile lost">{ tile.label.as_ref().map(code) }<small>{ inside::fate(tile.state).map(|fate| fate.html()) }</small></p> }
