@@ -15,13 +15,8 @@ use super::{DataDir, order};
 const SNAPSHOTS_KEPT: usize = 3;
 
 impl DataDir {
-    /// Returns the files that autopurge deletes, whether or not recovery needs them.
-    pub fn autopurged(&self) -> Vec<String> {
-        self.autopurged_keeping(SNAPSHOTS_KEPT)
-    }
-
-    /// Like [`DataDir::autopurged`], with another `autopurge.snapRetainCount`.
-    pub fn autopurged_keeping(&self, snapshots: usize) -> Vec<String> {
+    /// Returns the files that autopurge deletes with this `autopurge.snapRetainCount`, even if recovery needs them.
+    pub fn autopurged(&self, snapshots: usize) -> Vec<String> {
         let newest = self.database.snapshots.iter().rev().filter(|file| file.is_candidate());
         let oldest = newest.take(snapshots).last();
         oldest.map_or(Vec::new(), |oldest| before(&self.database, oldest.zxid))

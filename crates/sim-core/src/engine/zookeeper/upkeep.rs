@@ -21,7 +21,7 @@ pub(super) fn repair(_: &ClusterSpec, files: Vec<DataFile>) -> Result<Repair, Ph
 /// Returns the names of the files that a purge deletes. A disk without a data directory has none.
 pub(super) fn old_files(disk: &Disk, snapshots: u32) -> Vec<String> {
     let paths = DataDir::from_disk(disk, DATA_DIR)
-        .map(|directory| directory.autopurged_keeping(snapshots as usize));
+        .map(|directory| directory.autopurged(snapshots as usize));
     paths.iter().flatten().filter_map(|path| path.rsplit('/').next()).map(str::to_owned).collect()
 }
 
