@@ -112,26 +112,33 @@ impl Book {
         if extension(source) != "md" {
             text = format!("# {source}\n\n````{}\n{}\n````\n", extension(source), text.trim_end());
         }
-        let parts = markdown::parts(&text).into_iter().map(|part| self.rewritten(source, &part));
-        let page = parts.collect::<Result<String, _>>()?;
-        self.files.insert(page_of(source), page.into());
+        // Working backward keeps the earlier positions valid.
+        for (range, part) in markdown::parts(&text)?.into_iter().rev() {
+            let new = self.rewritten(source, part, &text[range.clone()])?;
+            text.replace_range(range, &new);
+        }
+        self.files.insert(page_of(source), text.into());
         Ok(())
     }
 
-    fn rewritten(&mut self, source: &str, part: &Part<'_>) -> Result<String, Failure> {
-        let app = || app::address_from(&page_of(source));
-        Ok(match *part {
-            Part::Target(target) => self.target(source, target)?,
+    fn rewritten(&mut self, source: &str, part: Part, text: &str) -> Result<String, Failure> {
+        let app = app::address_from(&page_of(source));
+        Ok(match part {
+            Part::Target => self.target(source, text)?,
             // Without a fragment, the text is about the development server's address.
-            Part::Autolink(link) if link[1..].starts_with(&format!("{}#", app::IN_MARKDOWN)) => {
-                let url = link.trim_matches(['<', '>']);
+            Part::Autolink if text[1..].starts_with(&format!("{}#", app::IN_MARKDOWN)) => {
+                let url = text.trim_matches(['<', '>']);
                 format!("[`{}`]({})", &url[app::IN_MARKDOWN.len()..], self.target(source, url)?)
             }
-            Part::Code(code) if app::is_address(&self.repository, code.trim_matches('`')) => {
-                format!("[{code}]({}{})", app(), code.trim_matches('`'))
+            Part::Code if app::is_address(&self.repository, text.trim_matches('`')) => {
+                format!("[{text}]({app}{})", text.trim_matches('`'))
             }
-            Part::Block(block) => with_link_to_app(block, &app())?,
-            Part::Text(text) | Part::Autolink(text) | Part::Code(text) => text.to_owned(),
+            Part::Block { indentation, code } if app::is_scenario(&code) => {
+                let link =
+                    format!("<a href=\"{app}{}\">Open in the web app</a>", app::link(&code)?);
+                format!("{text}\n\n{:indentation$}<p class=\"open-example\">{link}</p>\n", "")
+            }
+            Part::Autolink | Part::Code | Part::Block { .. } => text.to_owned(),
         })
     }
 
@@ -188,16 +195,6 @@ impl Book {
         }
         Err(format!("broken link {link}: {path} does not exist").into())
     }
-}
-
-/// Returns a code block, followed by a link that plays it if it is a scenario.
-fn with_link_to_app(block: &str, app: &str) -> Result<String, Failure> {
-    let (indentation, code) = markdown::code_of(block);
-    if !app::is_scenario(&code) {
-        return Ok(block.to_owned());
-    }
-    let link = format!("<a href=\"{app}{}\">Open in the web app</a>", app::link(&code)?);
-    Ok(format!("{block}\n{indentation}<p class=\"open-example\">{link}</p>\n\n"))
 }
 
 /// Returns the path in the book of the page for a repository file.

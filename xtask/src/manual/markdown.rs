@@ -1,120 +1,105 @@
-//! Finds the parts of a Markdown page that the manual rewrites. Joined again, the parts are the page.
-//!
-//! This is not a Markdown parser. It knows backtick fences, code spans and the link forms that our pages use.
-//! `tests/e2e/manual.mjs` checks the links of the rendered pages, so a link that is missed here fails that test.
+//! Finds the parts of a Markdown page that the manual rewrites, with their positions. The rest of the page is kept.
+
+use std::ops::Range;
+
+use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag};
 
 /// A piece of a page.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Part<'a> {
-    /// Anything that stays as it is.
-    Text(&'a str),
+pub(super) enum Part {
     /// The destination of a link or an image.
-    Target(&'a str),
+    Target,
     /// A URL with its angle brackets.
-    Autolink(&'a str),
+    Autolink,
     /// A code span with its backticks, outside headings and link texts.
-    Code(&'a str),
-    /// A code block with its fences.
-    Block(&'a str),
+    Code,
+    /// A code block with its fences. `indentation` is the column of the first fence.
+    Block { indentation: usize, code: String },
 }
 
-/// Splits a page into its parts.
-pub(super) fn parts(page: &str) -> Vec<Part<'_>> {
-    let (mut parts, mut line_start, mut at, mut is_in_brackets) = (Vec::new(), 0, 0, false);
-    while at < page.len() {
-        let part = next_part(&page[line_start..at], &page[at..], is_in_brackets);
-        let (Part::Text(text)
-        | Part::Target(text)
-        | Part::Autolink(text)
-        | Part::Code(text)
-        | Part::Block(text)) = part;
-        is_in_brackets = text == "[" || is_in_brackets && text != "]";
-        at += text.len();
-        if text.ends_with('\n') {
-            line_start = at;
-        }
-        parts.push(part);
-    }
-    parts
-}
+type Found = (Range<usize>, Part);
 
-/// Returns the part that starts `rest`. `line` is the text before it on the same line.
-fn next_part<'a>(line: &str, rest: &'a str, is_in_brackets: bool) -> Part<'a> {
-    if line.is_empty() && rest.trim_start_matches(' ').starts_with("```") {
-        Part::Block(block(rest))
-    } else if precedes_target(line) && !rest.starts_with([')', '"', ' ', '\n']) {
-        Part::Target(rest.split([')', '"', ' ', '\n']).next().unwrap_or(rest))
-    } else if rest.starts_with('`') {
-        let span = code_span(rest);
-        if is_in_brackets || line.starts_with('#') { Part::Text(span) } else { Part::Code(span) }
-    } else if rest.starts_with("<http") {
-        Part::Autolink(rest.split_inclusive('>').next().unwrap_or(rest))
-    } else if rest.starts_with(": ") {
-        Part::Text(": ")
-    } else {
-        let is_mark = |byte| matches!(byte, b'[' | b']' | b'(' | b'<' | b'`' | b'"' | b'\n');
-        Part::Text(&rest[..rest.bytes().position(is_mark).unwrap_or(rest.len()).max(1)])
-    }
-}
-
-/// Returns whether a line so far ends in `[text](`, `<img src="` or the definition `[label]: `.
-fn precedes_target(line: &str) -> bool {
-    let label = line.strip_prefix('[').and_then(|rest| rest.strip_suffix("]: "));
-    line.ends_with("](") || line.ends_with(" src=\"") || label.is_some_and(|it| !it.contains(']'))
-}
-
-fn backticks(text: &str) -> &str {
-    &text[..text.len() - text.trim_start_matches('`').len()]
-}
-
-/// Returns the code span that starts `text`, or only its backticks if the paragraph does not close it.
-fn code_span(text: &str) -> &str {
-    let marks = backticks(text);
-    let end = text[marks.len()..].find(marks).map(|length| &text[..length + 2 * marks.len()]);
-    end.filter(|span| !span.contains("\n\n")).unwrap_or(marks)
-}
-
-/// Returns the code block that starts `text`.
-fn block(text: &str) -> &str {
-    let (fence, mut length) = (backticks(text.trim_start()), 0);
-    for (number, line) in text.split_inclusive('\n').enumerate() {
-        length += line.len();
-        if number > 0 && line.trim() == fence {
-            break;
+/// Returns the parts of a page in order. They do not overlap.
+pub(super) fn parts(page: &str) -> Result<Vec<Found>, String> {
+    let mut events = Parser::new_ext(page, Options::ENABLE_TABLES).into_offset_iter();
+    let definitions = events.reference_definitions().iter();
+    let mut parts = definitions
+        .map(|(_, link)| target(page, link.span.clone(), "]:", &link.dest))
+        .collect::<Result<Vec<_>, _>>()?;
+    // The end of the enclosing heading or link, in which a code span cannot become a link.
+    let mut label_end = 0;
+    while let Some((event, range)) = events.next() {
+        #[expect(clippy::wildcard_enum_match_arm, reason = "other Markdown is kept")]
+        match event {
+            Event::Start(
+                Tag::Link { link_type, dest_url, .. } | Tag::Image { link_type, dest_url, .. },
+            ) => {
+                label_end = label_end.max(range.end);
+                if link_type == LinkType::Autolink {
+                    parts.push((range, Part::Autolink));
+                } else if link_type == LinkType::Inline && !dest_url.is_empty() {
+                    parts.push(target(page, range, "](", &dest_url)?);
+                }
+            }
+            Event::Start(Tag::Heading { .. }) => label_end = range.end,
+            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_))) => {
+                let indentation = page[..range.start].rsplit('\n').next().map_or(0, str::len);
+                let mut code = String::new();
+                while let Some((Event::Text(text), _)) = events.next() {
+                    code.push_str(&text);
+                }
+                parts.push((range, Part::Block { indentation, code }));
+            }
+            Event::Code(_) if range.start >= label_end => parts.push((range, Part::Code)),
+            Event::Html(html) | Event::InlineHtml(html) if html.contains("<img") => {
+                return Err(format!("write {} as a Markdown image", html.trim()));
+            }
+            _ => {}
         }
     }
-    &text[..length]
+    parts.sort_by_key(|(range, _)| range.start);
+    Ok(parts)
 }
 
-/// Returns the indentation of a code block, and its code without that indentation.
-pub(super) fn code_of(block: &str) -> (&str, String) {
-    let indentation = &block[..block.len() - block.trim_start().len()];
-    let mut lines = block.lines().skip(1).collect::<Vec<_>>();
-    lines.pop();
-    let lines = lines.iter().map(|line| line.strip_prefix(indentation).unwrap_or(line));
-    (indentation, lines.flat_map(|line| [line, "\n"]).collect())
+/// Finds a destination after the `mark` that ends a link's text. The parser reports only the range of the whole link.
+fn target(page: &str, link: Range<usize>, mark: &str, url: &str) -> Result<Found, String> {
+    let source = &page[link.clone()];
+    let offset = source.rfind(mark).and_then(|mark| Some(mark + source[mark..].find(url)?));
+    let start = link.start + offset.ok_or_else(|| format!("write {source} without escapes"))?;
+    Ok((start..start + url.len(), Part::Target))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn found(page: &str) -> Vec<Part<'_>> {
-        parts(page).into_iter().filter(|part| !matches!(part, Part::Text(_))).collect()
+    fn found(page: &str) -> Vec<(&str, Part)> {
+        parts(page).unwrap().into_iter().map(|(range, part)| (&page[range], part)).collect()
     }
 
     #[test]
     fn markdown_links_are_found_in_every_form() {
-        let page = "[a](a.md#x), ![é](b.png \"B\"), <img src=\"c.gif\"> <http://d/>\n\n[e]: e.md\n";
-        let [a, b, c, e] = ["a.md#x", "b.png", "c.gif", "e.md"].map(Part::Target);
-        assert_eq!(found(page), [a, b, c, Part::Autolink("<http://d/>"), e]);
+        let page = "[a](a.md#x), [![é](b.png \"B\")](c(1).md) <http://d/> [e]\n\n[e]: e.md\n";
+        let [a, b, c, e] = ["a.md#x", "b.png", "c(1).md", "e.md"].map(|url| (url, Part::Target));
+        assert_eq!(found(page), [a, b, c, ("<http://d/>", Part::Autolink), e]);
+        assert_eq!(parts("[a](a \"a\")").unwrap(), [(4..5, Part::Target)]);
     }
 
     #[test]
     fn markdown_code_has_no_links() {
-        let block = "   ```text\n   [a](b)\n\n    c\n   ```\n";
-        let page = format!("# `#a`\n\n`[a](b)` [`#b`]()\n\n1. Type:\n\n{block}\n`#c`");
-        assert_eq!(found(&page), [Part::Code("`[a](b)`"), Part::Block(block), Part::Code("`#c`")]);
-        assert_eq!(code_of(block), ("   ", "[a](b)\n\n c\n".to_owned()));
+        let block = "```text\n   [a](b)\n\n    c\n   ```";
+        let page =
+            format!("# `#a`\n\n`[a](b)` [`#b`]()\n\n1. Type:\n\n   {block}\n\n`#c`\n\n    [d](e)");
+        let code = Part::Block { indentation: 3, code: "[a](b)\n\n c\n".to_owned() };
+        assert_eq!(found(&page), [("`[a](b)`", Part::Code), (block, code), ("`#c`", Part::Code)]);
+    }
+
+    #[test]
+    fn markdown_links_that_cannot_be_rewritten_are_errors() {
+        assert_eq!(parts(r"[a](a\_b.md)").unwrap_err(), r"write [a](a\_b.md) without escapes");
+        assert_eq!(
+            parts("<img src=c.gif>").unwrap_err(),
+            "write <img src=c.gif> as a Markdown image"
+        );
     }
 }
