@@ -84,7 +84,7 @@ let browser;
 /** Runs a test with a browser's window of its own, whose storage ends with it. All of them share one
  * browser: to start another takes as long as a short test. */
 export async function inWindow(test, options = {}, { drawsLess = true } = {}) {
-  browser ??= chromium.launch({ executablePath: CHROMIUM, args: FLAGS, headless: true });
+  browser ??= launchBrowser();
   const context = await (await browser).newContext({ ...SCREEN, ...options });
   try {
     await test(drawsLess ? await prepared(context) : context);
@@ -92,6 +92,8 @@ export async function inWindow(test, options = {}, { drawsLess = true } = {}) {
     await context.close();
   }
 }
+
+export const launchBrowser = () => chromium.launch({ executablePath: CHROMIUM, args: FLAGS, headless: true });
 
 /** Ends the browser that the tests share. */
 export async function closeBrowser() {

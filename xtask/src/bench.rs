@@ -1,4 +1,4 @@
-//! `cargo xtask bench AREA`: builds the benchmarks and the peer implementations, then runs `crates/bench`.
+//! `cargo xtask bench AREA`: builds the benchmarks and their rivals, then runs `crates/bench`.
 //!
 //! `--wasm` also runs our cases as WebAssembly under Node, optimized for speed. `--wasm-page` optimizes them for size,
 //! like the web app. Other options, such as `--json`, `--filter WORD`, `--repetitions N` and `--budget-ms N`, are
@@ -11,7 +11,7 @@ use std::process::ExitCode;
 use crate::site::Build;
 use crate::test::SITE_UNDER_TEST;
 use crate::tools::Tool;
-use crate::{Failure, instructions, peers, process, tools};
+use crate::{Failure, instructions, process, rivals, tools};
 
 /// The benchmark areas. Each is a Cargo feature of `crates/bench`.
 const AREAS: &[&str] = &["raft", "etcd", "sim", "zookeeper"];
@@ -52,7 +52,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     }
     build(area)?;
     let mut words = vec!["report".to_owned(), area.clone()];
-    words.extend(peers::build(area)?);
+    words.extend(rivals::build(area)?);
     for option in options {
         match option.as_str() {
             "--wasm" => words.extend(["--wasm".to_owned(), build_wasm(area, &FOR_SPEED)?]),
@@ -79,7 +79,7 @@ fn page(options: &[String]) -> Result<ExitCode, Failure> {
     let driver = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
     tools::ensure(&[&driver[..], Build::Release.tools()].concat())?;
     Build::Release.site(SITE_UNDER_TEST)?;
-    let words = ["tests/bench/page.mjs", SITE_UNDER_TEST].into_iter();
+    let words = ["crates/bench/browser/page.mjs", SITE_UNDER_TEST].into_iter();
     let words: Vec<&str> = words.chain(options.iter().map(String::as_str)).collect();
     process::exit_code_of("node", &words)
 }

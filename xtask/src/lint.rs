@@ -34,7 +34,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         return Err("some files are not formatted: run `cargo xtask fmt`".into());
     }
     times.step("scripts and workflows", |_| {
-        process::run(tools::NPM, &["run", "--silent", "lint"])
+        process::run(tools::NPM, &["run", "--silent", "--prefix=tests", "lint"])
     })?;
     if has_clippy {
         times.step("clippy", |_| clippy(NATIVE))?;

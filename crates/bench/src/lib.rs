@@ -1,6 +1,6 @@
 //! Benchmark cases, the harness that runs them, and the comparison report.
 //!
-//! `cargo xtask bench AREA` builds this crate and the benchmark programs for other implementations (`peers/`, which
+//! `cargo xtask bench AREA` builds this crate and the benchmark programs for other implementations (`rivals/`, which
 //! include [`shared`] by path). It can also build the cases as WebAssembly. It then runs each program several times and
 //! collects the results; see [`report`]. Each program in the comparison is called a *contender*.
 //!

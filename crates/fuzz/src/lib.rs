@@ -1,6 +1,6 @@
 //! Fuzz targets for every parser of untrusted input. Each target accepts arbitrary bytes and panics if it finds a bug.
 //!
-//! The `fuzz/` directory runs the targets with cargo-fuzz. This crate's tests run them on stable Rust with the saved
+//! `libfuzzer/` runs the targets with cargo-fuzz. This crate's tests run them on stable Rust with the saved
 //! corpus, all [`seeds`], every truncation of the seeds, and a sample of their bit flips.
 //!
 //! | Target | Input and operations |

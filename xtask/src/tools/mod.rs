@@ -1,6 +1,6 @@
 //! Checks that the required tools are installed in their pinned versions, and installs missing tools.
 //!
-//! Tools go into Cargo's bin folder or `node_modules`. System packages are installed only when running as root.
+//! Tools go into Cargo's bin folder or `tests/node_modules`. System packages are installed only when running as root.
 //! Prebuilt binaries are preferred over compiling ([`release`]). A tool that cannot be installed does not stop the
 //! others, and one error has the commands for all such tools.
 
@@ -274,7 +274,7 @@ impl Tool {
                 )
             }
             Tool::NpmPackages => {
-                process::run(NPM, &["ci", "--no-audit", "--no-fund"])?;
+                process::run(NPM, &["ci", "--prefix=tests", "--no-audit", "--no-fund"])?;
                 std::fs::copy(LOCK_FILE, INSTALLED_LOCK_FILE)?;
                 Ok(())
             }
@@ -372,7 +372,7 @@ impl Tool {
                     cargo_home().display()
                 )
             }
-            Tool::NpmPackages => "npm ci".to_owned(),
+            Tool::NpmPackages => "npm ci --prefix=tests".to_owned(),
             Tool::Chromium if on_path("apt-get").is_none() => browser::BY_HAND.to_owned(),
             Tool::Chromium => {
                 "sudo apt-get update && sudo apt-get install -y chromium chromium-driver".to_owned()
@@ -415,9 +415,9 @@ impl Tool {
     }
 }
 
-const LOCK_FILE: &str = "package-lock.json";
+const LOCK_FILE: &str = "tests/package-lock.json";
 /// A copy of the lock file that `node_modules` was made from.
-const INSTALLED_LOCK_FILE: &str = "node_modules/.installed-package-lock.json";
+const INSTALLED_LOCK_FILE: &str = "tests/node_modules/.installed-package-lock.json";
 
 /// Compiles a tool, optimizing only the `optimised` crates. That is much faster than a full release build.
 fn cargo_install(arguments: &[&str], optimised: &[&str]) -> Result<(), Failure> {

@@ -15,7 +15,7 @@ use sim::world::{Delivery, World};
 
 /// The number of events between the checkpoints of a small cluster.
 const SPACING: u64 = 2_048;
-/// The same for a large one. Going back replays up to this many events.
+/// The same for a large one. It bounds the replay to a recent event; older checkpoints are thinned out.
 const SPACING_MAX: u64 = 8_192;
 /// The maximum number of checkpoints. They cover one busy minute of a small cluster.
 pub const MOMENTS_MAX: usize = 60;

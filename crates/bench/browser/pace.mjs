@@ -1,4 +1,4 @@
-// node tests/bench/pace.mjs DIST_DIR…: measures release builds of the web app in turn, so that they can be compared.
+// node crates/bench/browser/pace.mjs DIST_DIR…: measures release builds of the web app in turn, so that they can be compared.
 //
 //   first paint   milliseconds until the headline and the still picture, over a link of 9 Mbit/s with 60 ms round trips
 //   first visit   milliseconds until the live cluster is drawn, over the same link
@@ -8,7 +8,7 @@ import { readFile, readdir } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { Visitor, closeBrowser, contentType, inWindow, moment } from "../e2e/harness.mjs";
+import { Visitor, closeBrowser, contentType, inWindow, moment } from "../../../tests/e2e/harness.mjs";
 
 const ROUNDS = 5;
 const ROUND_TRIP_MS = 60;
@@ -77,7 +77,7 @@ async function pace(context, address) {
 
 const directories = process.argv.slice(2);
 if (directories.length === 0) {
-  console.error("usage: node tests/bench/pace.mjs DIST_DIR…");
+  console.error("usage: node crates/bench/browser/pace.mjs DIST_DIR…");
   process.exit(2);
 }
 const sites = await Promise.all(directories.map(serveSlowly));

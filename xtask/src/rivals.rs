@@ -1,4 +1,4 @@
-//! Builds the peer implementations in `peers/` that the benchmarks compare with.
+//! Builds the programs in `crates/bench/rivals`, which the benchmarks compare with.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -14,7 +14,7 @@ struct Variant {
 }
 
 /// A separate workspace, so that only benchmarks compile it.
-const RAFT_RS: &str = "peers/raft-rs/Cargo.toml";
+const RAFT_RS: &str = "crates/bench/rivals/raft-rs/Cargo.toml";
 const RAFT_RS_VARIANTS: [Variant; 3] = [
     Variant { name: "raft-rs, prost", feature: "prost-codec", options: "" },
     Variant { name: "raft-rs, protobuf", feature: "protobuf-codec", options: "" },
@@ -25,7 +25,7 @@ const RAFT_RS_VARIANTS: [Variant; 3] = [
     },
 ];
 
-/// Builds the peers of an area, and returns their `--peer` arguments for the benchmark binary.
+/// Builds the rivals of an area, and returns their `--peer` arguments for the benchmark binary.
 pub(crate) fn build(area: &str) -> Result<Vec<String>, Failure> {
     let mut words = Vec::new();
     if area == "raft" {
@@ -50,11 +50,11 @@ pub(crate) fn build(area: &str) -> Result<Vec<String>, Failure> {
 
 /// Builds the ZooKeeper benchmark against Debian's libraries, and returns the options for `java`.
 fn zookeeper_itself() -> Result<String, Failure> {
-    const CLASSES: &str = "target/peers/zookeeper";
-    const PATH: &str = "target/peers/zookeeper:/usr/share/java/*";
+    const CLASSES: &str = "target/rivals/zookeeper";
+    const PATH: &str = "target/rivals/zookeeper:/usr/share/java/*";
     tools::ensure(&[Tool::ZooKeeper])?;
     let status = Command::new("javac")
-        .args(["-cp", PATH, "-d", CLASSES, "peers/zookeeper/Restore.java"])
+        .args(["-cp", PATH, "-d", CLASSES, "crates/bench/rivals/zookeeper/Restore.java"])
         .status()?;
     let options = format!("-Xmx2g -Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp {PATH} Restore");
     if status.success() { Ok(options) } else { Err("the build failed".into()) }
@@ -62,10 +62,10 @@ fn zookeeper_itself() -> Result<String, Failure> {
 
 /// Builds the etcd benchmark from Debian's source package, and returns the binary's path.
 fn etcd_itself() -> Result<String, Failure> {
-    const PROGRAM: &str = "target/peers/etcd/quorarium-peer-etcd";
+    const PROGRAM: &str = "target/rivals/etcd/quorarium-peer-etcd";
     tools::ensure(&[Tool::EtcdSource])?;
     let status = Command::new("go")
-        .args(["build", "-o", PROGRAM, "peers/etcd/main.go"])
+        .args(["build", "-o", PROGRAM, "crates/bench/rivals/etcd/main.go"])
         .envs([("GO111MODULE", "off"), ("GOPATH", tools::GO_PATH), ("GOFLAGS", "")])
         .status()?;
     if status.success() { Ok(PROGRAM.to_owned()) } else { Err("the build failed".into()) }
@@ -76,7 +76,7 @@ fn raft_rs() -> Result<Vec<String>, Failure> {
     let protoc = protoc()?;
     let mut words = Vec::new();
     for variant in RAFT_RS_VARIANTS {
-        let target = PathBuf::from("target/peers/raft-rs").join(variant.feature);
+        let target = PathBuf::from("target/rivals/raft-rs").join(variant.feature);
         let status = Command::new("cargo")
             .args(["build", "--quiet", "--release", "--locked"])
             .args(["--manifest-path", RAFT_RS, "--features", variant.feature])

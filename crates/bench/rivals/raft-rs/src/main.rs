@@ -10,7 +10,7 @@
 //! `--batch` enables raft-rs's `batch_append`, which sends fewer messages than etcd and still commits in the same
 //! round.
 
-#[path = "../../../crates/bench/src/shared/mod.rs"]
+#[path = "../../../src/shared/mod.rs"]
 mod shared;
 
 use raft_rs::eraftpb::{ConfState, Entry, Message, MessageType};

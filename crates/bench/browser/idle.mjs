@@ -1,9 +1,8 @@
-// node tests/bench/idle.mjs DIST_DIR… [--filter WORD]: measures the processor time of a page that nobody touches.
+// node crates/bench/browser/idle.mjs DIST_DIR… [--filter WORD]: measures the processor time of a page that nobody touches.
 //
 // The time is that of all the browser's processes, in seconds per minute. The builds take turns, so they can be compared.
 
-import { chromium } from "playwright-core";
-import { CHROMIUM, FLAGS, SCREEN, moment, serve } from "../e2e/harness.mjs";
+import { SCREEN, launchBrowser, moment, serve } from "../../../tests/e2e/harness.mjs";
 
 const SETTLE_MS = 8_000;
 const MEASURED_MS = 15_000;
@@ -31,7 +30,7 @@ async function used(session) {
 }
 
 async function measure(address, { hash, act }) {
-  const browser = await chromium.launch({ executablePath: CHROMIUM, args: FLAGS, headless: true });
+  const browser = await launchBrowser();
   const page = await browser.newPage(SCREEN);
   await page.goto(address + hash);
   await moment(SETTLE_MS);
@@ -48,7 +47,7 @@ async function measure(address, { hash, act }) {
 const words = process.argv.slice(2);
 const [, filter = ""] = words.includes("--filter") ? words.splice(words.indexOf("--filter"), 2) : [];
 if (words.length === 0) {
-  console.error("usage: node tests/bench/idle.mjs DIST_DIR… [--filter WORD]");
+  console.error("usage: node crates/bench/browser/idle.mjs DIST_DIR… [--filter WORD]");
   process.exit(2);
 }
 for (const one of CASES.filter(({ name }) => name.includes(filter))) {

@@ -1,16 +1,16 @@
-// What `npm run lint` expects of the scripts: ESLint's recommended rules.
+// What `npm run lint` expects of the scripts: ESLint's recommended rules. Paths are relative to the repository.
 
 import js from "@eslint/js";
 import globals from "globals";
 
 export default [
   // Build output.
-  { ignores: ["dist/", "**/target/"] },
+  { ignores: ["**/dist/", "**/target/"] },
   js.configs.recommended,
   { files: ["www/**"], languageOptions: { globals: globals.browser } },
   // index.html loads it as a classic script.
   { files: ["www/theme.js"], languageOptions: { sourceType: "script" } },
-  { files: ["crates/**", "*.js"], languageOptions: { globals: globals.node } },
+  { files: ["crates/**"], languageOptions: { globals: globals.node } },
   // Node.js runs the tests, and the page runs the functions that they pass to `evaluate`.
-  { files: ["tests/**"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
+  { files: ["tests/**", "crates/bench/browser/**"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
 ];

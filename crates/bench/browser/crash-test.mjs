@@ -1,7 +1,7 @@
-// node tests/bench/crash-test.mjs DIST_DIR: measures how long a release build of the web app takes to fill the grid of a
+// node crates/bench/browser/crash-test.mjs DIST_DIR: measures how long a release build of the web app takes to fill the grid of a
 // crash test, from the click to the last cell. It also prints the page's longest task during that time.
 
-import { Visitor, closeBrowser, inWindow, moment, serve } from "../e2e/harness.mjs";
+import { Visitor, closeBrowser, inWindow, moment, serve } from "../../../tests/e2e/harness.mjs";
 
 const ROUNDS = 3;
 const KEYS = "load put key=key/{0..99999} rate=1000/s count=1000";
@@ -44,7 +44,7 @@ async function measure(context, address, [, before, action]) {
 
 const directory = process.argv[2];
 if (!directory) {
-  console.error("usage: node tests/bench/crash-test.mjs DIST_DIR");
+  console.error("usage: node crates/bench/browser/crash-test.mjs DIST_DIR");
   process.exit(2);
 }
 const site = await serve(directory);

@@ -1,4 +1,4 @@
-// node tests/bench/page.mjs DIST_DIR [--json] [--filter WORD]: benchmarks the built web app in headless Chromium.
+// node crates/bench/browser/page.mjs DIST_DIR [--json] [--filter WORD]: benchmarks the built web app in headless Chromium.
 //
 // Work is measured as main thread CPU time from Chromium's trace, so a busy machine or a missing GPU does not distort
 // it. Opening times are wall-clock times.
@@ -6,12 +6,11 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { chromium } from "playwright-core";
-import { CHROMIUM, FLAGS, Visitor, check, moment, serve, until } from "../e2e/harness.mjs";
+import { Visitor, check, launchBrowser, moment, serve, until } from "../../../tests/e2e/harness.mjs";
 
 const [directory, ...options] = process.argv.slice(2);
 if (!directory) {
-  console.error("usage: node tests/bench/page.mjs DIST_DIR [--json] [--filter WORD]");
+  console.error("usage: node crates/bench/browser/page.mjs DIST_DIR [--json] [--filter WORD]");
   process.exit(2);
 }
 const word = options.includes("--filter") ? options[options.indexOf("--filter") + 1] : "";
@@ -25,7 +24,7 @@ const quantile = (numbers, share) =>
   [...numbers].sort((a, b) => a - b)[Math.min(numbers.length - 1, Math.floor(numbers.length * share))];
 
 async function visit(address, work) {
-  const browser = await chromium.launch({ executablePath: CHROMIUM, args: FLAGS, headless: true });
+  const browser = await launchBrowser();
   try {
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
     return await work(await Visitor.arrive(context, address), browser);

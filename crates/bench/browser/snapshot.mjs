@@ -1,13 +1,13 @@
-// node tests/bench/snapshot.mjs DIST_DIR FILE: opens a Kubernetes snapshot in a release build of the web app, and prints
+// node crates/bench/browser/snapshot.mjs DIST_DIR FILE: opens a Kubernetes snapshot in a release build of the web app, and prints
 // the seconds until each change of the progress bar, and until the overview.
 
-import { closeBrowser, inWindow, moment, serve } from "../e2e/harness.mjs";
+import { closeBrowser, inWindow, moment, serve } from "../../../tests/e2e/harness.mjs";
 
 const WAIT_MAX_S = 300;
 
 const [directory, file] = process.argv.slice(2);
 if (!file) {
-  console.error("usage: node tests/bench/snapshot.mjs DIST_DIR FILE");
+  console.error("usage: node crates/bench/browser/snapshot.mjs DIST_DIR FILE");
   process.exit(2);
 }
 const site = await serve(directory);
