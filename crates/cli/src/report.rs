@@ -1,4 +1,4 @@
-//! The JSON output of `quorarium run --json`. The field names are a stable interface, documented in `reference/run.md`
+//! The JSON output of `quorarium run --json`. The field names are a stable interface, documented in the CLI reference
 //! in this crate.
 
 use std::collections::BTreeMap;

@@ -17,9 +17,18 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
 }
 
-/// Returns the Markdown files in the repository's root, in `docs` and in the library's crate.
+/// Returns the Markdown files in the repository's root, in `docs`, and the READMEs beside them.
 fn pages() -> Vec<PathBuf> {
-    let folders = ["", "crates/raft", "docs", "docs/guides", "docs/internals", "docs/reference"];
+    let folders = [
+        "",
+        "crates/raft",
+        "docs",
+        "docs/guides",
+        "docs/internals",
+        "docs/reference",
+        "examples",
+        "tests",
+    ];
     let files = folders.iter().flat_map(|folder| fs::read_dir(root().join(folder)).unwrap());
     files
         .map(|file| file.unwrap().path())

@@ -1,6 +1,6 @@
-//! Checks the JSON fields documented in this crate's `reference/*.md` against real `--json` output.
+//! Checks the JSON fields documented in `docs/reference/cli.md` against real `--json` output.
 //!
-//! In those files, comment lines before a list of fields direct this test:
+//! In that page, comment lines before a list of fields direct this test:
 //!
 //! - `<!-- sample: ARGUMENTS -->` runs the CLI with `--json`, in a directory that has the samples from
 //!   `www/samples.tgz` and the scenarios from `www/scenarios`, in their released form, and `tests/json`. A trailing
@@ -32,12 +32,16 @@ fn the_documented_json_fields_are_the_printed_ones() {
         }
     }
     let (mut problems, mut lists) = (Vec::new(), 0);
-    for file in fs::read_dir(root.join("reference")).unwrap().map(Result::unwrap) {
-        let text = fs::read_to_string(file.path()).unwrap().replace('\r', "");
+    let page =
+        fs::read_to_string(root.join("../../docs/reference/cli.md")).unwrap().replace('\r', "");
+    // The lists before a command's example are its options.
+    for (help, text) in page.split("\n## ").filter_map(|section| section.split_once("\nExample: `"))
+    {
+        let command = help.lines().next().unwrap();
         for list in text.split("\n\n").filter(|block| block.lines().any(is_field)) {
             lists += 1;
             let found = check(list, &folder);
-            problems.extend(found.iter().map(|one| format!("{}: {one}", file.path().display())));
+            problems.extend(found.iter().map(|one| format!("{command}: {one}")));
         }
     }
     assert!(lists > 0 && problems.is_empty(), "{problems:#?}");
