@@ -1,4 +1,5 @@
-// node tests/e2e/images.mjs DIST_DIR [tutorial|animation|layouts]…: retakes the pictures in docs/images from a built site.
+// node tests/e2e/images.mjs DIST_DIR [tutorial|animation|layouts|card]…: retakes the pictures in docs/images, and the
+// link previews in www, from a built site.
 //
 // The animation is a GIF, because GitHub plays no video file of a repository in a README.
 
@@ -6,9 +7,11 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
-import { followTutorial, openStep, played } from "./tutorial.mjs";
+import { closeBox, followTutorial, openBox, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
+/** The size that index.html states for a link's preview. */
+const CARD = { width: 1200, height: 630 };
 const ANIMATION_BYTES_MAX = 500_000;
 /** The time that a picture needs to settle after a click, including its transitions. */
 const SETTLE_MS = 900;
@@ -23,40 +26,57 @@ async function screenshot(page, clip) {
   return page.screenshot({ animations: "disabled", clip });
 }
 
-async function save(page, name) {
-  const { size } = await sharp(await screenshot(page)).png({ palette: true, dither: 0 }).toFile(path(name));
+async function save(page, name, dimensions = LAPTOP) {
+  const { size } = await sharp(await screenshot(page)).resize(dimensions).png({ palette: true, dither: 0 }).toFile(path(name));
   console.log(`${name}: ${size} bytes`);
 }
 
-/** Records a write, a power cut before the database has the write, and the recovery. Each stage is one frame. */
+/** Calls `take` with the suffix of each language's files, while the page is in that language. */
+async function inEachLanguage(page, take) {
+  const click = (name) => page.getByRole("button", { name, exact: true }).first().click();
+  await take("");
+  await click("中文");
+  await page.locator("html[lang=zh-CN]").waitFor();
+  await take(".zh-CN");
+  await click("EN");
+}
+
+/** Opens a workbench whose server has two WAL files and a tree with several leaves. */
+async function fillDisk(visitor, address) {
+  await visitor.page.goto(`${address}#workbench`);
+  await visitor.page.locator(".node.leader").waitFor();
+  for (const action of ["Write 100", "Write"]) await played(visitor.page, () => visitor.press(action));
+}
+
+/** Records a write's way into the WAL and the tree, a power cut and the recovery. Each stage is one frame. */
 async function animation(visitor, address) {
   const { page } = visitor;
-  const click = (name) => page.getByRole("button", { name, exact: true }).first().click();
   const frames = { "recovery.gif": [], "recovery.zh-CN.gif": [] };
   const delay = [];
-  await page.goto(`${address}#workbench`);
-  await page.locator(".node.leader").waitFor();
+  await fillDisk(visitor, address);
   // The top bar and the timeline would distract from the stages.
   const { y } = await page.locator(".play-stages").boundingBox();
   const clip = { x: 0, y, width: LAPTOP.width, height: LAPTOP.height - y };
 
-  async function record(action, stages) {
-    await played(page, () => visitor.press(action));
+  const press = (action) => played(page, () => visitor.press(action));
+  async function record(stages, box) {
+    if (box) await openBox(page, box);
     for (const [stage, milliseconds] of Object.entries(stages)) {
       await visitor.stage(stage);
-      frames["recovery.gif"].push(await screenshot(page, clip));
-      await click("中文");
-      await page.locator("html[lang=zh-CN]").waitFor();
-      frames["recovery.zh-CN.gif"].push(await screenshot(page, clip));
-      await click("EN");
+      await inEachLanguage(page, async (suffix) => frames[`recovery${suffix}.gif`].push(await screenshot(page, clip)));
       delay.push(milliseconds);
     }
+    if (box) await closeBox(page);
   }
 
-  await record("Write", {});
-  await record("Write", { Appended: 1500, Written: 2000, Synced: 2000, Applied: 2500 });
-  await record("Crash all servers", { "Power cut": 3000 });
-  await record("Restart all servers", { "Load snapshot": 1500, "Replay WAL": 2000, "Rebuild index": 1500, Ready: 3500 });
+  await press("Write");
+  await record({ Written: 2500 });
+  await record({ Written: 2000, Synced: 2000 }, "Write-ahead log");
+  await record({ "Pages copied": 2500, "Meta synced": 2500 }, "Database");
+  await press("Crash all servers");
+  await record({ "Power cut": 2500 });
+  await press("Restart all servers");
+  await record({ "Replay WAL": 2000, Ready: 3000 });
   for (const [name, images] of Object.entries(frames)) {
     const { size } = await sharp(images, { join: { animated: true } }).gif({ delay, dither: 0, interFrameMaxError: 4 }).toFile(path(name));
     console.log(`${name}: ${size} bytes`);
@@ -64,11 +84,21 @@ async function animation(visitor, address) {
   }
 }
 
-async function layouts({ page }, address) {
-  for (const [name, fragment] of [["storage.png", "power-cut/1"], ["story.png", "three-servers/4"]]) {
-    await openStep(page, address, fragment);
-    await save(page, name);
-  }
+async function card(visitor, address) {
+  await fillDisk(visitor, address);
+  // The workbench needs a laptop's height, so the screenshot is scaled down.
+  await visitor.page.setViewportSize({ ...LAPTOP, width: Math.round((LAPTOP.height * CARD.width) / CARD.height) });
+  await inEachLanguage(visitor.page, (suffix) => save(visitor.page, `../../www/card${suffix}.png`, CARD));
+}
+
+async function layouts(visitor, address) {
+  const { page } = visitor;
+  await fillDisk(visitor, address);
+  for (const action of ["Snapshot", "Write"]) await played(page, () => visitor.press(action));
+  await visitor.stage("Written");
+  await save(page, "storage.png");
+  await openStep(page, address, "three-servers/4");
+  await save(page, "story.png");
   await page.goto(`${address}#sample/etcd-flipped`);
   await page.locator(".hero h1:not(.quiet)").waitFor();
   await save(page, "directory.png");
@@ -78,6 +108,7 @@ const SETS = {
   tutorial: (visitor, address) => followTutorial(visitor, address, (name) => save(visitor.page, name)),
   animation,
   layouts,
+  card,
 };
 
 const [directory, ...names] = process.argv.slice(2);

@@ -28,6 +28,17 @@ export async function played(page, start) {
   await page.locator(".play-stages[data-over=true]").waitFor({ timeout: PATIENCE_MS });
 }
 
+/** Opens a box of the server's picture by its title. */
+export async function openBox(page, name) {
+  await button(page.locator(".inside"), name).click();
+  await page.locator(".opened-box").waitFor();
+}
+
+export async function closeBox(page) {
+  await page.keyboard.press("Escape");
+  await page.locator(".opened-box").waitFor({ state: "detached" });
+}
+
 /** The buttons that start no action in the cluster. */
 const WITHOUT_STAGES = ["Test every crash point", "Close", "Share"];
 
@@ -42,6 +53,8 @@ const ACTIONS = [
     return WITHOUT_STAGES.includes(name) ? click() : played(visitor.page, click);
   }],
   [/click the stage \*(.+?)\*/gi, (visitor, name) => visitor.stage(name)],
+  [/click the title \*(.+?)\*/gi, ({ page }, name) => openBox(page, name)],
+  [/Press Escape/g, ({ page }) => closeBox(page)],
   [/type `(.+?)`/gi, async ({ page }, command) => {
     await page.locator("#prompt").fill(command);
     await played(page, () => page.locator("#prompt").press("Enter"));
@@ -90,9 +103,13 @@ export async function followTutorial(visitor, address, atImage = () => {}) {
 const MOMENTS = {
   "raft-log/2": "entry 9 is unstable",
   "raft-log/8": "The sentinel now has the index and term",
+  "inside-the-wal/3": "also covers all earlier records",
   "a-write/4": "Could a power cut still lose it",
   "log-matching/8": "replaces everything after entry 9",
   "a-write/8": "waits in memory, in a batch",
+  "database-commit/4": "names its root",
+  "database-commit/5": "into copies",
+  "database-commit/10": "older meta page overwritten",
   "power-cut/8": "only pet=dog is applied again",
   "snapshot-and-tail/3": "It needs no keys",
   "far-behind/5": "sends a snapshot message",
