@@ -78,7 +78,7 @@ const ACTIONS = [
 ];
 
 /** Performs the tutorial's steps, and calls `atImage` with the file name of each image between them. */
-export async function followTutorial(visitor, address, atImage = () => {}) {
+export async function followTutorial(visitor, address, atImage) {
   const parts = [...read("tutorial.md").matchAll(/^\d+\. (.+(?:\n {3}.+)*)|^!\[.*\]\(images\/(.+)\)$/gm)];
   check(parts.length > 10, "the tutorial has numbered steps");
   for (const [, lines, image] of parts) {
@@ -142,10 +142,16 @@ export async function openStep(page, address, fragment) {
   await page.locator("[data-arrived=true]").waitFor();
 }
 
+/** An SVG without a width takes 300 pixels, which is more than the box beside a crash test has. */
+async function stripsFit(page, image) {
+  const wider = await page.locator(".page-file > svg").evaluateAll((strips) => strips.filter((strip) => strip.clientWidth > strip.parentElement.clientWidth).length);
+  same(wider, 0, `strips of pages that are wider than their box, at ${image}`);
+}
+
 export const tutorial = [
   {
     claim: "tutorial: every step works as written, and shows what the page quotes",
-    test: (place) => visit({ address: `${place.address}#course` }, (visitor) => followTutorial(visitor, place.address)),
+    test: (place) => visit({ address: `${place.address}#course` }, (visitor) => followTutorial(visitor, place.address, (image) => stripsFit(visitor.page, image))),
   },
   {
     claim: "storage page: every link opens the moment that the page describes",
