@@ -328,9 +328,9 @@ export const session = [
         const safety = card.locator("li[data-kind=agreed]", { hasText: "at most one leader" });
         await safety.getByText(/checked (once|[1-9])/).waitFor();
         await page.keyboard.press("Escape");
-        same(await card.count(), 0, "the list is closed");
+        await card.waitFor({ state: "detached" });
         await page.keyboard.press("Escape");
-        same(await page.locator(".promise-list").count(), 0, "the drawer is closed");
+        await page.locator(".promise-list").waitFor({ state: "detached" });
       }),
   },
   {
