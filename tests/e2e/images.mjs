@@ -86,6 +86,7 @@ async function animation(visitor, address) {
 
 async function card(visitor, address) {
   await fillDisk(visitor, address);
+  await played(visitor.page, () => visitor.page.locator("button.cut").first().click());
   // The workbench needs a laptop's height, so the screenshot is scaled down.
   await visitor.page.setViewportSize({ ...LAPTOP, width: Math.round((LAPTOP.height * CARD.width) / CARD.height) });
   await inEachLanguage(visitor.page, (suffix) => save(visitor.page, `../../www/card${suffix}.png`, CARD));
