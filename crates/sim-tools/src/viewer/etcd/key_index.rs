@@ -3,10 +3,13 @@
 use ::etcd::mvcc::key_index::KeyIndex;
 use ::etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Store};
 use files::report::excerpt;
-use sim::view::{IndexRow, IndexView, TileState};
+use sim::view::{IndexRow, IndexView, Tile, TileState};
 
 use super::revisions::{label, number, tiles};
-use crate::viewer::readers::{Subject, is_filler, newest};
+use crate::viewer::readers::{LABELS, Subject, is_by_hand, is_filler, newest};
+
+/// The labels in a long history that a workload wrote. They have no color, but would be half of the view's size.
+const WORKLOAD_LABELS: usize = 3;
 
 /// Describes the index without the revisions above `limit`.
 pub(super) fn view(subject: &Subject<'_>, store: &Store<DiskBackend>, limit: u64) -> IndexView {
@@ -19,9 +22,20 @@ pub(super) fn view(subject: &Subject<'_>, store: &Store<DiskBackend>, limit: u64
     let read = |revision| label(revision, &|name| store.backend().get(Bucket::Key, name));
     let rows = newest(changed).into_iter().map(|(_, (position, key, history))| {
         let revisions = tiles(&up_to(history, limit), TileState::Plain, &read);
-        IndexRow { key: excerpt(key), position, revisions }
+        IndexRow { key: excerpt(key), position, revisions: folded(revisions) }
     });
     IndexView { rows: rows.collect(), keys, gauge: subject.gauge(subject.levels.state, revisions) }
+}
+
+fn folded(mut tiles: Vec<Tile>) -> Vec<Tile> {
+    if tiles.len() > LABELS && !tiles.iter().filter_map(|tile| tile.label.as_ref()).any(is_by_hand)
+    {
+        while tiles.len() > 1 + WORKLOAD_LABELS {
+            let next = tiles.remove(1);
+            tiles[0].join(&next);
+        }
+    }
+    tiles
 }
 
 fn up_to(history: &KeyIndex, limit: u64) -> Vec<Revision> {
