@@ -36,7 +36,10 @@ class Guest {
 
   /** Waits for an element, also while another page is still leaving. */
   sees(selector, text = "", scrolls = false) {
-    return until(`${selector} with "${text}"`, () => this.tab.evaluate(middleOf, selector, text, scrolls).catch(() => null));
+    return until(`${selector} with "${text}"`, () => this.tab.evaluate(middleOf, selector, text, scrolls).catch(() => null)).catch(async (cause) => {
+      const state = await this.tab.evaluate(() => [location.href, document.visibilityState, localStorage.errors, document.body.innerText.slice(0, 400)]).catch(String);
+      throw new Error(`${cause.message}; the page: ${JSON.stringify(state)}`, { cause });
+    });
   }
 
   async click(text, selector = "button:enabled, a") {
