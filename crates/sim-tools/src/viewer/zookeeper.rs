@@ -204,11 +204,24 @@ impl Log {
             let length =
                 if is_measured { length } else { length.min(written.saturating_sub(offset)) };
             let zxid = what.as_ref().ok().map(|logged| logged.header.zxid);
-            self.push(TxnPosition { part, offset, length, zxid }, what.err());
             if is_closed {
                 self.files[part].end = offset + length;
             }
+            let place = TxnPosition { part, offset, length, zxid };
+            self.push(place, what.err().map(|kind| self.classified(disk, &place, kind)));
         }
+    }
+
+    /// Tells a last record that is torn before its length from zeros that hide later data. A server reads both as length 0.
+    fn classified(&self, disk: &Disk, place: &TxnPosition, kind: EndKind) -> EndKind {
+        const CHECKSUM_BYTES: usize = 8;
+        let part = &self.files[place.part];
+        let has_only_checksum = || {
+            let bytes = disk.read_range(part.file, place.offset..place.offset + place.length);
+            bytes.is_ok_and(|bytes| bytes.iter().skip(CHECKSUM_BYTES).all(|byte| *byte == 0))
+        };
+        let is_cut = kind == EndKind::Zeros && place.offset >= part.end && has_only_checksum();
+        if is_cut { EndKind::Cut { length: None } } else { kind }
     }
 
     fn push(&mut self, place: TxnPosition, damage: Option<EndKind>) {
@@ -244,7 +257,9 @@ impl Log {
             what: Err(EndKind::Zeros),
             is_reached: true,
         };
-        Some(read(&Records::from(&log, HEADER_BYTES).next().unwrap_or_else(zeros)))
+        let mut record = Records::from(&log, HEADER_BYTES).next().unwrap_or_else(zeros);
+        record.what = record.what.map_err(|kind| self.classified(disk, place, kind));
+        Some(read(&record))
     }
 
     /// Counts the transactions waiting for the disk. A standalone server applies a transaction once it is on disk.
@@ -487,6 +502,9 @@ fn describe(record: &Record<'_>) -> (String, Phrase) {
 fn why(kind: &EndKind) -> Phrase {
     if *kind == EndKind::Zeros {
         return say!("a server treats length 0 as the end of the file, but more data follows");
+    }
+    if *kind == (EndKind::Cut { length: None }) {
+        return say!("the record is torn before its length");
     }
     say!("{kind}")
 }

@@ -232,7 +232,7 @@ fn disk_picture_shows_why_a_segment_stays_and_that_it_goes() {
 fn disk_picture_shows_a_torn_record_wherever_the_log_ends() {
     for cluster in [etcd(1), etcd(3), zookeeper(1), zookeeper(3)] {
         let mut start = started(&cluster);
-        for round in 0..reference::by_tier(3, 120) {
+        for round in 0..reference::by_tier(6, 120) {
             let (mut world, node) = (start.clone(), Node(1 + round % start.spec().nodes));
             let steps = plan(&world, &Task::Tear(node))
                 .unwrap_or_else(|why| panic!("{why} {node}\n{}", world.recorded()));
