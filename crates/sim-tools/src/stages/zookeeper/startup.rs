@@ -57,7 +57,7 @@ fn torn(node: Node, name: &str, offset: u64) -> StageView {
     let sentence = say!(
         "The record at offset {offset} of {name} is torn. {node} treats it as the end of that file."
     );
-    let branch = say!("the record does not end with 0x42; its bytes stay in the file");
+    let branch = say!("the record lacks its length or its final 0x42; its bytes stay in the file");
     StageView::inside(node, text!("stage" => "Torn record"), sentence).calling(
         "Util.readTxnBytes",
         "",
