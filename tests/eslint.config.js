@@ -5,7 +5,7 @@ import globals from "globals";
 
 export default [
   // Build output.
-  { ignores: ["**/dist/", "**/target/"] },
+  { ignores: ["dist/", "**/target/"] },
   js.configs.recommended,
   { files: ["www/**"], languageOptions: { globals: globals.browser } },
   // index.html loads it as a classic script.

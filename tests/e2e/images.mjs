@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
-import { closeBox, followTutorial, openBox, openStep, played } from "./tutorial.mjs";
+import { closeBox, followTutorial, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
 /** The size that index.html states for a link's preview. */
@@ -60,7 +60,7 @@ async function animation(visitor, address) {
 
   const press = (action) => played(page, () => visitor.press(action));
   async function record(stages, box) {
-    if (box) await openBox(page, box);
+    if (box) await visitor.show(box);
     for (const [stage, milliseconds] of Object.entries(stages)) {
       await visitor.stage(stage);
       await inEachLanguage(page, async (suffix) => frames[`recovery${suffix}.gif`].push(await screenshot(page, clip)));

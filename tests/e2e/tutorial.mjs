@@ -28,12 +28,6 @@ export async function played(page, start) {
   await page.locator(".play-stages[data-over=true]").waitFor({ timeout: PATIENCE_MS });
 }
 
-/** Opens a box of the server's picture by its title. */
-export async function openBox(page, name) {
-  await button(page.locator(".inside"), name).click();
-  await page.locator(".opened-box").waitFor();
-}
-
 export async function closeBox(page) {
   await page.keyboard.press("Escape");
   await page.locator(".opened-box").waitFor({ state: "detached" });
@@ -53,7 +47,7 @@ const ACTIONS = [
     return WITHOUT_STAGES.includes(name) ? click() : played(visitor.page, click);
   }],
   [/click the stage \*(.+?)\*/gi, (visitor, name) => visitor.stage(name)],
-  [/click the title \*(.+?)\*/gi, ({ page }, name) => openBox(page, name)],
+  [/click the title \*(.+?)\*/gi, (visitor, name) => visitor.show(name)],
   [/Press Escape/g, ({ page }) => closeBox(page)],
   [/type `(.+?)`/gi, async ({ page }, command) => {
     await page.locator("#prompt").fill(command);

@@ -10,7 +10,7 @@ use std::process::{Command, ExitCode};
 
 use crate::{Failure, site};
 
-/// These read data directories. The simulated servers do not depend on them.
+/// These read data directories. The crates `etcd` and `zookeeper` do not depend on them.
 const COLD_IN_BROWSER: [&str; 2] = ["etcd_datadir", "zookeeper_datadir"];
 
 /// Makes the builds of a command use this module, unless the user has chosen a compiler or a wrapper.

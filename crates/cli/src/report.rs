@@ -1,5 +1,5 @@
-//! The JSON output of `quorarium run --json`. The field names are a stable interface, documented in the CLI reference
-//! in this crate.
+//! The JSON output of `quorarium run --json`. The field names are a stable interface, documented in
+//! `docs/reference/cli.md`.
 
 use std::collections::BTreeMap;
 
