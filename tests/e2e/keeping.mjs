@@ -1,7 +1,7 @@
 // Tests a session that is saved to a file and reopened, deleted while open, or stored by a newer release.
 
 import { readFile } from "node:fs/promises";
-import { Visitor, bystander, inWindow, same, until } from "./harness.mjs";
+import { Visitor, bystander, inWindow, moment, same, until } from "./harness.mjs";
 import { accessible, fits, picture, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
@@ -66,7 +66,38 @@ async function isSaved(visitor, name = "My cluster") {
 
 const rows = (page) => page.locator(".sessions-card li").count();
 
+/** Acts as a busy browser: Yew finds its time used up and puts off its render, and due timers wait. Runs in the page. */
+function holdTimers() {
+  const [{ now }, { setTimeout }] = [Date, window];
+  let busyMs = 0;
+  window.dueTimers = [];
+  Date.now = () => now() + (busyMs += 20);
+  window.setTimeout = (work, ms) => (ms ? setTimeout(work, ms) : -window.dueTimers.push(work));
+  window.runFirstTimer = () => {
+    [Date.now, window.setTimeout] = [now, setTimeout];
+    window.dueTimers.shift()();
+  };
+}
+
 export const keeping = [
+  {
+    claim: "replies: a late reply to a new cluster does not close the list that was opened after it",
+    test: (place) =>
+      visit(place, async (visitor) => {
+        const { page } = visitor;
+        await visitor.hurry();
+        await isSaved(visitor);
+        await page.evaluate(holdTimers);
+        await chooseByKeys(page, "etcd, 3 servers");
+        // A script's request waits for no render, and the worker answers in order.
+        await visitor.state();
+        await page.evaluate(() => window.runFirstTimer());
+        await session(visitor, "Cluster 2");
+        await page.evaluate(() => window.dueTimers.forEach((work) => work()));
+        await moment(500);
+        same(await rows(page), 2, "rows of the list");
+      }),
+  },
   {
     claim: "another engine begins a session beside the one that is there, and each can be opened",
     test: (place) =>

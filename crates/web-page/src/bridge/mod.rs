@@ -99,6 +99,8 @@ struct Inner {
     delivered: Cell<Option<RunId>>,
     /// The run on the screen. Yew can put off a render, and a click can come first.
     shown: Cell<Option<RunId>>,
+    /// The replies that wait for that render, oldest first. Dropping a sender wakes its reply.
+    after_render: RefCell<Vec<oneshot::Sender<()>>>,
     tasks: Scope,
     next_id: Cell<RequestId>,
     replies: RefCell<Map<RequestId, oneshot::Sender<Result<Answer, Refusal>>>>,
@@ -131,6 +133,7 @@ impl Bridge {
             opened: Cell::new(None),
             delivered: Cell::new(None),
             shown: Cell::new(None),
+            after_render: RefCell::default(),
             tasks: Scope::default(),
             next_id: Cell::new(1),
             replies: RefCell::default(),
@@ -157,7 +160,7 @@ impl Bridge {
 
     /// Notes that the page has drawn what the handler has got.
     pub(crate) fn note_render(&self) {
-        self.inner.shown.set(self.inner.delivered.get());
+        self.inner.note_render();
     }
 
     fn target(&self) -> Target {
@@ -220,8 +223,8 @@ impl Bridge {
             let stopped = || Refusal::NotPossible { message: say!("the worker has stopped") };
             let result = reply.await.unwrap_or_else(|_| Err(stopped()));
             // A caller that has opened a run goes on with commands for that run.
-            while target.is_none() && inner.shown.get() != inner.delivered.get() {
-                yew::platform::time::sleep(std::time::Duration::ZERO).await;
+            if target.is_none() {
+                inner.rendered().await;
             }
             result
         })
@@ -239,7 +242,21 @@ impl Inner {
         self.newest.borrow_mut().picture = None;
         self.opened.set(None);
         self.delivered.set(None);
-        self.shown.set(None);
+        self.note_render();
+    }
+
+    fn note_render(&self) {
+        self.shown.set(self.delivered.get());
+        self.after_render.take();
+    }
+
+    /// Waits until the delivered run is on the screen. With a timer, a later reply could overtake the one that waits.
+    async fn rendered(&self) {
+        while self.shown.get() != self.delivered.get() {
+            let (wake, woken) = oneshot::channel();
+            self.after_render.borrow_mut().push(wake);
+            _ = woken.await;
+        }
     }
 
     /// Starts the worker and queues these commands for it.
