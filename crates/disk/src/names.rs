@@ -197,7 +197,8 @@ impl Disk {
         parents.into_iter().any(|(at, _)| self.resolve(&path[..at]) == Ok(inode))
     }
 
-    pub(crate) fn resolve(&self, path: &str) -> Result<FileId, DiskError> {
+    /// Returns the ID of the file or directory at `path`.
+    pub fn resolve(&self, path: &str) -> Result<FileId, DiskError> {
         let found = self.walk(path, |directory, name| directory.live.get(name).copied());
         found.map_or_else(|| self.resolve_with_error(path), Ok)
     }
@@ -229,7 +230,8 @@ impl Disk {
         Ok(at)
     }
 
-    fn parent(&self, path: &str) -> Result<(FileId, String), DiskError> {
+    /// Returns the directory and the name of the entry at `path`. Only the directory must exist.
+    pub fn parent(&self, path: &str) -> Result<(FileId, String), DiskError> {
         let name = components(path)?.next_back();
         let name = name.ok_or_else(|| DiskError::InvalidPath { path: path.into() })?;
         let end = path.trim_end_matches('/').len() - name.len();

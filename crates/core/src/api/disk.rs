@@ -1,9 +1,9 @@
 //! The virtual disk, with paths for names and fsyncs that block.
 
 use std::fmt;
-use std::sync::Arc;
 
 use super::error::require;
+use super::writer::{Claim, Target};
 use crate::Error;
 
 /// The default capacity, and the limit for a file's length. Holes are free, but `read` must allocate them.
@@ -13,6 +13,8 @@ pub(super) const BYTES_MAX: u64 = 1 << 30;
 ///
 /// A change survives a crash for certain only after a [`sync`](Disk::sync). Syncing a file covers its contents and length. Its
 /// name needs a sync of its directory. Clones share their pages, so they are cheap.
+///
+/// Changing, moving or removing the files of an open log or database closes its handle. See [`Error::Closed`].
 ///
 /// ```
 /// use quorarium_core::{Disk, Unsynced};
@@ -29,11 +31,11 @@ pub(super) const BYTES_MAX: u64 = 1 << 30;
 /// ```
 pub struct Disk {
     pub(crate) device: disk::Disk,
-    /// The paths of the open logs and databases.
-    pub(super) writers: Vec<Arc<str>>,
+    /// One for each open log or database.
+    pub(super) claims: Vec<Claim>,
     /// Tells the disk that an `IndexedDb` has stored from any other.
     #[cfg(all(feature = "indexed-db", target_arch = "wasm32"))]
-    pub(super) identity: Arc<()>,
+    pub(super) identity: std::sync::Arc<()>,
 }
 
 /// What a crash does to the unsynced changes. Each name, file length and 512-byte sector is one change.
@@ -78,9 +80,9 @@ impl Disk {
     pub(crate) fn on(device: disk::Disk) -> Disk {
         Disk {
             device,
-            writers: Vec::new(),
+            claims: Vec::new(),
             #[cfg(all(feature = "indexed-db", target_arch = "wasm32"))]
-            identity: Arc::default(),
+            identity: std::sync::Arc::default(),
         }
     }
 
@@ -122,34 +124,26 @@ impl Disk {
     /// Writes at `offset`. Creates the file if it is missing, and never shortens it.
     pub fn write(&mut self, path: &str, offset: u64, data: &[u8]) -> Result<(), Error> {
         check_len(offset.saturating_add(data.len() as u64))?;
-        let file =
-            if self.exists(path) { self.device.open(path) } else { self.device.create(path) };
-        self.device.write(file?, offset, data)?;
-        self.close(path);
-        Ok(())
+        if !self.exists(path) {
+            self.change([path], |device| device.create(path).map(drop))?;
+        }
+        self.change([path], |device| device.write(device.open(path)?, offset, data))
     }
 
     /// Truncates a file, or extends it with zeros.
     pub fn set_len(&mut self, path: &str, len: u64) -> Result<(), Error> {
         check_len(len)?;
-        self.device.set_len(self.device.open(path)?, len)?;
-        self.close(path);
-        Ok(())
+        self.change([path], |device| device.set_len(device.open(path)?, len))
     }
 
     /// Renames a file or directory atomically. It replaces a file or an empty directory.
     pub fn rename(&mut self, from: &str, to: &str) -> Result<(), Error> {
-        self.device.rename(from, to)?;
-        self.close(from);
-        self.close(to);
-        Ok(())
+        self.change([from, to], |device| device.rename(from, to))
     }
 
     /// Removes a file or an empty directory.
     pub fn remove(&mut self, path: &str) -> Result<(), Error> {
-        self.device.remove(path)?;
-        self.close(path);
-        Ok(())
+        self.change([path], |device| device.remove(path))
     }
 
     /// Makes the contents of a file, or the names in a directory, survive a crash.
@@ -174,7 +168,7 @@ impl Disk {
             bits = bits.rotate_right(1);
             survives
         });
-        self.writers.clear();
+        self.claims.clear();
     }
 
     /// Lets this many more changes and syncs succeed. Later ones fail with [`Error::PowerLost`], until [`Disk::crash`].
@@ -182,23 +176,20 @@ impl Disk {
         self.device.arm_crash(operations.saturating_add(1));
     }
 
-    /// Closes the logs and databases that a change to this path affects.
-    fn close(&mut self, path: &str) {
-        let extension = path.rsplit('.').next();
-        self.writers.retain(|open| {
-            let [segments, snapshots] = super::recovery::folders(open);
-            let is_segment = is_within(path, &segments) && extension != Some("broken");
-            let is_snapshot = is_within(path, &snapshots) && extension == Some("snap");
-            !(is_within(open, path) || path == snapshots || is_segment || is_snapshot)
-        });
+    /// Runs one operation on these paths. If it succeeds, closes the logs and databases that it affects.
+    fn change<const PATHS: usize>(
+        &mut self,
+        paths: [&str; PATHS],
+        operation: impl FnOnce(&mut disk::Disk) -> Result<(), disk::DiskError>,
+    ) -> Result<(), Error> {
+        let targets = paths.map(|path| Target::at(&self.device, path));
+        operation(&mut self.device)?;
+        self.claims.retain(|claim| !targets.iter().flatten().any(|it| claim.depends_on(it)));
+        Ok(())
     }
 }
 
-fn is_within(path: &str, directory: &str) -> bool {
-    path.strip_prefix(directory).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-}
-
-/// Returns the directory and the name of a log or database. Each has only one spelling, so that it has only one writer.
+/// Returns the directory and the name of a log or database. The path must be plain, because other names extend it.
 pub(super) fn split(path: &str) -> Result<(&str, &str), Error> {
     let is_plain = |names: &str| names.split('/').all(|name| !["", ".", ".."].contains(&name));
     let is_valid = path.strip_prefix('/').is_some_and(is_plain);

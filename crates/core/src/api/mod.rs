@@ -10,6 +10,7 @@ pub(crate) mod error;
 #[cfg(all(feature = "indexed-db", target_arch = "wasm32"))]
 pub(crate) mod indexed_db;
 mod recovery;
+mod reserved;
 pub(crate) mod store;
 pub(crate) mod wal;
 mod writer;

@@ -2,9 +2,10 @@
 
 use prost::Message as _;
 
+use super::reserved;
 use crate::proto::walpb;
 use crate::snap::{self, SnapName};
-use crate::wal::{self, Decoder, RecordKind, Segment, SnapshotMark, WalOptions};
+use crate::wal::{self, Decoder, RecordKind, Segment, SegmentName, SnapshotMark, WalOptions};
 use crate::{Disk, Error, Recovered};
 
 /// The folders of the segments and of the snapshots.
@@ -20,10 +21,12 @@ pub(super) fn recover(
     let [segments, snapshots] = folders(directory);
     // Opening the WAL syncs its parents, which makes this directory durable too.
     disk.create_dir(&snapshots)?;
+    reserved::check_files(disk, directory)?;
     if !disk.exists(&segments) {
         if disk.list(&snapshots)?.iter().any(|name| SnapName::parse(name).is_some()) {
             return Err(Error::damaged(&segments, "is missing, but there are snapshots"));
         }
+        reserved::check_temporary_folder(disk, &segments)?;
         wal::Wal::create(&mut disk.device, &segments, b"", options)?.wait(&mut disk.device)?;
     }
     let marks = wal::Wal::snapshots(&disk.device, &segments)?;
@@ -40,8 +43,24 @@ pub(super) fn recover(
             }
             (replayed, _) => replayed?,
         };
+    sync_files(disk, &segments, |name| SegmentName::parse(name).is_some())?;
+    sync_files(disk, &snapshots, |name| SnapName::parse(name).is_some())?;
     let repairs = broken.iter().map(ToString::to_string).chain(cut).collect();
     Ok((log, Recovered { snapshot, entries, hard_state, repairs }))
+}
+
+/// The caller may have copied the log here without a sync, and each later save depends on all of its files.
+fn sync_files(disk: &mut Disk, folder: &str, is_used: fn(&str) -> bool) -> Result<(), Error> {
+    for entry in disk.device.list(folder)?.into_iter().filter(|entry| is_used(&entry.name)) {
+        let path = format!("{folder}/{}", entry.name);
+        if !disk.device.is_durable(entry.file, 0..entry.len) {
+            disk.sync(&path)?;
+        }
+        if !disk.device.is_name_durable(&path) {
+            disk.sync(folder)?;
+        }
+    }
+    Ok(())
 }
 
 fn replay(

@@ -79,6 +79,9 @@ pub struct Recovered {
 impl Wal {
     /// Opens and replays the log in a directory, or creates it. Segments have 1 MiB.
     ///
+    /// The names `wal`, `wal.tmp` and `snap/*.snap` in the directory are reserved. If the log would delete a database
+    /// there, or any other data in `wal.tmp`, the call returns [`Error::Invalid`].
+    ///
     /// A torn record ends the log, and a wrong checksum is [`Error::Damaged`]. The format has etcd's limits:
     ///
     /// - Damage in the last segment can look torn if it changes a length, or if the record has a sector of zeros. See
