@@ -94,6 +94,11 @@ impl Disk {
         }
     }
 
+    /// Returns the capacity in bytes.
+    pub fn capacity(&self) -> u64 {
+        self.capacity_bytes
+    }
+
     /// Changes the capacity. Pages above it stay.
     pub fn set_capacity(&mut self, bytes: u64) {
         self.capacity_bytes = bytes;

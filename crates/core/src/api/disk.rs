@@ -72,7 +72,10 @@ impl Disk {
         Disk::on(disk::Disk::new(bytes))
     }
 
-    /// Changes the capacity. A checkpoint, a compaction and a recovery need room before they free any.
+    /// Changes the capacity. A [`Store`](crate::Store) needs room to compact or defragment.
+    ///
+    /// A [`Wal`](crate::Wal) may exceed the capacity while it recovers or saves a snapshot. Only its `.broken` files,
+    /// and what a crash during those calls leaves, can stay above the capacity.
     pub fn set_capacity(&mut self, bytes: u64) {
         self.device.set_capacity(bytes);
     }

@@ -11,9 +11,10 @@ pub(crate) mod error;
 pub(crate) mod indexed_db;
 mod recovery;
 mod reserved;
+mod space;
 pub(crate) mod store;
 pub(crate) mod wal;
 mod writer;
 
-/// The limit for an entry or a value. A torn WAL record of 10 MiB would look like damage.
+/// The limit for a value or an appended entry. Its WAL record stays below 10 MiB, which every etcd release reads.
 const VALUE_BYTES_MAX: usize = 8 << 20;

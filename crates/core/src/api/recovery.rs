@@ -2,7 +2,7 @@
 
 use prost::Message as _;
 
-use super::reserved;
+use super::{reserved, space};
 use crate::proto::walpb;
 use crate::snap::{self, SnapName};
 use crate::wal::{self, Decoder, RecordKind, Segment, SegmentName, SnapshotMark, WalOptions};
@@ -29,6 +29,24 @@ pub(super) fn recover(
         reserved::check_temporary_folder(disk, &segments)?;
         wal::Wal::create(&mut disk.device, &segments, b"", options)?.wait(&mut disk.device)?;
     }
+    let is_short = space::is_short(disk, directory, 0)?;
+    space::with_reserve(disk, |disk| {
+        let (mut log, recovered) = repair_and_replay(disk, directory, options)?;
+        // A crash may have kept a snapshot from freeing its space. Without a new entry, no later snapshot could.
+        let snapshot = recovered.snapshot.as_ref().filter(|it| is_short && !it.is_empty());
+        if let Some(snapshot) = snapshot {
+            log = space::shrink(disk, directory, &SnapshotMark::of(snapshot), options)?;
+        }
+        Ok((log, recovered))
+    })
+}
+
+fn repair_and_replay(
+    disk: &mut Disk,
+    directory: &str,
+    options: WalOptions,
+) -> Result<(wal::Wal, Recovered), Error> {
+    let [segments, snapshots] = folders(directory);
     let marks = wal::Wal::snapshots(&disk.device, &segments)?;
     let snap::Loaded { snapshot, broken } =
         snap::load_newest(&mut disk.device, &snapshots, &marks)?;
@@ -63,7 +81,8 @@ fn sync_files(disk: &mut Disk, folder: &str, is_used: fn(&str) -> bool) -> Resul
     Ok(())
 }
 
-fn replay(
+/// Opens the segments for appending.
+pub(super) fn replay(
     disk: &mut Disk,
     segments: &str,
     from: &SnapshotMark,

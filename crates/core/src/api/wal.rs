@@ -1,15 +1,16 @@
 //! The WAL and its snapshot files as one log. It rejects a save that recovery could not read back.
 
-use raft::{Entry, HardState, Snapshot};
+use raft::{Entry, EntryType, HardState, Snapshot, SnapshotMetadata};
 
 use super::VALUE_BYTES_MAX;
 use super::change::copy;
 use super::disk::BYTES_MAX;
 use super::error::require;
 use super::recovery::{folders, recover};
+use super::space;
 use super::writer::Writer;
-use crate::snap::{SaveFile, SnapName};
-use crate::wal::{self, SegmentName, SnapshotMark, WalOptions};
+use crate::snap::SaveFile;
+use crate::wal::{self, SnapshotMark, WalOptions};
 use crate::{Disk, Error};
 
 /// Only whole segments are purged, and etcd's 64 MB would take a lot of a browser's memory.
@@ -33,6 +34,7 @@ const SEGMENT_BYTES: u64 = 1 << 20;
 /// disk.crash(Unsynced::Lost);
 ///
 /// let (_, recovered) = Wal::open(&mut disk, "/log")?;
+/// assert!(recovered.repairs.is_empty());
 /// assert_eq!(recovered.snapshot.unwrap().data, "sum 3");
 /// assert_eq!(recovered.entries[0].data, "add 4");
 /// # Ok::<(), quorarium_core::Error>(())
@@ -41,9 +43,23 @@ const SEGMENT_BYTES: u64 = 1 << 20;
 pub struct Wal {
     log: wal::Wal,
     writer: Writer,
-    snapshot: SnapshotMark,
-    /// The term of each entry after the snapshot.
-    terms: Vec<u64>,
+    options: WalOptions,
+    snapshot: SnapshotMetadata,
+    /// The entries after the snapshot.
+    entries: Vec<Outline>,
+}
+
+/// What the log remembers of an entry.
+#[derive(Debug)]
+struct Outline {
+    term: u64,
+    changes_members: bool,
+}
+
+impl Outline {
+    fn of(entry: &Entry) -> Outline {
+        Outline { term: entry.term, changes_members: entry.entry_type != EntryType::Normal }
+    }
 }
 
 /// What [`Wal::open`] has found.
@@ -77,6 +93,9 @@ pub struct Recovered {
 }
 
 impl Wal {
+    /// The limit for an entry's data in [`Wal::save`], 255 MiB. Raft has no limit, so check it before you propose.
+    pub const ENTRY_BYTES_MAX: usize = 255 << 20;
+
     /// Opens and replays the log in a directory, or creates it. Segments have 1 MiB.
     ///
     /// The names `wal`, `wal.tmp` and `snap/*.snap` in the directory are reserved. If the log would delete a database
@@ -103,33 +122,45 @@ impl Wal {
         let options = WalOptions { segment_bytes, ..WalOptions::default() };
         let (writer, (log, recovered)) =
             Writer::open(disk, directory, |disk| recover(disk, directory, options))?;
-        let snapshot = recovered.snapshot.as_ref().map(SnapshotMark::of).unwrap_or_default();
-        let terms = recovered.entries.iter().map(|entry| entry.term).collect();
-        Ok((Wal { log, writer, snapshot, terms }, recovered))
+        let snapshot =
+            recovered.snapshot.as_ref().map(|it| it.metadata.clone()).unwrap_or_default();
+        let entries = recovered.entries.iter().map(Outline::of).collect();
+        Ok((Wal { log, writer, options, snapshot, entries }, recovered))
     }
 
     /// The index of the last entry or snapshot, or 0.
     pub fn last_index(&self) -> u64 {
-        self.snapshot.index + self.terms.len() as u64
+        self.snapshot.index + self.entries.len() as u64
     }
 
     /// Appends an entry of at most 8 MiB, and returns its index. The first index is 1.
     pub fn append(&mut self, disk: &mut Disk, data: impl AsRef<[u8]>) -> Result<u64, Error> {
+        require(data.as_ref().len() <= VALUE_BYTES_MAX, "an entry has at most 8 MiB")?;
         let (index, term) = (self.last_index() + 1, self.last_term());
         self.save(disk, &[Entry { index, term, data: copy(data), ..Entry::default() }], None)?;
         Ok(index)
     }
 
     /// Saves `state` as a snapshot that replaces all entries. There must be an entry since the last snapshot.
+    ///
+    /// All entries count as committed. The snapshot keeps the members of the last snapshot, so the call returns
+    /// [`Error::Invalid`] if an entry changes them.
     pub fn checkpoint(&mut self, disk: &mut Disk, state: impl AsRef<[u8]>) -> Result<(), Error> {
-        require(!self.terms.is_empty(), "there is no new entry for a checkpoint")?;
-        let mut snapshot = Snapshot { data: copy(state), ..Snapshot::default() };
+        require(!self.entries.is_empty(), "there is no new entry for a checkpoint")?;
+        require(
+            !self.entries.iter().any(|entry| entry.changes_members),
+            "a checkpoint would lose a configuration change: use save_snapshot",
+        )?;
+        let mut snapshot = Snapshot { data: copy(state), metadata: self.snapshot.clone() };
         (snapshot.metadata.index, snapshot.metadata.term) = (self.last_index(), self.last_term());
         self.save_snapshot(disk, &snapshot)
     }
 
     /// Saves consecutive entries and then the hard state. The entries replace those from their first index on, which must be
     /// uncommitted. A crash during the call can keep the first few.
+    ///
+    /// An entry above 8 MiB costs a second fsync. etcd up to 3.5.4 cannot read an entry of 10 MiB. After an error, drop
+    /// the Raft node and start again from [`Wal::open`], because its `Ready` is unfinished.
     pub fn save(
         &mut self,
         disk: &mut Disk,
@@ -139,47 +170,48 @@ impl Wal {
         let first = entries.first().map_or(self.last_index() + 1, |entry| entry.index);
         self.check(first, entries, hard_state)?;
         self.writer.write(disk, |disk| save(&mut self.log, disk, entries, hard_state))?;
-        self.terms.truncate(self.position(first));
-        self.terms.extend(entries.iter().map(|entry| entry.term));
+        self.entries.truncate(self.position(first));
+        self.entries.extend(entries.iter().map(Outline::of));
         Ok(())
     }
 
     /// Saves a snapshot of committed entries, and purges the segments and snapshots that it replaces. The later entries
     /// stay only if the log has the snapshot's index and term, as in Raft.
+    ///
+    /// The call works on a full disk if the snapshot fits in the space that it frees.
     pub fn save_snapshot(&mut self, disk: &mut Disk, snapshot: &Snapshot) -> Result<(), Error> {
         let (mark, state) = (SnapshotMark::of(snapshot), self.log.hard_state());
         let (index, last) = (mark.index, self.snapshot.index);
         require(index > last, format_args!("snapshot {index} is not after snapshot {last}"))?;
         require(index < 1 << 63, "an index is below 2^63")?;
         let at = self.position(index);
-        let is_in_log = self.terms.get(at) == Some(&mark.term);
+        let is_in_log = self.entries.get(at).is_some_and(|entry| entry.term == mark.term);
         require(
             is_in_log || index > state.commit,
             format_args!("committed entry {index} has another term"),
         )?;
 
-        // Recovery accepts a snapshot only after its file, its record, and a commit index that reaches it.
-        let vote = if mark.term > state.term { 0 } else { state.vote };
-        let state =
-            HardState { term: state.term.max(mark.term), vote, commit: state.commit.max(index) };
         self.writer.write(disk, |disk| {
-            let (device, [_, snapshots]) = (&mut disk.device, folders(self.writer.path()));
-            SaveFile::snap(device, &snapshots, snapshot)?.wait(device)?;
-            self.log.save_snapshot(device, &mark)?;
-            save(&mut self.log, disk, &[], Some(state))?;
-            self.log.release_to(index);
-            purge(disk, self.writer.path(), self.log.first_held(), index)
+            let directory = self.writer.path();
+            if !space::is_short(disk, directory, snapshot.data.len())? {
+                return install(&mut self.log, disk, directory, snapshot);
+            }
+            self.log = space::borrow_reserve(disk, |disk| {
+                install(&mut self.log.clone(), disk, directory, snapshot)?;
+                space::shrink(disk, directory, &mark, self.options)
+            })?;
+            Ok(())
         })?;
-        self.terms = if is_in_log { self.terms.split_off(at + 1) } else { Vec::new() };
-        self.snapshot = mark;
+        self.entries = if is_in_log { self.entries.split_off(at + 1) } else { Vec::new() };
+        self.snapshot = snapshot.metadata.clone();
         Ok(())
     }
 
     fn last_term(&self) -> u64 {
-        self.terms.last().copied().unwrap_or(self.snapshot.term.max(1))
+        self.entries.last().map_or(self.snapshot.term.max(1), |entry| entry.term)
     }
 
-    /// The place in `terms` of an index after the snapshot.
+    /// The place in `entries` of an index after the snapshot.
     fn position(&self, index: u64) -> usize {
         usize::try_from(index - self.snapshot.index - 1).unwrap_or(usize::MAX)
     }
@@ -190,7 +222,7 @@ impl Wal {
         require(first <= last + 1, format_args!("entry {first} does not follow entry {last}"))?;
         for (entry, index) in entries.iter().zip(first..) {
             require(entry.index == index, format_args!("entry {index} is missing"))?;
-            require(entry.data.len() <= VALUE_BYTES_MAX, "an entry has at most 8 MiB")?;
+            require(entry.data.len() <= Wal::ENTRY_BYTES_MAX, "an entry has at most 255 MiB")?;
         }
         let last = first + entries.len() as u64 - 1;
         require(
@@ -208,6 +240,10 @@ fn save(
     entries: &[Entry],
     state: Option<HardState>,
 ) -> Result<(), Error> {
+    // A torn record of 10 MiB would look like damage.
+    if entries.iter().any(|entry| entry.data.len() > VALUE_BYTES_MAX) {
+        log.stage(device, entries)?;
+    }
     log.save(device, entries, state.as_ref())?;
     // etcd does not sync a new commit index.
     if entries.is_empty() && state.is_some() {
@@ -218,21 +254,22 @@ fn save(
     Ok(())
 }
 
-fn purge(disk: &mut Disk, directory: &str, first: SegmentName, index: u64) -> Result<(), Error> {
-    let [segments, snapshots] = folders(directory);
-    for name in disk.list(&segments)? {
-        if SegmentName::parse(&name).is_some_and(|name| name < first) {
-            // A gap between segments would break the checksum chain, so each removal is synced before the next.
-            disk.device.remove(&format!("{segments}/{name}"))?;
-            disk.sync(&segments)?;
-        }
-    }
-    for name in disk.list(&snapshots)? {
-        if SnapName::parse(&name).is_some_and(|name| name.index < index) {
-            disk.device.remove(&format!("{snapshots}/{name}"))?;
-        }
-    }
-    disk.sync(&snapshots)
+/// Recovery accepts a snapshot only after its file, its record, and a commit index that reaches it.
+fn install(
+    log: &mut wal::Wal,
+    disk: &mut Disk,
+    directory: &str,
+    snapshot: &Snapshot,
+) -> Result<(), Error> {
+    let (mark, HardState { term, vote, commit }) = (SnapshotMark::of(snapshot), log.hard_state());
+    let vote = if mark.term > term { 0 } else { vote };
+    let state = HardState { term: term.max(mark.term), vote, commit: commit.max(mark.index) };
+    let (device, [_, snapshots]) = (&mut disk.device, folders(directory));
+    SaveFile::snap(device, &snapshots, snapshot)?.wait(device)?;
+    log.save_snapshot(device, &mark)?;
+    save(log, disk, &[], Some(state))?;
+    log.release_to(mark.index);
+    space::purge(disk, directory, log.first_held(), mark.index)
 }
 
 #[cfg(test)]

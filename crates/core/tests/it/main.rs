@@ -6,6 +6,7 @@
 )]
 
 mod crash_test;
+mod full_disk;
 mod handles;
 mod store;
 mod wal;

@@ -1,6 +1,6 @@
 //! `Wal` under crashes, damage and misuse.
 
-use quorarium_core::raft::{Entry, HardState, Snapshot};
+use quorarium_core::raft::{ConfState, Entry, EntryType, HardState, Snapshot};
 use quorarium_core::wal::{ReadMode, Segment, SegmentName, SnapshotMark, WalError, replay};
 use quorarium_core::{Disk, Error, Recovered, Store, Unsynced, Wal, crash_test};
 
@@ -111,7 +111,9 @@ fn wal_rejects_what_it_could_not_read_back() -> Result<(), Error> {
     let (mut wal, _) = open(disk)?;
     let commit = |commit| Some(HardState { term: 1, vote: 1, commit });
     wal.save(disk, &entries(1, 1..=3), commit(2))?;
+    let data = vec![0; Wal::ENTRY_BYTES_MAX + 1].into();
     for result in [
+        wal.save(disk, &[Entry { term: 1, index: 4, data, ..Entry::default() }], None),
         wal.save(disk, &entries(1, [5]), None),
         wal.save(disk, &entries(1, [4, 6]), None),
         wal.save(disk, &entries(2, [2]), None),
@@ -179,7 +181,7 @@ fn wal_keeps_the_bytes_that_it_cuts_off_through_any_crash() -> Result<(), Error>
 }
 
 #[test]
-fn wal_recovers_beside_a_store_on_a_mostly_full_disk() -> Result<(), Error> {
+fn wal_recovers_beside_a_store_on_a_full_disk() -> Result<(), Error> {
     let disk = &mut Disk::with_capacity(200_000);
     Store::open(disk, "/member/snap/db")?;
     let (mut wal, _) = Wal::open(disk, "/member")?;
@@ -188,9 +190,10 @@ fn wal_recovers_beside_a_store_on_a_mostly_full_disk() -> Result<(), Error> {
     assert_eq!(wal.append(disk, [7; 2000]), Err(Error::PowerLost));
     disk.crash(Unsynced::Torn(1));
     disk.set_capacity(disk.used_bytes());
-    assert_eq!(Wal::open(disk, "/member").err(), Some(Error::NoSpace));
-    disk.set_capacity(200_000);
-    assert_eq!(Wal::open(disk, "/member")?.0.last_index(), 1);
+    let (wal, found) = Wal::open(disk, "/member")?;
+    assert_eq!((wal.last_index(), found.repairs.len()), (1, 1));
+    assert!(disk.exists("/member/wal/0000000000000000-0000000000000000.wal.1.broken"));
+    assert_eq!(disk.write("/other", 0, b"still full"), Err(Error::NoSpace));
     Ok(())
 }
 
@@ -224,5 +227,66 @@ fn wal_closes_when_a_segment_changes_and_refuses_one_without_its_header() -> Res
             assert!(matches!(open(disk), Err(Error::Damaged(_))), "{disk:?}");
         }
     }
+    Ok(())
+}
+
+#[test]
+fn wal_keeps_the_members_in_a_checkpoint() -> Result<(), Error> {
+    let (disk, mut first) = (&mut Disk::new(), snapshot(1, 4));
+    first.metadata.conf_state = ConfState::of_voters(vec![1, 2, 3]);
+    let (mut wal, mut found);
+    (wal, _) = open(disk)?;
+    wal.save_snapshot(disk, &first)?;
+    for _ in 0..2 {
+        wal.append(disk, "entry")?;
+        wal.checkpoint(disk, "state")?;
+        (wal, found) = open(disk)?;
+        assert_eq!(found.snapshot.unwrap().metadata.conf_state, first.metadata.conf_state);
+    }
+    Ok(())
+}
+
+#[test]
+fn wal_rejects_a_checkpoint_over_a_configuration_change() -> Result<(), Error> {
+    let (disk, mut log) = (&mut Disk::new(), entries(1, 1..=3));
+    log[1].entry_type = EntryType::ConfChangeV2;
+    let (mut wal, _) = open(disk)?;
+    wal.save(disk, &log, None)?;
+    assert!(matches!(wal.checkpoint(disk, ""), Err(Error::Invalid(_))));
+    let (mut wal, _) = open(disk)?;
+    assert!(matches!(wal.checkpoint(disk, ""), Err(Error::Invalid(_))));
+    wal.save(disk, &entries(2, [2]), None)?;
+    wal.checkpoint(disk, "")
+}
+
+#[test]
+fn wal_saves_a_large_proposal_whole_or_not_at_all() -> Result<(), Error> {
+    let mut log = entries(1, 1..=3);
+    log[1].data = vec![7; 10 << 20].into();
+    for operations in 0.. {
+        let mut disk = Disk::new();
+        let (mut wal, _) = open(&mut disk)?;
+        disk.lose_power_after(operations);
+        let saved = wal.save(&mut disk, &log, Some(HardState { term: 1, vote: 1, commit: 3 }));
+        for unsynced in [Unsynced::Lost, Unsynced::Torn(!1), Unsynced::Torn(0xff)] {
+            let mut disk = disk.clone();
+            disk.crash(unsynced);
+            let found = open(&mut disk)?.1.entries;
+            assert!(found == log || saved.is_err() && found.is_empty(), "{operations}");
+        }
+        if saved != Err(Error::PowerLost) {
+            return saved;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+#[ignore = "long tier: copies 255 MiB several times"]
+fn wal_reads_its_largest_entry_back() -> Result<(), Error> {
+    let (disk, mut log) = (&mut Disk::new(), entries(1, [1]));
+    log[0].data = vec![7; Wal::ENTRY_BYTES_MAX].into();
+    open(disk)?.0.save(disk, &log, None)?;
+    assert!(open(disk)?.1.entries.iter().eq(&log));
     Ok(())
 }

@@ -3,7 +3,7 @@
 use disk::{Disk, PAGE_BYTES, Purpose, Ticket};
 
 use super::{Save, SaveId, Unsaved, Wal};
-use crate::wal::{SnapshotMark, WalError, WalEvent};
+use crate::wal::{Encoder, SnapshotMark, WalError, WalEvent};
 
 /// The approximate overhead of a record, excluding its data.
 const FRAME_BYTES: usize = 64;
@@ -50,6 +50,24 @@ impl Wal {
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         self.settle();
         Ok(())
+    }
+
+    /// Writes and syncs the entries of the next save without their first frame header, so that a replay still ends
+    /// before them. The save then adds that header within one sector, and no crash can tear its entries. The WAL must
+    /// be idle and unbuffered.
+    pub(crate) fn stage(
+        &mut self,
+        disk: &mut Disk,
+        entries: &[raft::Entry],
+    ) -> Result<(), WalError> {
+        let (mut encoder, mut frames) = (Encoder::new(self.encoder.crc()), Vec::new());
+        for entry in entries {
+            encoder.entry(entry, &mut frames);
+        }
+        let Some((header, rest)) = frames.split_first_chunk::<8>() else { return Ok(()) };
+        disk.write(self.file, self.end + header.len() as u64, rest)?;
+        self.sync(disk)?;
+        self.wait(disk)
     }
 
     pub(super) fn write_snapshot(
