@@ -31,6 +31,7 @@ pub struct Server {
     pub keys: BTreeMap<String, String>,
     applied: u64,
     snapshot_index: u64,
+    has_failed: bool,
     /// What has happened since the caller last looked.
     pub events: Vec<String>,
 }
@@ -55,16 +56,36 @@ impl Server {
         let config = Config { applied: index, pre_vote: true, ..Config::new(id) };
         // The ID seeds the random timeouts, so that they differ between the servers.
         let node = RawNode::new(config, storage, ElectionTimeouts::new(id))?;
-        Ok(Server { node, wal, keys, applied: index, snapshot_index: index, events })
+        Ok(Server {
+            node,
+            wal,
+            keys,
+            applied: index,
+            snapshot_index: index,
+            has_failed: false,
+            events,
+        })
     }
 
     /// Proposes a write. It appears in `keys` once it is committed.
     pub fn propose(&mut self, key: &str, value: &str) -> Result<(), Failure> {
-        Ok(self.node.propose(serde_json::to_vec(&(key, value))?)?)
+        let data = serde_json::to_vec(&(key, value))?;
+        if data.len() > Wal::ENTRY_BYTES_MAX {
+            return Err("the write is too large for the WAL".into());
+        }
+        Ok(self.node.propose(data)?)
     }
 
     /// Runs the Ready loop, and returns the messages to send. They may acknowledge entries, so the WAL comes first.
     pub fn work(&mut self, disk: &mut Disk) -> Result<Vec<Message>, Failure> {
+        // An error leaves its Ready unfinished, and Raft cannot continue without it.
+        if self.has_failed {
+            return Err("the server has failed: start it again".into());
+        }
+        self.handle_ready(disk).inspect_err(|_| self.has_failed = true)
+    }
+
+    fn handle_ready(&mut self, disk: &mut Disk) -> Result<Vec<Message>, Failure> {
         let mut messages = Vec::new();
         while self.node.has_ready() {
             let ready = self.node.ready()?;

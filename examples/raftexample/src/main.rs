@@ -206,6 +206,30 @@ mod tests {
     }
 
     #[test]
+    fn large_proposal_of_a_follower_reaches_every_server() -> Outcome {
+        let mut cluster = Cluster::on(vec![Disk::new(); 3]);
+        cluster.put("small")?;
+        let follows = |it: &&mut Server| it.node.basic_status().soft_state.role == Role::Follower;
+        cluster.servers().find(follows).unwrap().propose("large", &"x".repeat(8 << 20))?;
+        cluster.tick()?;
+        assert!(cluster.servers().all(|it| it.keys.contains_key("large")), "it is applied");
+        Ok(())
+    }
+
+    #[test]
+    fn failed_server_returns_errors_until_it_starts_again() -> Outcome {
+        let disk = &mut Disk::with_capacity(8192);
+        let mut server = Server::start(1, &[1], disk)?;
+        server.node.campaign()?;
+        server.work(disk)?;
+        for value in ["x".repeat(9000), "x".to_owned()] {
+            server.propose("key", &value)?;
+            assert!(server.work(disk).is_err(), "the first write does not fit");
+        }
+        Server::start(1, &[1], disk)?.work(disk).map(drop)
+    }
+
+    #[test]
     fn power_loss_that_loses_a_key_is_noticed() {
         let error = check(vec![Disk::new(); 3], &["k1".to_owned()]).unwrap_err();
         assert_eq!(error.to_string(), "k1 is lost", "empty disks have no keys");
