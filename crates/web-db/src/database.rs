@@ -24,8 +24,9 @@ use web_sys::{
 use super::error::StoreError;
 use super::keys::{bytes, js_key, key_of};
 use super::layout::{Key, SCHEMA, Store};
+use super::lock::Lock;
 use super::record::seal;
-use super::request::{Ended, answer, hear, listen, missing, refused, tell_once, teller};
+use super::request::{Ended, answer, answer_in_task, missing, refused};
 use super::slice::{Slice, Write};
 use super::stored::{Records, Writer};
 
@@ -59,37 +60,31 @@ impl Database {
     /// Opens the database, creating it if necessary.
     pub async fn open(name: &str, durability: Durability) -> Result<Self, StoreError> {
         let request = factory()?.open_with_u32(name, u32::from(SCHEMA)).map_err(missing)?;
-        let (tell, opened) = teller();
         let upgrade = Closure::<dyn FnMut()>::new({
             let request = request.clone();
             move || create_stores(&request)
         });
-        let blocked = Closure::<dyn FnMut()>::new({
-            let tell = tell.clone();
-            move || tell_once(&tell, Err(StoreError::Blocked))
-        });
         request.set_onupgradeneeded(Some(upgrade.as_ref().unchecked_ref()));
-        request.set_onblocked(Some(blocked.as_ref().unchecked_ref()));
-        let listeners = listen(&request, &tell);
-        let outcome = hear(opened).await;
-        drop((listeners, upgrade, blocked));
-        request.set_onupgradeneeded(None);
-        request.set_onblocked(None);
-        let connection: IdbDatabase = match outcome {
-            Ok(result) => result.unchecked_into(),
-            Err(StoreError::Aborted { message }) => return Err(StoreError::Missing { message }),
-            // Chromium reports blocked site data like a lost connection.
-            Err(closed @ StoreError::Closed) => {
-                return Err(StoreError::Missing { message: phrase::Say::say(&closed) });
-            }
-            Err(other) => return Err(other),
+        let connect = move |connection: JsValue| {
+            drop(upgrade);
+            Self::on(connection.unchecked_into(), durability)
         };
+        match answer_in_task(request, connect).await {
+            // Chromium reports blocked site data like a lost connection.
+            Err(StoreError::Aborted { message } | StoreError::Closed { message }) => {
+                Err(StoreError::Missing { message })
+            }
+            opened => opened,
+        }
+    }
+
+    fn on(connection: IdbDatabase, durability: Durability) -> Self {
         let let_go = Closure::<dyn FnMut()>::new({
             let connection = connection.clone();
             move || connection.close()
         });
         connection.set_onversionchange(Some(let_go.into_js_value().unchecked_ref()));
-        Ok(Self { connection, durability })
+        Self { connection, durability }
     }
 
     /// Becomes the writer by reading all records and incrementing the epoch in one transaction. Writes nothing if
@@ -103,7 +98,7 @@ impl Database {
         let records = read_all(&transaction).await?;
         let last = match &records.writer {
             Some(record) => Writer::decode(record).map_err(StoreError::from)?,
-            None => Writer::default(),
+            None => Writer { epoch: random_epoch(), slice: 0 },
         };
         let opened = open(&records)?;
         let writer = Writer { epoch: last.epoch + 1, ..last };
@@ -116,6 +111,13 @@ impl Database {
     pub async fn read(&self) -> Result<Records, StoreError> {
         let transaction = self.transaction("readonly", self.durability)?;
         read_all(&transaction).await
+    }
+
+    /// Checks the writer record as a slice does, and writes nothing.
+    pub async fn check(&self, expected: Writer) -> Result<(), StoreError> {
+        let request = request_writer(&self.transaction("readonly", self.durability)?)?;
+        answer(&request).await?;
+        judge(&request, expected)
     }
 
     /// Atomically updates or creates one record.
@@ -133,6 +135,7 @@ impl Database {
     }
 
     /// Starts a slice's transaction and issues all its requests before returning. The future resolves to the result.
+    /// Dropping it aborts the transaction, unless that is already committing.
     pub fn begin(
         &self,
         epoch: u64,
@@ -142,10 +145,7 @@ impl Database {
         async move {
             let (ended, check) = begun?;
             let outcome = ended.wait().await;
-            match check.verdict.borrow_mut().take() {
-                Some(refusal) => Err(refusal),
-                None => outcome,
-            }
+            check.verdict.borrow().clone().unwrap_or(Ok(())).and(outcome)
         }
     }
 
@@ -155,15 +155,9 @@ impl Database {
         let expected = Writer { epoch, slice: slice.number - 1 };
         let check = Check::of(&transaction, expected)?;
         let writer = Writer { slice: slice.number, ..expected };
-        let made =
-            slice.writes().iter().try_for_each(|write| make(&transaction, write)).and_then(|()| {
-                put(&store(&transaction, Store::Meta)?, Key::Writer, &seal(&writer.encode()))
-            });
-        if let Err(error) = made {
-            // Prevent the browser from auto-committing a partial slice.
-            let _ = transaction.abort();
-            return Err(error);
-        }
+        // An error drops `check`, which keeps the browser from committing a partial slice.
+        slice.writes().iter().try_for_each(|write| make(&transaction, write))?;
+        put(&store(&transaction, Store::Meta)?, Key::Writer, &seal(&writer.encode()))?;
         Ok((ended, check))
     }
 
@@ -191,14 +185,22 @@ impl Drop for Database {
     }
 }
 
-/// Deletes a database and everything in it.
+/// Deletes a database and everything in it. Waits until all of its connections have closed.
 pub async fn delete(name: &str) -> Result<(), StoreError> {
     let request = factory()?.delete_database(name).map_err(missing)?;
-    let (tell, deleted) = teller();
-    let listeners = listen(&request, &tell);
-    let outcome = hear(deleted).await;
-    drop(listeners);
-    outcome.map(|_| ())
+    answer(&request).await.map(drop)
+}
+
+/// Like [`delete`], but returns [`StoreError::Blocked`] if a connection stays open. The deletion remains queued, and any
+/// later request would wait behind it, so `lock` is held until the deletion ends.
+pub async fn delete_holding(name: &str, lock: Lock) -> Result<(), StoreError> {
+    answer_in_task(factory()?.delete_database(name).map_err(missing)?, |_| drop(lock)).await
+}
+
+/// Tells a new database from a deleted database of the same name, whose writer may still run.
+fn random_epoch() -> u64 {
+    // The bits of a number below 1 are less than 2^62, so increments cannot overflow.
+    js_sys::Math::random().to_bits()
 }
 
 /// The browser's IndexedDB.
@@ -223,29 +225,42 @@ fn create_stores(request: &IdbOpenDbRequest) {
 
 /// The first request of a slice's transaction, which checks the writer record.
 struct Check {
-    verdict: Rc<RefCell<Option<StoreError>>>,
+    transaction: IdbTransaction,
+    request: IdbRequest,
+    /// `None` until the record has arrived.
+    verdict: Rc<RefCell<Option<Result<(), StoreError>>>>,
     _answered: Closure<dyn FnMut()>,
+}
+
+impl Drop for Check {
+    fn drop(&mut self) {
+        self.request.set_onsuccess(None);
+        if self.verdict.borrow().is_none() {
+            // The browser would commit the slice unchecked. The call fails only if the transaction has already aborted.
+            let _ = self.transaction.abort();
+        }
+    }
 }
 
 impl Check {
     fn of(transaction: &IdbTransaction, expected: Writer) -> Result<Self, StoreError> {
-        let meta = store(transaction, Store::Meta)?;
-        let request = meta.get(&js_key(Key::Writer)).map_err(refused)?;
+        let request = request_writer(transaction)?;
         let verdict = Rc::new(RefCell::new(None));
         let answered = Closure::<dyn FnMut()>::new({
             let (request, transaction) = (request.clone(), transaction.clone());
             let verdict = Rc::clone(&verdict);
-            move || match judge(&request, expected) {
+            move || match verdict.borrow_mut().insert(judge(&request, expected)) {
                 Ok(()) => commit(&transaction),
-                Err(refusal) => {
-                    *verdict.borrow_mut() = Some(refusal);
-                    let _ = transaction.abort();
-                }
+                Err(_) => drop(transaction.abort()),
             }
         });
         request.set_onsuccess(Some(answered.as_ref().unchecked_ref()));
-        Ok(Self { verdict, _answered: answered })
+        Ok(Self { transaction: transaction.clone(), request, verdict, _answered: answered })
     }
+}
+
+fn request_writer(transaction: &IdbTransaction) -> Result<IdbRequest, StoreError> {
+    store(transaction, Store::Meta)?.get(&js_key(Key::Writer)).map_err(refused)
 }
 
 fn judge(request: &IdbRequest, expected: Writer) -> Result<(), StoreError> {

@@ -23,9 +23,12 @@ pub enum StoreError {
     /// Another connection is blocking the database.
     #[say("IndexedDB is blocked by another tab")]
     Blocked,
-    /// The browser closed the connection, as some browsers do for background tabs.
-    #[say("the browser closed IndexedDB")]
-    Closed,
+    /// The browser closed the connection, as some browsers do for background tabs, or had an internal error.
+    #[say("the browser closed IndexedDB: {message}")]
+    Closed {
+        /// The browser's error message.
+        message: Phrase,
+    },
     /// The user or the browser deleted the session.
     #[say("the saved cluster was deleted")]
     Deleted,

@@ -17,7 +17,7 @@ use web_sys::{AbortSignal, DomException};
 pub enum Ask {
     /// Succeed only if the lock is free.
     IfAvailable,
-    /// Wait a second. The browser needs a moment to release a lock that has just been dropped.
+    /// Wait a quarter of a second. The browser needs a moment to release a lock that has just been dropped.
     Briefly,
     /// Take the lock from its current holder.
     Steal,
@@ -26,6 +26,16 @@ pub enum Ask {
 /// A held lock, which is released on drop.
 pub struct Lock {
     release: Option<Function>,
+}
+
+impl Lock {
+    /// Takes the lock again if it is free. A page that the Back button restores may have lost its locks without notice.
+    pub async fn renew(&mut self, name: &str) {
+        let lock = acquire(name, Ask::IfAvailable, || {}).await;
+        if let Some(lock) = lock.filter(|lock| lock.release.is_some()) {
+            *self = lock;
+        }
+    }
 }
 
 impl Drop for Lock {
@@ -66,6 +76,19 @@ pub async fn acquire(name: &str, ask: Ask, on_stolen: impl FnOnce() + 'static) -
     heard.await.ok()?
 }
 
+/// Like [`acquire`], but waits a second for the lock.
+///
+/// On a busy thread, a timeout can overtake the grant, and the browser then needs a moment to take the lock back. The
+/// first request therefore has no timeout, and a long task spoils only one of the waits.
+pub async fn acquire_soon(name: &str) -> Option<Lock> {
+    for ask in std::iter::once(Ask::IfAvailable).chain([Ask::Briefly; 4]) {
+        if let Some(lock) = acquire(name, ask, || {}).await {
+            return Some(lock);
+        }
+    }
+    None
+}
+
 /// Returns the names of all locks held in this origin. Empty if the browser lacks Web Locks.
 pub async fn held() -> Vec<String> {
     let held = async || {
@@ -100,7 +123,7 @@ fn options(ask: Ask) -> Object {
     let options = Object::new();
     let (name, value) = match ask {
         Ask::IfAvailable => ("ifAvailable", JsValue::TRUE),
-        Ask::Briefly => ("signal", AbortSignal::timeout_with_u32(1000).into()),
+        Ask::Briefly => ("signal", AbortSignal::timeout_with_u32(250).into()),
         Ask::Steal => ("steal", JsValue::TRUE),
     };
     let _ = Reflect::set(&options, &name.into(), &value);

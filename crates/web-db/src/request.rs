@@ -1,4 +1,7 @@
 //! Wraps IndexedDB requests and transactions in futures, and converts their errors.
+//!
+//! Each future can be dropped at any time. A dropped closure throws if the browser calls it, so its owner first removes
+//! it from its event.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -6,9 +9,19 @@ use std::rc::Rc;
 use futures_channel::oneshot;
 use phrase::say;
 use wasm_bindgen::prelude::*;
-use web_sys::{DomException, IdbRequest, IdbTransaction};
+use wasm_bindgen_futures::spawn_local;
+use web_sys::{DomException, IdbOpenDbRequest, IdbRequest, IdbTransaction};
 
 use super::error::StoreError;
+
+/// How long a request may be blocked. A closed connection blocks it too, until its last transaction ends.
+const BLOCKED_MILLISECONDS: u32 = 1000;
+
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(js_name = setTimeout)]
+    fn set_timeout(callback: &JsValue, milliseconds: u32);
+}
 
 /// Listens for the end of a transaction.
 pub(super) struct Ended {
@@ -57,23 +70,21 @@ fn why_aborted(error: Option<DomException>) -> StoreError {
     }
 }
 
-pub(super) type Completion = Rc<RefCell<Option<oneshot::Sender<Result<JsValue, StoreError>>>>>;
+type Completion<T> = Rc<RefCell<Option<oneshot::Sender<Result<T, StoreError>>>>>;
 
-pub(super) fn teller() -> (Completion, oneshot::Receiver<Result<JsValue, StoreError>>) {
+fn teller<T>() -> (Completion<T>, oneshot::Receiver<Result<T, StoreError>>) {
     let (tell, heard) = oneshot::channel();
     (Rc::new(RefCell::new(Some(tell))), heard)
 }
 
-pub(super) fn tell_once(tell: &Completion, outcome: Result<JsValue, StoreError>) {
+fn tell_once<T>(tell: &Completion<T>, outcome: Result<T, StoreError>) {
     if let Some(tell) = tell.borrow_mut().take() {
         // The receiver may have been dropped.
         let _ = tell.send(outcome);
     }
 }
 
-pub(super) async fn hear(
-    heard: oneshot::Receiver<Result<JsValue, StoreError>>,
-) -> Result<JsValue, StoreError> {
+async fn hear<T>(heard: oneshot::Receiver<Result<T, StoreError>>) -> Result<T, StoreError> {
     heard
         .await
         .unwrap_or_else(|_| Err(StoreError::Aborted { message: say!("the request was dropped") }))
@@ -87,7 +98,33 @@ pub(super) async fn answer(request: &IdbRequest) -> Result<JsValue, StoreError> 
     outcome
 }
 
-pub(super) struct Listeners {
+/// Waits for a request that opens or deletes a database. Nothing can cancel such a request, so a task owns `finish`
+/// until the request ends. If this future was dropped, or has returned [`StoreError::Blocked`], the task drops the
+/// result of `finish`.
+pub(super) async fn answer_in_task<T: 'static>(
+    request: IdbOpenDbRequest,
+    finish: impl FnOnce(JsValue) -> T + 'static,
+) -> Result<T, StoreError> {
+    let (tell, heard) = teller();
+    let blocked = Closure::<dyn FnMut()>::new({
+        let tell = Rc::clone(&tell);
+        move || {
+            let tell = Rc::clone(&tell);
+            let give_up = Closure::once_into_js(move || tell_once(&tell, Err(StoreError::Blocked)));
+            set_timeout(&give_up, BLOCKED_MILLISECONDS);
+        }
+    });
+    spawn_local(async move {
+        request.set_onblocked(Some(blocked.as_ref().unchecked_ref()));
+        let outcome = answer(&request).await;
+        request.set_onblocked(None);
+        request.set_onupgradeneeded(None);
+        tell_once(&tell, outcome.map(finish));
+    });
+    hear(heard).await
+}
+
+struct Listeners {
     request: IdbRequest,
     _success: Closure<dyn FnMut()>,
     _error: Closure<dyn FnMut()>,
@@ -100,7 +137,7 @@ impl Drop for Listeners {
     }
 }
 
-pub(super) fn listen(request: &IdbRequest, tell: &Completion) -> Listeners {
+fn listen(request: &IdbRequest, tell: &Completion<JsValue>) -> Listeners {
     let success = Closure::<dyn FnMut()>::new({
         let (request, tell) = (request.clone(), Rc::clone(tell));
         move || tell_once(&tell, request.result().map_err(refused))
@@ -128,7 +165,7 @@ pub(super) fn refused(error: JsValue) -> StoreError {
     match name.as_deref() {
         Some("QuotaExceededError") => StoreError::Full { message },
         // WebKit reports a lost connection as `UnknownError`. Only a new connection helps then.
-        Some("InvalidStateError" | "UnknownError") => StoreError::Closed,
+        Some("InvalidStateError" | "UnknownError") => StoreError::Closed { message },
         Some("VersionError") => StoreError::Newer { message },
         _ => StoreError::Aborted { message },
     }

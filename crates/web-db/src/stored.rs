@@ -72,7 +72,7 @@ impl Records {
 /// The writer record, which fences off older writers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Writer {
-    /// Incremented each time the session is opened.
+    /// Starts at a random number, and is incremented each time a writer claims the session.
     pub epoch: u64,
     /// The last slice.
     pub slice: u64,

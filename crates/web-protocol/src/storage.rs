@@ -117,7 +117,7 @@ impl From<StoreError> for StorageStatus {
             StoreError::Damaged(_) => StorageStatus::Damaged { message },
             StoreError::Newer { .. } => StorageStatus::Newer { message },
             StoreError::Missing { .. } | StoreError::Blocked => StorageStatus::Missing { message },
-            StoreError::Closed
+            StoreError::Closed { .. }
             | StoreError::Deleted
             | StoreError::OutOfOrder { .. }
             | StoreError::Aborted { .. } => StorageStatus::Failing { message },

@@ -356,7 +356,7 @@ impl Shell {
         let (shell, number) = (Rc::clone(self), slice.number);
         spawn_local(async move {
             let outcome = ended.await;
-            if outcome == Err(StoreError::Closed) {
+            if matches!(outcome, Err(StoreError::Closed { .. })) {
                 shell.reopen().await;
             }
             if IS_DEAD.get() {

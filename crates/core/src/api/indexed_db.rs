@@ -1,7 +1,8 @@
 //! Stores one disk in the redo log of `web_db`, as a session with one node and an empty head.
 //!
 //! Opening an existing disk writes nothing, so it works with a full quota. Where the browser has no Web Locks, the slice
-//! numbers keep two writers apart: after the first has flushed, no slice of the second is in order.
+//! numbers keep two writers apart: after the first has flushed, no slice of the second is in order. A random epoch keeps
+//! the writer of a deleted disk out of a new disk with the same name.
 
 use std::fmt;
 use std::pin::Pin;
@@ -9,7 +10,7 @@ use std::sync::Arc;
 
 use disk::{FileId, PageKey};
 use web_db::database::{self, Database, Durability};
-use web_db::lock::{self, Ask, Lock};
+use web_db::lock::{self, Lock};
 use web_db::{
     Address, Backlog, Changes, Head, Key, Records, Source, StoreError, Stored, Writer, record,
 };
@@ -21,6 +22,12 @@ type Transaction = Pin<Box<dyn Future<Output = Result<(), StoreError>>>>;
 /// A [`Disk`] that is stored in IndexedDB, in the database `quorarium-core/NAME`. It needs the feature `indexed-db`.
 ///
 /// A reload, or dropping this value, is a power cut. The disk keeps what was synced before the last flush.
+///
+/// Each future can be dropped at any time. A dropped flush or deletion happens entirely or not at all.
+///
+/// A Web Lock keeps other tabs out. A page has none over plain HTTP, and may lose it while the user is on another page.
+/// Another tab can then open or delete the disk. The first handle to flush a change wins, and each flush of the other
+/// handle fails. A successful flush takes the lock again, so flush on `pageshow`.
 ///
 /// ```
 /// # async fn example() -> Result<(), quorarium_core::Error> {
@@ -42,7 +49,7 @@ pub struct IndexedDb {
     backlog: Backlog,
     /// It outlives a cancelled flush, because the next slice depends on its result.
     transaction: Option<Transaction>,
-    _lock: Lock,
+    lock: Lock,
 }
 
 impl IndexedDb {
@@ -57,22 +64,21 @@ impl IndexedDb {
             None => database.claim(load).await?,
         };
         let (stored, epoch) = (Arc::clone(&disk.identity), writer.epoch);
-        Ok(IndexedDb {
-            name,
-            disk,
-            stored,
-            database,
-            epoch,
-            backlog,
-            transaction: None,
-            _lock: lock,
-        })
+        Ok(IndexedDb { name, disk, stored, database, epoch, backlog, transaction: None, lock })
     }
 
     /// Deletes the disk with this name, unless it is open.
+    ///
+    /// If other code keeps its own connection to the database, waits a second and then returns [`Error::Unavailable`].
+    /// The browser still deletes the disk when that connection closes. Until then, the disk is [`Error::Locked`].
     pub async fn delete(name: &str) -> Result<(), Error> {
-        let (name, _lock) = lock(name).await?;
-        Ok(database::delete(&name).await?)
+        let (name, lock) = lock(name).await?;
+        match database::delete_holding(&name, lock).await {
+            Err(StoreError::Blocked) => Err(Error::Unavailable(format!(
+                "{name} has another connection: the browser deletes the disk when that closes"
+            ))),
+            deleted => Ok(deleted?),
+        }
     }
 
     /// The disk in memory. If you assign another disk, the next flush replaces the stored one.
@@ -89,10 +95,27 @@ impl IndexedDb {
         // If a cancelled flush has failed, this one repeats its changes.
         let _cancelled = self.finish().await;
         self.collect_changes();
-        if self.backlog.is_due() {
-            let slice = self.backlog.begin(&Pages(&self.disk.device));
-            self.transaction = Some(Box::pin(self.database.begin(self.epoch, &slice)));
+        match self.store().await {
+            // Some browsers close the connection of a background tab.
+            Err(StoreError::Closed { .. }) => {
+                self.database = Database::open(&self.name, Durability::Strict).await?;
+                self.store().await?;
+            }
+            stored => stored?,
         }
+        // A handle that can no longer write must not keep other tabs out, so this comes last.
+        self.lock.renew(&self.name).await;
+        Ok(())
+    }
+
+    /// Writes the backlog. If it is empty, checks that the last slice is still stored.
+    async fn store(&mut self) -> Result<(), StoreError> {
+        if !self.backlog.is_due() {
+            let writer = Writer { epoch: self.epoch, slice: self.backlog.next_number() - 1 };
+            return self.database.check(writer).await;
+        }
+        let slice = self.backlog.begin(&Pages(&self.disk.device));
+        self.transaction = Some(Box::pin(self.database.begin(self.epoch, &slice)));
         self.finish().await
     }
 
@@ -110,7 +133,7 @@ impl IndexedDb {
             .changed(Changes { pages: dirty.pages.iter().map(address).collect(), metadata });
     }
 
-    async fn finish(&mut self) -> Result<(), Error> {
+    async fn finish(&mut self) -> Result<(), StoreError> {
         let Some(transaction) = &mut self.transaction else { return Ok(()) };
         let outcome = transaction.await;
         self.transaction = None;
@@ -118,11 +141,7 @@ impl IndexedDb {
             Ok(()) => self.backlog.completed(self.backlog.next_number() - 1),
             Err(_) => self.backlog.failed(),
         }
-        // Some browsers close the connection of a background tab.
-        if outcome == Err(StoreError::Closed) {
-            self.database = Database::open(&self.name, Durability::Strict).await?;
-        }
-        Ok(outcome?)
+        outcome
     }
 }
 
@@ -135,7 +154,7 @@ impl fmt::Debug for IndexedDb {
 /// Returns the name of a disk's database, and its lock.
 async fn lock(name: &str) -> Result<(String, Lock), Error> {
     let name = format!("quorarium-core/{name}");
-    let lock = lock::acquire(&name, Ask::Briefly, || {}).await.ok_or(Error::Locked)?;
+    let lock = lock::acquire_soon(&name).await.ok_or(Error::Locked)?;
     Ok((name, lock))
 }
 
@@ -198,7 +217,7 @@ impl From<StoreError> for Error {
             StoreError::Newer { .. } => {
                 Error::Unavailable("a newer version has stored the disk".to_owned())
             }
-            StoreError::Missing { .. } | StoreError::Closed | StoreError::Aborted { .. } => {
+            StoreError::Missing { .. } | StoreError::Closed { .. } | StoreError::Aborted { .. } => {
                 Error::Unavailable(error.to_string())
             }
         }

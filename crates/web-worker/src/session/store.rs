@@ -65,12 +65,14 @@ impl Session {
         match error {
             StoreError::Lost { .. } => return self.go_on_in_memory(MemoryReason::TakenOver),
             StoreError::Deleted => return self.go_on_in_memory(MemoryReason::Deleted),
-            StoreError::Closed | StoreError::Aborted { .. } | StoreError::OutOfOrder { .. }
+            StoreError::Closed { .. }
+            | StoreError::Aborted { .. }
+            | StoreError::OutOfOrder { .. }
                 if self.failures < TRIES =>
             {
                 return;
             }
-            StoreError::Closed
+            StoreError::Closed { .. }
             | StoreError::Aborted { .. }
             | StoreError::OutOfOrder { .. }
             | StoreError::Missing { .. }
