@@ -9,13 +9,21 @@ use raftexample::Server;
 use wasm_bindgen_test::wasm_bindgen_test;
 use web_store::database::{Database, Durability};
 
-fn save(disk: &mut Disk, path: &str) -> Result<(), Error> {
+pub(crate) fn save(disk: &mut Disk, path: &str) -> Result<(), Error> {
     disk.write(path, 0, b"synced")?;
     disk.sync(path)?;
     disk.sync("/")
 }
 
-async fn names(name: &str) -> Result<Vec<String>, Error> {
+/// Opens a disk, and stores one more file in it.
+pub(crate) async fn with_file(name: &str, path: &str) -> Result<IndexedDb, Error> {
+    let mut db = IndexedDb::open(name).await?;
+    save(db.disk(), path)?;
+    db.flush().await?;
+    Ok(db)
+}
+
+pub(crate) async fn names(name: &str) -> Result<Vec<String>, Error> {
     IndexedDb::open(name).await?.disk().list("/")
 }
 

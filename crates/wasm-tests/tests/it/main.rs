@@ -4,9 +4,13 @@
 //! app's binaries.
 #![cfg(target_arch = "wasm32")]
 
+mod browser;
+mod cancelled;
 #[path = "../../../sim/tests/determinism.rs"]
 mod determinism;
+mod disturbed;
 mod indexed_db;
+mod released;
 mod store;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);

@@ -292,7 +292,7 @@ async fn a_deleted_database_is_let_go_and_refuses_further_slices() {
     let database = a_session("let-go").await;
     delete("let-go").await.expect("the open connection does not block it");
     let slice = next(&mut Backlog::fresh(1, 3), 9, 0..3);
-    assert_eq!(database.begin(1, &slice).await, Err(StoreError::Closed));
+    assert!(matches!(database.begin(1, &slice).await, Err(StoreError::Closed { .. })));
     let again = open("let-go").await;
     assert_eq!(again.begin(1, &slice).await, Err(StoreError::Deleted));
 }
