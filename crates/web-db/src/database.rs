@@ -191,8 +191,8 @@ pub async fn delete(name: &str) -> Result<(), StoreError> {
     answer(&request).await.map(drop)
 }
 
-/// Like [`delete`], but returns [`StoreError::Blocked`] if a connection stays open. The deletion remains queued, and any
-/// later request would wait behind it, so `lock` is held until the deletion ends.
+/// Like [`delete`], but returns [`StoreError::Blocked`] if a connection stays open. The deletion remains queued, and
+/// any later request would wait behind it, so `lock` is held until the deletion ends.
 pub async fn delete_holding(name: &str, lock: Lock) -> Result<(), StoreError> {
     answer_in_task(factory()?.delete_database(name).map_err(missing)?, |_| drop(lock)).await
 }

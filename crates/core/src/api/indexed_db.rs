@@ -1,8 +1,8 @@
 //! Stores one disk in the redo log of `web_db`, as a session with one node and an empty head.
 //!
 //! Opening an existing disk writes nothing, so it works with a full quota. Where the browser has no Web Locks, the slice
-//! numbers keep two writers apart: after the first has flushed, no slice of the second is in order. A random epoch keeps
-//! the writer of a deleted disk out of a new disk with the same name.
+//! numbers keep two writers apart: after the first has flushed, no slice of the second is in order. A random epoch
+//! keeps the writer of a deleted disk out of a new disk with the same name.
 
 use std::fmt;
 use std::pin::Pin;

@@ -2,7 +2,7 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::task::Poll;
+use std::task::{Context, Poll, Waker};
 
 use js_sys::{Function, Promise};
 use wasm_bindgen::JsValue;
@@ -35,11 +35,14 @@ pub(crate) async fn run(body: &str) -> JsValue {
 pub(crate) async fn in_time<T>(future: impl Future<Output = T>) -> T {
     let mut future = pin!(future);
     let mut timeout = pin!(start("await sleep(15000)", &JsValue::UNDEFINED));
-    poll_fn(|context| {
+    let output = poll_fn(|context| {
         assert!(timeout.as_mut().poll(context).is_pending(), "the call hangs");
         future.as_mut().poll(context)
     })
-    .await
+    .await;
+    // The timer must not wake the task later, because `drop_after` would count that as a step.
+    let _ = timeout.poll(&mut Context::from_waker(Waker::noop()));
+    output
 }
 
 /// Drops the future after this many steps, unless it ends. Polls and the waits between them are steps, so a result
