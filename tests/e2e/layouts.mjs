@@ -214,7 +214,6 @@ async function violation({ page }) {
   await page.getByText("Unsaved cluster").waitFor();
   await page.locator("[popovertarget=speed-menu]").click();
   await button(page, "×10").click();
-  await button(page, "Play").click();
   await page.locator(".drawer .violations li").first().waitFor();
   await button(page, "Play").waitFor();
   await page.locator(".top .bug").waitFor();

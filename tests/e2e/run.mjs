@@ -16,6 +16,7 @@ import { crashTest } from "./crash-test.mjs";
 import { exercises } from "./exercises.mjs";
 import { damage } from "./damage.mjs";
 import { disk } from "./disk.mjs";
+import { editor } from "./editor.mjs";
 import { ensemble } from "./ensemble.mjs";
 import { kubernetes } from "./kubernetes.mjs";
 import { languages } from "./languages.mjs";
@@ -54,7 +55,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [browsers, tutorial, stories, randomUsers, arrival, usersWork, course, tryIt, exercises, play, disk, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
+const all = [browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest, looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

@@ -126,7 +126,7 @@ async function openFile(visitor) {
 }
 
 /** Whether the page would make the browser ask before it closes. */
-const asks = (page) => page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+export const asks = (page) => page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
 
 async function change(visitor) {
   await visitor.hurry();

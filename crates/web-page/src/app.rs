@@ -8,7 +8,9 @@ use yew::prelude::*;
 use crate::actions::files::use_drop;
 use crate::actions::language::{self, Language};
 use crate::actions::reader::importer;
-use crate::actions::{Actions, browser, keyboard, live, navigation, presence, site, story, time};
+use crate::actions::{
+    Actions, browser, draft, keyboard, live, navigation, presence, site, story, time,
+};
 use crate::bridge::{Bridge, WorkerMessage};
 use crate::model::page::{Page, PageEvent};
 use crate::panels::cluster_view::motion::SharedMotion;
@@ -31,7 +33,7 @@ pub(crate) fn App(props: &Props) -> Html {
             &browser::address(),
             browser::is_embedded(),
             browser::stored_theme(),
-            browser::stored_draft(),
+            draft::stored(),
         );
         page.selected_before_reload = browser::stored_server();
         page
@@ -49,9 +51,10 @@ pub(crate) fn App(props: &Props) -> Html {
     crate::actions::use_shown_run(&actions);
     browser::use_theme(page.theme);
     browser::use_stored_server(page.selected.filter(|_| !page.in_memory()));
-    browser::use_draft(page.draft.clone());
+    draft::use_other_tabs(&actions);
     keyboard::use_keyboard(&actions);
     navigation::use_address(&page, &actions);
+    draft::use_reopened_editor(&page, &actions);
     presence::use_presence(&page, &actions);
     presence::use_question_before_unload(page.has_unsaved_work());
     site::use_course_files(&page);

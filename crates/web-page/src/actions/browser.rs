@@ -28,7 +28,6 @@ const WARNED_KEY: &str = "quorarium-deletion-warning";
 /// In the storage of this tab only.
 const SERVER_KEY: &str = "quorarium-selected-server";
 const ATTEMPT_KEY: &str = "quorarium-selected-attempt";
-const DRAFT_KEY: &str = "quorarium-scenario";
 /// The names of the finished lessons and challenges, separated by spaces.
 const FINISHED_KEY: &str = "quorarium-finished";
 
@@ -116,11 +115,11 @@ pub(crate) fn offer_api(
     }
 }
 
-fn storage() -> Option<Storage> {
+pub(super) fn storage() -> Option<Storage> {
     window().local_storage().ok().flatten().filter(|_| !is_embedded())
 }
 
-fn tab_storage() -> Option<Storage> {
+pub(super) fn tab_storage() -> Option<Storage> {
     window().session_storage().ok().flatten().filter(|_| !is_embedded())
 }
 
@@ -160,11 +159,6 @@ pub(crate) fn stored_theme() -> Theme {
     Theme::named(stored.as_deref().unwrap_or_default())
 }
 
-/// Returns the editor draft saved by an earlier visit.
-pub(crate) fn stored_draft() -> Option<Rc<str>> {
-    storage()?.get_item(DRAFT_KEY).ok().flatten().map(Rc::from)
-}
-
 /// Adds a lesson or challenge to the saved ones, and returns all of them. Another tab may have saved some meanwhile.
 pub(super) fn finish(name: Option<&str>) -> Finished {
     let stored =
@@ -180,19 +174,6 @@ pub(super) fn finish(name: Option<&str>) -> Finished {
 pub(super) fn prefers_stillness() -> bool {
     let query = window().match_media("(prefers-reduced-motion: reduce)").ok().flatten();
     query.is_some_and(|query| query.matches())
-}
-
-/// Saves the editor draft whenever it changes.
-#[hook]
-pub(crate) fn use_draft(draft: Option<Rc<str>>) {
-    use_effect_with(draft, |draft| {
-        let Some(storage) = storage() else { return };
-        // If storage is blocked or full, the draft is lost on reload.
-        let _ = match draft {
-            Some(draft) => storage.set_item(DRAFT_KEY, draft),
-            None => storage.remove_item(DRAFT_KEY),
-        };
-    });
 }
 
 /// Writes the theme on the root element and remembers it.

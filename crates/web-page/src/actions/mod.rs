@@ -8,6 +8,7 @@ pub(crate) mod attempts;
 pub(crate) mod browser;
 pub(crate) mod crash_test;
 mod decoder;
+pub(crate) mod draft;
 pub(crate) mod files;
 pub(crate) mod keyboard;
 pub(crate) mod language;

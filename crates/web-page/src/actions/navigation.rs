@@ -10,12 +10,13 @@ use web_sys::HashChangeEvent;
 use yew::prelude::*;
 
 use crate::model::address::{Address, Place};
+use crate::model::card::Card;
 use crate::model::directory::{Look, ReadingEvent};
 use crate::model::layout::{Layout, Origin};
 use crate::model::page::{Page, PageEvent};
 use crate::model::scenarios::{DRAFT, Scenario, named};
 use crate::words;
-use web_protocol::Command;
+use web_protocol::{Answer, Command};
 
 use super::{Actions, browser, live, scenarios, site, story};
 
@@ -202,33 +203,54 @@ fn open_story(actions: &Actions, name: String, step: Option<u32>) {
         actions.dispatch(PageEvent::Go(Layout::Story));
         return story::go(actions, step, false);
     }
-    let draft = page.draft.as_deref().filter(|_| name == DRAFT).map(str::to_owned);
-    start_story(actions, name, draft, step);
+    match page.draft.as_ref().filter(|_| name == DRAFT) {
+        Some(draft) => start_draft(actions, draft.text.to_string(), step),
+        None => start_story(actions, name, step),
+    }
 }
 
-/// Opens a story of the site, or one with this text.
-pub(crate) fn start_story(
-    actions: &Actions,
-    name: String,
-    text: Option<String>,
-    step: Option<u32>,
-) {
-    actions.leave(PageEvent::Loading(Origin::Story(name.clone()), step.unwrap_or(1).max(1)));
+/// Opens a story of the site.
+fn start_story(actions: &Actions, name: String, step: Option<u32>) {
+    leave_for_story(actions, &name, step);
     let opener = actions.clone();
     actions.spawn(async move {
-        let found = match text {
-            Some(text) => Ok((text, true)),
-            None => match scenarios::all(&opener).await {
-                Ok(all) => story_text(&all, &name),
-                Err(why) => return opener.dispatch(PageEvent::Missing(why)),
-            },
+        let found = match scenarios::all(&opener).await {
+            Ok(all) => story_text(&all, &name),
+            Err(why) => return opener.dispatch(PageEvent::Missing(why)),
         };
         if let Err(why) = async { load_story(&opener, &name, found?, step).await }.await {
-            redirect(&name, &Address::Gallery { shows_all: true });
-            open_list(&opener, Layout::Gallery { shows_all: true });
-            opener.dispatch(PageEvent::Refused(why));
+            refuse_story(&opener, &name, why);
         }
     });
+}
+
+/// Runs the draft: as a story if it has steps, or else in the workbench. A text with an error opens in the editor.
+pub(crate) fn start_draft(actions: &Actions, text: String, step: Option<u32>) {
+    leave_for_story(actions, DRAFT, step);
+    let opener = actions.clone();
+    actions.spawn(async move {
+        if let Err(why) = load(&opener, text).await {
+            refuse_story(&opener, DRAFT, why);
+            return opener.dispatch(PageEvent::Open(Card::Editor));
+        }
+        let first = opener.request(|id| Command::StepAtLine { id, line: 0 }).await;
+        if let Ok(Answer::Step(Some(_))) = first {
+            show_step(&opener, step);
+        } else {
+            opener.dispatch(PageEvent::DraftInWorkbench);
+            opener.send(Command::Play { speed: None });
+        }
+    });
+}
+
+fn leave_for_story(actions: &Actions, name: &str, step: Option<u32>) {
+    actions.leave(PageEvent::Loading(Origin::Story(name.to_owned()), step.unwrap_or(1).max(1)));
+}
+
+fn refuse_story(actions: &Actions, name: &str, why: Phrase) {
+    redirect(name, &Address::Gallery { shows_all: true });
+    open_list(actions, Layout::Gallery { shows_all: true });
+    actions.dispatch(PageEvent::Refused(why));
 }
 
 /// Returns the text of a story of the site, and whether it has steps.
@@ -253,14 +275,18 @@ async fn load_story(
 ) -> Result<(), Phrase> {
     load(actions, text).await?;
     if has_steps {
-        let is_animated = step.is_none() && !browser::prefers_stillness();
-        actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated });
+        show_step(actions, step);
     } else {
         redirect(name, &Address::Workbench);
         actions.dispatch(PageEvent::Go(Layout::Workbench));
         actions.send(Command::Play { speed: None });
     }
     Ok(())
+}
+
+fn show_step(actions: &Actions, step: Option<u32>) {
+    let is_animated = step.is_none() && !browser::prefers_stillness();
+    actions.send(Command::GoToStep { number: step.unwrap_or(1), is_animated });
 }
 
 async fn load(actions: &Actions, text: String) -> Result<(), Phrase> {

@@ -12,7 +12,7 @@ use crate::model::scenarios::{Scenario, named, parse};
 use crate::words;
 use web_protocol::{Answer, Command};
 
-use super::{Actions, site};
+use super::{Actions, draft, site};
 
 /// Loads all scenarios.
 pub(crate) async fn load() -> Result<Vec<Scenario>, Phrase> {
@@ -30,16 +30,18 @@ pub(crate) async fn all(actions: &Actions) -> Result<Rc<Vec<Scenario>>, Phrase> 
     Ok(all)
 }
 
-/// Replaces the editor's text with a scenario of the site.
+/// Replaces the editor's text with a scenario of the site, unless the user types during the download.
 pub(crate) fn draft_from(actions: &Actions, name: &'static str) {
-    let actions = actions.clone();
+    let (actions, before) = (actions.clone(), actions.page().draft.clone());
     spawn_local(async move {
         let text = all(&actions).await.and_then(|all| {
-            named(&all, name)
-                .map(|(one, _)| one.text.as_str().into())
-                .ok_or_else(|| words::no_story(name))
+            named(&all, name).map(|(one, _)| one.text.clone()).ok_or_else(|| words::no_story(name))
         });
-        actions.dispatch(text.map_or_else(PageEvent::Refused, |text| PageEvent::Draft(Some(text))));
+        match text {
+            Ok(text) if actions.page().draft == before => draft::save(&actions, &text),
+            Ok(_) => {}
+            Err(why) => actions.dispatch(PageEvent::Refused(why)),
+        }
     });
 }
 

@@ -62,7 +62,7 @@ pub(crate) enum Origin {
     Link,
     /// The scenario file that `quorarium lab` serves.
     File,
-    /// A story of the gallery, by its name in the address.
+    /// A story of the gallery or the draft, by its name in the address.
     Story(String),
 }
 
@@ -142,6 +142,7 @@ impl Page {
                         && self.exercise().is_none()
                 }),
             },
+            (Layout::Workbench, Origin::Story(name)) if origin.is_draft() => Address::story(name),
             _ if bare.is_none_or(|bare| bare == *layout) => Address::Bare,
             (Layout::Welcome, _) => Address::Welcome,
             _ if *bare == Some(Layout::Welcome) => Address::Workbench,
@@ -152,7 +153,8 @@ impl Page {
     /// Shows a layout with the run that is open.
     pub(super) fn go(&mut self, layout: Layout) {
         let navigation = &mut self.navigation;
-        let keeps_address = matches!(navigation.origin, Origin::Link | Origin::File)
+        let origin = &navigation.origin;
+        let keeps_address = (matches!(origin, Origin::Link | Origin::File) || origin.is_draft())
             && navigation.layout == Layout::Story;
         if layout == Layout::Workbench && !keeps_address {
             navigation.origin = Origin::User;
@@ -167,6 +169,9 @@ impl Page {
         self.note_own_screen();
         (self.scene, self.storage, self.opening, self.refusal) = (None, None, None, None);
         self.missing = None;
+        if self.navigation.origin.is_draft() {
+            self.navigation.origin = Origin::User;
+        }
         self.go(layout);
     }
 

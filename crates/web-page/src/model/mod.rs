@@ -8,6 +8,7 @@ pub(crate) mod course;
 pub(crate) mod crash_rows;
 pub(crate) mod diagram;
 pub(crate) mod directory;
+pub(crate) mod draft;
 pub(crate) mod engine;
 pub(crate) mod fields;
 pub(crate) mod inspected;

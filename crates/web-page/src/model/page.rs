@@ -22,6 +22,7 @@ use super::card::{Card, Share};
 use super::console::Transcript;
 use super::course::Finished;
 use super::directory::Reading;
+use super::draft::Draft;
 use super::engine::{Consensus, ENGINES, Engine};
 use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, Navigation, Origin};
@@ -121,7 +122,7 @@ pub(crate) struct Page {
     /// The upstream source links, while enabled.
     pub(crate) sources: Option<Rc<Vec<Source>>>,
     /// The text in the editor.
-    pub(crate) draft: Option<Rc<str>>,
+    pub(crate) draft: Option<Draft>,
     /// Whether to warn that this browser deletes saved clusters.
     pub(crate) warns_of_deletion: bool,
     /// The open data directory, which covers the layout.
@@ -185,7 +186,7 @@ impl Page {
         address: &Address,
         is_embedded: bool,
         theme: Theme,
-        draft: Option<Rc<str>>,
+        draft: Option<Draft>,
     ) -> Page {
         // The workbench's prompt must not appear first, or it could take what the user pastes for an exercise.
         let (layout, origin) = match (address, is_embedded) {
@@ -258,7 +259,8 @@ impl Page {
             PageEvent::Copied(done) => self.copied(done),
             PageEvent::Doom(session) => self.doom(session),
             PageEvent::Scenarios(scenarios) => self.scenarios = Some(scenarios),
-            PageEvent::Draft(draft) => self.draft = draft,
+            PageEvent::Draft(draft) => self.set_draft(draft),
+            PageEvent::DraftInWorkbench => self.show_draft_in_workbench(),
             PageEvent::Search(search) => self.searched(search),
             PageEvent::Found(finding) => {
                 let with =

@@ -10,7 +10,7 @@ const PICTURES: &str = include_str!("../../../../www/story-pictures.txt");
 /// The name suffix that runs a story without its injected bug.
 pub(crate) const WITHOUT_BUG: &str = "-fixed";
 
-/// The name under which the editor's text is a story.
+/// The name of the editor's text in an address.
 pub(crate) const DRAFT: &str = "draft";
 
 /// Returns the names and pictures of the featured stories.

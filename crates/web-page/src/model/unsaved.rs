@@ -20,18 +20,19 @@ pub(crate) enum Reminder {
 
 impl Page {
     pub(crate) fn has_unsaved_work(&self) -> bool {
-        self.unsaved.exists || self.has_unsaved_attempt()
+        self.unsaved.exists || self.has_unsaved_attempt() || self.has_unsaved_draft()
     }
 
-    /// Whether the user has played a challenge or a terminal that comes from a file. The tab keeps only the attempts
-    /// that an address opens again.
+    /// Whether the user has played a challenge or a terminal that comes from a file or the editor. The tab keeps only
+    /// the attempts that an address opens again.
     pub(crate) fn has_unsaved_attempt(&self) -> bool {
         let has_played = self.exercise().is_some_and(|attempt| !attempt.entries.is_empty())
             || self.challenge().is_some_and(|attempt| !attempt.moves.is_empty());
+        let origin = &self.navigation.origin;
         has_played
             && !self.is_embedded
             && self.navigation.layout == Layout::Story
-            && matches!(self.navigation.origin, Origin::User | Origin::File)
+            && (matches!(origin, Origin::User | Origin::File) || origin.is_draft())
     }
 
     /// The notice about changes takes the place of a plain notice about the opening, so that no button moves.

@@ -23,11 +23,22 @@ pub(crate) const AS_TEXT: Text = text!("Edit as a scenario");
 pub(crate) const TEXT_SAYS: Text = text!(
     "This scenario has every action of the run. Edit it and run it again. The same text gives the same run on any machine."
 );
+pub(crate) const DRAFT_SAYS: Text = text!(
+    "This is your draft, which can differ from the open run. It stays in the editor until you replace it."
+);
+pub(crate) const DRAFT_NOT_SAVED: Text = text!(
+    "This draft is not saved. The browser's storage may be full or blocked. Save the draft to a file."
+);
+pub(crate) const OTHER_DRAFT_SAVED: Text = text!(
+    "The browser has saved a different draft, so only this tab has this text. Editing or running this text replaces the saved draft."
+);
 pub(crate) const STORY_GUIDE: (Text, &str) =
     (text!("Write a lesson or a challenge"), "docs/guides/write-a-lesson.html");
 /// The site's templates, by name.
 pub(crate) const TEMPLATES: [(&str, Text); 2] =
     [("my-lesson", text!("New lesson")), ("my-challenge", text!("New challenge"))];
+pub(crate) const EDIT_OPEN_RUN: Text = text!("Edit the open run");
+pub(crate) const OPEN_SAVED_DRAFT: Text = text!("Open the saved draft");
 pub(crate) const REPLACE_DRAFT: Text = text!("Replace your text?");
 pub(crate) const TEXT_WAIT: Text = text!("Generating the scenario…");
 pub(crate) const TEXT_RUN: Text = text!("a button" => "Run");
@@ -35,7 +46,6 @@ pub(crate) const TEXT_TO_HERE: Text = text!("Run to here");
 pub(crate) const TEXT_TO_HERE_TITLE: Text =
     text!("Run it and stop at the time of the line with the caret");
 pub(crate) const TEXT_SAVE: Text = text!("Save to a file");
-pub(crate) const TEXT_AGAIN: Text = text!("Discard changes");
 pub(crate) const SCENARIO_FILE: &str = "scenario.scn";
 
 /// Ends the title of a scenario without its bug.

@@ -29,10 +29,10 @@ impl Run {
         }
     }
 
-    /// Finds the step that a line of the scenario belongs to.
+    /// Finds the step that a line of the scenario belongs to. There is none if the run opens in the workbench.
     pub fn step_at_line(&self, line: u32) -> Answer {
         let step = u32::try_from(self.world().step_at_line(line)).ok();
-        Answer::Step(step.filter(|_| self.is_told()))
+        Answer::Step(step.filter(|_| self.is_told() || self.exercise().is_some()))
     }
 
     /// Whether the run is a story or a challenge.

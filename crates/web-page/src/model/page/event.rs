@@ -11,6 +11,7 @@ use super::Theme;
 use crate::model::card::Card;
 use crate::model::course::Finished;
 use crate::model::directory::ReadingEvent;
+use crate::model::draft::Draft;
 use crate::model::inspected::{Detail, Form, Panel, RecordPick};
 use crate::model::layout::{Drawer, Layout, Origin};
 use crate::model::scenarios::Scenario;
@@ -86,7 +87,9 @@ pub(crate) enum PageEvent {
     /// The scenarios were loaded.
     Scenarios(Rc<Vec<Scenario>>),
     /// The editor's text changed. `None` resets it to the current run.
-    Draft(Option<Rc<str>>),
+    Draft(Option<Draft>),
+    /// The open run is the draft, which has no steps.
+    DraftInWorkbench,
     /// The warning that this browser deletes saved clusters is shown, or was read.
     DeletionWarned(bool),
     /// An event for the open data directory.

@@ -52,7 +52,10 @@ fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
         ),
         Card::NewCluster => (words::NEW_CLUSTER, "fresh-card", html! { <Fresh /> }),
         Card::Editor => {
-            let editor = html! { <Editor draft={page.draft.clone()} verbs={page.verbs.clone()} servers={page.servers.clone()} /> };
+            let editor = html! {
+                <Editor draft={page.draft.clone()} has_run={page.scene.is_some()} verbs={page.verbs.clone()}
+                    servers={page.servers.clone()} />
+            };
             (words::AS_TEXT, "editor-card", editor)
         }
         Card::Sessions(sessions) => {

@@ -1,6 +1,6 @@
 //! The scenario editor, where the user can read, edit, run and save the current run as text, or write a story.
 //!
-//! The text of a story or challenge stays the draft while it runs, and has the address `#draft`.
+//! It shows the draft if there is one, or else the open run. Typing or running makes the text the draft.
 
 use std::rc::Rc;
 
@@ -11,12 +11,11 @@ use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 use crate::actions::scenarios::{self, fetch_text};
-use crate::actions::{Actions, navigation, use_actions};
+use crate::actions::{Actions, draft, navigation, use_actions};
 use crate::model::card::Card;
 use crate::model::completion;
-use crate::model::layout::Layout;
+use crate::model::draft::{Draft, Saved};
 use crate::model::page::PageEvent;
-use crate::model::scenarios::DRAFT;
 use crate::panels::text::ToHtml as _;
 use crate::words;
 use web_protocol::{Answer, Command, Refusal, Usage};
@@ -26,7 +25,8 @@ use super::caret;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// The user's edits. `None` shows the current run.
-    pub(crate) draft: Option<Rc<str>>,
+    pub(crate) draft: Option<Draft>,
+    pub(crate) has_run: bool,
     /// The syntax of the available commands.
     pub(crate) verbs: Rc<Vec<Usage>>,
     pub(crate) servers: Rc<Vec<Node>>,
@@ -47,7 +47,7 @@ pub(crate) fn Editor(props: &Props) -> Html {
     });
     let area = place.clone();
     use_effect_with((), move |()| area.cast().iter().for_each(caret::restore));
-    let Some(draft) = props.draft.as_ref().or(now.as_ref()) else {
+    let Some(draft) = props.draft.as_ref().map(|it| &it.text).or(now.as_ref()) else {
         return html! { <p role="status">{ words::TEXT_WAIT.html() }</p> };
     };
     let run = |to_here| {
@@ -78,50 +78,76 @@ pub(crate) fn Editor(props: &Props) -> Html {
         });
         html! { <button class="plain" onclick={take}>{ word }</button> }
     };
+    let saved = props.draft.as_ref().map(|it| it.saved);
+    let about = if saved.is_some() { words::DRAFT_SAYS } else { words::TEXT_SAYS };
     html! {
         <>
-            <p>{ words::TEXT_SAYS.html() }{ " " }<a href={words::STORY_GUIDE.1} target="_blank">{ words::STORY_GUIDE.0.html() }</a></p>
-            <Templates has_draft={props.draft.is_some()} />
+            <p>{ about.html() }{ " " }<a href={words::STORY_GUIDE.1} target="_blank">{ words::STORY_GUIDE.0.html() }</a></p>
+            <Replacements {saved} has_run={props.has_run} />
             <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT.spoken()}
                 aria-invalid={refusal.is_some().to_string()} oninput={write} value={draft.to_string()} />
             <div class="offers">{ for offers.iter().map(offered) }</div>
+            if let Some(warning) = saved.and_then(warning) { <p class="fatal" role="alert">{ warning.html() }</p> }
             if let Some(refusal) = &*refusal { <p class="fatal" role="alert">{ refusal.html() }</p> }
             <div class="choices">
                 <button class="strong" onclick={run(false)}>{ words::TEXT_RUN.html() }</button>
                 <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE.spoken()}>{ words::TEXT_TO_HERE.html() }</button>
                 <button onclick={save}>{ words::TEXT_SAVE.html() }</button>
-                <button onclick={actions.dispatching(|_| PageEvent::Draft(None))}>{ words::TEXT_AGAIN.html() }</button>
             </div>
         </>
     }
 }
 
-#[derive(Properties, PartialEq)]
-struct TemplatesProps {
-    has_draft: bool,
+fn warning(saved: Saved) -> Option<Text> {
+    match saved {
+        Saved::ThisText => None,
+        Saved::OtherText => Some(words::OTHER_DRAFT_SAVED),
+        Saved::Nothing => Some(words::DRAFT_NOT_SAVED),
+    }
 }
 
-/// Draws the buttons that replace the text with a template. Replacing a draft takes a second click.
+#[derive(Properties, PartialEq)]
+struct ReplacementsProps {
+    /// `None` without a draft.
+    saved: Option<Saved>,
+    has_run: bool,
+}
+
+/// Draws the buttons that replace the text with a template, or discard the draft. Replacing a draft takes a second
+/// click.
 #[component]
-fn Templates(props: &TemplatesProps) -> Html {
+fn Replacements(props: &ReplacementsProps) -> Html {
     let (actions, asked) = (use_actions(), use_state_eq(|| None));
-    let template = |(name, word): (&'static str, Text)| {
-        let (is_sure, asked_again) = (!props.has_draft || *asked == Some(name), asked.setter());
+    let button = |template: Option<&'static str>, word: Text| {
+        let (is_asked, ask) = (*asked == Some(template), asked.setter());
+        let is_sure = props.saved.is_none() || is_asked;
         let onclick = actions.clicking(move |actions| {
-            asked_again.set((!is_sure).then_some(name));
-            if is_sure {
-                scenarios::draft_from(actions, name);
+            ask.set((!is_sure).then_some(template));
+            match template {
+                _ if !is_sure => {}
+                Some(name) => scenarios::draft_from(actions, name),
+                None => draft::discard(actions),
             }
         });
-        html! { <button {onclick}>{ if *asked == Some(name) { words::REPLACE_DRAFT } else { word }.html() }</button> }
+        html! { <button {onclick}>{ if is_asked { words::REPLACE_DRAFT } else { word }.html() }</button> }
     };
-    html! { <div class="choices">{ for words::TEMPLATES.map(template) }</div> }
+    let discard = if props.saved == Some(Saved::OtherText) {
+        Some(words::OPEN_SAVED_DRAFT)
+    } else {
+        props.has_run.then_some(words::EDIT_OPEN_RUN)
+    };
+    html! {
+        <div class="choices">
+            { for words::TEMPLATES.map(|(name, word)| button(Some(name), word)) }
+            { discard.filter(|_| props.saved.is_some()).map(|word| button(None, word)) }
+        </div>
+    }
 }
 
 /// Stores the text as the draft, and updates the completions for the caret's line.
 fn wrote(actions: &Actions, area: &HtmlTextAreaElement, typed: &UseStateHandle<String>) {
     typed.set(caret::command(&caret::before(area)).to_owned());
-    actions.dispatch(PageEvent::Draft(Some(area.value().into())));
+    draft::save(actions, &area.value());
 }
 
 /// Replaces the word before the caret with a completion.
@@ -139,7 +165,7 @@ fn insert(
     wrote(actions, area, typed);
 }
 
-/// Runs the text from the start, or jumps straight to the caret's line. Selects the error if there is one.
+/// Plays the text from the start, or jumps straight to the caret's line. Selects the error if there is one.
 fn run(
     actions: &Actions,
     place: &NodeRef,
@@ -148,6 +174,7 @@ fn run(
 ) {
     let Some(area) = place.cast::<HtmlTextAreaElement>() else { return };
     let (actions, refusal, text) = (actions.clone(), refusal.clone(), area.value());
+    draft::save(&actions, &text);
     actions.clone().spawn(async move {
         let (loaded, before) = (text.clone(), caret::before(&area));
         match actions.request(|id| Command::Load { id, text: loaded }).await {
@@ -158,18 +185,12 @@ fn run(
                 let step = actions.request(|id| Command::StepAtLine { id, line }).await;
                 actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
                 if let Ok(Answer::Step(Some(step))) = step {
-                    actions.dispatch(PageEvent::Draft(Some(text.as_str().into())));
-                    return navigation::start_story(
-                        &actions,
-                        DRAFT.to_owned(),
-                        Some(text),
-                        to_here.then_some(step),
-                    );
+                    return navigation::start_draft(&actions, text, to_here.then_some(step));
                 }
-                // The draft is now the current run.
-                actions.dispatch(PageEvent::Draft(None));
-                if let Some(text) = caret::time(&text, &before).filter(|_| to_here) {
-                    actions.dispatch(PageEvent::Go(Layout::Workbench));
+                actions.dispatch(PageEvent::DraftInWorkbench);
+                if !to_here {
+                    actions.send(Command::Play { speed: None });
+                } else if let Some(text) = caret::time(&text, &before) {
                     actions.try_to(|id| Command::Find { id, text });
                 }
             }
