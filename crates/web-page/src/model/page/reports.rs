@@ -153,7 +153,9 @@ impl Page {
                 && earlier
                     .is_none_or(|(_, it)| it.node != stage.node || it.picture == Picture::Cluster)
         } else {
-            earlier.is_some_and(|(earlier, _)| earlier != at)
+            // The opened database has other stages, so the position can change without a step.
+            before.action.names == scene.action.names
+                && earlier.is_some_and(|(earlier, _)| earlier != at)
         };
         if let Some(node) = stage.node.filter(|_| is_new && stage.picture != Picture::Cluster) {
             self.select(node);
