@@ -25,10 +25,18 @@ const TYPED_ENSEMBLE = {
   typed: ["create /typed by-hand"],
 };
 
+const BRANCH_DISKS = {
+  engine: ETCD,
+  kept: { greeting: "again" },
+  typed: ["put greeting again"],
+  inBranch: { kept: { undone: "yes" }, typed: ["put greeting again", "put undone yes"] },
+};
+
 /**
  * The stored formats: the commit of the release, a browser's databases as that release left them, and the values that
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
  * list of sessions and the console journal, and e675a622 the skipped fsyncs. `typed` has the lines of a session's journal.
+ * The core's disks and branches with disks are released formats since 7279a67f. `inBranch` has another branch's values.
  */
 const SAMPLES = [
   {
@@ -64,6 +72,8 @@ const SAMPLES = [
   { release: "e50df9f5", file: "e50df9f5/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
   { release: "7516808a", file: "7516808a/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
   { release: "e675a622", file: "e675a622/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
+  { release: "7279a67f", file: "7279a67f/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
+  { release: "7279a67f", file: "7279a67f/branch-disks.json.gz", sessions: [BRANCH_DISKS] },
 ];
 
 /** Files from `window.quorarium.save()`, with the session that each must still have. */
@@ -74,7 +84,9 @@ const SAVED_FILES = [
   { file: "7516808a/saved-cluster.bin", ...TYPED_ETCD },
   { file: "e675a622/saved-cluster.bin", ...TYPED_ETCD },
   // 1490fbe8 stores a branch as disks if no scenario reproduces it.
-  { file: "1490fbe8/branch-disks.bin", engine: ETCD, kept: { greeting: "again" }, inBranch: { undone: "yes" } },
+  { file: "1490fbe8/branch-disks.bin", engine: ETCD, kept: { greeting: "again" }, inBranch: { kept: { undone: "yes" } } },
+  { file: "7279a67f/saved-cluster.bin", ...TYPED_ETCD },
+  { file: "7279a67f/branch-disks.bin", ...BRANCH_DISKS },
 ];
 
 /** The releases whose `expected.json` has links to recordings, and the number of those links. */
@@ -84,6 +96,7 @@ const LINKS = [
   { release: "7516808a", count: 1 },
   // This recording skips an fsync, and so violates an invariant.
   { release: "e675a622", count: 1, exitCode: 1 },
+  { release: "7279a67f", count: 1 },
 ];
 
 /** Links to attempts at challenges and exercises. */
@@ -91,6 +104,9 @@ const ATTEMPTS = [{ file: "7516808a/attempts.json" }];
 
 /** Links that name a panel, a crash test or one of its cells. */
 const SCREENS = [{ file: "e675a622/screens.json" }];
+
+/** Links that name a box, a record or a page, and the number of those links. */
+const DETAILS = [{ file: "7279a67f/details.json", count: 15 }];
 
 /** The editor's draft in `localStorage`, with the text of one of its steps. */
 const DRAFTS = [{ file: "7516808a/draft.scn", step: 3, says: "Will it work?" }];
@@ -136,6 +152,13 @@ async function hasContents(visitor, { engine, kept, typed = [], files = [] }) {
   for (const file of files) check((await visitor.output("ls")).includes(file), `the file ${file}`);
 }
 
+/** Checks that only the other branch has the values of `inBranch`. */
+async function hasBranch(visitor, { engine, inBranch }) {
+  for (const key of Object.keys(inBranch.kept)) same(await visitor.output(`get ${key}`), "", `${key} in this branch`);
+  await openOtherBranch(visitor);
+  await hasContents(visitor, { engine, ...inBranch });
+}
+
 /** Checks the open session's contents, and that it takes a write that survives a reload. */
 async function isWhole(visitor, stored) {
   const { engine } = stored;
@@ -144,6 +167,7 @@ async function isWhole(visitor, stored) {
   await visitor.call("flushed");
   await visitor.reload();
   same(await visitor.output(`get ${engine.since}`), engine.shows(engine.since, "then"), "a write in today's format");
+  if (stored.inBranch) await hasBranch(visitor, stored);
 }
 
 async function opens({ address }, { release, file, sessions }) {
@@ -167,7 +191,7 @@ async function opens({ address }, { release, file, sessions }) {
 }
 
 /** A file opens as an unsaved cluster, so a reload does not keep it. */
-async function fileOpens({ address }, { file, inBranch, ...stored }) {
+async function fileOpens({ address }, { file, ...stored }) {
   const bytes = [...(await readFile(join(FOLDER, file)))];
   await inWindow(async (context) => {
     const visitor = await Visitor.arrive(context, address);
@@ -178,10 +202,7 @@ async function fileOpens({ address }, { file, inBranch, ...stored }) {
     const { write, since, shows } = stored.engine;
     await visitor.output(write);
     same(await visitor.output(`get ${since}`), shows(since, "then"), "a new write");
-    if (inBranch) {
-      await openOtherBranch(visitor);
-      await hasContents(visitor, { ...stored, kept: inBranch });
-    }
+    if (stored.inBranch) await hasBranch(visitor, stored);
     same(visitor.noise, [], "errors in the browser's console");
   });
 }
@@ -206,6 +227,9 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
 /** The disks that examples/browser has stored through `IndexedDb`, with their keys. library.mjs opens them. */
 export const CORE_DISKS = [{ file: "0951e2eb/core-disk.json.gz", rows: [..."abcdef"].map((key) => `${key} = ${key}${key}`) }];
 
+/** The core's disks that crates/wasm-tests opens. */
+const WASM_TEST_DISKS = [{ file: "7279a67f/core-disk.json.gz" }];
+
 /** Puts a sample's databases into the browser, and returns the sample. */
 export async function restore(context, address, file) {
   const sample = JSON.parse(gunzipSync(await readFile(join(FOLDER, file))));
@@ -215,7 +239,8 @@ export async function restore(context, address, file) {
 
 async function allListed() {
   const found = await readdir(FOLDER, { recursive: true });
-  const listed = [...SAMPLES, ...SAVED_FILES, ...ATTEMPTS, ...SCREENS, ...CORE_DISKS].map(({ file }) => file);
+  const tables = [SAMPLES, SAVED_FILES, ATTEMPTS, SCREENS, DETAILS, CORE_DISKS, WASM_TEST_DISKS];
+  const listed = tables.flat().map(({ file }) => file);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
@@ -286,7 +311,28 @@ async function screensOpen({ address }, { file }) {
   });
 }
 
+async function detailOpens(context, address, { name, server, path, offset, form, link }) {
+  const { page, noise } = await Visitor.arrive(context, address + link);
+  await page.locator(".notice[data-kind=plain]", { hasText: "shared run" }).waitFor();
+  const steps = page.locator(".server-head :is(.who, .crumb)");
+  await steps.nth(path.length).waitFor();
+  same(await steps.allTextContents(), [`Inside ${server}`, ...path], name);
+  await page.locator(".opened-box").waitFor();
+  if (form) await page.locator(`.piece-title[data-offset="${offset}"] [aria-pressed=true]`).getByText(form).waitFor();
+  same(noise, [], "errors in the browser's console");
+}
+
+async function detailsOpen({ address }, { file, count }) {
+  const details = JSON.parse(await readFile(join(FOLDER, file)));
+  same(details.length, count, `the links of ${file}`);
+  for (const detail of details) await inWindow((context) => detailOpens(context, address, detail));
+}
+
 export const releases = [
+  ...DETAILS.map((details) => ({
+    claim: `the links of an earlier release open their boxes, records and pages: ${details.file}`,
+    test: (place) => detailsOpen(place, details),
+  })),
   ...SCREENS.map((screens) => ({ claim: `the links of an earlier release open their screens: ${screens.file}`, test: (place) => screensOpen(place, screens) })),
   ...DRAFTS.map((draft) => ({ claim: `the draft of an earlier release stays: ${draft.file}`, test: (place) => draftStays(place, draft) })),
   ...ATTEMPTS.map((attempts) => ({
