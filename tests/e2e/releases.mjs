@@ -84,7 +84,12 @@ const SAVED_FILES = [
   { file: "7516808a/saved-cluster.bin", ...TYPED_ETCD },
   { file: "e675a622/saved-cluster.bin", ...TYPED_ETCD },
   // 1490fbe8 stores a branch as disks if no scenario reproduces it.
-  { file: "1490fbe8/branch-disks.bin", engine: ETCD, kept: { greeting: "again" }, inBranch: { kept: { undone: "yes" } } },
+  {
+    file: "1490fbe8/branch-disks.bin",
+    engine: ETCD,
+    kept: { greeting: "again" },
+    inBranch: { kept: { undone: "yes" } },
+  },
   { file: "7279a67f/saved-cluster.bin", ...TYPED_ETCD },
   { file: "7279a67f/branch-disks.bin", ...BRANCH_DISKS },
 ];

@@ -1,7 +1,7 @@
 //! Saves the editor's draft on every change, and restores the draft and the open editor after a reload.
 //!
-//! `localStorage` has the text that any tab wrote last, for the next visit. `sessionStorage` has this tab's own text, so
-//! that another tab cannot replace it. While `localStorage` lacks the text, the draft counts as unsaved work.
+//! `localStorage` has the text that any tab wrote last, for the next visit. `sessionStorage` has this tab's own text,
+//! so that another tab cannot replace it. While `localStorage` lacks the text, the draft counts as unsaved work.
 
 use std::rc::Rc;
 

@@ -82,7 +82,10 @@ pub(crate) fn Editor(props: &Props) -> Html {
     let about = if saved.is_some() { words::DRAFT_SAYS } else { words::TEXT_SAYS };
     html! {
         <>
-            <p>{ about.html() }{ " " }<a href={words::STORY_GUIDE.1} target="_blank">{ words::STORY_GUIDE.0.html() }</a></p>
+            <p>
+                { about.html() }{ " " }
+                <a href={words::STORY_GUIDE.1} target="_blank">{ words::STORY_GUIDE.0.html() }</a>
+            </p>
             <Replacements {saved} has_run={props.has_run} />
             <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT.spoken()}
                 aria-invalid={refusal.is_some().to_string()} oninput={write} value={draft.to_string()} />
