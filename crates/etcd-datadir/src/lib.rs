@@ -5,10 +5,12 @@
 //! every field ([`DataDir::pieces`]). The source files are never modified, and damaged files can still be inspected.
 
 mod agreement;
+mod choice;
 mod export;
 mod fields;
 mod inspect;
 mod matching;
+mod objections;
 mod proof;
 mod read;
 mod rehearsal;
@@ -89,6 +91,8 @@ struct Cache {
     chosen: OnceLock<Option<ChosenHistory>>,
     /// See [`DataDir::stale`].
     stale: OnceLock<Option<Stale>>,
+    /// See [`read::earlier_data::is_in_database`].
+    has_earlier_data: OnceLock<bool>,
     /// The WAL's entries without the data of writes.
     outline: OnceLock<(Vec<raft::Entry>, Unloaded)>,
     /// The open database. Its values stay in the file.

@@ -1,38 +1,39 @@
 //! Gives the verdict of `verify` on the data that etcd would serve, and explains why data is not proved.
 
-use std::collections::BTreeSet;
-
-use bytes::Bytes;
 use files::report::{Basis, Proof, Through};
 use phrase::{Phrase, say};
 
-use crate::proof::{Checker, MARKED, Replay, Source, Witness, is_marked};
+use crate::choice::{Condition, Decision};
+use crate::objections;
+use crate::proof::{
+    Checker, Fit, MARKED, Origin, Replay, Source, Witness, differing_keys, is_marked,
+};
 use crate::read::release::release_of;
-use crate::read::wal::log_outline;
+use crate::read::wal::{Contents, log_outline};
 use crate::read::whole_history;
-use crate::read::writes::named;
-use crate::verify::{scan, sequence};
-use crate::{DamageAt, DamageKind, DataDir, Kind, State, Verdict, Verification};
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
+use crate::verify::{beyond_proof, scan, sequence};
+use crate::{DamageAt, DamageKind, DataDir, Kind, Lost, LostKind, State, Verdict, Verification};
+use etcd::mvcc::FileBackend;
 use etcd::restore::DATABASE;
 
 impl DataDir {
     /// Adds the [`Proof`] to the findings of [`DataDir::verify`], and a warning for each witness that does not fit.
     pub fn prove(&self, found: &mut Verification, witnesses: &[Witness]) {
-        let first = log_outline(self).first().map(|entry| entry.index);
+        let (first, has_losses) =
+            (log_outline(self).first().map(|entry| entry.index), !found.lost.is_empty());
         let proof = match whole_history::check(self, first) {
             _ if self.kind() != Kind::Etcd => {
                 found.warnings.extend(without_wal(witnesses));
                 of_file(self, found)
             }
             // This saves another pass over the files.
-            Err(doubt) if witnesses.is_empty() => ask_for_evidence(&doubt),
+            Err(doubt) if witnesses.is_empty() => without_evidence(self, &doubt, found.is_clean()),
             Ok(()) | Err(_) => of_member(self, found, witnesses),
         };
-        found.proof = Some(if !found.lost.is_empty() {
-            Proof::lost(say!("a server would drop what is marked LOST"))
+        found.proof = Some(if has_losses {
+            proof.with_loss(say!("a server would drop what is marked LOST"))
         } else if has_repair_losses(self) && !proof.is_proved() {
-            Proof::lost(say!("an earlier repair may have lost keys"))
+            proof.with_loss(say!("an earlier repair may have lost keys"))
         } else {
             proof
         });
@@ -40,73 +41,66 @@ impl DataDir {
 }
 
 fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness]) -> Proof {
-    let mut checker = Checker::new(
-        directory,
-        &scan(directory.segments()),
-        witnesses,
-        release_of(directory).rules(),
-    );
-    found.warnings.extend(checker.unfit.iter().cloned());
-    if let Some(loss) = checker.later_backup(witnesses) {
-        return Proof::lost(loss);
+    let release = release_of(directory);
+    let checker = objections::checker(directory, &scan(directory.segments()), witnesses, &release);
+    found.warnings.extend(warnings(&checker, None));
+    if let Some((lost, proof)) = rolled_back(&checker) {
+        found.lost.push(lost);
+        return proof;
     }
-    if checker.best().is_none() {
-        return unproved(&checker);
-    }
-    let is_usable =
-        found.verdict != Verdict::Refuses && found.damage.iter().all(|it| !it.file.ends_with("db"));
+    let is_usable = !checker.sources.is_empty()
+        && found.verdict != Verdict::Refuses
+        && found.damage.iter().all(|it| !it.file.ends_with("db"));
     let state = is_usable.then(|| directory.state().ok()).flatten();
     let state = state.filter(|state| Some(state.store().revision()) == found.revision());
-    let state = state.as_ref().map(proposed);
-    if let Some(state) = &state {
-        if let Some(proof) = checker.confirm(state) {
-            return proof;
-        }
-        checker.hear(state);
-    }
-    match checker.best().filter(|source| source.is_proved) {
-        Some(source) => {
-            found.damage.extend(state.and_then(|state| wrong_rows(&state, source)));
-            Proof::unproved(say!(
-                "{} does not confirm these files as they are. `repair` can rebuild the data from it through entry {}",
-                source.name(),
-                source.state.index
-            ))
-        }
-        None if state.is_some() => unproved(&checker),
-        None => Proof::unproved(say!(
-            "these files have problems. `repair` checks the data that it keeps"
-        )),
-    }
+    let better = match state.as_ref().map(proposed) {
+        Some(state) => match checker.decide(&state, Condition::Served) {
+            Decision::Proved(proof) => {
+                found.not_checked = beyond_proof(directory, &found.release);
+                return proof;
+            }
+            Decision::Replace(source) => {
+                found.damage.extend(wrong_rows(&state, source));
+                Some(source)
+            }
+            Decision::Keep => None,
+        },
+        None => checker.best(Condition::Incomplete),
+    };
+    found.is_disputed = checker.is_disputed();
+    let Some(source) = better else { return unproved(&checker, found.is_clean()) };
+    let (name, index) = (source.name(), source.state.index);
+    disagreement(&checker)
+        .unwrap_or_else(|| Proof::unproved(say!("{name} does not confirm these files as they are")))
+        .advising(say!("`repair` can rebuild the data from {name} through entry {index}"))
 }
 
-/// Names the keys whose rows differ from a proved source.
+/// Names the keys whose rows differ from a source that overrules them.
 fn wrong_rows(state: &Replay, source: &Source<'_>) -> Option<DamageAt> {
-    let mut keys = BTreeSet::new();
-    source.state.store().backend().each(Bucket::Key, &mut |name, row| {
-        if state.store().backend().get(Bucket::Key, name).is_some_and(|own| own != row) {
-            keys.extend(Row::read(row).map(|row| Bytes::copy_from_slice(row.key)));
-        }
-    });
-    let detail = say!("{} has other data for {}", source.name(), named(&Vec::from_iter(&keys)));
+    let detail =
+        say!("{} has other data for {}", source.name(), differing_keys(state, &source.state)?);
     let record = say!("part of a directory" => "the database");
-    (!keys.is_empty()).then(|| DamageAt::new(DATABASE, (0, 0), DamageKind::Value, record, detail))
+    Some(DamageAt::new(DATABASE, (0, 0), DamageKind::Value, record, detail))
 }
 
 /// Judges a snapshot file or a bare database.
 pub(crate) fn of_file(file: &DataDir, found: &Verification) -> Proof {
-    match file.backend().and_then(|backend| backend.consistent_index()) {
+    match file
+        .backend()
+        .and_then(|backend| Ok((backend.consistent_index()?, backend.path().to_owned())))
+    {
         _ if file.kind() == Kind::Bbolt => {
             Proof::unproved(say!("a database without a WAL has no checksums"))
         }
         _ if rows_of(file).is_some_and(|rows| is_marked(&rows)) => Proof::unproved(MARKED),
-        Ok(index) if found.verdict != Verdict::Refuses && found.damage.is_empty() => {
-            Proof::proved(Basis::Digest, Through::Entry(index))
+        Ok((index, path)) if found.verdict != Verdict::Refuses && found.damage.is_empty() => {
+            Proof::trusting(&path, Basis::Digest, Through::Entry(index))
                 .noting([say!("Damage from before the save would not show")])
         }
-        Ok(_) | Err(_) => Proof::unproved(say!(
-            "the snapshot is damaged, and any value may be wrong. Prefer an intact backup"
-        )),
+        Ok(_) | Err(_) => {
+            Proof::unproved(say!("the snapshot is damaged, and any value may be wrong"))
+                .advising(say!("Prefer an intact backup"))
+        }
     }
 }
 
@@ -115,36 +109,124 @@ pub(crate) fn without_wal(witnesses: &[Witness]) -> impl Iterator<Item = Phrase>
     witnesses.iter().map(move |(name, _)| say!("{name} proves nothing: {reason}"))
 }
 
-/// Explains why the checker has not confirmed a state.
-pub(crate) fn unproved(checker: &Checker<'_>) -> Proof {
-    let Some(source) = checker.best() else {
-        let ask = if checker.unfit.is_empty() { ask_for_evidence } else { ask_for_more };
-        return ask(&checker.doubt.clone().unwrap_or_default());
+/// Names each witness that proves nothing, and each disagreement after the first, which is in the verdict.
+/// The verdict also has the doubt about a source that is `used`.
+pub(crate) fn warnings(checker: &Checker<'_>, used: Option<&Phrase>) -> Vec<Phrase> {
+    let later = later_backup(checker).map(|(backup, _)| backup.name());
+    // In a disagreement, either side can be the wrong one.
+    let is_named = |source: &&Source<'_>| {
+        source.witness.is_some()
+            && ![later.as_ref(), used].contains(&Some(&source.name()))
+            && (source.disagreeing.is_empty() || source.fit == Fit::Unplaced)
     };
-    let (name, index) = (source.name(), source.state.index);
-    if source.is_proved {
-        return ask_for_more(&say!("the database has data after entry {index}, where {name} ends"));
-    }
-    if rows_of(checker.directory()).is_some_and(|rows| is_marked(&rows)) {
-        return Proof::unproved(say!(
-            "an earlier repair was not proved, and may have copied the data of {name}. Repair the original with a further `--with`"
-        ));
-    }
-    let differing =
-        source.differing_keys().map(|keys| say!("These keys have copies that differ: {}", keys));
-    ask_for_more(&say!("{name} has other data, and nothing shows which is right")).noting(differing)
+    let doubted = checker
+        .sources
+        .iter()
+        .filter(is_named)
+        .filter_map(|it| Some((it.name(), it.doubt.clone()?)));
+    let unfit = checker.rejected.iter().cloned().chain(doubted);
+    let unfit = unfit.map(|(name, reason)| say!("{name} proves nothing: {reason}"));
+    unfit.chain(checker.conflicts.iter().skip(1).cloned()).collect()
 }
 
-fn ask_for_evidence(doubt: &Phrase) -> Proof {
-    Proof::unproved(say!(
-        "{doubt}. Keys may be missing or wrong. To check them, pass a backup or another member to `--with` on the command line"
+/// The loss that a later backup shows, and its verdict.
+pub(crate) fn rolled_back(checker: &Checker<'_>) -> Option<(Lost, Proof)> {
+    let (backup, own) = later_backup(checker)?;
+    let (name, last) = (backup.name(), backup.state.store().revision());
+    let reason = say!("{name} has later writes than the WAL");
+    let lost = Lost {
+        revision: Some(own + 1),
+        last_revision: Some(last),
+        ..Lost::new(LostKind::Revisions, DATABASE, reason.clone())
+    };
+    Some((lost, Proof::lost(reason).advising(say!("Restore that backup instead"))))
+}
+
+/// A backup that continues the directory's data, and the directory's revision. One of several voters is only behind.
+fn later_backup<'a>(checker: &'a Checker<'_>) -> Option<(&'a Source<'a>, i64)> {
+    let revision = |source: &Source<'_>| source.state.store().revision();
+    let own = checker.sources.iter().filter(|it| it.fit == Fit::Good).map(revision).max()?;
+    let backups = checker.sources.iter().filter(|it| {
+        it.origin == Origin::Backup
+            && it.disagreeing.is_empty()
+            && it.state.index > checker.last_entry()
+    });
+    let backup = backups.max_by_key(|it| revision(it)).filter(|it| revision(it) > own)?;
+    Contents::of(checker.directory()).is_lone(checker.directory()).then_some((backup, own))
+}
+
+fn disagreement(checker: &Checker<'_>) -> Option<Proof> {
+    checker.conflicts.first().cloned().map(Proof::disputed)
+}
+
+/// The verdict on a source that replaces the directory's `own` state.
+pub(crate) fn of_source(checker: &Checker<'_>, source: &Source<'_>, own: Option<&Replay>) -> Proof {
+    let name = source.name();
+    let disputed =
+        || Some(disagreement(checker)?.advising(say!("The result has the data of {name}")));
+    checker.prove(source, own).or_else(disputed).unwrap_or_else(|| match &source.doubt {
+        Some(doubt) if source.witness.is_none() => doubtful(doubt),
+        Some(doubt) => doubtful(&say!("the data is from {name}, but {doubt}")),
+        None => doubtful(&say!("the data is from {name}, but only part of it has a second copy")),
+    })
+}
+
+/// Explains why the checker has not confirmed a state. A directory that `is_clean` has no finding.
+pub(crate) fn unproved(checker: &Checker<'_>, is_clean: bool) -> Proof {
+    if let Some(proof) = disagreement(checker) {
+        return proof;
+    }
+    let Some(source) =
+        checker.sources.iter().find(|it| it.doubt.is_none() && !it.is_own_database())
+    else {
+        return without_evidence(
+            checker.directory(),
+            &checker.doubt.clone().unwrap_or_default(),
+            is_clean,
+        );
+    };
+    let (name, index) = (source.name(), source.state.index);
+    let own = checker.sources.iter().find(|it| it.is_own_database());
+    if source.origin == Origin::Database
+        && rows_of(checker.directory()).is_some_and(|rows| is_marked(&rows))
+    {
+        Proof::unproved(say!(
+            "an earlier repair was not proved, and may have copied the data of {name}"
+        ))
+        .advising(say!("Repair the original with a further `--with`"))
+    } else if own.is_some_and(|own| own.state.index < index) {
+        ask_for_evidence(say!("{name} is ahead, so it confirms only the revisions that both have"))
+    } else if own.is_some() {
+        ask_for_evidence(say!("{name} confirms only the revisions that both have"))
+    } else {
+        doubtful(&say!("{name} does not confirm the data that is left in the database"))
+    }
+}
+
+/// The verdict if the WAL has a `doubt`, and nothing else can confirm the data.
+fn without_evidence(directory: &DataDir, doubt: &Phrase, is_clean: bool) -> Proof {
+    match log_outline(directory).first().map(|entry| entry.index) {
+        _ if rows_of(directory).is_some_and(|rows| is_marked(&rows)) => doubtful(&MARKED.into()),
+        _ if !is_clean => doubtful(doubt),
+        Some(1) if !whole_history::is_restored(directory) => doubtful(doubt),
+        Some(first @ 2..) => ask_for_evidence(say!(
+            "the WAL begins at index {first}, which is normal once etcd has purged old segments or started from a snapshot"
+        )),
+        Some(_) | None => ask_for_evidence(say!(
+            "the database predates the WAL, which is normal after a restore or a repair"
+        )),
+    }
+}
+
+pub(crate) fn doubtful(doubt: &Phrase) -> Proof {
+    Proof::unproved(doubt).advising(say!(
+        "Keys may be missing or wrong: to check them, add a backup or another member with `--with` on the command line"
     ))
 }
 
-/// For a doubt that the evidence so far has left.
-pub(crate) fn ask_for_more(doubt: &Phrase) -> Proof {
-    Proof::unproved(say!(
-        "{doubt}. Keys may be missing or wrong. To check them, add a further backup or member with `--with`"
+fn ask_for_evidence(reason: Phrase) -> Proof {
+    Proof::unproved(reason).advising(say!(
+        "To check all data, add a recent backup or another member with `--with` on the command line"
     ))
 }
 

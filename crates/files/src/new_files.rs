@@ -41,6 +41,10 @@ impl NewFiles {
             notes(NoteKind::NotKept, &self.discarded),
             notes(NoteKind::Served, served.as_slice()),
             notes(NoteKind::Warning, &self.warnings),
+            notes(
+                NoteKind::Warning,
+                &Vec::from_iter(self.proof.iter().flat_map(Proof::warnings).cloned()),
+            ),
             self.proof.iter().map(Proof::line).collect(),
         ]
         .concat()

@@ -9,7 +9,7 @@ use zookeeper::{FileKind, Zxid};
 
 use super::read_back::Summary;
 use super::verify::lost;
-use super::{DataDir, Release, Repaired, StateError, caveats, proof};
+use super::{DataDir, Release, Repaired, StateError, caveats, hidden_gap, proof};
 
 /// The snapshot is serialized in chunks of this many bytes.
 const PIECE_BYTES: usize = 1 << 20;
@@ -74,6 +74,7 @@ impl DataDir {
         let done = self.strays.iter().flat_map(|strays| strays.done()).chain(repeated).collect();
         let mut warnings = caveats::of_tree(self.plain(), &restored);
         warnings.extend(caveats::of_order(&restored));
+        warnings.extend(hidden_gap::before(self, restored.complete_until));
         warnings.extend(self.strays.iter().flat_map(|strays| strays.doubts()));
         Source { restored, done, discarded, warnings }
     }

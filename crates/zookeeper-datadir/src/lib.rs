@@ -11,6 +11,7 @@ mod diff;
 mod error;
 mod export;
 mod flipped_bits;
+mod hidden_gap;
 mod inspect;
 mod layout;
 mod listing;

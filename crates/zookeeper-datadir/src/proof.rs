@@ -2,15 +2,18 @@
 //!
 //! Every snapshot and record has a checksum, and zxids are consecutive within an epoch. A tree is therefore proved if the
 //! log continues its snapshot without a gap, and every digest matches. Only a digest shows that an epoch has all its
-//! transactions. Another member proves a tree that it has at the same zxid.
+//! transactions. The older logs must show no [gap](hidden_gap) either.
+//!
+//! Another copy proves a tree that it has at the same zxid, and is taken on trust. Any disagreement prevents a proof.
 
 use files::DataFile;
 use files::report::{Basis, Proof, Served, Status, Through, Verification};
 use phrase::{Phrase, Say, say};
+use zookeeper::Zxid;
 use zookeeper::database::Restored;
 use zookeeper::txnlog::Replay;
 
-use super::{DataDir, diff};
+use super::{DataDir, StateError, diff, hidden_gap};
 
 /// A backup or another member's directory, and the name by which reports call it.
 pub type Witness = (String, DataDir);
@@ -33,12 +36,14 @@ impl DataDir {
             _ if !found.lost.is_empty() => {
                 Proof::lost(say!("a server would drop what is marked LOST"))
             }
-            Some(restored) if found.is_clean() => {
-                with_witnesses(self.check(&restored), &restored, witnesses, &mut found.warnings)
-            }
-            Some(_) | None => Proof::unproved(say!(
-                "these files have problems. `repair` checks the data that it keeps"
-            )),
+            Some(restored) if found.is_clean() => self.with_witnesses(
+                self.check(&restored),
+                &restored,
+                witnesses,
+                &mut found.warnings,
+            ),
+            Some(_) | None => Proof::unproved(say!("these files have problems"))
+                .advising(say!("`repair` checks the data that it keeps")),
         });
     }
 
@@ -64,6 +69,8 @@ impl DataDir {
             say!("it comes from a repair or an export that was not proved")
         } else if self.has_doubtful_copies() {
             say!("copies of the log differ")
+        } else if let Some(doubt) = hidden_gap::before(self, start) {
+            doubt
         } else {
             let limit = crosses_epochs
                 .then(|| say!("Digests do not cover the sessions at the end of an epoch"));
@@ -73,10 +80,69 @@ impl DataDir {
                 .is_empty()
                 .then(|| say!("There is no log, so any later transactions are missing"));
             return Proof::proved(Basis::Digest, Through::Transaction(last))
-                .noting(limit)
-                .noting(end);
+                .noting(end)
+                .noting(limit);
         };
         unproved(&doubt)
+    }
+
+    /// Compares the tree of this directory, whose verdict is `own`, with each witness whose tree is proved.
+    pub(super) fn with_witnesses(
+        &self,
+        own: Proof,
+        restored: &Restored,
+        witnesses: &[Witness],
+        warnings: &mut Vec<Phrase>,
+    ) -> Proof {
+        let (last, mut witnesses) = (restored.last(), Vec::from_iter(witnesses));
+        witnesses.sort_by_key(|(name, _)| name);
+        let (mut confirming, mut conflicts) = (None, Vec::new());
+        for (name, other) in witnesses {
+            match self.compare(restored, other) {
+                Ok((common, Some(path))) => conflicts.push(say!(
+                    "{name} has another tree at transaction {common}, starting with {path}"
+                )),
+                Ok((common, None)) if common == last => confirming = confirming.or(Some(name)),
+                Ok((common, None)) => {
+                    warnings.push(say!("{name} is older, and agrees up to transaction {common}"))
+                }
+                Err(reason) => warnings.push(say!("{name} proves nothing: {reason}")),
+            }
+        }
+        let proof = match (&own.status, confirming) {
+            (Status::Lost { .. }, _) => own,
+            _ if !conflicts.is_empty() => Proof::disputed(conflicts.remove(0)),
+            (Status::Unproved { .. }, Some(name)) => {
+                Proof::trusting(name, Basis::Member, Through::Transaction(last)).noting([say!(
+                    "The members may share a received or restored snapshot, and any damage in it"
+                )])
+            }
+            (Status::Proved { .. } | Status::Unproved { .. }, _) => own,
+        };
+        warnings.extend(conflicts);
+        proof
+    }
+
+    /// Returns the last transaction that `other` has too, and the first znode that differs there.
+    fn compare(
+        &self,
+        restored: &Restored,
+        other: &DataDir,
+    ) -> Result<(Zxid, Option<String>), Phrase> {
+        let (theirs, earlier) = match other.state_at(restored.last()) {
+            Err(error @ StateError::Later { last, .. }) => {
+                (other.state_at(last), Some(self.state_at(last).map_err(|_| error.say())?))
+            }
+            theirs => (theirs, None),
+        };
+        let theirs = theirs.map_err(|error| error.say())?;
+        if !other.check(&theirs).is_proved() {
+            return Err(say!("its own tree is not proved"));
+        }
+        let own = earlier.as_ref().unwrap_or(restored);
+        let path =
+            diff(&own.database.tree, &theirs.database.tree).next().map(|it| it.path.to_string());
+        Ok((own.last(), path))
     }
 
     pub(super) fn is_marked(&self) -> bool {
@@ -101,35 +167,7 @@ impl DataDir {
 }
 
 pub(super) fn unproved(doubt: &Phrase) -> Proof {
-    Proof::unproved(say!(
-        "{doubt}. Znodes may be missing or wrong. To check them, pass another member to `--with` on the command line"
+    Proof::unproved(doubt).advising(say!(
+        "Znodes may be missing or wrong: to check them, pass another member to `--with` on the command line"
     ))
-}
-
-/// Lets witnesses whose own state is proved confirm a tree.
-pub(super) fn with_witnesses(
-    own: Proof,
-    restored: &Restored,
-    witnesses: &[Witness],
-    warnings: &mut Vec<Phrase>,
-) -> Proof {
-    let (mut proof, last) = (own, restored.last());
-    for (name, other) in witnesses {
-        let reason = match other.state_at(last) {
-            Err(error) => error.say(),
-            Ok(theirs) if !other.check(&theirs).is_proved() => say!("its own tree is not proved"),
-            Ok(theirs) if diff(&restored.database.tree, &theirs.database.tree).next().is_some() => {
-                say!("it has another tree at transaction {last}")
-            }
-            Ok(_) => {
-                if matches!(proof.status, Status::Unproved { .. }) {
-                    proof = Proof::proved(Basis::Member, Through::Transaction(last));
-                    proof.notes.push(say!("The members may share a received or restored snapshot, and any damage in it"));
-                }
-                continue;
-            }
-        };
-        warnings.push(say!("{name} proves nothing: {reason}"));
-    }
-    proof
 }

@@ -1,12 +1,16 @@
 //! Compares all that a proof covers: keys with their history, leases, alarms, users and roles.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
+use phrase::{Phrase, say};
 use prost::Message;
-use xxhash_rust::xxh3::Xxh3;
 
 use super::Replay;
+use crate::read::masking::key_of_row;
+use crate::read::writes::named;
 use etcd::auth::is_enabled;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
 use etcd::proto::authpb::{Role, User};
 use etcd::proto::leasepb::Lease;
 
@@ -15,24 +19,41 @@ const HASHED_MAX: usize = 100;
 
 pub(super) fn states(one: &Replay, other: &Replay) -> bool {
     let [first, second] = [one, other].map(|it| it.store().backend());
-    history(one.store()) == history(other.store())
-        && small_buckets(first, second)
+    difference(one, other).is_none()
         && passwords(one, other)
         && first.problem().or(second.problem()).is_none()
 }
 
-/// Whether a compaction leaves a tombstone depends on the release, and no client can read it.
-fn history(store: &Store<FileBackend>) -> (i64, i64, u128) {
-    let (compacted, mut hash) = (store.compact_revision().max(0), Xxh3::new());
-    store.backend().each(Bucket::Key, &mut |name, row| {
-        if !Revision::from_bytes(name)
-            .is_some_and(|at| at.tombstone && at.revision.main <= compacted)
-        {
-            hash.update(name);
-            hash.update(row);
-        }
-    });
-    (store.revision(), compacted, hash.digest128())
+/// Names what differs between two states at the same index. Before 3.5, each member hashes a password with its own salt.
+pub(super) fn difference(one: &Replay, other: &Replay) -> Option<Phrase> {
+    let [first, second] =
+        [one, other].map(|it| (it.store().revision(), it.store().compact_revision().max(0)));
+    let has_other_buckets = !small_buckets(one.store().backend(), other.store().backend());
+    differing_keys(one, other)
+        .or_else(|| (first != second).then(|| say!("their revision or their compaction")))
+        .or_else(|| has_other_buckets.then(|| say!("their leases, alarms, users or roles")))
+}
+
+/// Names the keys that differ in the revisions that both states have reached.
+pub(crate) fn differing_keys(one: &Replay, other: &Replay) -> Option<Phrase> {
+    let mut keys = BTreeSet::new();
+    for (own, theirs) in [(one.store(), other.store()), (other.store(), one.store())] {
+        let [compacted, removed] = [own, theirs].map(|store| store.compact_revision().max(0));
+        own.backend().each(Bucket::Key, &mut |name, row| {
+            // Whether a compaction leaves a tombstone depends on the release, and no client can read it.
+            let may_lack = Revision::from_bytes(name).is_some_and(|at| {
+                let revision = at.revision.main;
+                revision > theirs.revision()
+                    || (revision <= removed && (at.tombstone || compacted < removed))
+            });
+            if theirs.backend().get(Bucket::Key, name).map_or(!may_lack, |other| other != row) {
+                keys.insert(Bytes::copy_from_slice(
+                    Row::read(row).map_or(name, |it| key_of_row(row, it.key)),
+                ));
+            }
+        });
+    }
+    (!keys.is_empty()).then(|| named(&Vec::from_iter(&keys)))
 }
 
 /// Ignores passwords, the remaining TTL of leases, and the order of permissions, which differ between members.

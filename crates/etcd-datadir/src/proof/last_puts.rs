@@ -28,11 +28,7 @@ struct Guard {
 }
 
 /// Whether the entries have the backup's last puts in order. Fails if they have other puts instead.
-pub(super) fn are_in_wal(
-    backup: &Store<FileBackend>,
-    chain: &Chain,
-    is_restored: bool,
-) -> Result<bool, Phrase> {
+pub(super) fn are_in_wal(backup: &Store<FileBackend>, chain: &Chain) -> Result<bool, Phrase> {
     let mut puts = newest_first(backup);
     let (all, mut last_request) = (puts.len(), None);
     for entry in chain.back_from(backup.consistent_index()) {
@@ -64,7 +60,7 @@ pub(super) fn are_in_wal(
     if let Some(index) = last_request.filter(|_| puts.len() == all) {
         return Err(say!("no entry up to {index} has its last put"));
     }
-    Ok(puts.len() < all && (puts.is_empty() || is_restored || chain.first() > Some(1)))
+    Ok(puts.len() < all)
 }
 
 fn newest_first(backup: &Store<FileBackend>) -> VecDeque<Put> {

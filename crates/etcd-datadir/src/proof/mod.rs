@@ -1,243 +1,208 @@
-//! The checker, which decides whether a state is proved. It uses none of the inferences by which `repair` proposes one.
+//! The checker, which decides whether a state is proved. It uses no estimate.
 //!
-//! A state is proved if it equals one of these, and the [`remains`] of the database do not contradict it:
+//! Each complete WAL, backup and database without demonstrated damage is a [`Source`], and is evaluated alone.
 //!
-//! - A [`replay`] of a complete WAL, of this member or of another.
-//! - A replay of the WAL from a backup whose digest holds.
-//! - The data of another member at the same index.
+//! 1. Any disagreement between two sources prevents a proof. They are compared at a common index, or else in the
+//!    revisions that both have.
+//! 2. What the files cannot show is not proved, so a source with a doubt confirms nothing.
+//! 3. A backup is taken on trust, and its proof says so.
 
 mod chain;
 mod equal;
 mod last_puts;
+mod member;
 mod remains;
 mod replay;
 mod sources;
 
-use std::collections::BTreeSet;
-
-use bytes::Bytes;
 use files::report::{Basis, Proof, Through};
 use phrase::{Phrase, say};
 
 use self::chain::Chain;
+pub(crate) use self::equal::differing_keys;
+use self::member::Member;
+pub(crate) use self::member::{MARKED, is_marked};
 pub(crate) use self::replay::Replay;
-use self::sources::{Continued, Member, continues, intact_store};
-pub(crate) use self::sources::{MARKED, is_marked};
-use crate::read::rows::rows_at;
-use crate::read::writes::named;
+pub(crate) use self::sources::{Fit, Origin, Source};
+use crate::read::request::v3_request;
+use crate::read::unloaded::{Unloaded, is_write};
 use crate::verify::{Scan, scan};
 use crate::{DataDir, Kind};
-use etcd::mvcc::{Row, Rules};
+use etcd::mvcc::{FileBackend, Rules, Store};
 
 /// A backup or another member's directory, and the name by which reports call it.
 pub type Witness = (String, DataDir);
 
-/// A state that comes from evidence.
-pub(crate) struct Source<'a> {
-    pub(crate) state: Replay,
-    pub(crate) by: Basis,
-    pub(crate) witness: Option<&'a Witness>,
-    /// False for a member's database that nothing else confirms, and for a backup that may not fit.
-    pub(crate) is_proved: bool,
-    /// Whether it only confirms an equal state. A member that shares no request may be from a cluster with the same flags.
-    pub(crate) only_confirms: bool,
-    /// The revisions at which the directory has other rows.
-    pub(crate) differing: Vec<i64>,
-    limit: Option<Phrase>,
+/// Reasons against a source that take more than a replay to find.
+pub(crate) trait Objections {
+    fn has_damaged_database(&self, member: &DataDir) -> bool;
+
+    /// Names the keys to which the entries up to a backup's index gave other values.
+    fn other_values(
+        &self,
+        backup: &Store<FileBackend>,
+        entries: &[raft::Entry],
+        unloaded: &Unloaded,
+    ) -> Option<Phrase>;
 }
 
 pub(crate) struct Checker<'a> {
     /// The directory, and then the other members with its log.
     members: Vec<Member<'a>>,
-    sources: Vec<Source<'a>>,
+    /// In the order of their [`Origin`] and name.
+    pub(crate) sources: Vec<Source<'a>>,
+    /// Names each two sources that disagree, and their difference.
+    pub(crate) conflicts: Vec<Phrase>,
     /// Why the directory's own WAL proves nothing.
     pub(crate) doubt: Option<Phrase>,
-    /// A warning for each witness that proves nothing.
-    pub(crate) unfit: Vec<Phrase>,
+    /// The name of each witness that is no source, and the reason.
+    pub(crate) rejected: Vec<(Phrase, Phrase)>,
 }
 
 impl<'a> Checker<'a> {
     pub(crate) fn new(
         directory: &'a DataDir,
-        scan: &Scan,
+        scanned: &Scan,
         witnesses: &'a [Witness],
         rules: Rules,
+        objections: &'a dyn Objections,
     ) -> Checker<'a> {
-        let own = Member { directory, chain: Chain::of(directory, scan), rules };
-        let replay = own.by_complete_wal();
-        let doubt = replay.as_ref().err().cloned();
-        let sources =
-            Vec::from_iter(replay.map(|state| Source::new(state, Basis::CompleteWal, None)));
-        let mut checker = Checker { members: vec![own], sources, doubt, unfit: Vec::new() };
+        let member = |directory, scan: &Scan| Member {
+            directory,
+            chain: Chain::of(directory, scan),
+            rules,
+            objections,
+        };
+        let own = member(directory, scanned);
+        let wal = own.complete_wal();
+        let doubt = wal.as_ref().map_or_else(|reason| Some(reason.clone()), |it| it.doubt.clone());
+        let mut sources = if witnesses.is_empty() {
+            Vec::from_iter(wal)
+        } else {
+            own.sources(wal).unwrap_or_default()
+        };
+        let (mut members, mut rejected, mut witnesses) =
+            (vec![own], Vec::new(), Vec::from_iter(witnesses));
+        ordered::sort_by(&mut witnesses, |one, other| one.0.cmp(&other.0));
         for witness @ (name, other) in witnesses {
             let source = if other.kind() == Kind::Etcd {
-                checker.of_member(witness)
+                let mut other = member(other, &scan(other.segments()));
+                let source = members[0].other_member(&mut other);
+                members.extend(
+                    source.as_ref().is_ok_and(|it| it.fit > Fit::Unplaced).then_some(other),
+                );
+                source
             } else {
-                checker.of_backup(witness)
+                members[0].backup(other)
             };
             match source {
-                Ok(source) => checker.add(source),
-                Err(reason) => checker.unfit.push(say!("{name} proves nothing: {reason}")),
+                Ok(source) => sources.push(Source { witness: Some(witness), ..source }),
+                Err(reason) => rejected.push((name.into(), reason)),
             }
+        }
+        ordered::sort_by_key(&mut sources, |source| source.origin);
+        let mut checker = Checker { members, sources, conflicts: Vec::new(), doubt, rejected };
+        for second in 0..checker.sources.len() {
+            (0..second).for_each(|first| checker.compare([first, second]));
         }
         checker
     }
 
-    fn of_backup(&self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
-        let (own, (name, backup)) = (&self.members[0], witness);
-        let (continued, is_restored) = match own.by_backup(backup) {
-            Ok(continued) => (continued, false),
-            Err(reason) => {
-                (own.by_restored_backup(backup).ok_or_else(|| own.or_restored(reason))?, true)
+    /// Records whether the sources at two positions agree or disagree. They do neither if one is only older.
+    fn compare(&mut self, pair: [usize; 2]) {
+        let [first, second] = pair.map(|at| &self.sources[at]);
+        let (older, newer) =
+            if first.state.index <= second.state.index { (first, second) } else { (second, first) };
+        let is_placed = older.fit.min(newer.fit) > Fit::Unplaced;
+        let carried =
+            is_placed.then(|| self.carried(&older.state, newer.state.index, true)).flatten();
+        let carried = carried.as_ref().map(|(state, _)| state);
+        let agrees = carried.is_some_and(|state| equal::states(state, &newer.state));
+        let difference = match carried {
+            _ if agrees => None,
+            Some(state) if !older.may_be_ahead && !newer.may_be_ahead => {
+                equal::difference(state, &newer.state)
             }
+            _ => equal::differing_keys(&older.state, &newer.state),
         };
-        let Continued { state, differing, has_same_buckets, has_last_commit } = continued;
-        // No entry ties the backup of a restore to the WAL. One with the same keys can have other users, or lack a lease
-        // that a later write needs.
-        let is_proved = match (is_restored, has_same_buckets) {
-            (true, Some(false)) => return Err(say!("it has other leases, users or roles")),
-            (true, _) => has_last_commit,
-            (false, same) => same != Some(false),
-        };
-        let mut source =
-            Source { is_proved, differing, ..Source::new(state, Basis::Backup, Some(witness)) };
-        source.limit = match source.differing_keys() {
-            Some(keys) => Some(say!(
-                "This assumes that {name} was right when it was saved. The directory had other data for {}",
-                keys
-            )),
-            None => has_same_buckets.is_none().then(|| {
-                say!("This assumes that {name} is from this cluster, and not from a copy of it")
-            }),
-        };
-        Ok(source)
+        let conflict =
+            difference.map(|what| say!("{} and {} differ in {what}", first.name(), second.name()));
+        for (one, other) in [(pair[0], pair[1]), (pair[1], pair[0])] {
+            self.sources[one].agreeing.extend(agrees.then_some(other));
+            self.sources[one].disagreeing.extend(conflict.is_some().then_some(other));
+        }
+        self.conflicts.extend(conflict);
     }
 
-    fn of_member(&mut self, witness: &'a Witness) -> Result<Source<'a>, Phrase> {
-        let (own, (_, directory)) = (&self.members[0], witness);
-        let chain = Chain::of(directory, &scan(directory.segments()));
-        let other = Member { directory, chain, rules: own.rules };
-        let is_linked = own.shares_log_with(&other)?;
-        self.members[1..]
-            .iter()
-            .try_for_each(|earlier| earlier.shares_log_with(&other).map(drop))?;
-        let replay = other.by_complete_wal();
-        let is_complete = replay.is_ok();
-        let mut state = replay.or_else(|_| intact_store(directory, own.rules).map(Replay::of))?;
-        other.advance(&mut state, u64::MAX)?;
-        own.advance(&mut state, u64::MAX)?;
-        // A member that has lost its consistent index does not reach its own commit index.
-        if state.index < own.chain.commit.max(other.chain.commit.min(other.chain.last())) {
-            return Err(say!(
-                "it ends at entry {}, and the WAL does not continue from there",
-                state.index
-            ));
-        }
-        let differing = own.compare(&state, is_linked)?;
-        self.members.push(other);
-        let limit = (!is_complete).then(|| {
-            say!("The members may share a received or restored snapshot, and any damage in it")
-        });
-        Ok(Source {
-            is_proved: is_complete && is_linked,
-            only_confirms: !is_linked,
-            differing,
-            limit,
-            ..Source::new(state, Basis::Member, Some(witness))
-        })
-    }
-
-    /// If two members agree, the one that is ahead is proved. A backup that a proved source contradicts is not.
-    fn add(&mut self, mut source: Source<'a>) {
-        let was_proved = source.is_proved;
-        for other in self.sources.iter_mut().filter(|other| was_proved && other.is_proved) {
-            // Two replays of one WAL must end alike. A backup with other voters can apply more entries.
-            let must_agree =
-                other.state.index == source.state.index || other.by == Basis::CompleteWal;
-            if must_agree && !equal::states(&other.state, &source.state) {
-                other.is_proved &= other.by != Basis::Backup;
-                source.is_proved &= source.by != Basis::Backup;
-            }
-        }
-        self.hear(&source.state);
-        source.is_proved =
-            source.is_proved || self.sources.iter().any(|other| self.proves(&other.state, &source));
-        for other in self.sources.iter().filter(|other| !(other.is_proved && source.is_proved)) {
-            if self
-                .leads_to(&other.state, &source)
-                .or_else(|| self.leads_to(&source.state, other))
-                .is_none()
-            {
-                self.unfit.push(say!(
-                    "{} and {} do not confirm each other",
-                    other.name(),
-                    source.name()
-                ));
-            }
-        }
-        self.sources.push(source);
-    }
-
-    /// Counts an independent state as a second copy of each member that it leads to.
-    pub(crate) fn hear(&mut self, state: &Replay) {
-        if is_marked(state.store().backend()) {
-            return;
-        }
-        for at in 0..self.sources.len() {
-            let source = &self.sources[at];
-            self.sources[at].is_proved = source.is_proved || self.proves(state, source);
-        }
-    }
-
-    fn proves(&self, state: &Replay, source: &Source<'_>) -> bool {
-        !source.only_confirms && self.leads_to(state, source).is_some()
-    }
-
-    /// Returns `Some` if the committed entries turn `state` into that of `source`, with whether they hide no difference.
-    fn leads_to(&self, state: &Replay, source: &Source<'_>) -> Option<bool> {
-        // An estimate that has lost its users equals a backup from before they were added.
-        (source.is_proved || source.by == Basis::Member).then_some(())?;
-        // A database can have leases and users from after its consistent index, so a later state does not confirm that index.
-        (source.is_proved || state.index <= source.state.index).then_some(())?;
+    /// Applies the entries up to `end`, and tells whether they only add revisions and so hide no difference between two
+    /// states. If a server `has_applied` that entry, the directory's entries need no commit record.
+    fn carried(&self, state: &Replay, end: u64, has_applied: bool) -> Option<(Replay, bool)> {
         let (mut state, mut only_adds) = (state.clone(), true);
-        for member in &self.members {
-            only_adds &= member.advance(&mut state, source.state.index).ok()?;
+        while state.index < end {
+            let index = state.index + 1;
+            let committed = self.members.iter().filter(|member| index <= member.chain.commit);
+            let mut members = committed.chain(self.members.first().filter(|_| has_applied));
+            let entry = members.find_map(|member| member.chain.entry(index).ok())?;
+            only_adds &= is_write(&entry) || v3_request(&entry).is_none_or(|it| it.v2.is_some());
+            state.apply(&entry).ok()?;
         }
-        equal::states(&state, &source.state).then_some(only_adds)
+        Some((state, only_adds))
     }
 
-    /// Proves a state that comes from the directory alone. A proved source outranks a member that agrees.
-    pub(crate) fn confirm(&self, state: &Replay) -> Option<Proof> {
-        let is_proved = self.best()?.is_proved;
-        // A repair may have copied a marked state from that member.
-        if !is_proved && is_marked(state.store().backend()) {
+    /// Returns `Some` if a state of the directory equals a source at the later of their indexes, with whether no entry in
+    /// between hides a difference. The index of a state that `is_served` by an undamaged database is committed.
+    pub(crate) fn matches(
+        &self,
+        state: &Replay,
+        is_served: bool,
+        source: &Source<'_>,
+    ) -> Option<bool> {
+        let (state, only_adds) = self.carried(state, source.state.index, true)?;
+        let carried = self.carried(&source.state, state.index, is_served);
+        equal::states(&state, carried.as_ref().map_or(&source.state, |it| &it.0))
+            .then_some(only_adds)
+    }
+
+    /// Proves a state that comes from the directory alone. See [`Checker::matches`] for `is_served`.
+    pub(crate) fn confirm(&self, state: &Replay, is_served: bool) -> Option<Proof> {
+        let mut sources = self.sources.iter().filter(|source| self.may_confirm(state, source));
+        let source = sources.find(|source| self.matches(state, is_served, source) == Some(true))?;
+        let is_reached = self.carried(&source.state, state.index, is_served).is_some();
+        // A database can have leases and users from after its index, so a later state does not confirm that index.
+        let earlier = (source.origin != Origin::Database).then_some(source.state.index);
+        Some(source.proof_through(is_reached.then_some(state.index).or(earlier)?))
+    }
+
+    /// A repair may have copied a marked state from a member, so that member alone does not confirm it.
+    fn may_confirm(&self, state: &Replay, source: &Source<'_>) -> bool {
+        let is_second_copy = source.witness.is_some() && !is_marked(state.store().backend());
+        (is_second_copy && source.doubt.is_none() && self.conflicts.is_empty())
+            || self.prove(source, None).is_some()
+    }
+
+    /// Proves a source. A member's database needs a second copy, which can be the directory's `own` state.
+    pub(crate) fn prove(&self, source: &Source<'_>, own: Option<&Replay>) -> Option<Proof> {
+        if source.fit < Fit::Good
+            || source.doubt.is_some()
+            || source.is_own_database()
+            || !self.conflicts.is_empty()
+        {
             return None;
         }
-        let mut sources = self.sources.iter().filter(|source| source.is_proved == is_proved);
-        let source = sources.find(|source| self.leads_to(state, source) == Some(true))?;
-        Some(source.proof_through(state.index))
-    }
-
-    /// The proved source that reaches furthest, or else such a member.
-    pub(crate) fn best(&self) -> Option<&Source<'a>> {
-        self.sources
-            .iter()
-            .rev()
-            .max_by_key(|source| (source.is_proved, !source.only_confirms, source.state.index))
-    }
-
-    /// The state at the end of a complete WAL that ends before the database, as in a copy of a running server.
-    pub(crate) fn earlier(&self) -> Option<Source<'a>> {
-        Some(Source::new(self.members[0].by_shorter_wal()?, Basis::CompleteWal, None))
-    }
-
-    /// Describes the loss if a backup has later writes than the best source.
-    pub(crate) fn later_backup(&self, witnesses: &[Witness]) -> Option<Phrase> {
-        let best = &self.best()?.state;
-        let (name, _) = witnesses
-            .iter()
-            .find(|(_, it)| it.kind() == Kind::EtcdSnapshot && continues(it, best))?;
-        Some(say!("{name} has later writes than the WAL. Restore that backup instead"))
+        let index = source.state.index;
+        let is_copy = |own: &Replay| {
+            own.index <= index
+                && !is_marked(own.store().backend())
+                && self.matches(own, false, source).is_some()
+        };
+        if source.origin != Origin::Database || own.is_some_and(is_copy) {
+            return Some(source.proof_through(index));
+        }
+        let mut others = source.agreeing.iter().map(|at| &self.sources[*at]);
+        let other = others.find(|it| {
+            it.doubt.is_none() && it.state.index <= index && it.member != source.member
+        })?;
+        Some(other.proof_through(index))
     }
 
     /// Whether damage follows the last entry in the directory's checksum chain.
@@ -253,36 +218,24 @@ impl<'a> Checker<'a> {
     pub(crate) fn last_entry(&self) -> u64 {
         self.members[0].chain.last()
     }
+
+    /// See [`Member::shorter_wal`].
+    pub(crate) fn shorter_wal(&self) -> Option<Source<'a>> {
+        self.members[0].shorter_wal()
+    }
 }
 
-impl<'a> Source<'a> {
-    fn new(state: Replay, by: Basis, witness: Option<&'a Witness>) -> Source<'a> {
-        Source {
-            state,
-            by,
-            witness,
-            is_proved: true,
-            only_confirms: false,
-            differing: Vec::new(),
-            limit: None,
+impl Source<'_> {
+    fn proof_through(&self, index: u64) -> Proof {
+        let through = Through::Entry(index);
+        match (self.origin, self.witness) {
+            (Origin::Wal, None) => Proof::proved(Basis::CompleteWal, through),
+            (Origin::Wal, Some(_)) => Proof::proved(Basis::Member, through),
+            (Origin::Database, _) => Proof::proved(Basis::Member, through).noting([say!(
+                "The members may share a received or restored snapshot, and any damage in it"
+            )]),
+            (Origin::Backup, _) => Proof::trusting(&self.name(), Basis::Backup, through)
+                .noting([say!("Damage from before the save would not show")]),
         }
-    }
-
-    pub(crate) fn proof_through(&self, index: u64) -> Proof {
-        Proof::proved(self.by, Through::Entry(index.min(self.state.index)))
-            .noting(self.limit.clone()).noting(self.state.may_follow_cut.then(|| say!("This assumes that no earlier start of etcd has dropped applied entries from the WAL")))
-    }
-
-    /// Names the keys of the differing revisions.
-    pub(crate) fn differing_keys(&self) -> Option<Phrase> {
-        let rows = self.differing.iter().flat_map(|at| rows_at(self.state.store().backend(), *at));
-        let keys: BTreeSet<Bytes> = rows
-            .filter_map(|(_, row)| Some(Bytes::copy_from_slice(Row::read(&row)?.key)))
-            .collect();
-        (!keys.is_empty()).then(|| named(&Vec::from_iter(&keys)))
-    }
-
-    pub(crate) fn name(&self) -> Phrase {
-        self.witness.map_or_else(|| say!("the WAL"), |(name, _)| name.into())
     }
 }

@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 
 use phrase::{Phrase, say};
 
-use super::{Replay, equal};
+use super::{Fit, Origin, Replay, Source, equal};
 use crate::DataDir;
+use crate::read::differences::{has_old_page, is_filled};
+use crate::read::earlier_data::Signs;
 use crate::read::leaves::each_whole_row;
 use crate::read::rows::{compacted, digest, rows_at};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
@@ -32,8 +34,15 @@ pub(super) struct Remains {
     absent: Vec<Revision>,
     /// The revisions that an intact tree has applied and lacks.
     skipped: Vec<i64>,
-    /// The revisions after which the WAL may have been cut and continued.
-    pub(super) cuts: Vec<i64>,
+    /// The first of those of which it has some rows.
+    partial: Option<i64>,
+    /// The first revision after which the WAL may have been cut and continued.
+    pub(super) cut: Option<i64>,
+    pub(super) signs: Signs,
+    /// The index and the compact revision at which the replay starts.
+    start: (u64, i64),
+    /// Whether a row differs from that start, and either of the two could be the damaged one.
+    is_start_disputed: bool,
     /// Whether the replay has had the tree's leases, users and roles.
     has_same_buckets: bool,
 }
@@ -86,20 +95,6 @@ impl Remains {
         self.tree.as_ref().filter(|tree| tree.is_intact)
     }
 
-    /// Whether the replay has had the tree's leases, users and roles. `None` without a tree that reaches entry `first`.
-    pub(super) fn confirms_buckets(&self, first: u64) -> Option<bool> {
-        self.tree.as_ref().filter(|tree| tree.index >= first).map(|_| self.has_same_buckets)
-    }
-
-    /// Whether the traces of a cut could be in lost pages.
-    pub(super) fn may_hide_cut(&self) -> bool {
-        !self.cuts.is_empty() && !self.has_last_commit()
-    }
-
-    pub(super) fn has_last_commit(&self) -> bool {
-        self.intact_tree().is_some_and(|tree| tree.is_newest)
-    }
-
     fn take(&mut self, name: &[u8], row: &[u8]) {
         let Some(at) = Revision::from_bytes(name) else { return };
         match self.rows.remove(&(at.revision, at.tombstone)) {
@@ -114,9 +109,18 @@ impl Remains {
         }
     }
 
-    /// Compares a whole state.
-    pub(super) fn take_all(&mut self, state: &Replay) {
-        state.store().backend().each(Bucket::Key, &mut |name, row| self.take(name, row));
+    /// Compares the state from which a replay starts.
+    pub(super) fn take_start(&mut self, state: &Replay) {
+        self.start = (state.index, state.store().compact_revision());
+        state.store().backend().each(Bucket::Key, &mut |name, row| {
+            let before = self.differing.len();
+            self.take(name, row);
+            if self.differing.len() > before {
+                let own = self.tree.as_ref().and_then(|tree| tree.backend.get(Bucket::Key, name));
+                self.is_start_disputed |=
+                    !own.is_some_and(|own| is_filled(&own, row) || has_old_page(&own, row));
+            }
+        });
         self.take_buckets(state);
     }
 
@@ -133,7 +137,7 @@ impl Remains {
                 .is_some_and(|tree| replay.index <= tree.index && revision > tree.compacted)
         {
             self.skipped.push(revision);
-            self.differing.extend(is_stored.then_some((revision, false)));
+            self.partial = self.partial.or(is_stored.then_some(revision));
         }
         if !is_write || self.tree.as_ref().is_some_and(|tree| tree.index == replay.index) {
             self.take_buckets(replay);
@@ -156,15 +160,52 @@ impl Remains {
         self.rows.retain(|(at, _), _| at.main <= last);
     }
 
-    /// Returns the revisions that are damaged, or the contradiction. The replay has ended with `store`, and has had all
-    /// rows after revision `since`.
-    pub(super) fn judge(
-        mut self,
-        store: &Store<FileBackend>,
-        since: i64,
-    ) -> Result<Vec<i64>, Phrase> {
+    /// Adds the doubts about a source whose replay has ended.
+    pub(super) fn judge(mut self, mut source: Source<'_>) -> Source<'_> {
+        let other_history = self.take_rest(source.state.store()).err();
+        let difference = self.difference(source.state.store());
+        let is_close = self.differing.len() < self.matching
+            && self.cut.is_none_or(|cut| self.differing.iter().all(|it| it.0 <= cut));
+        let doubt = self.doubt(source.origin);
+        if self.is_start_disputed && source.origin == Origin::Backup {
+            source.fit = source.fit.min(Fit::Possible);
+        }
+        source
+            .doubted(Fit::Contradicted, other_history)
+            .doubted(if is_close { Fit::Possible } else { Fit::Contradicted }, difference)
+            .doubted(Fit::Good, doubt)
+    }
+
+    /// What too little of the database is left to show.
+    fn doubt(&self, origin: Origin) -> Option<Phrase> {
+        let has_last_commit = self.intact_tree().is_some_and(|tree| tree.is_newest);
+        let has_buckets = self.tree.as_ref().is_some_and(|tree| tree.index >= self.start.0);
+        if origin == Origin::Backup && has_buckets && !self.has_same_buckets {
+            Some(say!("it has other leases, users or roles"))
+        } else if origin == Origin::Backup && self.start.0 == 0 && !has_last_commit {
+            // No entry ties the backup of a restore to the WAL. Another backup can have the same keys.
+            Some(say!("the database does not show that it was restored from this file"))
+        } else if self.cut.is_some() && !has_last_commit {
+            Some(say!(
+                "a restart can cut the WAL, and only an intact database shows that it did not"
+            ))
+        } else if self.has_same_buckets && (has_last_commit || self.matching_puts > 0) {
+            None
+        } else {
+            // Earlier keys would have shifted every revision.
+            let may_have_keys = origin != Origin::Wal || self.matching_puts == 0;
+            self.signs
+                .of_keys
+                .clone()
+                .filter(|_| may_have_keys)
+                .or_else(|| self.signs.other.clone())
+        }
+    }
+
+    /// Fails if a page has a row that the replay never wrote.
+    fn take_rest(&mut self, store: &Store<FileBackend>) -> Result<(), Phrase> {
         let end = store.revision();
-        for (name, copies) in self.rows.iter().filter(|(name, _)| name.0.main > since) {
+        for (name, copies) in self.rows.iter().filter(|(name, _)| name.0.main > self.start.1) {
             let revision = name.0.main;
             match misnamed(*name, copies, store.backend()) {
                 Some(own) if revision != end + 1 => {
@@ -179,22 +220,25 @@ impl Remains {
                 _ => return Err(other_write(revision)),
             }
         }
+        Ok(())
+    }
+
+    /// A difference that damage does not certainly explain.
+    fn difference(&self, store: &Store<FileBackend>) -> Option<Phrase> {
         let may_be_damage = self.differing.len() < self.matching && self.skipped.is_empty();
-        if let Some((revision, _)) = self.differing.iter().find(|it| !(may_be_damage && it.1)) {
-            return Err(other_write(*revision));
-        }
-        match self.trace_of_cut(store) {
-            Some(what) => Err(say!(
-                "the database and the WAL differ in {what}. That is damage, or etcd cut the WAL at a restart and continued it"
-            )),
-            None => Ok(self.differing.iter().map(|it| it.0).collect()),
-        }
+        let other = self.differing.iter().find(|it| !(may_be_damage && it.1)).map(|it| it.0);
+        let partial =
+            self.partial.map(|revision| say!("the database lacks part of revision {revision}"));
+        other.map(other_write).or(partial).or_else(|| {
+            let what = self.trace_of_cut(store)?;
+            Some(say!("the database and the WAL differ in {what}, through damage or a restart that cut the WAL"))
+        })
     }
 
     /// After a cut, the database has changes that the WAL lacks, and skips the first entries of the next term. If clients
     /// repeat a write, any later revision can be the first to show it.
     fn trace_of_cut(&self, store: &Store<FileBackend>) -> Option<Phrase> {
-        let cut = *self.cuts.first()?;
+        let cut = self.cut?;
         let differing = self.differing.iter().map(|it| it.0).filter(|revision| *revision > cut);
         let skipped = self.skipped.iter().copied().filter(|revision| *revision > cut);
         let compacted = self.intact_tree().map_or(0, |tree| tree.compacted);
@@ -232,6 +276,6 @@ fn contents(row: &[u8]) -> Contents {
     (row.len(), digest(row))
 }
 
-pub(super) fn other_write(revision: i64) -> Phrase {
+fn other_write(revision: i64) -> Phrase {
     say!("the database has another write at revision {revision}")
 }

@@ -19,8 +19,6 @@ pub(crate) struct Replay {
     /// The passwords that the WAL has in clear text, by user.
     pub(crate) passwords: Map<Bytes, ClearText>,
     pub(crate) index: u64,
-    /// Whether the WAL may have been cut and continued, and no intact tree shows that it was not.
-    pub(super) may_follow_cut: bool,
 }
 
 impl Replay {
@@ -34,7 +32,7 @@ impl Replay {
         passwords: Map<Bytes, ClearText>,
         index: u64,
     ) -> Replay {
-        let mut replay = Replay { applier, passwords, index, may_follow_cut: false };
+        let mut replay = Replay { applier, passwords, index };
         replay.finish_compactions();
         replay
     }

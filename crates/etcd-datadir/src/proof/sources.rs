@@ -1,64 +1,113 @@
-//! Replays a WAL from each kind of evidence: an empty store, a backup, or another member. An error says why the evidence
-//! proves nothing.
+//! Evaluates each kind of source alone, beside the directory's WAL. An error says why some files are no source.
 
-use std::collections::BTreeSet;
+use phrase::{Phrase, Say, say};
 
-use bytes::Bytes;
-use phrase::{Phrase, Say, Text, say, text};
-
-use super::Replay;
-use super::chain::Chain;
-use super::remains::{Remains, other_write};
-use crate::read::backend::check_digest;
-use crate::read::differences::{has_old_page, is_filled};
-use crate::read::leaves::each_whole_row;
-use crate::read::request::v3_request;
-use crate::read::rows::is_a_bit_away;
-use crate::read::unloaded::is_write;
+use super::member::{Member, intact_store};
+use super::remains::Remains;
+use super::{Replay, Witness, last_puts};
+use crate::DataDir;
 use crate::read::wal::Contents;
 use crate::read::{members, whole_history};
-use crate::verify::sequence::KNOWN_FLAWS;
-use crate::{DataDir, Kind};
 use etcd::membership::Cluster;
-use etcd::mvcc::revision::StoredRevision;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
 
-pub(crate) const MARKED: Text = text!("it comes from a repair or an export that was not proved");
-
-/// A member's files.
-pub(super) struct Member<'a> {
-    pub(super) directory: &'a DataDir,
-    pub(super) chain: Chain,
-    pub(super) rules: Rules,
+/// A state that comes from evidence.
+pub(crate) struct Source<'a> {
+    pub(crate) state: Replay,
+    pub(crate) origin: Origin,
+    /// `None` for the directory itself.
+    pub(crate) witness: Option<&'a Witness>,
+    /// The member whose undamaged database has this data.
+    pub(crate) member: Option<u64>,
+    pub(crate) fit: Fit,
+    /// Why it confirms nothing. It can still disagree.
+    pub(crate) doubt: Option<Phrase>,
+    /// Whether its leases and users can be from after its index.
+    pub(super) may_be_ahead: bool,
+    /// Positions in the checker's list.
+    pub(crate) agreeing: Vec<usize>,
+    pub(crate) disagreeing: Vec<usize>,
 }
 
-/// A backup with the WAL applied to it.
-pub(super) struct Continued {
-    pub(super) state: Replay,
-    /// The backup's revisions at which the directory has other rows.
-    pub(super) differing: Vec<i64>,
-    /// Whether the directory has the same leases, users and roles. `None` if they are unreadable.
-    pub(super) has_same_buckets: Option<bool>,
-    /// Whether the directory has all pages of its last commit.
-    pub(super) has_last_commit: bool,
+/// A later origin rests on more assumptions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Origin {
+    Wal,
+    Database,
+    Backup,
 }
 
-impl Member<'_> {
-    pub(super) fn by_complete_wal(&self) -> Result<Replay, Phrase> {
-        let (replay, remains) = self.replayed_from_the_first()?;
-        remains.judge(replay.store(), 0).map(|_| replay)
+/// How well a source fits the directory's files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fit {
+    /// The WAL does not continue it, so its index may be from another log.
+    Unplaced,
+    /// The database's pages have another history, or a longer one.
+    Contradicted,
+    /// Nothing ties it to the WAL, or a few rows differ.
+    Possible,
+    Good,
+}
+
+impl<'a> Source<'a> {
+    pub(super) fn new(state: Replay, origin: Origin) -> Source<'a> {
+        let (agreeing, disagreeing) = (Vec::new(), Vec::new());
+        Source {
+            state,
+            origin,
+            witness: None,
+            member: None,
+            fit: Fit::Good,
+            doubt: None,
+            may_be_ahead: false,
+            agreeing,
+            disagreeing,
+        }
     }
 
-    /// Like `by_complete_wal`, for a database that may continue after the end of an undamaged WAL.
-    pub(super) fn by_shorter_wal(&self) -> Option<Replay> {
-        let (replay, mut remains) =
+    /// Lowers the fit if there is a doubt. The doubt with the lowest fit is kept.
+    pub(super) fn doubted(self, fit: Fit, doubt: Option<Phrase>) -> Source<'a> {
+        match doubt {
+            Some(_) if fit < self.fit => Source { fit, doubt, ..self },
+            _ => Source { doubt: self.doubt.or(doubt), ..self },
+        }
+    }
+
+    /// Without a link to the WAL, a source may be from a cluster with the same flags.
+    fn unlinked(self, doubt: Option<Phrase>) -> Source<'a> {
+        let fit = if self.fit < Fit::Possible { Fit::Unplaced } else { Fit::Possible };
+        Source { fit, doubt: self.doubt.or(doubt), ..self }
+    }
+
+    pub(crate) fn is_own_database(&self) -> bool {
+        self.witness.is_none() && self.origin == Origin::Database
+    }
+
+    pub(crate) fn name(&self) -> Phrase {
+        match self.witness {
+            Some((name, _)) => name.into(),
+            None if self.origin == Origin::Wal => say!("the WAL"),
+            None => say!("part of a directory" => "the database"),
+        }
+    }
+}
+
+impl<'a> Member<'a> {
+    pub(super) fn complete_wal(&self) -> Result<Source<'a>, Phrase> {
+        let (source, remains) = self.replayed_from_the_first()?;
+        Ok(remains.judge(source))
+    }
+
+    /// A complete, undamaged WAL that ends before the database, as in a copy of a running server.
+    pub(super) fn shorter_wal(&self) -> Option<Source<'a>> {
+        let (source, mut remains) =
             self.replayed_from_the_first().ok().filter(|_| !self.chain.ends_at_damage)?;
-        remains.truncate(replay.store().revision());
-        let is_same_history = remains.matching > 0 && remains.cuts.is_empty();
-        (is_same_history && remains.judge(replay.store(), 0).is_ok()).then_some(replay)
+        remains.truncate(source.state.store().revision());
+        let is_same_history = remains.matching > 0 && remains.cut.is_none();
+        Some(remains.judge(source)).filter(|source| is_same_history && source.fit == Fit::Good)
     }
 
-    fn replayed_from_the_first(&self) -> Result<(Replay, Remains), Phrase> {
+    fn replayed_from_the_first(&self) -> Result<(Source<'a>, Remains), Phrase> {
         if self.chain.follows_damage {
             return Err(say!("the WAL's checksum chain is broken"));
         }
@@ -66,237 +115,140 @@ impl Member<'_> {
         let mut remains = Remains::of(self.directory);
         let empty =
             Store::restore(remains.empty_backend(), self.rules).map_err(|error| error.say())?;
-        let replay = self.replayed(Replay::of(empty), Cluster::default(), &mut remains)?;
-        Ok((replay, remains))
+        let state = self.replayed(Replay::of(empty), Cluster::default(), &mut remains)?;
+        Ok((Source::new(state, Origin::Wal), remains))
+    }
+
+    /// The member's database, and then its complete WAL. A WAL without a doubt stands for both.
+    pub(super) fn sources(
+        &self,
+        wal: Result<Source<'a>, Phrase>,
+    ) -> Result<Vec<Source<'a>>, Phrase> {
+        let member = Some(self.chain.owner.map_or(0, |(id, _)| id));
+        match (self.database(), wal) {
+            (Err(reason), wal) => wal.map(|wal| vec![wal]).map_err(|_| reason),
+            (Ok(_), Ok(wal)) if wal.doubt.is_none() => Ok(vec![Source { member, ..wal }]),
+            (Ok(state), wal) => {
+                let may_be_ahead = self.may_be_ahead(state.index);
+                let database =
+                    Source { member, may_be_ahead, ..Source::new(state, Origin::Database) };
+                Ok([database].into_iter().chain(wal).collect())
+            }
+        }
+    }
+
+    pub(super) fn other_member(&self, other: &mut Member<'a>) -> Result<Source<'a>, Phrase> {
+        let same_member = match self.chain.owner.zip(other.chain.owner) {
+            Some((own, theirs)) if own.1 != theirs.1 => {
+                return Err(say!("it belongs to another cluster"));
+            }
+            Some((own, theirs)) => (own == theirs).then(|| say!("it is a copy of the same member")),
+            None => Some(say!("the WAL has no member ID")),
+        };
+        let source = other.sources(other.complete_wal())?.swap_remove(0);
+        let is_linked = match self.chain.shares_request_with(&other.chain) {
+            Ok(is_linked) => is_linked,
+            Err(reason) => return Ok(source.doubted(Fit::Unplaced, Some(reason))),
+        };
+        // A server applies an entry before it records the commit.
+        if !other.chain.ends_at_damage {
+            other.chain.commit = other.chain.commit.max(source.state.index);
+        }
+        let (source, [shared, _]) =
+            self.continued(source, cluster_of(other.directory).unwrap_or_default());
+        let index = source.state.index;
+        let may_be_ahead = source.origin == Origin::Database && other.may_be_ahead(index);
+        let is_short = index < self.chain.commit.max(other.chain.commit.min(other.chain.last()));
+        let source = Source { may_be_ahead, ..source }
+            .doubted(Fit::Unplaced, is_short.then(|| ends_at(index)))
+            .doubted(Fit::Possible, same_member)
+            .doubted(
+                Fit::Good,
+                may_be_ahead.then(|| say!("its leases and users may be from after entry {index}")),
+            );
+        Ok(if is_linked { source } else { source.unlinked((shared == 0).then(unrelated)) })
+    }
+
+    pub(super) fn backup(&self, backup: &DataDir) -> Result<Source<'a>, Phrase> {
+        let store = intact_store(backup, self.rules)?;
+        let saved = self.saved_here(store.clone(), cluster_of(backup)?);
+        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(&store));
+        let merit = |source: &Source<'_>| (source.fit, source.doubt.is_none());
+        Ok(restored.filter(|restored| merit(restored) > merit(&saved)).unwrap_or(saved))
     }
 
     /// Replays the entries after a backup of the same cluster.
-    pub(super) fn by_backup(&self, backup: &DataDir) -> Result<Continued, Phrase> {
-        let store = intact_store(backup, self.rules)?;
-        let cluster = backup.backend().and_then(|file| members::of_backend(&file));
-        let (cluster, index) = (cluster.map_err(|error| error.say())?, store.consistent_index());
+    fn saved_here(&self, store: Store<FileBackend>, cluster: Cluster) -> Source<'a> {
+        let (index, source) =
+            (store.consistent_index(), Source::new(Replay::of(store.clone()), Origin::Backup));
         if index > self.chain.last() {
-            return Err(say!("it is from entry {index}, and the WAL does not continue from there"));
+            return source.doubted(
+                Fit::Unplaced,
+                Some(say!("it is newer than the WAL, which ends at entry {}", self.chain.last())),
+            );
         }
         let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
-        let has_last_puts = super::last_puts::are_in_wal(
-            &store,
-            &self.chain,
-            whole_history::is_restored(self.directory),
-        )?;
-        let replay = self.after_backup(store, cluster, is_listed && has_last_puts)?;
+        let other_values =
+            self.objections.other_values(&store, &self.chain.outline, &self.chain.unloaded);
+        let has_last_puts = match last_puts::are_in_wal(&store, &self.chain) {
+            Err(reason) if other_values.is_none() => {
+                return source.doubted(Fit::Unplaced, Some(reason));
+            }
+            found => found == Ok(true),
+        };
+        let (source, [shared, later]) = self.continued(source, cluster);
+        let is_linked = (is_listed && has_last_puts)
+            || later > 0
+            || (shared > 0 && source.state.store().revision() == store.revision());
         // The only voter applies all its entries. If the replay has stopped earlier, the backup lists other voters.
-        if replay.state.index < self.chain.last()
-            && Contents::of(self.directory).is_lone(self.directory)
-        {
-            return Err(say!("it belongs to another cluster"));
-        }
-        Ok(replay)
+        let is_short = source.state.index < self.chain.last()
+            && Contents::of(self.directory).is_lone(self.directory);
+        let is_foreign = is_short || (!is_linked && !is_listed && self.chain.owner.is_some());
+        let source = source
+            .doubted(Fit::Unplaced, is_foreign.then(|| say!("it belongs to another cluster")))
+            .doubted(Fit::Possible, other_values);
+        if is_linked { source } else { source.unlinked(Some(unrelated())) }
     }
 
     /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.
-    pub(super) fn by_restored_backup(&self, backup: &DataDir) -> Option<Continued> {
+    fn restored_from(&self, store: &Store<FileBackend>) -> Option<Source<'a>> {
         if self.chain.first() != Some(1) || !whole_history::is_restored(self.directory) {
             return None;
         }
-        let mut backend = intact_store(backup, self.rules).ok()?.backend().clone();
+        let mut backend = store.backend().clone();
         backend.delete(Bucket::Meta, b"consistent_index");
         for bucket in [Bucket::Members, Bucket::MembersRemoved] {
             backend.bucket(bucket).iter().for_each(|(id, _)| backend.delete(bucket, id));
         }
-        self.after_backup(Store::restore(backend, self.rules).ok()?, Cluster::default(), false).ok()
+        let restored =
+            Source::new(Replay::of(Store::restore(backend, store.rules()).ok()?), Origin::Backup);
+        let (source, [shared, later]) = self.continued(restored, Cluster::default());
+        let is_linked =
+            later > 0 || (shared > 0 && source.state.store().revision() == store.revision());
+        Some(if is_linked { source } else { source.unlinked(Some(unrelated())) })
     }
 
-    /// Adds to the reason against a backup that the directory may have been restored from it.
-    pub(super) fn or_restored(&self, reason: Phrase) -> Phrase {
-        if whole_history::is_restored(self.directory) {
-            say!("{reason}. The database does not show that it was restored from this file")
-        } else {
-            reason
-        }
-    }
-
-    fn after_backup(
-        &self,
-        store: Store<FileBackend>,
-        cluster: Cluster,
-        is_linked: bool,
-    ) -> Result<Continued, Phrase> {
-        let (mut remains, revision, since) =
-            (Remains::of(self.directory), store.revision(), store.compact_revision());
-        let rows = store.backend().clone();
-        let backup = Replay::of(store);
-        remains.take_all(&backup);
-        let (shared, first) = (remains.matching_puts, backup.index);
-        let replay = self.replayed(backup, cluster, &mut remains)?;
-        let is_linked = is_linked
-            || remains.matching_puts > shared
-            || (shared > 0
-                && !self
-                    .chain
-                    .back_from(replay.index)
-                    .take_while(|entry| entry.index > first)
-                    .any(|entry| is_write(&entry)));
-        let (has_same_buckets, has_last_commit) =
-            (remains.confirms_buckets(first), remains.has_last_commit());
-        let mut differing = remains.judge(replay.store(), since)?;
-        self.check_damage(&rows, differing.clone())?;
-        differing.retain(|at| *at <= revision);
-        is_linked
-            .then_some(Continued { state: replay, differing, has_same_buckets, has_last_commit })
-            .ok_or_else(unrelated)
-    }
-
-    /// A backup has no request IDs, so it may be from a cluster with the same flags and almost the same writes. Fails unless
-    /// the rows of the `differing` revisions have only a flipped bit, filled bytes or an old page.
-    fn check_damage(&self, backup: &FileBackend, differing: Vec<i64>) -> Result<(), Phrase> {
-        let (differing, mut other) = (BTreeSet::from_iter(differing), None);
-        let Some(file) = self.directory.backend().ok().filter(|_| !differing.is_empty()) else {
-            return Ok(());
-        };
-        each_whole_row(&file, &mut |StoredRevision { revision, tombstone }, row| {
-            let name: &[u8] =
-                if tombstone { &revision.to_tombstone_bytes() } else { &revision.to_bytes() };
-            let is_damage = |saved: Bytes| {
-                saved == row
-                    || [is_a_bit_away, is_filled, has_old_page].iter().any(|is| is(row, &saved))
-            };
-            if differing.contains(&revision.main)
-                && !backup.get(Bucket::Key, name).is_none_or(is_damage)
-            {
-                other = Some(revision.main);
-            }
-        });
-        other.map_or(Ok(()), |revision| Err(other_write(revision)))
-    }
-
-    /// Returns the state after the last entry that is known to be committed, and shows each new row to `remains`.
-    fn replayed(
-        &self,
-        mut replay: Replay,
-        mut cluster: Cluster,
-        remains: &mut Remains,
-    ) -> Result<Replay, Phrase> {
-        let mut committed = None;
-        let mut term =
-            self.chain.entry(replay.index).map_or(2 * replay.index.min(1), |entry| entry.term);
-        let mut restart = None;
-        for index in replay.index.saturating_add(1)..=self.chain.last() {
-            let (entry, revision) = (self.chain.entry(index)?, replay.store().revision());
-            let is_lone = self.chain.owner.is_some_and(|(id, _)| cluster.is_lone_voter(id));
-            // Members bootstrap in term 1. In a larger cluster, the leader sends again what a cut has removed.
-            restart = (entry.term > term && term > 1).then_some(revision).or(restart);
-            remains.cuts.extend(restart.take_if(|_| is_lone));
-            if index > self.chain.commit && !is_lone {
-                committed.get_or_insert_with(|| replay.clone());
-            }
-            term = entry.term;
-            replay.apply(&entry)?;
-            if !is_write(&entry) {
-                members::apply(&entry, &mut cluster)?;
-            }
-            // A server stores only the rows of committed entries.
-            if remains.take_entry(&replay, revision, is_write(&entry)) {
-                committed = None;
-            }
-        }
-        let mut replay = committed.unwrap_or(replay);
-        replay.may_follow_cut = remains.may_hide_cut();
-        Ok(replay)
-    }
-
-    /// Applies the committed entries up to `end` that follow a state. Returns whether they only add revisions, and so hide
-    /// no difference between two states.
-    pub(super) fn advance(&self, replay: &mut Replay, end: u64) -> Result<bool, Phrase> {
-        let mut only_adds = true;
-        while replay.index < self.chain.commit.min(end)
-            && let Ok(entry) = self.chain.entry(replay.index + 1)
-        {
-            only_adds &= is_write(&entry) || v3_request(&entry).is_none_or(|it| it.v2.is_some());
-            replay.apply(&entry)?;
-        }
-        Ok(only_adds)
-    }
-
-    /// Fails unless `other` is another member with the same log. Returns whether both have a client's request, whose ID is
-    /// unique. Clusters with the same flags have the same IDs, so those prove nothing.
-    pub(super) fn shares_log_with(&self, other: &Member<'_>) -> Result<bool, Phrase> {
-        let (own, theirs) = self
-            .chain
-            .owner
-            .zip(other.chain.owner)
-            .ok_or_else(|| say!("the WAL has no member ID"))?;
-        if own.1 != theirs.1 {
-            return Err(say!("it belongs to another cluster"));
-        }
-        if own.0 == theirs.0 {
-            return Err(say!("it is a copy of the same member"));
-        }
-        let end = |chain: &Chain| chain.commit.min(chain.last());
-        let last = end(&self.chain).min(end(&other.chain));
-        for (own, theirs) in self.chain.back_from(last).zip(other.chain.back_from(last)) {
-            if own != theirs {
-                return Err(say!("it has another entry {}", own.index));
-            }
-            if is_write(&own) {
-                return Ok(true);
-            }
-        }
-        // Uncommitted entries may differ within a cluster, but an equal request links the logs too.
-        let last = self.chain.last().min(other.chain.last());
-        let mut pairs = self.chain.back_from(last).zip(other.chain.back_from(last));
-        Ok(pairs.any(|(own, theirs)| own == theirs && is_write(&own)))
-    }
-
-    /// Compares the rows with the state of another member. Returns the revisions that differ.
-    pub(super) fn compare(&self, other: &Replay, is_linked: bool) -> Result<Vec<i64>, Phrase> {
+    /// Applies the WAL to a witness's state. Also counts the puts of that state, and of the WAL, that the database has.
+    fn continued(&self, source: Source<'a>, cluster: Cluster) -> (Source<'a>, [usize; 2]) {
         let mut remains = Remains::of(self.directory);
-        remains.take_all(other);
-        let shares_rows = remains.matching > 0;
-        let differing = remains.judge(other.store(), other.store().compact_revision())?;
-        if !is_linked {
-            self.check_damage(other.store().backend(), differing.clone())?;
+        remains.take_start(&source.state);
+        let shared = remains.matching_puts;
+        match self.replayed(source.state.clone(), cluster, &mut remains) {
+            Ok(state) => {
+                let later = remains.matching_puts - shared;
+                (remains.judge(Source { state, ..source }), [shared, later])
+            }
+            Err(reason) => (source.doubted(Fit::Unplaced, Some(reason)), [shared, 0]),
         }
-        (is_linked || shares_rows).then_some(differing).ok_or_else(unrelated)
     }
 }
 
-/// Whether a backup has the rows of a state, and later revisions.
-pub(super) fn continues(backup: &DataDir, state: &Replay) -> bool {
-    let (store, mut remains) = (state.store(), Remains::of(backup));
-    remains.truncate(store.revision());
-    remains.take_all(state);
-    remains.matching > 0
-        && remains
-            .judge(store, store.compact_revision())
-            .is_ok_and(|differing| differing.is_empty())
-        && intact_store(backup, store.rules())
-            .is_ok_and(|later| later.revision() > store.revision())
+fn cluster_of(directory: &DataDir) -> Result<Cluster, Phrase> {
+    directory.backend().and_then(|file| members::of_backend(&file)).map_err(|error| error.say())
 }
 
-/// Opens the database of a backup or a member, unless it is known to be damaged.
-pub(super) fn intact_store(
-    directory: &DataDir,
-    rules: Rules,
-) -> Result<Store<FileBackend>, Phrase> {
-    match directory.kind() {
-        Kind::Bbolt => return Err(say!("a database without a WAL has no checksums")),
-        Kind::EtcdSnapshot if directory.files().iter().any(|file| check_digest(file).is_err()) => {
-            return Err(say!("its SHA-256 digest does not match"));
-        }
-        Kind::EtcdSnapshot | Kind::Etcd => {}
-    }
-    let file = directory.backend().map_err(|error| error.say())?;
-    if !file.file().check().problems.is_empty() {
-        return Err(say!("its pages are damaged"));
-    }
-    let store = file.store(rules).map_err(|error| error.say())?;
-    if is_marked(store.backend()) { Err(MARKED.into()) } else { Ok(store) }
-}
-
-/// Whether `repair` or `export` wrote this database, or an earlier one, from damaged data without a proof.
-pub(crate) fn is_marked(backend: &FileBackend) -> bool {
-    backend.get(Bucket::Meta, KNOWN_FLAWS).is_some()
+fn ends_at(index: u64) -> Phrase {
+    say!("it ends at entry {index}, and the WAL does not continue from there")
 }
 
 fn unrelated() -> Phrase {

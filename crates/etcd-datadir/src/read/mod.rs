@@ -4,6 +4,7 @@
 pub(crate) mod backend;
 pub(crate) mod detached_log;
 pub(crate) mod differences;
+pub(crate) mod earlier_data;
 pub(crate) mod error;
 pub(crate) mod etcd_2;
 pub(crate) mod gardener;

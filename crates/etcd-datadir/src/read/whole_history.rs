@@ -9,8 +9,8 @@
 
 use phrase::{Phrase, Text, say, text};
 
-use super::snap;
 use super::wal::whole_log;
+use super::{earlier_data, snap};
 use crate::{DataDir, LogRecord};
 use etcd::wal::RecordKind;
 
@@ -59,11 +59,15 @@ pub(crate) fn older_log(directory: &DataDir) -> Option<OlderLog> {
     is_it.then_some(if applied > restored { OlderLog::Applied } else { OlderLog::ToBeApplied })
 }
 
-/// Whether the store was restored, and so has data that the WAL never had.
+/// Whether the store was restored or copied here, and so has data that the WAL never had.
 pub(crate) fn is_restored(directory: &DataDir) -> bool {
     vote_in_first_term(directory).is_some_and(|vote| vote != 0)
         || (restored_index(directory).is_some()
             && older_log(directory) != Some(OlderLog::ToBeApplied))
+        || *directory
+            .cache
+            .has_earlier_data
+            .get_or_init(|| earlier_data::is_in_database(directory) == Some(true))
 }
 
 /// The WAL records up to the end of term 1.

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use files::report::{Proof, Status, Through};
+use files::report::{Status, Through};
 use phrase::{Phrase, say};
 
 use super::rebuild::read_log;
@@ -49,8 +49,8 @@ struct Evidence {
     has_last_entry: bool,
     /// Whether the result is known to lack rows.
     lacks_rows: bool,
-    /// A warning if the result has lost its authentication.
-    authentication: Option<Phrase>,
+    /// `None` if it is unknown.
+    has_lost_authentication: Option<bool>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -132,18 +132,27 @@ fn conclude(
     } else {
         repaired.loss.take()
     };
-    if let Status::Proved { through: Through::Entry(index), .. } = repaired.proof.status {
-        repaired.proof.notes.push(say!("The result is what the server had at entry {}", index));
+    if let Status::Proved { through: Through::Entry(index), assumes, .. } = &repaired.proof.status
+        && assumes.is_empty()
+    {
+        repaired
+            .proof
+            .notes
+            .insert(0, say!("The result is what the server had at entry {}", index));
     }
+    let is_estimate = !repaired.proof.is_proved() && repaired.source.is_none();
+    let is_open = evidence.has_lost_authentication;
     let notes = [
-        evidence.authentication.clone().filter(|_| !repaired.proof.is_proved()),
+        (!repaired.proof.is_proved() && is_open == Some(true))
+            .then(|| say!("Authentication is now off, so anyone can read and write all keys")),
         consequences::lost_leases(kept, result),
         consequences::returned(kept, &evidence.rows, &evidence.writes, loss.is_some()),
         consequences::differing_copies(input, result),
+        (is_estimate && is_open.is_none()).then(|| say!("If authentication was on, it is now off")),
     ];
-    repaired.proof.notes.extend(notes.into_iter().flatten());
+    repaired.proof.notes.splice(..0, notes.into_iter().flatten());
     if let Some(loss) = loss {
-        repaired.proof.status = Proof::lost(loss).status;
+        repaired.proof = std::mem::take(&mut repaired.proof).with_loss(loss);
     }
 }
 
@@ -245,7 +254,9 @@ impl Evidence {
             last_kept: result.store().revision(),
             has_last_entry,
             lacks_rows: sequence::has_repair_losses(backend),
-            authentication: consequences::authentication(input, &entries, backend),
+            has_lost_authentication: consequences::has_lost_authentication(
+                input, &entries, backend,
+            ),
         }
     }
 

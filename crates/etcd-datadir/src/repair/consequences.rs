@@ -14,12 +14,12 @@ use crate::read::writes::named;
 use etcd::auth::is_enabled;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row};
 
-/// Warns if authentication is off in the result, and was or may have been on. `entries` is the input's log.
-pub(super) fn authentication(
+/// Whether authentication was on, and is off in the result. `None` if that is unknown. `entries` is the input's log.
+pub(super) fn has_lost_authentication(
     input: &DataDir,
     entries: &[raft::Entry],
     result: &FileBackend,
-) -> Option<Phrase> {
+) -> Option<bool> {
     // While authentication is on, a client's request has a user.
     let in_wal = entries.iter().rev().filter_map(v3_request).find_map(|request| {
         let has_user = request.header.as_ref().is_some_and(|it| !it.username.is_empty());
@@ -36,14 +36,7 @@ pub(super) fn authentication(
                 .is_some_and(|flag| flag[..] != [0]),
         )
     };
-    match in_wal.or_else(in_database) {
-        _ if is_enabled(result) => None,
-        Some(false) => None,
-        Some(true) => {
-            Some(say!("Authentication is now off, so anyone can read and write all keys"))
-        }
-        None => Some(say!("If authentication was on, it is now off")),
-    }
+    if is_enabled(result) { Some(false) } else { in_wal.or_else(in_database) }
 }
 
 pub(super) fn lost_leases(kept: &NewestRows, result: &FileBackend) -> Option<Phrase> {

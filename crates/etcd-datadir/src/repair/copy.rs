@@ -3,6 +3,7 @@
 use phrase::say;
 
 use super::{LOST_ENTRIES, Repaired, unchecked, was_record};
+use crate::choice::{Condition, Decision};
 use crate::proof::Checker;
 use crate::read::kind::WAL_DIRECTORY;
 use crate::read::{etcd_2, snap};
@@ -84,19 +85,19 @@ pub(super) fn if_clean(
 }
 
 /// Gives the verdict on a copy. Returns `None` if the checker has a better state.
-pub(super) fn unless_disproved(mut copy: Repaired, checker: &mut Checker<'_>) -> Option<Repaired> {
-    if checker.best().is_some() {
+pub(super) fn unless_disproved(copy: Repaired, checker: &Checker<'_>) -> Option<Repaired> {
+    let is_whole = copy.discarded.is_empty();
+    if !checker.sources.is_empty() {
         let state = proposed(&DataDir::from_files(copy.files.clone()).ok()?.state().ok()?);
-        let has_more = !copy.discarded.is_empty() && checker.best()?.state.index > state.index;
-        if let Some(proof) = checker.confirm(&state).filter(|_| !has_more) {
+        let condition = if is_whole { Condition::Served } else { Condition::Behind };
+        match checker.decide(&state, condition) {
             // So far, the warnings are the checks that were not possible.
-            return Some(Repaired { proof, warnings: Vec::new(), ..copy });
-        }
-        checker.hear(&state);
-        if checker.best()?.is_proved {
-            return None;
+            Decision::Proved(proof) => {
+                return Some(Repaired { proof, warnings: Vec::new(), ..copy });
+            }
+            Decision::Replace(_) => return None,
+            Decision::Keep => {}
         }
     }
-    copy.proof = unproved(checker);
-    Some(copy)
+    Some(Repaired { proof: unproved(checker, is_whole), ..copy })
 }

@@ -16,8 +16,8 @@
 //!
 //! New files are read back and verified. [`audit`] then compares their keys with the input, and can refuse the result.
 //!
-//! Where the evidence is ambiguous, a rebuild estimates. Only the [checker](crate::proof) can call a result proved, and its
-//! state replaces an estimate that differs. A result that is lost or not proved is still written.
+//! Where the evidence is ambiguous, a rebuild estimates. A [better source](crate::choice) replaces the estimate, and the
+//! [checker](crate::proof) gives the verdict. A result that is lost or not proved is still written.
 
 mod audit;
 mod compaction_marks;
@@ -47,7 +47,8 @@ use self::database_only::{snapshot, without_log};
 use self::rebuild::rebuilt;
 use crate::export::{self, ExportError};
 use crate::matching::two_histories::{self, ChosenHistory};
-use crate::proof::{Checker, Witness};
+use crate::objections;
+use crate::proof::Witness;
 use crate::read::release::release_of;
 use crate::read::whole_history::older_log;
 use crate::read::{etcd_2, ignored, leftovers};
@@ -114,6 +115,8 @@ pub struct Repaired {
     pub proof: Proof,
     /// A known loss, which outranks any proof.
     loss: Option<Phrase>,
+    /// The name of the source that has the same data, unless the result is a copy or an estimate.
+    source: Option<Phrase>,
     /// The history that was used, if the input has two.
     chosen_history: Option<ChosenHistory>,
 }
@@ -212,10 +215,10 @@ pub(super) fn repair(
     }
     if let Some(deltas) = directory.deltas_warning() {
         repaired.discarded.push(deltas);
-        repaired.proof.status = Proof::lost(say!(
-            "the changes in Gardener's deltas are missing. `export` applies them"
-        ))
-        .status;
+        repaired.proof = repaired
+            .proof
+            .with_loss(say!("the changes in Gardener's deltas are missing"))
+            .advising(say!("`export` applies them"));
     }
     let mut of_source = verify::cut_off_entries(directory);
     of_source.extend(two_histories::doubt(directory));
@@ -254,7 +257,7 @@ fn of_member(
     let earlier = rollback::to_intact_commit(input);
     let directory = earlier.as_ref().map_or(input, |earlier| &earlier.directory);
     let release = release.unwrap_or_else(|| release_of(directory));
-    let mut checker = Checker::new(input, scan, witnesses, release.rules());
+    let checker = objections::checker(input, scan, witnesses, &release);
     let mut done = Vec::from_iter(earlier.as_ref().map(|earlier| earlier.done.clone()));
     let with_database = etcd_2::with_database(directory)?;
     done.extend(with_database.is_some().then(|| {
@@ -265,12 +268,11 @@ fn of_member(
     let committed = earlier.as_ref().map(|earlier| earlier.committed);
     let copy = copy.and_then(|copy| if_clean(copy, release, is_patch_known));
     let target = Target { release, is_patch_known, bump_revision, marks_unproved };
-    let repaired = match copy.and_then(|copy| unless_disproved(copy, &mut checker)) {
+    let repaired = match copy.and_then(|copy| unless_disproved(copy, &checker)) {
         Some(copy) => copy,
         None => {
-            rebuilt((corrected, scan), committed, &mut checker, target, store).map_err(|error| {
-                checker
-                    .unfit
+            rebuilt((corrected, scan), committed, &checker, target, store).map_err(|error| {
+                verdict::warnings(&checker, None)
                     .iter()
                     .fold(error, |error, unfit| RepairError::Unfit(error.say(), unfit.clone()))
             })?
@@ -282,17 +284,22 @@ fn of_member(
         repaired.loss.get_or_insert_with(|| say!("the end of the WAL file is missing"));
         repaired.lacks_entries = true;
     }
-    repaired.loss = checker.later_backup(witnesses).or(repaired.loss);
+    if let Some((_, proof)) = verdict::rolled_back(&checker) {
+        repaired.proof = proof;
+    }
     let is_from_member = matches!(repaired.proof.status, Status::Proved { by: Basis::Member, .. });
     if repaired.lacks_entries || (checker.ends_at_damage() && !is_from_member) {
-        repaired.proof.notes.push(say!(
-            "But the end of the WAL is damaged or missing, and may have had later writes"
-        ));
-        repaired.proof.notes.extend(repaired.is_one_of_several.then(|| {
-            say!("If so, etcd panics in the running cluster, and you must replace the member")
-        }));
+        let note = say!("The end of the WAL is damaged or missing, and may have had later writes");
+        let in_cluster = say!(
+            "{note}; if so, etcd panics in the running cluster, and you must replace the member"
+        );
+        repaired.proof.notes.insert(0, if repaired.is_one_of_several { in_cluster } else { note });
     }
-    repaired.warnings.extend(unreadable_end(scan).into_iter().chain(checker.unfit));
+    repaired.warnings.extend(
+        unreadable_end(scan)
+            .into_iter()
+            .chain(verdict::warnings(&checker, repaired.source.as_ref())),
+    );
     if repaired.lacks_entries && repaired.is_one_of_several {
         repaired.warnings.push(REJOIN.into());
     }

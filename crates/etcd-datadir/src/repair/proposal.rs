@@ -9,9 +9,10 @@ use phrase::{Phrase, say};
 use super::raft_log::RaftLog;
 use super::recovered_store::{Base, consecutive};
 use super::{LOST_ENTRIES, RepairError, Repaired, unchecked};
+use crate::choice::{Condition, Decision};
 use crate::export;
 use crate::matching::two_histories::ChosenHistory;
-use crate::proof::{Checker, Source};
+use crate::proof::{Checker, Replay, Source};
 use crate::read::newest_rows::NewestRows;
 use crate::read::request::v3_request;
 use crate::read::rows::main_of;
@@ -19,7 +20,7 @@ use crate::read::wal::until;
 use crate::read::writes::{Write, Writes, named};
 use crate::state::replaced_keys;
 use crate::state::replay::Booting;
-use crate::verdict::{ask_for_more, proposed, unproved};
+use crate::verdict::{self, proposed, unproved};
 use crate::{DataDir, State};
 use etcd::mvcc::{Backend as _, Bucket, Compaction};
 
@@ -29,6 +30,7 @@ pub(super) struct Proposal<'a> {
     pub(super) lacks_rows: bool,
     /// Whether the state replaces a database with findings.
     pub(super) was_damaged: bool,
+    condition: Condition,
     /// The member whose data this is, if it is not the directory's.
     pub(super) donor: Option<&'a DataDir>,
     /// The report so far, without files.
@@ -62,40 +64,52 @@ impl<'a> Proposal<'a> {
         );
         let chosen_history = base.is_database_foreign.then_some(ChosenHistory::Log);
         let report = Repaired { done, discarded, warnings, chosen_history, ..Repaired::default() };
-        Ok(Proposal { state, lacks_rows, was_damaged: base.was_damaged, donor: None, report })
+        let condition = match base.was_damaged {
+            _ if is_incomplete => Condition::Incomplete,
+            true => Condition::Estimated,
+            false => Condition::Behind,
+        };
+        Ok(Proposal {
+            state,
+            lacks_rows,
+            condition,
+            was_damaged: base.was_damaged,
+            donor: None,
+            report,
+        })
     }
 
     /// Gives the verdict on an inferred state, or replaces it with a better one.
-    pub(super) fn checked(mut self, checker: &mut Checker<'a>) -> Proposal<'a> {
-        if checker.best().is_some() {
+    pub(super) fn checked(mut self, checker: &Checker<'a>) -> Proposal<'a> {
+        if !checker.sources.is_empty() {
             let state = proposed(&self.state);
-            let proof = checker.confirm(&state);
-            checker.hear(&state);
-            let is_better = |source: &&Source<'_>| match proof {
-                Some(_) => source.is_proved && source.state.index > state.index,
-                None => state.index <= source.state.index.max(checker.last_entry()),
-            };
-            if let Some(better) = checker.best().filter(is_better).and_then(Proposal::of_source) {
-                return better;
+            match checker.decide(&state, self.condition) {
+                Decision::Replace(source) => {
+                    return Proposal::of_source(checker, source, Some(&state));
+                }
+                Decision::Proved(proof) => return self.settled(proof),
+                Decision::Keep => {}
             }
-            if let Some(proof) = proof {
-                // The proof settles all doubts about the database.
-                self.report.warnings.clear();
-                self.report.discarded.truncate(usize::from(self.report.chosen_history.is_some()));
-                return Proposal {
-                    lacks_rows: false,
-                    report: Repaired { proof, ..self.report },
-                    ..self
-                };
+            let is_equal = |it: &&Source<'_>| checker.matches(&state, false, it).is_some();
+            if let Some(source) = checker.best(self.condition).filter(is_equal) {
+                self.report.source = Some(source.name());
+                return self.settled(verdict::of_source(checker, source, None));
             }
         }
-        self.report.proof = unproved(checker);
+        self.report.proof = unproved(checker, false);
         self.earlier(checker).unwrap_or(self)
+    }
+
+    /// Drops the doubts about the database, because a source has the same data.
+    fn settled(mut self, proof: Proof) -> Proposal<'a> {
+        self.report.warnings.clear();
+        self.report.discarded.truncate(usize::from(self.report.chosen_history.is_some()));
+        Proposal { lacks_rows: false, report: Repaired { proof, ..self.report }, ..self }
     }
 
     /// Returns a true earlier state, if this one already has other keys at that revision.
     fn earlier(&self, checker: &Checker<'a>) -> Option<Proposal<'a>> {
-        let source = self.lacks_rows.then(|| checker.earlier())??;
+        let source = self.lacks_rows.then(|| checker.shorter_wal())??;
         let (revision, mut own) = (source.state.store().revision(), NewestRows::default());
         self.state.store().backend().each(Bucket::Key, &mut |name, row| {
             if main_of(name) <= revision {
@@ -106,35 +120,32 @@ impl<'a> Proposal<'a> {
         let is_worse = self.state.applied_index() <= source.state.index
             && self.state.store().compact_revision() <= revision
             && own.live().ne(proved.live());
-        let mut earlier = Proposal::of_source(&source).filter(|_| is_worse)?;
+        let mut earlier = is_worse.then(|| Proposal::of_source(checker, &source, None))?;
         earlier.report.loss = Some(LOST_ENTRIES.into());
         Some(earlier)
     }
 
-    /// Returns `None` for an unconfirmed member that has damage, or that a row of the directory contradicts.
-    pub(super) fn of_source(source: &Source<'a>) -> Option<Proposal<'a>> {
+    /// Takes the data of a source instead of the directory's `own` state.
+    pub(super) fn of_source(
+        checker: &Checker<'a>,
+        source: &Source<'a>,
+        own: Option<&Replay>,
+    ) -> Proposal<'a> {
         let (name, replay, donor) = (source.name(), &source.state, source.witness.map(|it| &it.1));
-        let proof: Proof = if source.is_proved {
-            source.proof_through(replay.index)
-        } else if !source.only_confirms
-            && source.differing.is_empty()
-            && donor?.verify(None).is_clean()
-        {
-            ask_for_more(&say!(
-                "the data is from {name}, which shows no damage, but only part of it has a second copy"
-            ))
-        } else {
-            return None;
-        };
         let state = State::with_passwords(replay.store().clone(), replay.passwords.clone());
-        let done = vec![say!("rebuilt the database from {name}")];
-        Some(Proposal {
+        let (done, proof) = (
+            vec![say!("rebuilt the database from {name}")],
+            verdict::of_source(checker, source, own),
+        );
+        let report = Repaired { done, proof, source: Some(name), ..Repaired::default() };
+        Proposal {
             state,
             lacks_rows: false,
             was_damaged: true,
+            condition: Condition::Estimated,
             donor,
-            report: Repaired { done, proof, ..Repaired::default() },
-        })
+            report,
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use super::proposal::Proposal;
 use super::raft_log::{self, RaftLog};
 use super::recovered_store::{base, consecutive};
 use super::{LOST_ENTRIES, RepairError, Repaired, Target, was_record, with_verdict};
+use crate::choice::Condition;
 use crate::export::{self, Identity, Written, bumped};
 use crate::proof::Checker;
 use crate::read::snap;
@@ -21,7 +22,7 @@ use bolt::PageStore;
 pub(super) fn rebuilt(
     (directory, scan): (&DataDir, &Scan),
     rolled_back: Option<u64>,
-    checker: &mut Checker<'_>,
+    checker: &Checker<'_>,
     target @ Target { release, is_patch_known, bump_revision, marks_unproved }: Target,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
@@ -41,9 +42,13 @@ pub(super) fn rebuilt(
         });
     let proposal = match inferred {
         Some(Ok(inferred)) => Some(Ok(inferred.checked(checker))),
-        failed => checker.best().and_then(Proposal::of_source).map(Ok).or(failed),
+        failed => checker
+            .best(Condition::Incomplete)
+            .map(|source| Ok(Proposal::of_source(checker, source, None)))
+            .or(failed),
     };
-    let Some(Proposal { state, lacks_rows, was_damaged, donor, report }) = proposal.transpose()?
+    let Some(Proposal { state, lacks_rows, was_damaged, donor, report, .. }) =
+        proposal.transpose()?
     else {
         return without_foreign_log(directory, target, store);
     };
@@ -55,11 +60,12 @@ pub(super) fn rebuilt(
     // The only voter also applies these entries. The checker leaves them out only if its backup lists other voters.
     if is_lone && !tail.is_empty() && report.proof.is_proved() {
         report.proof =
-            crate::verdict::ask_for_more(&say!("nothing confirms the entries after {applied}"));
+            crate::verdict::doubtful(&say!("nothing confirms the entries after {applied}"));
     }
     let donor = donor.filter(|donor| !donor.segments().is_empty());
     let early_end = early_end(&entries, scan, applied);
-    let gone = known_of(directory, scan, applied, report.chosen_history.is_some());
+    let kept = tail.last().map_or(applied, |entry| entry.index);
+    let gone = known_of(directory, scan, kept, report.chosen_history.is_some());
     report.lacks_entries = gone.is_some() || (early_end.is_some() && donor.is_none());
     report.warnings.extend(early_end.filter(|_| donor.is_none()));
     for loss in lost_entries(&entries, applied, &tail).into_iter().chain(gone) {
@@ -149,7 +155,7 @@ fn lost_entries(entries: &RaftLog, applied: u64, following: &[raft::Entry]) -> O
 fn known_of(
     directory: &DataDir,
     scan: &Scan,
-    applied: u64,
+    kept: u64,
     is_database_foreign: bool,
 ) -> Option<Phrase> {
     let snapshots = snap::files(directory).filter_map(snap::name).map(|name| name.index);
@@ -159,8 +165,8 @@ fn known_of(
     let names = breaks.filter_map(|damage| directory.segment(damage.file.rsplit('/').next()?));
     let before_segments = names.map(|segment| segment.name.first_index.saturating_sub(1));
     let last = snapshots.chain(backend).chain(before_segments).chain([scan.commit]).max()?;
-    let message = || say!("entries {} to {last}: missing from the WAL", applied + 1);
-    (last > applied).then(message)
+    let message = || say!("entries {} to {last}: missing from the WAL", kept + 1);
+    (last > kept).then(message)
 }
 
 /// Describes an unreadable record, unless the state already includes its entry. A broken checksum chain is not a record.

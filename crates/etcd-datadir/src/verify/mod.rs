@@ -49,7 +49,7 @@ pub(super) use against_log::Coverage;
 pub(super) use bucket_pair::InvalidRow;
 use etcd::release::Rule;
 pub(super) use files::{cut_off_entries, is_cut_short, is_stray};
-pub(super) use log_damage::{Break, Flip, IntactRecord, Scan, scan};
+pub(super) use log_damage::{Break, Flip, Scan, scan};
 use pages::PageCheck;
 pub(super) use revisions::alarm_warning;
 
@@ -223,6 +223,11 @@ fn log_warning(directory: &DataDir) -> Option<Phrase> {
         return Some(say!("the WAL is in {folder}: start etcd with --wal-dir"));
     }
     mix_warning(directory).map(Phrase::from)
+}
+
+/// What stays unchecked if a member's data is proved.
+pub(super) fn beyond_proof(directory: &DataDir, release: &str) -> Vec<Phrase> {
+    release.parse().ok().and_then(newer).into_iter().chain(ignored::others(directory)).collect()
 }
 
 /// Notes that a release is newer than the known rules.

@@ -43,10 +43,11 @@ pub(crate) fn restored(source: &DataDir) -> Vec<DataFile> {
     let mut begun = snap::decode("", file(".snap").kept().unwrap()).unwrap();
     (begun.metadata.index, begun.metadata.term) = (1, 1);
     let path = "member/snap/0000000000000001-0000000000000001.snap";
-    vec![DataFile::new(path, snap::encode(&begun), 0), db, restored_log()]
+    vec![DataFile::new(path, snap::encode(&begun), 0), db, first_log(true)]
 }
 
-fn restored_log() -> DataFile {
+/// The WAL before the first election. Only a restore writes a vote and a snapshot there.
+pub(crate) fn first_log(is_restored: bool) -> DataFile {
     let ServerConfig { id, cluster_id, peers, .. } = config();
     let peer_urls = vec![peers[0].peer_url.clone()];
     let member = Member { id, name: "default".into(), peer_urls, ..Member::default() };
@@ -59,8 +60,11 @@ fn restored_log() -> DataFile {
     encoder.metadata(&metadata.encode_to_vec().into(), &mut bytes);
     encoder.snapshot(&SnapshotMark::default(), &mut bytes);
     encoder.entry(&raft::Entry { entry_type, term: 1, index: 1, data }, &mut bytes);
-    encoder.hard_state(&raft::HardState { term: 1, vote: id, commit: 1 }, &mut bytes);
-    encoder.snapshot(&SnapshotMark::new(1, 1), &mut bytes);
+    let vote = if is_restored { id } else { 0 };
+    encoder.hard_state(&raft::HardState { term: 1, vote, commit: 1 }, &mut bytes);
+    if is_restored {
+        encoder.snapshot(&SnapshotMark::new(1, 1), &mut bytes);
+    }
     DataFile::new(WAL, bytes, 64_000_000)
 }
 

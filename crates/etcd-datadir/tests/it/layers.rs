@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 const LAYERS: &[&[&str]] = &[
     &["repair", "export", "agreement", "to_disk", "rehearsal"],
     &["verdict"],
+    &["choice", "objections"],
     &["proof"],
     &["verify", "inspect", "fields"],
     &["state"],

@@ -22,6 +22,7 @@ mod corpus_wal;
 mod corpus_watch;
 mod damaged_records;
 mod damaged_store;
+mod earlier_data;
 mod first_boot;
 mod fixtures;
 mod flipped_bits;
@@ -56,6 +57,7 @@ mod truncated_log;
 mod two_histories;
 mod verdicts;
 mod wal_on_disk;
+mod witnesses;
 
 // `lab` imports these modules from the crate root.
 use etcd::{request, server};

@@ -15,6 +15,17 @@ fn repair(name: &str) -> Option<Repaired> {
     Some(corpus::open(&reference::data("reports6")?, name).repair(None, 0, Vec::new()).unwrap())
 }
 
+/// The keys in the form of the reference data.
+pub(crate) fn checksums(directory: &DataDir) -> Value {
+    let keys = listed(directory, 0).into_iter().map(|kv| {
+        let mut crc = flate2::Crc::new();
+        crc.update(&kv.value);
+        let fields = json!([crc.sum(), kv.create_revision, kv.mod_revision, kv.version, kv.lease]);
+        (String::from_utf8_lossy(&kv.key).into_owned(), fields)
+    });
+    Value::Object(keys.collect())
+}
+
 fn verdict_of_verify(input: &DataDir) -> String {
     let mut found = input.verify(None);
     input.prove(&mut found, &[]);
@@ -36,15 +47,8 @@ fn verdicts_prove_only_what_real_etcd_had() {
             it.proof.is_proved() || it.proof.notes.concat().contains("what the server had")
         };
         let Some(repaired) = repaired.filter(is_claimed) else { continue };
-        let keys = listed(&directory(repaired.files), 0).into_iter().map(|kv| {
-            let mut crc = flate2::Crc::new();
-            crc.update(&kv.value);
-            let fields =
-                json!([crc.sum(), kv.create_revision, kv.mod_revision, kv.version, kv.lease]);
-            (String::from_utf8_lossy(&kv.key).into_owned(), fields)
-        });
         assert_eq!(
-            Value::Object(keys.collect()),
+            checksums(&directory(repaired.files)),
             truth["states"][repaired.served.unwrap().to_string()],
             "{name}"
         );
@@ -62,7 +66,7 @@ fn verdicts_name_the_consequences_in_the_last_line() {
         ("flip-with-intact-copy", "Not proved", "copies that differ: /app/jobs/02"),
         ("leases-dropped", "Lost", "will never expire: /app/"),
         ("authentication-off", "Lost", "Authentication is now off"),
-        ("old-leaf", "Lost", "are back: /app/nodes/01, /app/nodes/14"),
+        ("old-leaf", "Lost", "will never expire: /app/nodes/01"),
         ("two-holes", "Lost", "are back: /app/"),
         ("other-keys-named", "Lost", "an unknown number of keys"),
         ("exact-but-alarming", "Not proved", "chain is broken"),
@@ -73,6 +77,15 @@ fn verdicts_name_the_consequences_in_the_last_line() {
         assert!(last.starts_with(start) && last.contains(part), "{name}: {last}");
         assert!(lines.len() < 25, "{name} has {} lines", lines.len());
     }
+}
+
+#[test]
+fn verdicts_leave_a_second_consequence_to_a_warning() {
+    let Some(repaired) = repair("old-leaf") else { return };
+    let warning =
+        "WARNING: These keys may have been deleted, and are back: /app/nodes/01, /app/nodes/14";
+    let lines = NewFiles::from(repaired).notes();
+    assert!(lines.iter().any(|line| line.to_string().starts_with(warning)), "{lines:?}");
 }
 
 #[test]
@@ -99,7 +112,7 @@ fn backup_with(value: &str) -> DataDir {
     backup_of(&machine.files())
 }
 
-fn backup_of(files: &[DataFile]) -> DataDir {
+pub(crate) fn backup_of(files: &[DataFile]) -> DataDir {
     directory(vec![as_backup(files.iter().find(|file| file.path == DB).unwrap())])
 }
 
@@ -128,12 +141,12 @@ fn verdicts_accept_the_backup_of_a_restore_and_name_another() {
         input.repair_with(&[("old.db".into(), backup_with(value))], None, 0, Vec::new()).unwrap()
     };
     assert!(with("first").proof.is_proved(), "{:?}", with("first").warnings);
-    let other = with("other");
-    assert!(!other.proof.is_proved() && other.warnings.concat().contains("old.db proves nothing"));
+    let other = with("other").proof.line().to_string();
+    assert!(other.starts_with("Not proved: the database and old.db differ in a, b, c"), "{other}");
 }
 
 #[test]
-fn verdicts_of_verify_name_a_value_that_only_the_backup_shows_to_be_damaged() {
+fn verdicts_of_verify_name_a_value_in_which_the_backup_differs() {
     let mut machine = Machine::boot(&[]);
     for key in ["first", "second", "third"] {
         machine.put(key, &key.to_uppercase());
@@ -145,13 +158,12 @@ fn verdicts_of_verify_name_a_value_that_only_the_backup_shows_to_be_damaged() {
     let mut found = input.verify(None);
     assert!(found.is_clean());
     let witnesses = [("old.db".into(), backup)];
-    let proof = input.repair_with(&witnesses, None, 0, Vec::new()).unwrap().proof;
-    assert!(proof.notes.concat().contains("had other data for second"), "{proof:?}");
+    let repaired = input.repair_with(&witnesses, None, 0, Vec::new()).unwrap();
+    let line = repaired.proof.line().to_string();
+    assert!(line.starts_with("Not proved: the database and old.db differ in second"), "{line}");
+    assert_eq!(listed(&directory(repaired.files), 0), listed(&input, 0));
     input.prove(&mut found, &witnesses);
-    assert!(
-        found.damage.iter().any(|it| &*it.detail == "old.db has other data for second"),
-        "{found:?}"
-    );
+    assert!(!found.is_clean() && found.proof == Some(repaired.proof), "{found:?}");
 }
 
 #[test]
@@ -168,7 +180,9 @@ fn verdicts_count_the_later_writes_of_a_backup_as_lost() {
         repaired.unwrap().proof.line().to_string()
     };
     assert!(verdict(backup_of(&machine.files())).starts_with("Lost: new.db has later writes"));
-    assert!(verdict(backup_with("foreign")).starts_with("Proved"));
+    assert!(
+        verdict(backup_with("foreign")).starts_with("Not proved: the WAL and new.db differ in a")
+    );
 }
 
 #[test]
@@ -212,7 +226,7 @@ fn verdicts_tell_the_backup_of_a_restore_from_one_with_the_same_keys() {
     assert!(with(files.clone(), after).proof.is_proved());
     let wrong = with(files.clone(), before);
     assert!(!wrong.proof.is_proved() && wrong.done.is_empty(), "{:?}", wrong.done);
-    assert!(wrong.warnings.concat().contains("other leases"), "{:?}", wrong.warnings);
+    assert!(wrong.proof.line().text.contains("differ in their leases"), "{:?}", wrong.proof);
     let own = backup_of(&files);
     let rebuilt = with(files.into_iter().filter(|file| file.path != DB).collect(), own);
     assert_eq!((rebuilt.keys, rebuilt.proof.is_proved()), (2, true));
@@ -233,7 +247,7 @@ fn verdicts_doubt_the_backup_of_a_twin_cluster_with_another_lease() {
         |input: &DataDir, backups| input.repair_with(backups, None, 0, Vec::new()).unwrap().proof;
     assert!(!proof(&directory(own), &backups[..1]).is_proved());
     assert!(!proof(&emptied, &backups).is_proved());
-    assert!(proof(&emptied, &backups[..1]).notes.concat().contains("not from a copy"));
+    assert!(proof(&emptied, &backups[..1]).line().text.contains("not from a similar cluster"));
 }
 
 #[test]

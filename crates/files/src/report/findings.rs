@@ -34,6 +34,8 @@ pub struct Findings {
     pub warnings: Vec<Phrase>,
     /// Checks that were not possible, and why.
     pub not_checked: Vec<Phrase>,
+    /// See [`Verification::is_disputed`].
+    pub is_disputed: bool,
     /// The verdict on the data, if it was asked for.
     pub proof: Option<Note>,
 }
@@ -77,7 +79,13 @@ impl Verification {
             damage_total: self.damage.len() as u64,
             lost: self.lost.iter().take(max).map(Finding::of_loss).collect(),
             lost_total: self.lost.len() as u64,
-            warnings: self.warnings.clone(),
+            warnings: self
+                .warnings
+                .iter()
+                .chain(self.proof.iter().flat_map(Proof::warnings))
+                .cloned()
+                .collect(),
+            is_disputed: self.is_disputed,
             not_checked: self.not_checked.clone(),
             proof: self.proof.as_ref().map(Proof::line),
         }
@@ -115,9 +123,11 @@ impl Finding {
 }
 
 impl Findings {
-    /// Whether a server starts and nothing is damaged or lost.
+    /// Whether a server starts and nothing is damaged, lost or disputed.
     pub fn is_clean(&self) -> bool {
-        self.verdict != Verdict::Refuses && self.damage_total + self.lost_total == 0
+        self.verdict != Verdict::Refuses
+            && self.damage_total + self.lost_total == 0
+            && !self.is_disputed
     }
 
     /// Whether the directory is clean, needs no repair at startup and has no warnings.

@@ -34,6 +34,9 @@ pub struct Verification {
     /// Checks that were not possible, and why.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_checked: Vec<Phrase>,
+    /// Whether a backup or another member has other data, and these files may be the wrong ones.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_disputed: bool,
     /// The verdict on the data, if it was asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proof: Option<Proof>,
@@ -53,6 +56,7 @@ impl Verification {
             advice: None,
             warnings: Vec::new(),
             not_checked: Vec::new(),
+            is_disputed: false,
             proof: None,
         }
     }
@@ -65,9 +69,12 @@ impl Verification {
         }
     }
 
-    /// Whether the server starts and nothing is damaged or lost.
+    /// Whether the server starts and nothing is damaged, lost or disputed.
     pub fn is_clean(&self) -> bool {
-        self.verdict != Verdict::Refuses && self.damage.is_empty() && self.lost.is_empty()
+        self.verdict != Verdict::Refuses
+            && self.damage.is_empty()
+            && self.lost.is_empty()
+            && !self.is_disputed
     }
 }
 

@@ -29,7 +29,9 @@ use self::attempt::{Attempt, Intact, lost_record};
 use self::parts::Parts;
 use super::verify::membership::{self, Removed};
 use super::verify::{is_out_of_order, lost, oversized, without_repair};
-use super::{DataDir, Release, StateError, Witness, caveats, export, flipped_bits, order, proof};
+use super::{
+    DataDir, Release, StateError, Witness, caveats, export, flipped_bits, hidden_gap, order, proof,
+};
 
 /// `verify` tries a repair only if the newest readable snapshot has at most this many znodes. A larger tree makes the
 /// trial slow, and hardly ever ends up empty.
@@ -155,7 +157,7 @@ impl DataDir {
                 .map_err(|error| RepairError::ReadBack(error.say()))?;
             let restored = result.state().map_err(|error| RepairError::ReadBack(error.say()))?;
             repaired.proof =
-                proof::with_witnesses(repaired.proof, &restored, witnesses, &mut repaired.warnings);
+                result.with_witnesses(repaired.proof, &restored, witnesses, &mut repaired.warnings);
         }
         repaired.files.retain(|file| !file.path.ends_with(proof::NOT_PROVED));
         let is_copy = repaired.done.is_empty() && repaired.discarded.is_empty();
@@ -286,9 +288,14 @@ impl Attempt {
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
         let znodes = client_znodes(&restored.database.tree);
         let proof = match discarded.first() {
-            Some(loss) => Proof::lost(loss),
+            Some(_) => Proof::lost(say!("the repair could not keep all transactions or znodes")),
             None => directory.check(&restored),
         };
+        // The new files may lack the old logs.
+        let may_hide = proof.is_proved() && source != Source::Directory;
+        let doubt =
+            may_hide.then(|| hidden_gap::before(damaged, restored.complete_until)).flatten();
+        let proof = doubt.as_ref().map_or(proof, proof::unproved);
         Ok(Repaired { files, served, znodes, done, discarded, warnings, proof })
     }
 

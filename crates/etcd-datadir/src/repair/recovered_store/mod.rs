@@ -47,7 +47,7 @@ pub(super) struct Base {
     pub(crate) committed: u64,
     /// Whether the store lacks rows that the WAL could not restore.
     pub(super) lacks_rows: bool,
-    /// Whether the database had findings.
+    /// Whether the database was missing or had findings.
     pub(super) was_damaged: bool,
     /// The findings whose rows were kept.
     pub(super) unrepaired: Vec<Phrase>,
@@ -173,7 +173,10 @@ pub(super) fn base(
         return Err(RepairError::RowsAhead { index: base.applied });
     }
     base.lacks_rows = !base.discarded.is_empty();
-    base.was_damaged = is_rolled_back || !sources.damage.is_empty() || !base.suspect.is_empty();
+    base.was_damaged = is_rolled_back
+        || sources.store.is_none()
+        || !sources.damage.is_empty()
+        || !base.suspect.is_empty();
     if sources.path != DB {
         base.done.insert(0, say!("used {} as the database", sources.path));
     }

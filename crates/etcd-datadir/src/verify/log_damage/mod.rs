@@ -34,8 +34,11 @@ pub(crate) struct IntactRecord {
 impl IntactRecord {
     /// Reads its entry from the segments that were scanned.
     pub(crate) fn entry(&self, segments: &[Segment]) -> Option<raftpb::Entry> {
-        let IntactRecord { segment, offset, index } = *self;
-        index.and_then(|_| entry_at(segments, Position { segment, offset }))
+        self.index.and_then(|_| entry_at(segments, self.position()))
+    }
+
+    pub(crate) fn position(&self) -> Position {
+        Position { segment: self.segment, offset: self.offset }
     }
 }
 

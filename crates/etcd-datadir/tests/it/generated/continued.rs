@@ -16,6 +16,7 @@ use etcd_datadir::{DataFile, ExportAs, RepairError};
 use super::Random;
 use super::damage::{self, Stored};
 use super::rules::{is_tombstone, main_of};
+use super::tally::{Outcome, Tally};
 use crate::fixtures::{DB, after_a_restore, cut};
 use crate::machine::{Machine, directory};
 
@@ -168,9 +169,8 @@ fn is_live(name: &Bytes, rows: &BTreeMap<Bytes, Bytes>) -> bool {
     !is_tombstone(last)
 }
 
-/// A proved result has the rows that the server served. Without the pages that show the cut, the files equal
-/// the files of a server that only restarted, so the verdict must state its assumption.
-fn check_proof(seed: u64) -> Result<(), String> {
+/// A proved result has the rows that the server served.
+fn check_proof(seed: u64) -> Outcome {
     let (writes, mut files) = continued(seed, 600);
     let (served, places) = (rows(files.clone()), damage::stored_rows(&files));
     let damage = (!places.is_empty() && !seed.is_multiple_of(3))
@@ -179,25 +179,20 @@ fn check_proof(seed: u64) -> Result<(), String> {
         damage.apply(&mut files);
     }
     super::keep(&files);
-    match directory(files).repair(None, 0, Vec::new()) {
-        Ok(it)
-            if it.proof.is_proved()
-                && !it.proof.notes.concat().contains("dropped applied entries")
-                && rows(it.files.clone()) != served =>
-        {
-            Err(format!("seed {seed}, {writes:?}, {damage:?}: {}", it.proof.line()))
-        }
-        Ok(_) | Err(_) => Ok(()),
+    let Ok(repaired) = directory(files).repair(None, 0, Vec::new()) else { return Ok(false) };
+    let is_exact = rows(repaired.files) == served;
+    if repaired.proof.is_proved() && !is_exact {
+        return Err(format!("seed {seed}, {writes:?}, {damage:?}: {}", repaired.proof.line()));
     }
+    Ok(is_exact)
 }
 
 #[test]
 fn generated_continued_wal_gives_no_false_proof() {
-    check_all(reference::range("SEEDS", 0..reference::by_tier(60, 3000)), check_proof);
+    let seeds = reference::range("SEEDS", 0..reference::by_tier(60, 3000));
+    Tally::of(seeds.map(check_proof)).assert_exact(66, 60);
     // Repeated writes move the first missing revision away from the cut. The last seed has lost a meta page.
-    for seed in [960, 1008, 1507, 1623, 6215] {
-        assert_eq!(check_proof(seed), Ok(()));
-    }
+    Tally::of([960, 1008, 1507, 1623, 6215].map(check_proof));
 }
 
 fn check_all(seeds: Range<u64>, check: fn(u64) -> Result<(), String>) {

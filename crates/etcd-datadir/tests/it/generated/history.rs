@@ -35,6 +35,9 @@ pub(super) struct Truth {
     /// The files of the other members.
     pub(super) others: Vec<Vec<DataFile>>,
     pub(super) leases: Leases,
+    /// The index of the last event after which a replay is not proved without the database, or 0: the only member
+    /// restarted, or a client expected a value of a key without history.
+    pub(super) needs_database: u64,
 }
 
 pub(super) struct Written {
@@ -85,6 +88,7 @@ struct Writer {
     compacted: i64,
     lease: i64,
     leases: Leases,
+    needs_database: u64,
     databases: Vec<DataFile>,
     /// For each key, the revisions that clients have read.
     reads: BTreeMap<Bytes, Vec<i64>>,
@@ -133,6 +137,7 @@ impl Truth {
             compacted: 0,
             lease: 0,
             leases: Leases::new(),
+            needs_database: 0,
             reads,
             databases: Vec::new(),
         };
@@ -218,6 +223,10 @@ impl Writer {
             (Requests::Mixed, 8) => self.next_lease(),
             (Requests::Mixed, 9 | 10) => Request::Put(Put { lease: self.lease, ..put }),
             (Requests::Mixed, 11) => {
+                let is_unknown =
+                    self.lab.view(self.leader).store().unwrap().index().key(&key).is_none();
+                // That is a sign only for a replay from the first entry.
+                self.needs_database = self.needs_database.max(is_unknown.into());
                 Request::Put(Put { key, ignore_value: true, ..Put::default() })
             }
             (Requests::Mixed, 12) => {
@@ -296,6 +305,9 @@ impl Writer {
         self.lab.kill(0);
         self.lab.boot(0);
         self.reconnect();
+        if self.plan.members == 1 {
+            self.needs_database = self.lab.view(0).store().unwrap().consistent_index();
+        }
     }
 
     /// Leaves entries in the leader's WAL that are never committed. The next leader overwrites them or sends a snapshot.
@@ -328,7 +340,7 @@ impl Writer {
         } else {
             self.lab.power_cut(0, self.random.one_in(2));
         }
-        let Writer { plan, lab, rows, compacted, databases, leases, .. } = self;
+        let Writer { plan, lab, rows, compacted, databases, leases, needs_database, .. } = self;
         let mut members = lab
             .machines
             .iter()
@@ -341,6 +353,7 @@ impl Writer {
             databases,
             others: members.collect(),
             leases,
+            needs_database,
         }
     }
 }

@@ -25,5 +25,6 @@ fn damaged(truth: &Truth, random: &mut Random) -> Vec<DataFile> {
 fn generated_lost_leaves_give_no_false_proof() {
     super::check_histories(0..reference::by_tier(40, 1000), |truth, _, random| {
         Some(super::proofs::check_alone(truth, damaged(truth, random)))
-    });
+    })
+    .assert_exact(98, 81);
 }

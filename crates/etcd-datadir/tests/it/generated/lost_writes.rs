@@ -120,18 +120,20 @@ fn generated_lost_page_writes_give_no_false_proof() {
         let loss = any_loss(random);
         let files = damaged(truth, loss, random)?;
         Some(if loss == Loss::Interrupted {
-            check(truth, served, loss, files)
+            check(truth, served, loss, files).map(|()| true)
         } else {
             check_alone(truth, files)
         })
-    });
+    })
+    .assert_exact(98, 97);
 }
 
 #[test]
 fn generated_lost_writes_of_several_commits_give_no_false_proof() {
     super::check_histories(0..reference::by_tier(30, 1000), |truth, _, random| {
         Some(check_alone(truth, damaged(truth, Loss::SeveralCommits, random)?))
-    });
+    })
+    .assert_exact(98, 95);
 }
 
 /// The history and the damaged files of one seed.

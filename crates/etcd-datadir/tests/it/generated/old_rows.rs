@@ -8,6 +8,7 @@ use etcd_datadir::DataFile;
 use super::history::Truth;
 use super::lost_writes::{Loss, check};
 use super::rules::main_of;
+use super::tally::Tally;
 use crate::fixtures::DB;
 use crate::machine::directory;
 
@@ -58,7 +59,7 @@ fn cases(truth: &Truth) -> Vec<(String, Vec<DataFile>)> {
 
 #[test]
 fn generated_rows_that_end_before_a_compaction_give_no_false_proof() {
-    let (mut failures, mut exact, mut inexact) = (Vec::new(), 0, 0);
+    let mut outcomes = Vec::new();
     let seeds = reference::range("SEEDS", 0..reference::by_tier(200, 4000));
     for history in
         seeds.start / super::CASES_PER_HISTORY..seeds.end.div_ceil(super::CASES_PER_HISTORY)
@@ -66,17 +67,12 @@ fn generated_rows_that_end_before_a_compaction_give_no_false_proof() {
         let truth = Truth::new(history);
         let served = directory(truth.files.clone()).verify(None).revision().unwrap();
         for (name, files) in cases(&truth) {
-            if check(&truth, served, Loss::OneCommit, files.clone()).is_ok() {
-                exact += 1;
-            } else {
-                inexact += 1;
-            }
-            let failure = super::proofs::check_alone(&truth, files).err();
-            failures.extend(failure.map(|it| format!("history {history}, {name}: {it}")));
+            let is_exact = check(&truth, served, Loss::OneCommit, files.clone()).is_ok();
+            let outcome = super::proofs::check_alone(&truth, files).map(|_| is_exact);
+            outcomes.push(outcome.map_err(|it| format!("history {history}, {name}: {it}")));
         }
     }
-    assert!(failures.is_empty(), "{} cases failed:\n{}", failures.len(), failures.join("\n"));
-    assert!(exact > inexact, "{exact} results are exact, and {inexact} are not");
+    Tally::of(outcomes).assert_exact(88, 84);
 }
 
 /// Checks one case, with the first recorded database of a history.

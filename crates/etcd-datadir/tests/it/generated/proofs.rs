@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use etcd::mvcc::Bucket;
-use etcd_datadir::{DataDir, DataFile, Witness};
+use etcd_datadir::{DataDir, DataFile, Repaired, Witness};
 use files::report::{Proof, Status, Through};
 
 use super::damage::{self, Damage, stored_rows};
 use super::history::Truth;
 use super::lost_writes::{self, Loss, true_keys};
 use super::rules::main_of;
+use super::tally::{Outcome, Tally};
 use super::{CASES_PER_HISTORY, Choose, Random};
 use crate::fixtures::{DB, as_backup, listed};
 use crate::machine::directory;
@@ -26,7 +27,7 @@ enum Evidence {
 }
 
 /// Applies up to three kinds of damage.
-fn damaged(truth: &Truth, random: &mut Random) -> Vec<DataFile> {
+pub(super) fn damaged(truth: &Truth, random: &mut Random) -> Vec<DataFile> {
     let loss = random.pick(&[Loss::OneCommit, Loss::SeveralCommits]);
     let old = random.one_in(3).then(|| lost_writes::damaged(truth, loss, random)).flatten();
     let count = random.pick(&[1, 1, 2]) - usize::from(old.is_some());
@@ -99,21 +100,28 @@ fn is_true(truth: &Truth, result: &DataDir, index: u64) -> bool {
         && store.backend().bucket(Bucket::Lease) == leases
 }
 
-fn holds(proof: &Proof, truth: &Truth, result: &DataDir) -> bool {
+pub(super) fn holds(proof: &Proof, truth: &Truth, result: &DataDir) -> bool {
     let Status::Proved { through: Through::Entry(index), .. } = proof.status else { return true };
     is_true(truth, result, index)
 }
 
-/// Returns the outcome of a repair for the table, or a false proof.
-fn outcome(truth: &Truth, input: &DataDir, witnesses: &[Witness]) -> Result<&'static str, String> {
+/// Returns the verdict of a repair and whether it is exact, or a false proof.
+fn outcome(
+    truth: &Truth,
+    input: &DataDir,
+    witnesses: &[Witness],
+) -> Result<(&'static str, bool), String> {
     let mut found = input.verify(None);
     input.prove(&mut found, witnesses);
     if !holds(found.proof.as_ref().unwrap(), truth, input) {
         return Err(format!("verify: {found:?}"));
     }
     let Ok(repaired) = input.repair_with(witnesses, None, 0, Vec::new()) else {
-        return Ok("refused");
+        return Ok(("refused", false));
     };
+    for line in found.proof.iter().chain([&repaired.proof]).map(Proof::line) {
+        assert!(line.text.split(". ").count() <= 2, "{line}");
+    }
     let result = directory(repaired.files);
     // The result must not prove itself, or be proved by the member that it was copied from.
     let mut again = result.verify(None);
@@ -121,30 +129,28 @@ fn outcome(truth: &Truth, input: &DataDir, witnesses: &[Witness]) -> Result<&'st
     if !holds(again.proof.as_ref().unwrap(), truth, &result) {
         return Err(format!("verify after repair: {again:?}"));
     }
-    let is_exact = || {
-        let intact = directory(truth.files.clone()).state().unwrap().applied_index();
-        is_true(truth, &result, intact.max(result.state().unwrap().applied_index()))
-    };
-    match repaired.proof.status {
-        Status::Proved { .. } if holds(&repaired.proof, truth, &result) => Ok("proved"),
-        Status::Proved { .. } => Err(format!("repair: {:?} {:?}", repaired.proof, repaired.done)),
-        Status::Lost { .. } => Ok(if is_exact() { "lost, exact" } else { "lost, wrong" }),
-        Status::Unproved { .. } => {
-            Ok(if is_exact() { "not proved, exact" } else { "not proved, wrong" })
+    let verdict = match repaired.proof.status {
+        Status::Proved { .. } if holds(&repaired.proof, truth, &result) => "proved",
+        Status::Proved { .. } => {
+            return Err(format!("repair: {:?} {:?}", repaired.proof, repaired.done));
         }
-    }
+        Status::Lost { .. } => "lost",
+        Status::Unproved { .. } => "not proved",
+    };
+    let intact = directory(truth.files.clone()).state().unwrap().applied_index();
+    Ok((verdict, is_true(truth, &result, intact.max(result.state().unwrap().applied_index()))))
 }
 
 /// Applies the rule to a directory without witnesses.
-pub(super) fn check_alone(truth: &Truth, files: Vec<DataFile>) -> Result<(), String> {
+pub(super) fn check_alone(truth: &Truth, files: Vec<DataFile>) -> Outcome {
     super::keep(&files);
-    outcome(truth, &directory(files), &[]).map(drop)
+    outcome(truth, &directory(files), &[]).map(|(_, is_exact)| is_exact)
 }
 
 /// With `--nocapture`, it prints the table in the reference.
 #[test]
 fn generated_proofs_equal_the_truth_at_their_entry() {
-    check(reference::range("SEEDS", 0..reference::by_tier(60, 2000)));
+    check(reference::range("SEEDS", 0..reference::by_tier(60, 2000))).assert_exact(91, 86);
 }
 
 #[test]
@@ -187,12 +193,12 @@ fn generated_proofs_reject_a_member_whose_database_is_ahead_of_its_consistent_in
 }
 
 #[test]
-fn generated_proofs_prefer_the_complete_wal_to_a_backup_that_reaches_further() {
+fn generated_proofs_reject_a_backup_that_reaches_further_than_the_complete_wal() {
     check(808_536..808_537);
 }
 
-fn check(seeds: std::ops::Range<u64>) {
-    let (mut table, mut failures) = (BTreeMap::new(), Vec::new());
+fn check(seeds: std::ops::Range<u64>) -> Tally {
+    let (mut table, mut outcomes) = (BTreeMap::new(), Vec::new());
     let first = seeds.start / CASES_PER_HISTORY;
     let mut foreign = Truth::new(first.wrapping_sub(1));
     for history in first..seeds.end.div_ceil(CASES_PER_HISTORY) {
@@ -210,18 +216,15 @@ fn check(seeds: std::ops::Range<u64>) {
             let Ok(input) = DataDir::from_files(damaged(&truth, random)) else { continue };
             super::keep(input.files());
             let evidence = random.pick(&kinds[..4 + truth.others.len()]);
-            match outcome(&truth, &input, &witnesses(evidence, &truth, &foreign, random)) {
-                Ok(outcome) => *table.entry((evidence, outcome)).or_insert(0) += 1,
-                Err(wrong) => {
-                    failures
-                        .push(format!("seed {seed}, {evidence:?}: {wrong}\n  {:?}", truth.plan));
-                }
-            }
+            let outcome = outcome(&truth, &input, &witnesses(evidence, &truth, &foreign, random));
+            *table.entry((evidence, outcome.clone().ok())).or_insert(0) += 1;
+            let failure = |wrong| format!("seed {seed}, {evidence:?}: {wrong}\n  {:?}", truth.plan);
+            outcomes.push(outcome.map(|(_, is_exact)| is_exact).map_err(failure));
         }
         foreign = truth;
     }
     println!("{table:?}");
-    assert!(failures.is_empty(), "{} false proofs:\n{}", failures.len(), failures.join("\n"));
+    Tally::of(outcomes)
 }
 
 /// Keeps the checker useful. The damage only destroys rows, because a changed row that stays valid can contradict the WAL.
@@ -241,6 +244,7 @@ fn generated_proofs_follow_from_a_complete_wal_or_a_fitting_backup() {
                 .iter()
                 .any(|(name, it)| main_of(name) == put.mod_revision && it.index >= first)
         });
+        let start = if first == 1 { 0 } else { state.applied_index() };
         let witnesses =
             if first == 1 { Vec::new() } else { fits.then_some(vec![("backup".into(), backup)])? };
         let (mut files, page) = (truth.files.clone(), random.below(12) * 4096);
@@ -250,13 +254,15 @@ fn generated_proofs_follow_from_a_complete_wal_or_a_fitting_backup() {
             _ => damage::Change::Fill(page..page + 4096, 0),
         };
         Damage { path: DB.into(), change: change.clone() }.apply(&mut files);
+        let is_right = |it: &Repaired| {
+            let result = directory(it.files.clone());
+            let is_exact = is_true(truth, &result, result.state().unwrap().applied_index());
+            is_exact
+                && holds(&it.proof, truth, &result)
+                && (it.proof.is_proved() || truth.needs_database > start)
+        };
         Some(match directory(files).repair_with(&witnesses, None, 0, Vec::new()) {
-            Ok(it)
-                if it.proof.is_proved()
-                    && holds(&it.proof, truth, &directory(it.files.clone())) =>
-            {
-                Ok(())
-            }
+            Ok(it) if is_right(&it) => Ok(true),
             other => Err(format!("{change:?}: {:?}", other.map(|it| (it.proof, it.warnings)))),
         })
     });

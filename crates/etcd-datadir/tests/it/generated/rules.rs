@@ -12,6 +12,7 @@ use prost::Message as _;
 use super::damage::{Change, Damage, Stored};
 use super::history::{Truth, Written};
 use super::lost_writes::true_keys;
+use super::tally::Outcome;
 use crate::machine::directory;
 
 type Violation = Result<(), String>;
@@ -51,7 +52,7 @@ impl<'a> Case<'a> {
         Case { truth, stored, served, damage, directory, found }
     }
 
-    pub(super) fn check(&self) -> Violation {
+    pub(super) fn check(&self) -> Outcome {
         if self.damage.is_empty() {
             self.undamaged_has_no_finding()?;
         }
@@ -66,8 +67,8 @@ impl<'a> Case<'a> {
     }
 
     /// Requires more, for fixed seeds: `repair` and `export` keep every intact row.
-    pub(super) fn check_intact_rows(&self) -> Violation {
-        self.check()?;
+    pub(super) fn check_intact_rows(&self) -> Outcome {
+        let is_exact = self.check()?;
         if let Ok(repaired) = self.directory.repair(None, 0, Vec::new()) {
             self.intact_rows_are_kept(repaired.files)
                 .map_err(|violation| format!("repair: {violation}"))?;
@@ -77,7 +78,8 @@ impl<'a> Case<'a> {
             Err(error) if self.found.is_clean() => Err(error.to_string()),
             Err(_) => Ok(()),
         }
-        .map_err(|violation| format!("export: {violation}"))
+        .map_err(|violation| format!("export: {violation}"))?;
+        Ok(is_exact)
     }
 
     fn undamaged_has_no_finding(&self) -> Violation {

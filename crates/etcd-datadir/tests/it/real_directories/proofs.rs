@@ -65,10 +65,15 @@ fn real_directories_that_are_proved_have_their_keys_leases_users_and_roles() {
                     repaired.as_ref().map(|it| (it.proof.line().to_string(), &it.warnings));
                 let case = format!("{}, seed {seed}, trial {trial}: {verdict:?}", host.release());
                 println!("{case}");
-                match repaired.ok().filter(|it| it.proof.is_proved()) {
-                    Some(proved) => assert!(contents(&host, &proved.files) == truth, "{case}"),
-                    None => assert!(!is_plain || trial > 2, "{case}"),
+                let is_proved = repaired.as_ref().is_ok_and(|it| it.proof.is_proved());
+                let must_be_exact = is_plain && trial <= 2;
+                if is_proved || must_be_exact {
+                    assert!(contents(&host, &repaired.unwrap().files) == truth, "{case}");
                 }
+                // Only the database shows that a restart has not cut the WAL. The backup is from after the last one.
+                let may_be_cut =
+                    trial > 0 && witnesses.is_empty() && !written.plan.earlier_runs.is_empty();
+                assert!(is_proved || !must_be_exact || may_be_cut, "{case}");
             }
         }
     }

@@ -2,13 +2,15 @@
 //!
 //! Servers on simulated disks write a directory ([`history`]), and the test damages it ([`damage`]). The test then
 //! derives from the original bytes what is still recoverable ([`evidence`]), and checks the commands ([`rules`],
-//! [`advice`]). [`repeats`] writes transactions twice. Only these last three modules use [`zookeeper_datadir`].
+//! [`advice`]). [`repeats`] writes transactions twice, and [`restarts`] hides a gap. Only these last four modules use
+//! [`zookeeper_datadir`].
 
 mod advice;
 mod damage;
 mod evidence;
 mod history;
 mod repeats;
+mod restarts;
 mod rules;
 
 use std::collections::BTreeMap;

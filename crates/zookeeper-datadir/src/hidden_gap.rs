@@ -1,0 +1,56 @@
+//! Finds a gap in the log that a later snapshot hides.
+//!
+//! Before 3.9.4, a server starts across a gap, and at once writes a snapshot of the incomplete tree. That snapshot and all
+//! later digests are valid, so only the older logs still show the loss.
+
+use phrase::{Phrase, say};
+use zookeeper::Zxid;
+use zookeeper::txnlog::{EndKind, Records};
+
+use super::DataDir;
+
+/// Returns the doubt about a snapshot that claims all transactions up to `end`.
+pub(super) fn before(directory: &DataDir, end: Zxid) -> Option<Phrase> {
+    let (directory, mut previous) = (directory.plain(), None::<Zxid>);
+    for log in directory.database.logs.iter().filter(|log| log.zxid <= end.next()) {
+        let mut digest = None;
+        for record in Records::new(log) {
+            // A server exits at a wrong checksum, so it has not started without that transaction.
+            if matches!(record.what, Err(EndKind::Checksum { .. })) {
+                (previous, digest) = (previous.map(Zxid::next), None);
+            }
+            let Some(logged) = record.what.ok().filter(|it| Some(it.header.zxid) > previous) else {
+                continue;
+            };
+            let next = logged.header.zxid;
+            if let Some(after) = previous.filter(|it| *it < end && !it.is_followed_by(next))
+                && !may_be_received(directory, after, next)
+            {
+                return Some(say!(
+                    "the logs lack the transactions between {after} and {next}, and a later snapshot may lack them too"
+                ));
+            }
+            (previous, digest) = (Some(next), logged.digest);
+        }
+        // No zxid shows the loss of the first logs, or of the end of an epoch.
+        if let Some((last, digest)) = previous.zip(digest).filter(|it| it.0 <= end)
+            && snapshot_digest(directory, last).is_some_and(|it| it != digest)
+        {
+            return Some(say!("snapshot {last} does not match the digest in the log"));
+        }
+    }
+    None
+}
+
+/// Whether a leader may have sent a snapshot instead of the transactions between two zxids. A standalone server has epoch 0.
+fn may_be_received(directory: &DataDir, after: Zxid, next: Zxid) -> bool {
+    let mut names = directory.database.snapshots.iter().map(|snapshot| snapshot.zxid);
+    next.epoch() > 0 && names.any(|zxid| zxid > after && zxid.is_followed_by(next))
+}
+
+/// The digest of the snapshot that a server wrote if it started with `last` as its last transaction.
+fn snapshot_digest(directory: &DataDir, last: Zxid) -> Option<i64> {
+    let snapshot =
+        directory.database.snapshots.iter().find(|it| it.zxid == last)?.read(i32::MAX).ok()?;
+    (snapshot.fuzzy_until(last) == last).then(|| snapshot.tree.digest())
+}
