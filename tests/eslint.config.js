@@ -12,5 +12,5 @@ export default [
   { files: ["www/theme.js"], languageOptions: { sourceType: "script" } },
   { files: ["crates/**"], languageOptions: { globals: globals.node } },
   // Node.js runs the tests, and the page runs the functions that they pass to `evaluate`.
-  { files: ["tests/**", "crates/bench/browser/**"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
+  { files: ["tests/**", "crates/dev/bench/browser/**"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
 ];

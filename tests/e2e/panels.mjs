@@ -201,7 +201,7 @@ export const panels = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await page.setViewportSize({ width: 1280, height: 720 });
-        await visitor.call("load", await readFile("crates/sim/tests/released/power-cut.scn", "utf8"));
+        await visitor.call("load", await readFile("crates/sim/world/tests/released/power-cut.scn", "utf8"));
         for (const [step, kind] of [[1, "entry"], [2, "torn"], [5, "corrupt"]]) {
           await page.locator(`.way li:nth-child(${step}) button`).click();
           const record = page.locator(".worlds[data-arrived=true] .magnified [aria-pressed=true]", { hasText: kind });

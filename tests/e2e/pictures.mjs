@@ -6,7 +6,7 @@ import { accessible, fromTopBar, picture, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 /** A torn record, and later a flipped bit. */
-const POWER_CUT = readFileSync("crates/sim/tests/released/power-cut.scn", "utf8");
+const POWER_CUT = readFileSync("crates/sim/world/tests/released/power-cut.scn", "utf8");
 
 /** One server whose compactions take several batches, with two keys of some generations. */
 const COMPACTION = `cluster etcd nodes=1 seed=1 compaction-batch=3

@@ -1,5 +1,5 @@
 // Locates the reference data and optional programs that tests need from outside the repository. A test that lacks one
-// is skipped, or fails with QUORARIUM_REQUIRE_SHARED=1. `crates/reference` does the same for the Rust tests.
+// is skipped, or fails with QUORARIUM_REQUIRE_SHARED=1. `crates/dev/reference` does the same for the Rust tests.
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";

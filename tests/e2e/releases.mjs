@@ -232,7 +232,7 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
 /** The disks that examples/browser has stored through `IndexedDb`, with their keys. library.mjs opens them. */
 export const CORE_DISKS = [{ file: "0951e2eb/core-disk.json.gz", rows: [..."abcdef"].map((key) => `${key} = ${key}${key}`) }];
 
-/** The core's disks that crates/wasm-tests opens. */
+/** The core's disks that crates/dev/wasm-tests opens. */
 const WASM_TEST_DISKS = [{ file: "7279a67f/core-disk.json.gz" }];
 
 /** Puts a sample's databases into the browser, and returns the sample. */

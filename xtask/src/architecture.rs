@@ -1,7 +1,6 @@
 //! Tests that the graph in ARCHITECTURE.md is the dependency graph of the manifests.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use serde_json::Value;
 
@@ -10,7 +9,7 @@ use crate::{process, tools};
 /// The crates that only test, measure or build, and the examples.
 const OMITTED: [&str; 9] = [
     "bench",
-    "browser",
+    "browser-example",
     "raftexample",
     "conformance",
     "fuzz",
@@ -20,21 +19,22 @@ const OMITTED: [&str; 9] = [
     "xtask",
 ];
 
-/// The dependencies of each crate, by folder name.
+/// The dependencies of each crate, by its package name without the prefix.
 type Graph = BTreeMap<String, BTreeSet<String>>;
 
 fn of_manifests() -> Graph {
     let metadata = ["metadata", "--no-deps", "--format-version=1"];
     let metadata = process::output_of(env!("CARGO"), &metadata).unwrap();
     let metadata: Value = serde_json::from_str(&metadata).unwrap();
-    let name = |folder: &Path| {
-        let name = folder.file_name()?.to_str()?;
+    let name = |package: &Value| {
+        let name = package["name"].as_str()?;
+        let name = if name == "quorarium" { "cli" } else { name.trim_start_matches("quorarium-") };
         (!OMITTED.contains(&name)).then(|| name.to_owned())
     };
     let row = |package: &Value| {
         let normal = package["dependencies"].as_array()?.iter().filter(|one| one["kind"].is_null());
-        let own = normal.filter_map(|one| name(Path::new(one["path"].as_str()?)));
-        Some((name(Path::new(package["manifest_path"].as_str()?).parent()?)?, own.collect()))
+        let own = normal.filter(|one| one["path"].is_string()).filter_map(name);
+        Some((name(package)?, own.collect()))
     };
     metadata["packages"].as_array().unwrap().iter().filter_map(row).collect()
 }

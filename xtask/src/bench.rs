@@ -1,4 +1,4 @@
-//! `cargo xtask bench AREA`: builds the benchmarks and their rivals, then runs `crates/bench`.
+//! `cargo xtask bench AREA`: builds the benchmarks and their rivals, then runs `crates/dev/bench`.
 //!
 //! `--wasm` also runs our cases as WebAssembly under Node, optimized for speed. `--wasm-page` optimizes them for size,
 //! like the web app. Other options, such as `--json`, `--filter WORD`, `--repetitions N` and `--budget-ms N`, are
@@ -13,7 +13,7 @@ use crate::test::SITE_UNDER_TEST;
 use crate::tools::Tool;
 use crate::{Failure, instructions, process, rivals, tools};
 
-/// The benchmark areas. Each is a Cargo feature of `crates/bench`.
+/// The benchmark areas. Each is a Cargo feature of `crates/dev/bench`.
 const AREAS: &[&str] = &["raft", "etcd", "sim", "zookeeper"];
 
 /// The benchmark binary.
@@ -79,7 +79,7 @@ fn page(options: &[String]) -> Result<ExitCode, Failure> {
     let driver = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
     tools::ensure(&[&driver[..], Build::Release.tools()].concat())?;
     Build::Release.site(SITE_UNDER_TEST)?;
-    let words = ["crates/bench/browser/page.mjs", SITE_UNDER_TEST].into_iter();
+    let words = ["crates/dev/bench/browser/page.mjs", SITE_UNDER_TEST].into_iter();
     let words: Vec<&str> = words.chain(options.iter().map(String::as_str)).collect();
     process::exit_code_of("node", &words)
 }

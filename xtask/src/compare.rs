@@ -14,7 +14,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<(), Failure> {
     let folder = bench::build_wasm("sim", &bench::FOR_SPEED)?;
     let natively = || fingerprints(bench::PROGRAM, &["fingerprints", from, to]);
     let first = natively()?;
-    let wasm = ["crates/bench/fingerprints.mjs", folder.as_str(), from, to];
+    let wasm = ["crates/dev/bench/fingerprints.mjs", folder.as_str(), from, to];
     for (how, lines) in [("again", natively()?), ("in wasm", fingerprints("node", &wasm)?)] {
         if lines.len() != first.len() {
             return Err(format!(

@@ -1,4 +1,4 @@
-//! Tests that a build of one package reuses the build of the workspace: see `crates/workspace-hack`.
+//! Tests that a build of one package reuses the build of the workspace: see `crates/dev/workspace-hack`.
 
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,8 +1,8 @@
 //! `cargo xtask bench --check-instructions`: compares the instruction counts of the main benchmarks with
-//! `crates/bench/instructions.txt`.
+//! `crates/dev/bench/instructions.txt`.
 //!
 //! Timings are noisy on a busy machine, but a build's instruction count is the same on every run. gungraun does the
-//! counting (`crates/bench/benches/instructions.rs`).
+//! counting (`crates/dev/bench/benches/instructions.rs`).
 //!
 //! The counts are for the pinned compiler on `x86_64` Linux. The tolerance absorbs small differences between C
 //! libraries.
@@ -14,7 +14,7 @@ use std::process::{Command, ExitCode, Stdio};
 use crate::tools::Tool;
 use crate::{Failure, bench, process, tools};
 
-const NUMBERS: &str = "crates/bench/instructions.txt";
+const NUMBERS: &str = "crates/dev/bench/instructions.txt";
 /// The growth, in percent, above which the check fails.
 const TOLERANCE: f64 = 5.0;
 /// The features of the benchmark crate for each build that is counted.
@@ -113,7 +113,7 @@ fn judge(case: &str, now: f64, committed: &BTreeMap<String, f64>) -> Option<Stri
 
 fn lines(counts: &BTreeMap<String, f64>) -> String {
     let mut text =
-        "# Instructions of each case's blocks, see crates/bench/benches/instructions.rs.\n"
+        "# Instructions of each case's blocks, see crates/dev/bench/benches/instructions.rs.\n"
             .to_owned();
     for (case, count) in counts {
         let _ = writeln!(text, "{case} {count}");

@@ -51,7 +51,7 @@ usage: cargo xtask COMMAND
                         `site` skips the CLI, and --url enables link previews
   manual [SITE]         rebuild only the manual of a built site; the default SITE is dist
   words [TAG]           update the translation files; a new TAG such as de-DE adds a language
-  proto                 generate the code for etcd's messages from crates/etcd/proto
+  proto                 generate the code for etcd's messages from crates/servers/etcd/proto
   conformance DIR       run upstream's data-driven raft cases from DIR
   bench AREA [--json] [--wasm] [--wasm-page] [--filter WORD] [--repetitions N]
                         run the benchmarks for raft, etcd, sim, zookeeper, core or page
@@ -113,7 +113,7 @@ fn setup(arguments: &[String]) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs `crates/conformance` on a folder of cases, and returns its exit code.
+/// Runs `crates/dev/conformance` on a folder of cases, and returns its exit code.
 fn conformance(arguments: &[String]) -> Result<ExitCode, Failure> {
     let [folder] = arguments else {
         return Err("usage: cargo xtask conformance DIR".into());

@@ -1,4 +1,4 @@
-//! `cargo xtask proto`: generates the code and the descriptors for etcd's messages from `crates/etcd/proto`.
+//! `cargo xtask proto`: generates the code and the descriptors for etcd's messages from `crates/servers/etcd/proto`.
 //!
 //! The generator is the program in `xtask/proto`, and its output is committed, so no other build compiles prost-build
 //! or protox. The command also records a checksum of the generator, its input and its output. A test compares that
@@ -13,13 +13,14 @@ use crate::{Failure, process, tools};
 pub(crate) const GENERATOR: [&str; 3] =
     ["--manifest-path=xtask/proto/Cargo.toml", "--target-dir=target/proto", "--locked"];
 /// The files and folders that the checksum covers. No folder has subfolders.
-const INPUTS: [&str; 3] = ["crates/etcd/proto", "xtask/proto/src", "xtask/proto/Cargo.lock"];
+const INPUTS: [&str; 3] =
+    ["crates/servers/etcd/proto", "xtask/proto/src", "xtask/proto/Cargo.lock"];
 const CODE: [&str; 3] = [
     "crates/core/src/proto/generated",
-    "crates/etcd/src/proto/generated",
-    "crates/serve/src/etcd/messages/generated.rs",
+    "crates/servers/etcd/src/proto/generated",
+    "crates/tools/serve/src/etcd/messages/generated.rs",
 ];
-const DESCRIPTORS: &str = "crates/serve/descriptors.bin";
+const DESCRIPTORS: &str = "crates/tools/serve/descriptors.bin";
 const CHECKSUM: &str = "xtask/proto/checksum.txt";
 
 pub(crate) fn run() -> Result<ExitCode, Failure> {

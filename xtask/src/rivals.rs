@@ -1,4 +1,4 @@
-//! Builds the programs in `crates/bench/rivals`, which the benchmarks compare with.
+//! Builds the programs in `crates/dev/bench/rivals`, which the benchmarks compare with.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -14,7 +14,7 @@ struct Variant {
 }
 
 /// A separate workspace, so that only benchmarks compile it.
-const RAFT_RS: &str = "crates/bench/rivals/raft-rs/Cargo.toml";
+const RAFT_RS: &str = "crates/dev/bench/rivals/raft-rs/Cargo.toml";
 const RAFT_RS_VARIANTS: [Variant; 3] = [
     Variant { name: "raft-rs, prost", feature: "prost-codec", options: "" },
     Variant { name: "raft-rs, protobuf", feature: "protobuf-codec", options: "" },
@@ -54,7 +54,7 @@ fn zookeeper_itself() -> Result<String, Failure> {
     const PATH: &str = "target/rivals/zookeeper:/usr/share/java/*";
     tools::ensure(&[Tool::ZooKeeper])?;
     let status = Command::new("javac")
-        .args(["-cp", PATH, "-d", CLASSES, "crates/bench/rivals/zookeeper/Restore.java"])
+        .args(["-cp", PATH, "-d", CLASSES, "crates/dev/bench/rivals/zookeeper/Restore.java"])
         .status()?;
     let options = format!("-Xmx2g -Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp {PATH} Restore");
     if status.success() { Ok(options) } else { Err("the build failed".into()) }
@@ -65,7 +65,7 @@ fn etcd_itself() -> Result<String, Failure> {
     const PROGRAM: &str = "target/rivals/etcd/quorarium-peer-etcd";
     tools::ensure(&[Tool::EtcdSource])?;
     let status = Command::new("go")
-        .args(["build", "-o", PROGRAM, "crates/bench/rivals/etcd/main.go"])
+        .args(["build", "-o", PROGRAM, "crates/dev/bench/rivals/etcd/main.go"])
         .envs([("GO111MODULE", "off"), ("GOPATH", tools::GO_PATH), ("GOFLAGS", "")])
         .status()?;
     if status.success() { Ok(PROGRAM.to_owned()) } else { Err("the build failed".into()) }

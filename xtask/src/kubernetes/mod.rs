@@ -2,7 +2,7 @@
 //!
 //! Each DIR is a folder `k8s.io` with `api` and `apimachinery`, and the newest release comes first. Field numbers and
 //! types come from each `generated.proto`. JSON names and the rules for empty values come from the struct tags in the Go
-//! sources. `crates/kubernetes/src/decode/schema.rs` describes the format of the table.
+//! sources. `crates/tools/kubernetes/src/decode/schema.rs` describes the format of the table.
 //!
 //! To get the folders, unpack Debian's `golang-k8s-api-dev` and `golang-k8s-apimachinery-dev` of each release. For 1.20,
 //! take `staging/src` of the source package `kubernetes`.
@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 use crate::Failure;
 
-const TABLE: &str = "crates/kubernetes/src/decode/schema.txt";
+const TABLE: &str = "crates/tools/kubernetes/src/decode/schema.txt";
 const META: &str = "apimachinery/pkg/apis/meta/v1";
 /// API groups whose objects are never stored.
 const NOT_STORED: [&str; 5] =

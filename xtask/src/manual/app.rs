@@ -1,7 +1,7 @@
 //! Links from the manual to the web app beside it.
 //!
 //! This module repeats two released formats, because xtask does not depend on the other crates: the addresses of
-//! `crates/web-page/src/model/address.rs`, and version 1 of the link in `crates/sim-core/src/link.rs`.
+//! `crates/web/page/src/model/address.rs`, and version 1 of the link in `crates/sim/core/src/link.rs`.
 //! `tests/e2e/manual.mjs` opens each link to an example in the web app.
 
 use std::io::Write as _;

@@ -46,7 +46,7 @@ impl Browser {
 
     /// The driver does not read `CHROMIUM`, and finds only a browser in one of the usual places.
     fn capabilities(&self) -> Result<Value, Failure> {
-        let options = fs::read(workspace_root().join("crates/wasm-tests/webdriver.json"))?;
+        let options = fs::read(workspace_root().join("crates/dev/wasm-tests/webdriver.json"))?;
         let mut capabilities: Value = serde_json::from_slice(&options)?;
         capabilities["goog:chromeOptions"]["binary"] =
             serde_json::to_value(path::absolute(&self.program)?)?;

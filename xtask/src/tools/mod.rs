@@ -21,7 +21,7 @@ use crate::{Failure, process};
 
 /// Must match Cargo.toml and Trunk.toml.
 const WASM_BINDGEN: &str = "0.2.130";
-/// Must match crates/bench/Cargo.toml.
+/// Must match crates/dev/bench/Cargo.toml.
 const GUNGRAUN: &str = "0.20.1";
 const TRUNK: &str = "0.21.14";
 /// The version prefix of acceptable Trunk releases.
@@ -523,7 +523,7 @@ mod tests {
         assert!(trunk.contains(&format!("wasm_bindgen = \"{WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_opt = \"version_{BINARYEN}\"")));
         assert!(read(".github/workflows/release.yml").contains(MATURIN));
-        let bench = read("crates/bench/Cargo.toml");
+        let bench = read("crates/dev/bench/Cargo.toml");
         assert!(bench.contains(&format!("gungraun = {{ version = \"={GUNGRAUN}\"")));
     }
 

@@ -41,7 +41,7 @@ pub(super) fn messages() -> Result<Vec<Message>, Failure> {
     let root = tools::workspace_root();
     for path in files_in(&root.join("crates"), "rs")? {
         let file = path.strip_prefix(&root)?.to_string_lossy().replace('\\', "/");
-        if file.split('/').nth(2) == Some("src") && !file.ends_with("tests.rs") {
+        if file.split('/').take(4).any(|name| name == "src") && !file.ends_with("tests.rs") {
             let code = read(&file)?;
             let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
             in_code(code.parse().map_err(|error| format!("{file}: {error}"))?, &file, &mut all);

@@ -26,7 +26,7 @@ use polib::po_file;
 use crate::{Failure, tools};
 use english::Message;
 
-const FOLDER: &str = "crates/web-page/src/words/languages";
+const FOLDER: &str = "crates/web/page/src/words/languages";
 
 /// Makes editors and `msgfmt --check` compare the placeholders, which have the syntax of Python's `str.format`.
 const PLACEHOLDER_FLAG: &str = "python-brace-format";

@@ -21,6 +21,7 @@ fn root() -> PathBuf {
 fn pages() -> Vec<PathBuf> {
     let folders = [
         "",
+        "crates",
         "crates/raft",
         "docs",
         "docs/guides",
@@ -101,7 +102,9 @@ fn every_link_leads_to_a_file_or_heading_and_every_page_and_image_is_linked() {
 
 #[test]
 fn the_source_files_that_the_architecture_names_exist() {
-    let source = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let source = ["ARCHITECTURE.md", "crates/README.md"]
+        .map(|page| fs::read_to_string(root().join(page)).unwrap())
+        .concat();
     let codes = Parser::new(&source)
         .filter_map(|event| if let Event::Code(code) = event { Some(code) } else { None });
     let mut paths: Vec<String> =

@@ -25,7 +25,7 @@ fn the_documented_json_fields_are_the_printed_ones() {
     let (root, folder) = (Path::new(env!("CARGO_MANIFEST_DIR")), scratch("json-fields"));
     let samples = File::open(root.join("../../www/samples.tgz")).unwrap();
     tar::Archive::new(flate2::read::GzDecoder::new(samples)).unpack(&folder).unwrap();
-    for scenarios in ["../../www/scenarios", "../sim/tests/released", "tests/json"] {
+    for scenarios in ["../../www/scenarios", "../sim/world/tests/released", "tests/json"] {
         let entries = fs::read_dir(root.join(scenarios)).unwrap().map(Result::unwrap);
         for file in entries.filter(|entry| entry.path().is_file()) {
             fs::copy(file.path(), folder.join(file.file_name())).unwrap();

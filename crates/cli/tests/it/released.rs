@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use crate::directories::{quorarium, scratch};
 
-/// `crates/sim/tests/determinism.rs` checks this table against a run of each scenario.
-const FINGERPRINTS: &str = include_str!("../../../sim/tests/fingerprints.txt");
+/// `crates/sim/world/tests/determinism.rs` checks this table against a run of each scenario.
+const FINGERPRINTS: &str = include_str!("../../../sim/world/tests/fingerprints.txt");
 
 /// Released scenarios whose run was wrong, with the fingerprint that they have now.
 const CORRECTED: [(&str, &str); 3] = [

@@ -1,4 +1,4 @@
-//! Tests of the documented API. `crates/wasm-tests` has those of `IndexedDb`.
+//! Tests of the documented API. `crates/dev/wasm-tests` has those of `IndexedDb`.
 #![allow(
     clippy::missing_assert_message,
     clippy::unwrap_used,

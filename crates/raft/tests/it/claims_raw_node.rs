@@ -1,7 +1,7 @@
 //! Tests the node API behavior that upstream's unit tests specify.
 //!
 //! Upstream tests `Node` (goroutines) and `RawNode` separately. This crate has one interface, so one test body runs
-//! under both names, such as `raw_node_restart` and `node_restart`. `crates/conformance/tests/it/claims.rs` lists the
+//! under both names, such as `raw_node_restart` and `node_restart`. `crates/dev/conformance/tests/it/claims.rs` lists the
 //! upstream tests that do not apply.
 
 use crate::group::{self, Node, ack, leader, message, node, pump, single, step, to};

@@ -1,6 +1,6 @@
 //! Tests `quorarium crash-test`.
 
-#[path = "../../../../sim/tests/it/crash_test/cases.rs"]
+#[path = "../../../../sim/world/tests/it/crash_test/cases.rs"]
 #[expect(dead_code, reason = "only the simulator's tests look at the rows")]
 mod cases;
 mod real;

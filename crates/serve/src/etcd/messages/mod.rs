@@ -1,8 +1,0 @@
-//! The protobuf messages that only `serve` needs: responses, and the lock, election and health services.
-//!
-//! `cargo xtask proto` generates them from `crates/etcd/proto`.
-
-mod generated;
-
-pub(crate) use generated::response_op::Response;
-pub(crate) use generated::*;

@@ -1,0 +1,176 @@
+//! Tests that the panel data supports what the ZooKeeper stories say about it. These are the claims that `when` cannot
+//! express.
+
+use std::path::Path;
+
+use sim::view::{
+    Inside, Query, Remark, SessionClient, SheetKind, StepKind, WalView, Window, ZookeeperView,
+};
+use sim::{Node, World};
+use sim_tools::timeline::Timeline;
+use sim_tools::viewer::{Viewer, cluster_view};
+
+use crate::support::world;
+
+/// A story that is being played, with a viewer that keeps its caches from step to step as the page's does.
+struct Story(Timeline, Viewer);
+
+impl Story {
+    fn new(name: &str) -> Story {
+        let folder = if name.starts_with("released/") { "tests" } else { "../../../www/scenarios" };
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{folder}/{name}.scn"));
+        Story(Timeline::new(world(&std::fs::read_to_string(path).unwrap())), Viewer::new())
+    }
+
+    fn world(&self) -> &World {
+        self.0.shown()
+    }
+
+    /// Plays to the step whose sentence has these words, and returns what its panel is given.
+    fn at(&mut self, words: &str) -> (WalView, ZookeeperView) {
+        let told = |story: &Story| story.world().narration().unwrap();
+        while !told(self).text.contains(words) {
+            assert!(told(self).number < told(self).of, "no later step says {words:?}");
+            self.0.step().unwrap();
+        }
+        let look = told(self).look.unwrap();
+        let query = Query {
+            node: Some(look.node),
+            entry: look.index,
+            has_logs: true,
+            wal: Window::newest(64),
+            ..Query::default()
+        };
+        let server = self.1.view(self.0.shown(), &query).server.unwrap();
+        let Inside::Zookeeper(inside) = server.inside else { panic!("it is a ZooKeeper server") };
+        (server.wal, inside)
+    }
+
+    /// Tenths of a second that are left of the worker's session, as the bar's label rounds them.
+    fn tenths_left(&mut self, words: &str) -> u64 {
+        let sessions = self.at(words).1.sessions;
+        assert!(sessions.clock.is_some(), "a bar is drawn only while a server tracks the time");
+        let worker = Some(SessionClient::Named("worker".to_owned()));
+        let session = sessions.shown.iter().find(|session| session.client == worker).unwrap();
+        (session.left_ms + 50) / 100
+    }
+
+    fn watch_events(&mut self, words: &str) -> u64 {
+        self.at(words);
+        cluster_view(self.world()).clients.watchers.iter().map(|watcher| watcher.events).sum()
+    }
+
+    fn boot_steps(&mut self, words: &str) -> Vec<(StepKind, String)> {
+        let steps = self.at(words).1.recovery.unwrap().steps;
+        steps.iter().map(|step| (step.kind, step.says.to_string())).collect()
+    }
+
+    fn remarks(&mut self, words: &str, kind: SheetKind) -> Vec<Remark> {
+        let sheet = self.at(words).1.ensemble.into_iter().find(|sheet| sheet.kind == kind).unwrap();
+        sheet.remarks.into_iter().map(|(remark, _)| remark).collect()
+    }
+}
+
+fn replayed(steps: &[(StepKind, String)]) -> Vec<&str> {
+    let records = steps.iter().filter(|(kind, _)| *kind == StepKind::Record);
+    records.filter_map(|(_, says)| says.split(':').next()).collect()
+}
+
+#[test]
+fn the_session_bar_has_the_time_that_the_sentence_names_and_the_watch_has_fired() {
+    let mut story = Story::new("released/zookeeper-session");
+    assert_eq!(story.tenths_left("has one second left"), 10);
+    assert_eq!(story.watch_events("receives NodeChildrenChanged"), 1);
+
+    let mut story = Story::new("ensemble-ephemeral");
+    assert_eq!(story.tenths_left("expires in one second"), 10);
+    assert_eq!(story.tenths_left("four seconds for the worker"), 40);
+    assert_eq!(story.watch_events("receive NodeDeleted"), 1);
+}
+
+#[test]
+fn the_election_table_has_the_reason_that_the_sentence_gives() {
+    let mut story = Story::new("ensemble-highest-zxid");
+    assert_eq!(story.remarks("Click n2", SheetKind::LastElection), [Remark::WonById]);
+    assert_eq!(story.remarks("n1 leads epoch 2", SheetKind::LastElection), [Remark::WonByZxid]);
+}
+
+#[test]
+fn the_worker_is_at_the_server_that_the_sentence_names() {
+    let mut story = Story::new("ensemble-session-moves");
+    let mut worker = |words| story.at(words).1.sessions.shown.remove(0);
+    let (before, after) = (worker("opens a session"), worker("reconnects to n2"));
+    assert_eq!((before.server, after.server, after.id), (Some(Node(1)), Some(Node(2)), before.id));
+    assert_eq!(worker("still owns").ephemerals, ["/lock"]);
+}
+
+#[test]
+fn a_restart_reads_the_files_that_the_sentence_names() {
+    let mut story = Story::new("zookeeper-files");
+    let inside = story.at("five transactions: one").1;
+    let snapshots: Vec<_> = inside.snapshots.files.iter().map(|file| file.zxid).collect();
+    assert_eq!((inside.transactions.total, snapshots), (5, vec![0]));
+    let first = story.boot_steps("loads snapshot.0");
+    assert!(
+        first[0].1.starts_with("loads snapshot.0,") && replayed(&first).len() == 5,
+        "{first:?}"
+    );
+    assert!(first.last().unwrap().1.starts_with("writes snapshot.5"), "{first:?}");
+    let second = story.boot_steps("loads snapshot.5");
+    assert!(second[0].1.starts_with("loads snapshot.5,"), "{second:?}");
+    assert_eq!(replayed(&second), ["0x6", "0x7"]);
+}
+
+#[test]
+fn the_fuzzy_snapshot_is_being_written_when_the_node_is_created() {
+    let mut story = Story::new("zookeeper-fuzzy-snapshot");
+    let newest = |inside: &ZookeeperView| {
+        inside.snapshots.files.last().map(|file| (file.zxid, file.is_under_way))
+    };
+    let inside = story.at("While the server writes snapshot.11a").1;
+    assert_eq!(newest(&inside), Some((0x11a, true)));
+    assert!(inside.transactions.shown.unwrap().1.summary.contains("/plans"));
+    assert_eq!(newest(&story.at("contains /plans but not its ACL").1), Some((0x11a, false)));
+    let disk = &story.world().machine(Node(1)).disk;
+    let file = disk.open("/var/lib/zookeeper/version-2/snapshot.11a").unwrap();
+    let bytes = disk.read_range(file, 0..disk.len(file)).unwrap();
+    let has = |part: &[u8]| bytes.windows(part.len()).any(|window| window == part);
+    // An ACL entry begins with its permissions; 3 is read and write, and 31 is all of them.
+    let acl = |permissions: u8| [&[0, 0, 0, permissions, 0, 0, 0, 5][..], b"world"].concat();
+    assert_eq!([has(b"/plans"), has(&acl(31)), has(&acl(3))], [true, true, false]);
+    let steps = story.boot_steps("including 0x11c");
+    assert!(steps[0].1.starts_with("loads snapshot.11a") && replayed(&steps).contains(&"0x11c"));
+}
+
+#[test]
+fn a_torn_log_shows_where_it_ends_for_the_server_and_what_follows() {
+    let mut story = Story::new("released/zookeeper-torn-tail");
+    let (wal, inside) = story.at("written but not synced");
+    assert_eq!(inside.tree.zxid, 0x32c, "a server responds only to what it has applied");
+    assert!(wal.rows.iter().all(|row| row.synced == (row.index <= Some(0x32c))));
+
+    let (wal, inside) = story.at("0x32d never reached the disk");
+    let (at, gap) = wal.record.unwrap();
+    assert_eq!((&*gap.piece.kind, gap.crc_ok), ("length 0", false));
+    assert_eq!(wal.damage.map(|damage| damage.offset), Some(gap.piece.offset));
+    let (before, after) = wal.rows.split_at(usize::try_from(at - wal.first).unwrap());
+    assert_eq!((before.last().unwrap().index, after[1].index), (Some(0x32c), Some(0x32e)));
+    assert!(before.iter().all(|row| row.piece.damage.is_none()));
+    assert!(after.iter().all(|row| row.piece.damage.is_some()));
+    assert_eq!(after.iter().filter(|row| row.piece.kind == "torn").count(), 2);
+    assert_eq!(inside.transactions.newest, 0x32c);
+
+    let steps = story.boot_steps("replays the log up to 0x32c");
+    let stop = steps.iter().position(|(kind, _)| *kind == StepKind::Gone).unwrap();
+    let shown = story.at("replays the log up to 0x32c").1.recovery.unwrap().shown.unwrap();
+    assert_eq!(shown.0, stop as u64, "the story points at that step");
+    assert!(steps[stop - 1].1.starts_with("0x32c:"), "{steps:?}");
+    assert!(steps[stop].1.starts_with("stops reading log.323 at offset 6781"), "{steps:?}");
+
+    assert_eq!(story.at("after the gap").0.record.unwrap().1.piece, gap.piece);
+
+    let (wal, _) = story.at("continues in a new file");
+    let last = wal.rows.last().unwrap();
+    assert_eq!((last.segment, last.index, &last.piece.damage), (0x32d, Some(0x32d), &None));
+    assert_eq!(wal.rows.iter().filter(|row| row.piece.kind == "length 0").count(), 1);
+}

@@ -1,0 +1,55 @@
+//! The preset scenarios for new sessions, by name.
+
+/// The cluster of Welcome, and the default for a new cluster.
+pub const FIRST_VISIT: &str = include_str!("../../../../www/scenarios/first-visit.scn");
+
+/// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
+/// `commitLogCount` is scaled down, so that a follower that misses 100 writes needs a snapshot. The superuser, whose
+/// password is `test`, lets `sim_tools::tasks` change the members.
+macro_rules! ensemble {
+    ($nodes:literal) => {
+        concat!(
+            "cluster zookeeper nodes=",
+            $nodes,
+            " seed=42 tickTime=500ms latency=6ms..18ms sync=2ms..8ms snapCount=100 commitLogCount=50",
+            " reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= upstream-io=true\n",
+        )
+    };
+}
+
+/// Finds a preset.
+pub fn welcome(name: &str) -> Option<&'static str> {
+    match name {
+        "etcd" => Some(FIRST_VISIT),
+        "etcd-5" => Some(
+            "cluster etcd nodes=5 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=32KiB max-wals=2 max-snapshots=2 \
+            version=3.6.14 snapshot-count=250 catch-up=50 auto-compaction=10000 upstream-io=true\n",
+        ),
+        "zookeeper" => Some(
+            "cluster zookeeper nodes=1 seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms snapCount=20 upstream-io=true\n",
+        ),
+        "ensemble-3" => Some(ensemble!(3)),
+        "ensemble-5" => Some(ensemble!(5)),
+        "small-quota" => Some(
+            "cluster etcd nodes=3 seed=42 tick=50ms latency=6ms..18ms sync=2ms..8ms segment=128KiB \
+            version=3.6.14 snapshot-count=250 catch-up=50 quota=128KiB upstream-io=true\n",
+        ),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn presets_of_etcd_run_the_current_release() {
+        for name in ["etcd", "etcd-5"] {
+            let scenario = sim::scenario::Scenario::parse(welcome(name).unwrap()).unwrap();
+            assert_eq!(
+                scenario.cluster.engine.version(),
+                Some(etcd::release::Version::CURRENT.to_string())
+            );
+        }
+    }
+}
