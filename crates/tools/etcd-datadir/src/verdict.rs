@@ -106,7 +106,9 @@ pub(crate) fn of_file(file: &DataDir, found: &Verification) -> Proof {
 
 pub(crate) fn without_wal(witnesses: &[Witness]) -> impl Iterator<Item = Phrase> {
     let reason = say!("only a directory with a WAL can be compared with it");
-    witnesses.iter().map(move |(name, _)| say!("{name} proves nothing: {reason}"))
+    let mut names = Vec::from_iter(witnesses.iter().map(|(name, _)| name));
+    ordered::sort_by(&mut names, Ord::cmp);
+    names.into_iter().map(move |name| say!("{name} proves nothing: {reason}"))
 }
 
 /// Names each witness that proves nothing, and each disagreement after the first, which is in the verdict.
