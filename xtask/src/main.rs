@@ -16,6 +16,8 @@ mod fmt;
 mod install;
 mod instructions;
 mod kubernetes;
+#[cfg(test)]
+mod layers;
 mod lint;
 mod manual;
 mod names;

@@ -2,7 +2,7 @@
 //!
 //! Nothing here sees the whole cluster or checks it. The crate `sim` runs these parts as a world, and re-exports them.
 //!
-//! A module imports only modules below it in this list. `sim/world/tests/it/layers.rs` checks the order.
+//! A module imports only modules below it in this list. `xtask/src/layers` checks the order.
 //!
 //! ```text
 //! link         a scenario in a URL

@@ -1,7 +1,7 @@
 //! What runs on top of a simulated [`World`](sim::World). These tools read a world or run copies of it. They change a
 //! run only by performing ordinary actions.
 //!
-//! A module imports only modules below it in this list. `sim/world/tests/it/layers.rs` checks the order.
+//! A module imports only modules below it in this list. `xtask/src/layers` checks the order.
 //!
 //! ```text
 //! crash_test   cuts the power at every disk operation of an action

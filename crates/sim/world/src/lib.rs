@@ -1,7 +1,7 @@
 //! A deterministic simulator for a cluster. A [`World`] joins machines, clocks, a network and clients, and runs a scenario
 //! on them.
 //!
-//! A module imports only modules below it in this list. `tests/it/layers.rs` checks the order.
+//! A module imports only modules below it in this list. `xtask/src/layers` checks the order.
 //!
 //! ```text
 //! console      executes a typed command

@@ -8,7 +8,7 @@
 //! model    the UI state: plain data and one reducer
 //! ```
 //!
-//! A file may use only its own layer and lower layers, which `layers` tests. `model` and `words` need no browser, so
+//! A file may use only its own layer and lower layers, which xtask tests. `model` and `words` need no browser, so
 //! their tests run natively.
 //!
 //! A frame from the worker arrives as a `PageEvent`, and `model::page::Page::after` applies it. Panels skip rendering
@@ -21,8 +21,6 @@
 pub(crate) mod actions;
 mod app;
 mod bridge;
-#[cfg(test)]
-mod layers;
 pub(crate) mod model;
 mod panels;
 pub(crate) mod words;

@@ -3,6 +3,7 @@
 
 use sim::bugs::BugId;
 use sim::check::{Invariant, State, Violation};
+use sim::invariant::INVARIANTS;
 use sim::{Scenario, World};
 use sim_tools::seed_search;
 
@@ -454,4 +455,11 @@ fn local_read_is_the_only_read_bug_that_keeps_an_isolated_leader_in_office() {
         let judged = world.judgements().last().expect("there is an expectation");
         assert_eq!(judged.ok, Some(steps_down), "{bug:?}");
     }
+}
+
+#[test]
+fn invariants_are_all_checked_by_an_engine() {
+    let checked = sim::check::invariants_by_cluster_kind().concat();
+    let missed: Vec<&Invariant> = INVARIANTS.iter().filter(|one| !checked.contains(one)).collect();
+    assert_eq!(missed, [] as [&Invariant; 0]);
 }

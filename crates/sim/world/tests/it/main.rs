@@ -28,7 +28,6 @@ mod forks;
 mod given_logs;
 mod growth;
 mod invariants;
-mod layers;
 mod links;
 mod lost_writes;
 mod members;

@@ -34,7 +34,6 @@ mod hostile_verify;
 #[path = "../../../../servers/etcd/src/server/tests/lab.rs"]
 #[allow(dead_code, reason = "the test cluster of the `etcd` crate, whose tests use the rest")]
 mod lab;
-mod layers;
 mod machine;
 mod overruled_permissions;
 mod paged;

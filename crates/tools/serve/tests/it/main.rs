@@ -9,7 +9,6 @@ mod client;
 mod edges;
 mod gateway;
 mod health;
-mod layers;
 mod leaderless;
 mod members;
 mod ports;

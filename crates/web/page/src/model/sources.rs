@@ -114,11 +114,16 @@ impl Section<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
+    use std::path::{Path, PathBuf};
 
     use super::*;
-    use crate::layers::files_in;
     use crate::model::engine::ENGINES;
+
+    fn files_in(folder: &Path) -> Vec<PathBuf> {
+        let entries = std::fs::read_dir(folder).expect("the folder is there");
+        let paths = entries.map(|entry| entry.expect("it can be listed").path());
+        paths.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
+    }
 
     /// Finds the keys in the code, each with its file.
     fn keys() -> Vec<(String, String)> {
