@@ -43,7 +43,7 @@ impl NewFiles {
             notes(NoteKind::Warning, &self.warnings),
             notes(
                 NoteKind::Warning,
-                &Vec::from_iter(self.proof.iter().flat_map(Proof::warnings).cloned()),
+                &self.proof.iter().flat_map(Proof::warnings).cloned().collect::<Vec<_>>(),
             ),
             self.proof.iter().map(Proof::line).collect(),
         ]

@@ -106,7 +106,7 @@ pub(crate) fn of_file(file: &DataDir, found: &Verification) -> Proof {
 
 pub(crate) fn without_wal(witnesses: &[Witness]) -> impl Iterator<Item = Phrase> {
     let reason = say!("only a directory with a WAL can be compared with it");
-    let mut names = Vec::from_iter(witnesses.iter().map(|(name, _)| name));
+    let mut names: Vec<&String> = witnesses.iter().map(|(name, _)| name).collect();
     ordered::sort_by(&mut names, Ord::cmp);
     names.into_iter().map(move |name| say!("{name} proves nothing: {reason}"))
 }
@@ -134,11 +134,11 @@ pub(crate) fn warnings(checker: &Checker<'_>, used: Option<&Phrase>) -> Vec<Phra
 /// The loss that a later backup shows, and its verdict.
 pub(crate) fn rolled_back(checker: &Checker<'_>) -> Option<(Lost, Proof)> {
     let (backup, own) = later_backup(checker)?;
-    let (name, last) = (backup.name(), backup.state.store().revision());
+    let (name, end) = (backup.name(), backup.state.store().revision());
     let reason = say!("{name} has later writes than the WAL");
     let lost = Lost {
         revision: Some(own + 1),
-        last_revision: Some(last),
+        last_revision: Some(end),
         ..Lost::new(LostKind::Revisions, DATABASE, reason.clone())
     };
     Some((lost, Proof::lost(reason).advising(say!("Restore that backup instead"))))

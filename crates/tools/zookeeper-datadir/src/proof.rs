@@ -104,7 +104,7 @@ impl DataDir {
                 )),
                 Ok((common, None)) if common == last => confirming = confirming.or(Some(name)),
                 Ok((common, None)) => {
-                    warnings.push(say!("{name} is older, and agrees up to transaction {common}"))
+                    warnings.push(say!("{name} is older, and agrees up to transaction {common}"));
                 }
                 Err(reason) => warnings.push(say!("{name} proves nothing: {reason}")),
             }
@@ -140,8 +140,7 @@ impl DataDir {
             return Err(say!("its own tree is not proved"));
         }
         let own = earlier.as_ref().unwrap_or(restored);
-        let path =
-            diff(&own.database.tree, &theirs.database.tree).next().map(|it| it.path.to_string());
+        let path = diff(&own.database.tree, &theirs.database.tree).next().map(|it| it.path.clone());
         Ok((own.last(), path))
     }
 

@@ -171,14 +171,14 @@ impl<'a> Member<'a> {
 
     pub(super) fn backup(&self, backup: &DataDir) -> Result<Source<'a>, Phrase> {
         let store = intact_store(backup, self.rules)?;
-        let saved = self.saved_here(store.clone(), cluster_of(backup)?);
+        let saved = self.saved_here(&store, cluster_of(backup)?);
         let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(&store));
         let merit = |source: &Source<'_>| (source.fit, source.doubt.is_none());
         Ok(restored.filter(|restored| merit(restored) > merit(&saved)).unwrap_or(saved))
     }
 
     /// Replays the entries after a backup of the same cluster.
-    fn saved_here(&self, store: Store<FileBackend>, cluster: Cluster) -> Source<'a> {
+    fn saved_here(&self, store: &Store<FileBackend>, cluster: Cluster) -> Source<'a> {
         let (index, source) =
             (store.consistent_index(), Source::new(Replay::of(store.clone()), Origin::Backup));
         if index > self.chain.last() {
@@ -189,8 +189,8 @@ impl<'a> Member<'a> {
         }
         let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
         let other_values =
-            self.objections.other_values(&store, &self.chain.outline, &self.chain.unloaded);
-        let has_last_puts = match last_puts::are_in_wal(&store, &self.chain) {
+            self.objections.other_values(store, &self.chain.outline, &self.chain.unloaded);
+        let has_last_puts = match last_puts::are_in_wal(store, &self.chain) {
             Err(reason) if other_values.is_none() => {
                 return source.doubted(Fit::Unplaced, Some(reason));
             }

@@ -15,7 +15,7 @@ use crate::corpus::unpack;
 
 /// Loses a log in the middle and all later snapshots, and adds the snapshot of the next startup.
 fn restarted(mut folder: Folder, dice: &mut Dice) -> Option<Folder> {
-    let mut logs = Vec::from_iter(folder.keys().filter(|path| is_log(path)).cloned());
+    let mut logs: Vec<String> = folder.keys().filter(|path| is_log(path)).cloned().collect();
     logs.sort_by_key(|path| zxid(path));
     let lost = dice.pick(logs.get(1..logs.len().checked_sub(1)?)?)?;
     folder.retain(|path, _| path != lost && !(is_snapshot(path) && zxid(path) >= zxid(lost)));
