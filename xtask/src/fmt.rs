@@ -1,6 +1,6 @@
 //! `cargo xtask fmt`: runs rustfmt on every Rust file.
 //!
-//! `cargo fmt` follows only `mod` items, so it misses the modules that macros declare.
+//! `cargo fmt` covers only the workspace, and misses packages such as `xtask/proto`.
 
 use std::path::Path;
 use std::process::ExitCode;

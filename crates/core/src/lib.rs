@@ -1,4 +1,6 @@
 #![doc = include_str!("../README.md")]
+// The unit tests need proptest and the feature `bugs`. Only `tests/it` also runs as WebAssembly.
+#![cfg(not(all(test, target_arch = "wasm32")))]
 
 mod api;
 

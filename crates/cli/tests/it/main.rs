@@ -43,6 +43,7 @@ mod serve;
 mod serve_failures;
 #[cfg(unix)]
 mod shell;
+#[cfg(unix)]
 mod stand_in;
 #[cfg(unix)]
 mod stand_in_directory;

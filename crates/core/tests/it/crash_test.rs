@@ -1,6 +1,8 @@
 //! `crash_test` finds known mistakes, and does not pass without having tested.
 
 use quorarium_core::{CrashPoint, Disk, Outcome, Unsynced, crash_test};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
 
 fn old_file() -> Disk {
     let mut disk = Disk::new();

@@ -2,6 +2,8 @@
 
 use quorarium_core::raft::Snapshot;
 use quorarium_core::{Disk, Error, Unsynced, Wal, crash_test};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
 
 /// Appends until the disk is full, and opens the log again.
 fn fill(disk: &mut Disk, segment_bytes: u64, entry: &[u8]) -> Result<Wal, Error> {

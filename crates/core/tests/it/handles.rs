@@ -1,6 +1,8 @@
 //! A handle acknowledges a write only while its files are its own, whatever happens to their paths.
 
 use quorarium_core::{Bolt, Bytes, Change, Disk, Error, Store, Unsynced, Wal};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
 
 type Add = Box<dyn FnMut(&mut Disk, &str) -> Result<(), Error>>;
 /// Returns a handle, as a function that adds an item, and the items that it has found.

@@ -13,6 +13,9 @@ mod wal;
 
 use quorarium_core::Disk;
 
+#[cfg(target_arch = "wasm32")]
+wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
+
 /// Returns a clone of the disk with one flipped bit.
 fn flipped(disk: &Disk, path: &str, offset: u64) -> Disk {
     let mut disk = disk.clone();

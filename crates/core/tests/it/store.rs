@@ -1,6 +1,8 @@
 //! `Store` and `Bolt` under crashes, damage and misuse.
 
 use quorarium_core::{Bolt, Change, Disk, Error, Store, Unsynced, crash_test};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
 
 const PATH: &str = "/data/db";
 

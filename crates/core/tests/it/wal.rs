@@ -3,6 +3,8 @@
 use quorarium_core::raft::{ConfState, Entry, EntryType, HardState, Snapshot};
 use quorarium_core::wal::{ReadMode, Segment, SegmentName, SnapshotMark, WalError, replay};
 use quorarium_core::{Disk, Error, Recovered, Store, Unsynced, Wal, crash_test};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
 
 fn open(disk: &mut Disk) -> Result<(Wal, Recovered), Error> {
     Wal::open_with_segment_bytes(disk, "/a/log", 1024)

@@ -17,15 +17,31 @@
 )]
 
 mod answers;
+mod clients;
 mod cluster;
+mod deaths;
 mod describe;
+mod durability;
+mod elections;
 mod explain;
 mod facts;
 mod group;
+mod history;
 mod judge;
+mod leadership;
+mod lease;
 mod lineage;
+mod listings;
+mod liveness;
+mod logs;
+mod loss;
+mod membership;
+mod metadata;
 mod names;
+mod permissions;
+mod store;
 mod streams;
+mod watch;
 
 use ::etcd::request::WatchResponse;
 use sim_core::base::Node;
@@ -39,8 +55,6 @@ pub use judge::Checks;
 
 macro_rules! checks {
     ($($file:ident $check:ident: $($invariant:ident)*,)*) => {
-        $(mod $file;)*
-
         /// All checks, in the order of the table.
         #[derive(Clone, Default)]
         struct Every {

@@ -9,10 +9,12 @@
 
 mod contract;
 pub mod data;
+pub mod etcd;
 mod layout;
 mod operation;
 mod row;
 mod stream;
+pub mod zookeeper;
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
@@ -136,8 +138,6 @@ macro_rules! optional {
 
 macro_rules! engines {
     ($($(#[doc = $doc:literal])* $variant:ident = $module:ident,)*) => {
-        $(pub mod $module;)*
-
         /// All engines.
         pub static ENGINES: &[&Engine] = &[$(&$module::ENGINE,)*];
 

@@ -3,7 +3,7 @@
 //! A fault kind consists of a payload, which is the parsed command, and a [`Kind`]. The `Kind` has the name, the verb,
 //! whether a correct cluster survives the fault, and how a plan (`chaos`) draws it. To add a kind:
 //!
-//! 1. Add a file, or a row in `disk.rs`.
+//! 1. Add a module, or a row in `disk.rs`.
 //! 2. Append a row to the table below. Its position enters fingerprints, and links contain fingerprints. The field in
 //!    parentheses after a module holds the target servers.
 //! 3. Add its effect in `sim/world/src/world/faults.rs`.
@@ -21,12 +21,50 @@
 //! that a server or its disk runs into.
 
 mod argument;
+mod bridge;
+mod chaos;
+mod clog;
+mod crash;
+mod crash_during;
+mod cut;
+mod delay;
+mod deliver;
+mod disarm;
 mod disk;
+mod disk_slow;
+mod duplicate;
+mod flip;
+mod heal;
+mod heal_one;
+mod hold;
+mod isolate;
+mod isolate_client;
+mod jump;
+mod kill;
+mod lose;
+mod loss;
+mod mend;
+mod partition;
+mod pause;
 mod plan;
 mod points;
+mod reload;
+mod reorder;
+mod reseed;
+mod restart;
+mod restart_alone;
+mod restart_existing;
+mod resume;
+mod ring;
 mod select;
+mod skew;
+mod skip_sync;
+mod stop;
 mod targets;
+mod twin;
+mod unclog;
 mod upkeep;
+mod wipe;
 
 use std::fmt;
 
@@ -79,17 +117,8 @@ macro_rules! named_in {
     };
 }
 
-/// Declares a kind's module, unless the kind is a row in another table.
-macro_rules! file_of {
-    ($module:ident) => {
-        mod $module;
-    };
-    ($module:ident $row:ident) => {};
-}
-
 macro_rules! kinds {
     ($($(#[doc = $doc:literal])* $variant:ident = $module:ident $(:: $row:ident)? $(($servers:ident))?,)*) => {
-        $(file_of!($module $($row)?);)*
         $(pub use $module::$variant;)*
 
         /// A command that injects or repairs a fault.
