@@ -31,7 +31,7 @@ env:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 360 || 120 }}
     container:
       image: debian:12
       # Chromium needs more than the 64 MB of shared memory that a container has by default.

@@ -3,21 +3,38 @@
 //! Cargo runs xtask in place of the compiler (`RUSTC_WRAPPER`). It rebuilds nothing when that variable changes, so plain
 //! `cargo test` and `trunk serve` share their artifacts with xtask. Only level 1 is lowered, which no release build uses.
 
-use std::env;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Command, ExitCode};
+use std::{env, fs};
 
-use crate::{Failure, site};
+use crate::{Failure, site, tools};
 
 /// These read data directories. The crates `etcd` and `zookeeper` do not depend on them.
 const COLD_IN_BROWSER: [&str; 2] = ["etcd_datadir", "zookeeper_datadir"];
 
 /// Makes the builds of a command use this module, unless the user has chosen a compiler or a wrapper.
 pub(crate) fn wrap(command: &mut Command) {
-    if ["RUSTC", "RUSTC_WRAPPER"].into_iter().all(|name| env::var_os(name).is_none()) {
+    let variables = ["RUSTC", "RUSTC_WRAPPER", "CARGO_BUILD_RUSTC", "CARGO_BUILD_RUSTC_WRAPPER"];
+    if variables.into_iter().all(|name| env::var_os(name).is_none()) && !is_configured() {
         command.envs(env::current_exe().map(|xtask| ("RUSTC_WRAPPER", xtask)));
     }
+}
+
+/// Whether one of Cargo's configuration files has a wrapper, which the variable would override.
+fn is_configured() -> bool {
+    let root = tools::workspace_root();
+    let folders = root.ancestors().map(|folder| folder.join(".cargo")).chain([tools::cargo_home()]);
+    let mut files =
+        folders.flat_map(|folder| ["config", "config.toml"].map(|name| folder.join(name)));
+    files.any(|file| fs::read_to_string(file).is_ok_and(|text| names_wrapper(&text)))
+}
+
+fn names_wrapper(configuration: &str) -> bool {
+    configuration
+        .lines()
+        .filter_map(|line| line.split('#').next())
+        .any(|line| line.contains("rustc-wrapper"))
 }
 
 /// Whether the arguments are a call of the compiler. A wrapper such as clippy can precede it.
@@ -60,6 +77,17 @@ mod tests {
         ] {
             assert_eq!(is_cold(&words(line)), expected, "{line}");
         }
+    }
+
+    #[test]
+    fn compiler_finds_a_wrapper_in_the_configuration() {
+        let texts = [
+            "[build]\nrustc-wrapper = 'sccache'",
+            "build.rustc-wrapper='x' # y",
+            "# rustc-wrapper = 'x'",
+            "",
+        ];
+        assert_eq!(texts.map(names_wrapper), [true, true, false, false]);
     }
 
     #[test]

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{ExitCode, Stdio};
 
 use crate::tools::Tool;
 use crate::{Failure, bench, process, tools};
@@ -66,7 +66,7 @@ fn skipped(missing: &str) -> Result<ExitCode, Failure> {
 /// Returns the instruction count of each case of a build, by name.
 fn count(features: &str) -> Result<BTreeMap<String, f64>, Failure> {
     tools::ensure(&[Tool::Gungraun])?;
-    let output = Command::new("cargo")
+    let output = process::command("cargo")
         .args(["bench", "--quiet", "--bench", "instructions"])
         .args(bench::only(features))
         .args(["--", "--output-format=json"])

@@ -1,6 +1,6 @@
 //! Runs child processes, and forwards or captures their output.
 
-use crate::{Failure, compiler};
+use crate::{Failure, compiler, tools};
 use std::ffi::OsStr;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
@@ -34,8 +34,7 @@ pub(crate) fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
 /// succeeded.
 pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<bool, Failure> {
     let program = command.get_program().to_string_lossy().into_owned();
-    forget_package(command);
-    compiler::wrap(command);
+    prepare(command);
     let mut child = command
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -65,9 +64,16 @@ pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<
 pub(crate) fn command(program: &str) -> Command {
     let mut command = Command::new(program);
     adapt_no_color(&mut command, std::env::var_os("NO_COLOR").as_deref());
-    forget_package(&mut command);
-    compiler::wrap(&mut command);
+    prepare(&mut command);
     command
+}
+
+fn prepare(command: &mut Command) {
+    forget_package(command);
+    compiler::wrap(command);
+    if command.get_envs().all(|(name, _)| name != "PATH") {
+        command.env("PATH", tools::search_path());
+    }
 }
 
 /// `cargo xtask` describes this package in the environment. ring's build script watches those variables, so ring and its

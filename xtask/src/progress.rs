@@ -1,7 +1,7 @@
 //! Shows the progress of the first build on the port that Trunk serves later.
 //!
-//! Every address gets `www/building.html` with the status 503. That page polls its own address, and reloads when the
-//! status changes, so a link to a lesson opens that lesson.
+//! Every address gets `www/building.html` with the status 503. That page polls its own address, and reloads when that
+//! succeeds, so a link to a lesson opens that lesson.
 
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};

@@ -40,7 +40,7 @@ pub(super) fn install() -> Result<(), Failure> {
     if download_mdbook() {
         return Ok(());
     }
-    cargo_install(&[&CRATE[..], &["--root", &root().to_string_lossy()]].concat(), &[])
+    cargo_install(&CRATE, &[], &root())
 }
 
 pub(super) fn by_hand() -> String {

@@ -1,12 +1,13 @@
 //! Checks that the required tools are installed in their pinned versions, and installs missing tools.
 //!
-//! Tools go into Cargo's bin folder or `tests/node_modules`. System packages are installed only when running as root.
+//! Tools go into Cargo's bin folder ([`pinned`]) or `tests/node_modules`. Only root installs system packages.
 //! Prebuilt binaries are preferred over compiling ([`release`]). A tool that cannot be installed does not stop the
 //! others, and one error has the commands for all such tools.
 
 mod browser;
 mod etcd;
 mod mdbook;
+mod pinned;
 mod release;
 
 use std::env::consts::EXE_SUFFIX;
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use browser::{Browser, firefox, webkit_driver};
 pub(crate) use mdbook::{download_mdbook, mdbook};
+pub(crate) use pinned::search_path;
 
 use crate::{Failure, process};
 
@@ -261,12 +263,14 @@ impl Tool {
             Tool::WasmBindgen => self.install_wasm_bindgen(),
             Tool::Trunk => self.install_trunk(),
             Tool::MdBook => mdbook::install(),
-            Tool::Gungraun => {
-                cargo_install(&["gungraun-runner", "--version", GUNGRAUN, "--locked"], &[])
-            }
+            Tool::Gungraun => cargo_install(
+                &["gungraun-runner", "--version", GUNGRAUN, "--locked"],
+                &[],
+                &pinned::root_for("gungraun-runner"),
+            ),
             Tool::Node => install_packages(&["nodejs", "npm"]),
             Tool::WasmOpt => {
-                let prefix = cargo_home();
+                let prefix = pinned::root_for("wasm-opt");
                 let package = format!("binaryen@{BINARYEN}");
                 process::run(
                     NPM,
@@ -300,7 +304,8 @@ impl Tool {
 
     fn install_wasm_bindgen(self) -> Result<(), Failure> {
         let programs = ["wasm-bindgen", "wasm-bindgen-test-runner"];
-        if self.is_downloaded(release::wasm_bindgen(WASM_BINDGEN), &programs) {
+        let root = pinned::root_for("wasm-bindgen");
+        if self.is_downloaded(release::wasm_bindgen(WASM_BINDGEN), &programs, &root) {
             return Ok(());
         }
         // Not --locked: this release's lock file names a yanked version. The default feature is TLS, which the test
@@ -309,26 +314,31 @@ impl Tool {
         let programs = programs.map(|program| ["--bin", program]);
         // These crates process modules of tens of megabytes in every build.
         let optimised = ["walrus", "wasmparser", "wasm-encoder", "wasm-bindgen-cli-support"];
-        cargo_install(&[&package[..], programs.as_flattened()].concat(), &optimised)
+        cargo_install(&[&package[..], programs.as_flattened()].concat(), &optimised, &root)
     }
 
     fn install_trunk(self) -> Result<(), Failure> {
+        let root = pinned::root_for("trunk");
         let from_conda =
-            |conda| release::from_conda(conda, &["trunk"], TRUNK, &["trunk"], &cargo_bin());
-        if self.is_downloaded(release::trunk(TRUNK), &["trunk"])
+            |conda| release::from_conda(conda, &["trunk"], TRUNK, &["trunk"], &root.join("bin"));
+        if self.is_downloaded(release::trunk(TRUNK), &["trunk"], &root)
             || release::conda()
                 .is_some_and(|conda| self.works_from("conda-forge", from_conda(conda)))
         {
             return Ok(());
         }
         // Without TLS, Trunk cannot download tools, but our own download has already failed or is disabled.
-        cargo_install(&["trunk", "--version", TRUNK, "--locked", "--no-default-features"], &[])
+        cargo_install(
+            &["trunk", "--version", TRUNK, "--locked", "--no-default-features"],
+            &[],
+            &root,
+        )
     }
 
     /// Tries to install the tool's official prebuilt release, and returns whether that worked.
-    fn is_downloaded(self, url: Option<String>, programs: &[&str]) -> bool {
+    fn is_downloaded(self, url: Option<String>, programs: &[&str], root: &Path) -> bool {
         url.filter(|_| release::may_download()).is_some_and(|url| {
-            self.works_from("its release", release::install(&url, programs, &cargo_bin()))
+            self.works_from("its release", release::install(&url, programs, &root.join("bin")))
         })
     }
 
@@ -420,14 +430,16 @@ const LOCK_FILE: &str = "tests/package-lock.json";
 const INSTALLED_LOCK_FILE: &str = "tests/node_modules/.installed-package-lock.json";
 
 /// Compiles a tool, optimizing only the `optimised` crates. That is much faster than a full release build.
-fn cargo_install(arguments: &[&str], optimised: &[&str]) -> Result<(), Failure> {
+fn cargo_install(arguments: &[&str], optimised: &[&str], root: &Path) -> Result<(), Failure> {
     let all = ["opt-level=0", "lto=\"off\"", "codegen-units=16"].map(str::to_owned);
     let some = optimised.iter().map(|package| format!("package.{package}.opt-level=1"));
     let settings = all.into_iter().chain(some).map(|one| format!("--config=profile.release.{one}"));
     let settings: Vec<String> = settings.collect();
     let settings = settings.iter().map(String::as_str);
+    let root = root.to_string_lossy();
     // --force replaces a prebuilt program that does not run here.
-    let words = settings.chain(["install", "--force"]).chain(arguments.iter().copied());
+    let words =
+        settings.chain(["install", "--force", "--root", &root]).chain(arguments.iter().copied());
     process::run("cargo", &words.collect::<Vec<_>>())
 }
 
@@ -490,7 +502,7 @@ pub(crate) fn workspace_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().map_or_else(PathBuf::new, Path::to_path_buf)
 }
 
-fn cargo_home() -> PathBuf {
+pub(crate) fn cargo_home() -> PathBuf {
     named_by("CARGO_HOME").unwrap_or_else(|| {
         PathBuf::from(std::env::var_os("HOME").unwrap_or_default()).join(".cargo")
     })
@@ -505,7 +517,7 @@ fn named_by(variable: &str) -> Option<PathBuf> {
 }
 
 fn on_path(program: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
+    let path = search_path();
     let named =
         |folder: PathBuf| [folder.join(program), folder.join(format!("{program}{EXE_SUFFIX}"))];
     std::env::split_paths(&path).flat_map(named).find(|file| file.is_file())
