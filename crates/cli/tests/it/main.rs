@@ -26,6 +26,7 @@ mod memory;
 #[cfg(target_os = "linux")]
 mod patroni;
 mod real;
+mod real_directories;
 mod real_ensemble;
 #[cfg(unix)]
 mod recordings;
