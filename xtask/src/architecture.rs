@@ -7,13 +7,14 @@ use serde_json::Value;
 use crate::{process, tools};
 
 /// The crates that only test, measure or build, and the examples.
-const OMITTED: [&str; 9] = [
+const OMITTED: [&str; 10] = [
     "bench",
     "browser-example",
     "raftexample",
     "conformance",
     "fuzz",
     "reference",
+    "reference-macros",
     "wasm-tests",
     "workspace-hack",
     "xtask",

@@ -6,9 +6,15 @@ use std::process::Command;
 use crate::{site, tools};
 
 /// Packages that need not reuse the workspace build. The raft crate is also tested without `bugs`, xtask is built
-/// first, and the other two have no tests.
-const BUILT_APART: [&str; 4] =
-    ["quorarium-raft", "xtask", "quorarium-phrase-macros", "quorarium-workspace-hack"];
+/// first, and the others have no tests.
+const BUILT_APART: [&str; 6] = [
+    "quorarium-raft",
+    "xtask",
+    "quorarium-phrase-macros",
+    "quorarium-reference",
+    "quorarium-reference-macros",
+    "quorarium-workspace-hack",
+];
 
 /// Returns each crate of a build with its features.
 fn crates(selection: &[&str]) -> BTreeSet<String> {

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! libtest cannot skip a running test and counts it as passed, so tests that print `SKIPPED:` are subtracted. Ignored
-//! tests belong to the long tier.
+//! tests belong to the long tier, unless their reason starts with `needs`.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,6 +22,8 @@ pub(crate) struct Tally {
     ended: usize,
     pub(crate) failed: usize,
     ignored: usize,
+    /// The ignored tests that lack reference data.
+    without_data: usize,
     skipped: BTreeSet<String>,
     missing: BTreeSet<String>,
 }
@@ -34,6 +36,11 @@ impl Tally {
             line.strip_prefix("SKIPPED: ").and_then(|skip| skip.rsplit_once(" needs "))
         {
             self.skipped.insert(test.to_owned());
+            self.missing.insert(what.to_owned());
+            return false;
+        }
+        if let Some((_, what)) = line.split_once(" ... ignored, needs ") {
+            self.without_data += 1;
             self.missing.insert(what.to_owned());
             return false;
         }
@@ -78,11 +85,12 @@ impl Tally {
 
 impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Tally { ended, failed, ignored, .. } = self;
-        if *ignored > 0 {
+        let (ended, failed) = (self.ended + self.without_data, self.failed);
+        let ignored = self.ignored.saturating_sub(self.without_data);
+        if ignored > 0 {
             writeln!(f, "{ignored} more tests run only in `cargo xtask test --long`.")?;
         }
-        let skipped = self.skipped.len();
+        let skipped = self.skipped.len() + self.without_data;
         if skipped == 0 {
             return write!(f, "{ended} passed, {failed} failed");
         }
@@ -137,6 +145,18 @@ mod tests {
         let why =
             "Tests were skipped for lack of etcd, reference data: see docs/internals/testing.md.";
         assert_eq!(lines[2..], [why, "5 passed, 0 failed, 3 skipped"]);
+    }
+
+    #[test]
+    fn a_test_that_is_ignored_for_lack_of_data_counts_as_skipped() {
+        let lines = printed(
+            "test a ... ignored, needs reference data\n\
+             test result: ok. 5 passed; 0 failed; 3 ignored\n",
+        );
+        assert!(
+            lines[1].starts_with("2 more tests") && lines[2].contains("lack of reference data")
+        );
+        assert_eq!(lines[3], "5 passed, 0 failed, 1 skipped");
     }
 
     #[test]

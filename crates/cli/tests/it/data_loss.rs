@@ -34,7 +34,7 @@ fn written(name: &str, arguments: &[&str]) -> (String, Value) {
     (out, report)
 }
 
-#[test]
+#[reference::test]
 fn replaced_keys_are_exported_and_their_loss_is_announced() {
     let Some(file) = report("replaced-keys-lost-by-export.tar.gz") else { return };
     assert!(verify(&file, 1).contains("revision 6 deletes and puts 3 keys"));
@@ -46,7 +46,7 @@ fn replaced_keys_are_exported_and_their_loss_is_announced() {
     }
 }
 
-#[test]
+#[reference::test]
 fn replaced_keys_that_a_real_server_has_lost_are_restored() {
     let Some(file) = report("replaced-keys-lost-called-clean.tar.gz") else { return };
     assert!(verify(&file, 1).contains("WAL entry 6 puts /cfg/c"));
@@ -57,7 +57,7 @@ fn replaced_keys_that_a_real_server_has_lost_are_restored() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_restored_database_in_a_live_directory_is_named_and_not_merged() {
     let Some(file) = report("restored-database-in-live-directory.tar.gz") else { return };
     assert!(verify(&file, 1).contains("WAL mismatch"));
@@ -75,7 +75,7 @@ fn a_restored_database_in_a_live_directory_is_named_and_not_merged() {
     assert_eq!(database.trim(), "/registry/pods/default/db");
 }
 
-#[test]
+#[reference::test]
 fn deltas_and_other_files_that_are_not_read_are_named() {
     let Some(file) = report("gardener-deltas-ignored.tar.gz") else { return };
     let errors = String::from_utf8(quorarium(&["get", &file]).stderr).unwrap();
@@ -102,7 +102,7 @@ fn deltas_and_other_files_that_are_not_read_are_named() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_learner_is_called_one_and_exported_as_a_voter() {
     let Some(file) = report("only-a-learner-is-left.tar.gz") else { return };
     let found = verify(&file, 0);
@@ -153,7 +153,7 @@ fn a_backup_without_content_is_called_a_failed_one() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_in_the_log_directory_of_zookeeper_is_reported_and_left_out() {
     let Some(folder) = reference::data("reports3-zookeeper") else { return };
     let file = folder.join("snapshot-in-the-log-directory-not-said.tar.gz");
@@ -176,7 +176,7 @@ fn an_error_message_that_was_saved_as_a_snapshot_is_shown() {
     }
 }
 
-#[test]
+#[reference::test]
 fn new_files_with_an_alarm_come_with_a_warning() {
     let Some(folder) = reference::data("reports2") else { return };
     let file = folder.join("snapshot-with-an-alarm.db");
@@ -199,7 +199,7 @@ fn secrets_stay_hidden_if_a_manifest_was_saved_as_a_snapshot() {
     }
 }
 
-#[test]
+#[reference::test]
 fn get_of_a_compacted_revision_names_a_revision_that_works() {
     let Some(folder) = reference::data("reports5") else { return };
     let file = folder.join("routes-deleted.tar.gz");
@@ -211,7 +211,7 @@ fn get_of_a_compacted_revision_names_a_revision_that_works() {
     assert!(stdout(&[&get[..], &["620"]].concat()).contains("/r3"));
 }
 
-#[test]
+#[reference::test]
 fn repair_without_any_key_writes_nothing() {
     let Some(folder) = reference::data("reports5") else { return };
     let (file, parent) = (folder.join("database-deleted.tar.gz"), scratch("no-keys"));

@@ -51,7 +51,7 @@ pub(crate) fn scratch(name: &str) -> PathBuf {
     folder
 }
 
-#[test]
+#[reference::test]
 fn a_data_directory_is_the_same_from_any_source() {
     let Some(corpus) = corpus() else { return };
     let archive = corpus.join("etcd/A3_smallseg.tar.gz");
@@ -80,7 +80,7 @@ fn a_data_directory_is_the_same_from_any_source() {
     assert_eq!(json(&with_input(&["inspect", "-", "--json"], &bytes)), summary, "zip, stdin");
 }
 
-#[test]
+#[reference::test]
 fn a_path_may_lead_into_an_archive_of_several_members() {
     let Some(corpus) = corpus() else { return };
     let folder = scratch("several");
@@ -104,7 +104,7 @@ fn a_path_may_lead_into_an_archive_of_several_members() {
     assert_eq!(whole["wal"], one["wal"], "a backup inside is none of the server's files");
 }
 
-#[test]
+#[reference::test]
 fn snapshots_among_other_files_are_named_and_open_one_by_one() {
     let Some(corpus) = corpus() else { return };
     let folder = scratch("backups");
@@ -132,7 +132,7 @@ fn snapshots_among_other_files_are_named_and_open_one_by_one() {
     assert_eq!(hash(&archive.join("daily/monday.db")), hash(&alone), "in the archive");
 }
 
-#[test]
+#[reference::test]
 fn a_part_of_a_directory_is_read_as_far_as_it_goes() {
     let Some(corpus) = corpus() else { return };
     let folder = scratch("parts");
@@ -171,7 +171,7 @@ fn write_zip(folder: &Path, zip: &Path) {
     writer.finish().unwrap();
 }
 
-#[test]
+#[reference::test]
 fn log_gives_one_json_line_a_record() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/A1_single.tar.gz");
@@ -192,7 +192,7 @@ fn log_gives_one_json_line_a_record() {
     assert_eq!(key, "L2FwcC9oZGJo", "bytes are base64: /app/hdbh");
 }
 
-#[test]
+#[reference::test]
 fn damage_is_shown_and_named() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/E01_wal_bitflip_mid.tar.gz");
@@ -206,7 +206,7 @@ fn damage_is_shown_and_named() {
     assert_eq!(damaged.len(), 1, "one record, and those behind it are shown");
 }
 
-#[test]
+#[reference::test]
 fn other_kinds_are_recognised_and_what_is_not_read_is_said() {
     let Some(corpus) = corpus() else { return };
     for (path, kind, reason) in [
@@ -224,7 +224,7 @@ fn other_kinds_are_recognised_and_what_is_not_read_is_said() {
     }
 }
 
-#[test]
+#[reference::test]
 fn inspect_hashes_a_backend_as_etcdctl_does_and_says_when_its_log_goes_on() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/C_beta.tar.gz");
@@ -237,7 +237,7 @@ fn inspect_hashes_a_backend_as_etcdctl_does_and_says_when_its_log_goes_on() {
     assert!(text.contains("WAL               committed up to entry 261"), "{text}");
 }
 
-#[test]
+#[reference::test]
 fn get_and_hashkv_answer_as_etcdctl_does() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/A1_single.tar.gz");
@@ -276,7 +276,7 @@ fn get_and_hashkv_answer_as_etcdctl_does() {
     assert!(json(&answer)["count"].as_i64() > Some(0), "a snapshot file holds keys too");
 }
 
-#[test]
+#[reference::test]
 fn verify_exits_with_1_when_anything_is_wrong() {
     let Some(corpus) = corpus() else { return };
     let verify = |name: &str, more: &[&str]| {
@@ -325,7 +325,7 @@ fn entries_that_a_cluster_may_have_committed_are_named_where_they_are_left_out()
     assert_eq!(left_out.len(), 1, "the leader that was cut off alone: {left_out:?}");
 }
 
-#[test]
+#[reference::test]
 fn what_get_cannot_read_is_one_line_with_the_place() {
     let Some(corpus) = corpus() else { return };
     for (case, words) in [
@@ -386,7 +386,7 @@ fn an_archive_that_swells_is_refused() {
     assert!(error.contains("the limit is 20000 files"), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn inspect_shows_the_fields_of_the_piece_that_holds_a_byte() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/A1_single.tar.gz");
@@ -415,7 +415,7 @@ fn inspect_shows_the_fields_of_the_piece_that_holds_a_byte() {
 }
 
 /// A directory is read in place and an archive in memory. Both must give the same result.
-#[test]
+#[reference::test]
 fn a_folder_and_its_archive_say_the_same() {
     let Some(corpus) = corpus() else { return };
     let archive = corpus.join("etcd/B1_lowsnap.tar.gz");
@@ -435,7 +435,7 @@ fn a_folder_and_its_archive_say_the_same() {
 
 /// Operators link the log directory to use `--wal-dir` or a separate disk.
 #[cfg(unix)]
-#[test]
+#[reference::test]
 fn a_linked_log_is_read_and_never_written_to() {
     use std::os::unix::fs::symlink;
     let Some(corpus) = corpus() else { return };
@@ -462,7 +462,7 @@ fn a_linked_log_is_read_and_never_written_to() {
 }
 
 #[cfg(unix)]
-#[test]
+#[reference::test]
 fn what_no_server_reads_stops_no_command() {
     use std::os::unix::fs::symlink;
     let Some(corpus) = corpus() else { return };
@@ -498,7 +498,7 @@ fn contents(folder: &Path, found: &mut Vec<(PathBuf, Vec<u8>)>) {
     found.sort();
 }
 
-#[test]
+#[reference::test]
 fn repair_and_export_write_to_a_new_place_and_never_to_the_source() {
     let Some(corpus) = corpus() else { return };
     let folder = scratch("never-to-the-source");
@@ -532,7 +532,7 @@ fn repair_and_export_write_to_a_new_place_and_never_to_the_source() {
     assert!(after == before, "the source is as it was");
 }
 
-#[test]
+#[reference::test]
 fn a_database_by_itself_is_repaired_as_a_snapshot_file() {
     let Some(corpus) = corpus() else { return };
     let folder = scratch("alone");
@@ -564,7 +564,7 @@ fn a_database_of_another_program_is_not_repaired() {
     assert!(error.contains("only etcd data directories") && !out.exists(), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn users_and_roles_are_shown_as_not_enforced() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/A1_single.tar.gz");

@@ -29,7 +29,7 @@ fn text(command: &str, path: &str, more: &str) -> String {
     printed
 }
 
-#[test]
+#[reference::test]
 fn get_decodes_one_value_or_writes_its_exact_bytes() {
     let (Some(monday), Some(answer)) = (sample("monday.db.gz"), sample("monday.deployment.json"))
     else {
@@ -53,7 +53,7 @@ fn get_decodes_one_value_or_writes_its_exact_bytes() {
     );
 }
 
-#[test]
+#[reference::test]
 fn objects_are_selected_and_listed_as_by_kubectl() {
     let Some(tuesday) = sample("tuesday.db.gz") else { return };
     assert_eq!(
@@ -92,7 +92,7 @@ fn objects_are_selected_and_listed_as_by_kubectl() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_secret_is_printed_only_when_it_is_selected_by_name() {
     let (Some(monday), Some(later)) =
         (sample("monday.db.gz"), sample("secrets-under-two-keys.db.gz"))
@@ -125,7 +125,7 @@ fn a_secret_is_printed_only_when_it_is_selected_by_name() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_deleted_object_is_recovered_from_a_purged_log() {
     let Some(member) = sample("deleted-object-only-in-the-log.tar.gz") else { return };
     let key = "/registry/configmaps/shop/price-list";
@@ -144,7 +144,7 @@ fn a_deleted_object_is_recovered_from_a_purged_log() {
     assert!(history.contains("\n431 put WAL entry 445 kubectl-edit 2026-12-26T02:46:29Z data.apple\n459 delete WAL entry 473\n"));
 }
 
-#[test]
+#[reference::test]
 fn diff_lists_keys_and_the_fields_of_objects() {
     let (Some(monday), Some(tuesday)) = (sample("monday.db.gz"), sample("tuesday.db.gz")) else {
         return;
@@ -167,7 +167,7 @@ fn diff_lists_keys_and_the_fields_of_objects() {
     assert_eq!(run("diff", &monday, &monday).0, 0);
 }
 
-#[test]
+#[reference::test]
 fn verify_finds_the_member_that_was_restored_from_an_older_backup() {
     let Some(members) = sample("members-differ.tar.gz") else { return };
     let (code, printed) = run("verify", &members, "--json");
@@ -216,7 +216,7 @@ fn members_that_are_only_behind_agree_and_a_lost_quorum_leads_to_export() {
     assert!(code == 1 && damaged.contains(&format!("quorarium export {members}/n1 ")), "{damaged}");
 }
 
-#[test]
+#[reference::test]
 fn an_undecodable_object_is_named_and_can_be_left_out_of_an_export() {
     let Some(damaged) = sample("pod-that-cannot-be-decoded.db.gz") else { return };
     let key = "/registry/pods/shop/web-1";
@@ -248,7 +248,7 @@ fn an_undecodable_object_is_named_and_can_be_left_out_of_an_export() {
     assert!(!text("history", out, key).contains("put"));
 }
 
-#[test]
+#[reference::test]
 fn export_applies_gardeners_deltas_up_to_the_first_that_is_missing_or_damaged() {
     let Some(archive) = sample("gardener-deltas-ignored.tar.gz") else { return };
     let folder = scratch("gardener");

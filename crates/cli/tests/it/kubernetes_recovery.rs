@@ -45,7 +45,7 @@ fn has_samples() -> bool {
     reference::data("reports4").is_some()
 }
 
-#[test]
+#[reference::test]
 fn recovery_of_a_claim_lacks_the_annotations_of_its_binding() {
     if !has_samples() {
         return;
@@ -58,7 +58,7 @@ fn recovery_of_a_claim_lacks_the_annotations_of_its_binding() {
     assert_says("objects shop.db.gz pvc -n shop --for-apply", "run `kubectl patch pv shop-pv");
 }
 
-#[test]
+#[reference::test]
 fn recovery_of_a_namespace_is_ordered_and_lacks_finished_and_generated_objects() {
     if !has_samples() {
         return;
@@ -77,7 +77,7 @@ fn recovery_of_a_namespace_is_ordered_and_lacks_finished_and_generated_objects()
     assert!(!names("shop.db.gz all -n shop --for-apply").contains(&"Job migrate".into()));
 }
 
-#[test]
+#[reference::test]
 fn recovery_lacks_what_was_deleted_before_the_accident() {
     if !has_samples() {
         return;
@@ -95,7 +95,7 @@ fn recovery_lacks_what_was_deleted_before_the_accident() {
     );
 }
 
-#[test]
+#[reference::test]
 fn free_pages_have_the_values_of_the_earlier_snapshot() {
     let Some(listed) = run("objects shop-deleted.tar.gz --deleted -n shop --json") else { return };
     let rows = serde_json::Deserializer::from_slice(&listed.stdout)
@@ -113,7 +113,7 @@ fn free_pages_have_the_values_of_the_earlier_snapshot() {
     }
 }
 
-#[test]
+#[reference::test]
 fn old_versions_are_converted_as_by_the_api_server() {
     let Some(served) = reference::data("reports4/written-by-1.20.served.json") else { return };
     let served: Value = serde_json::from_slice(&fs::read(served).unwrap()).unwrap();
@@ -140,7 +140,7 @@ fn old_versions_are_converted_as_by_the_api_server() {
     );
 }
 
-#[test]
+#[reference::test]
 fn clear_text_in_free_pages_is_reported_and_absent_from_an_export() {
     if !has_samples() {
         return;
@@ -158,7 +158,7 @@ fn clear_text_in_free_pages_is_reported_and_absent_from_an_export() {
     assert!(!String::from_utf8_lossy(&fs::read(copy).unwrap()).contains("clear-text-password"));
 }
 
-#[test]
+#[reference::test]
 fn encryption_config_decrypts_each_provider_and_a_wrong_key_is_an_error() {
     use base64::Engine as _;
     let Some(config) = reference::data("reports4/encryption-config.yaml") else { return };
@@ -197,7 +197,7 @@ fn encryption_config_decrypts_each_provider_and_a_wrong_key_is_an_error() {
     }
 }
 
-#[test]
+#[reference::test]
 fn clusters_in_one_etcd_are_not_mixed_in_a_manifest() {
     let Some(mixed) = run("objects two-clusters.db.gz secret database -n shop --for-apply") else {
         return;
@@ -216,7 +216,7 @@ fn clusters_in_one_etcd_are_not_mixed_in_a_manifest() {
     );
 }
 
-#[test]
+#[reference::test]
 fn versions_that_a_crd_has_dropped_are_named() {
     if !has_samples() {
         return;
@@ -230,7 +230,7 @@ fn versions_that_a_crd_has_dropped_are_named() {
     );
 }
 
-#[test]
+#[reference::test]
 fn types_and_labels_select_as_in_kubectl() {
     if !has_samples() {
         return;
@@ -249,7 +249,7 @@ fn types_and_labels_select_as_in_kubectl() {
     );
 }
 
-#[test]
+#[reference::test]
 fn gardener_folder_gives_its_newest_full_snapshot_and_sqlite_is_named() {
     if !has_samples() {
         return;
@@ -265,7 +265,7 @@ fn gardener_folder_gives_its_newest_full_snapshot_and_sqlite_is_named() {
     assert!(refusal(&run(&format!("verify {}", sqlite.display())).unwrap()).contains("kine"));
 }
 
-#[test]
+#[reference::test]
 fn encryption_config_applies_to_get_and_history() {
     if !has_samples() {
         return;
@@ -281,7 +281,7 @@ fn encryption_config_applies_to_get_and_history() {
     );
 }
 
-#[test]
+#[reference::test]
 fn gardener_folder_never_falls_back_to_an_older_full_snapshot() {
     let Some(older) = reference::data("reports4/shop.db.gz") else { return };
     for (suffix, expected) in

@@ -219,7 +219,7 @@ fn every_released_json_key_of_the_simulator_is_still_printed() {
     assert_keys_are_printed(None);
 }
 
-#[test]
+#[reference::test]
 fn every_released_json_key_of_the_data_directory_commands_is_still_printed() {
     let Some(_) = reference::data("reports3") else { return };
     let Some(corpus) = reference::data("corpus") else { return };

@@ -31,7 +31,7 @@ pub(crate) fn unpacked(archive: &str, name: &str) -> PathBuf {
     folder
 }
 
-#[test]
+#[reference::test]
 fn several_snapshots_are_a_choice_whatever_their_names_are() {
     for (name, snapshots) in [
         ("two-snapshots-called-zookeeper", ["backup/snapshot-monday.db", "backup/snapshot.db"]),
@@ -59,7 +59,7 @@ fn several_snapshots_are_a_choice_whatever_their_names_are() {
     }
 }
 
-#[test]
+#[reference::test]
 fn the_only_packed_snapshot_in_a_folder_opens() {
     let Some(archive) = report("kops-backup-folder-not-found.tar.gz") else { return };
     let folder = unpacked(&archive, "kops");
@@ -74,7 +74,7 @@ fn the_only_packed_snapshot_in_a_folder_opens() {
     assert!(error.contains("choose one: ") && error.contains("older.gz"), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn an_archive_beside_a_note_opens_and_two_are_a_choice() {
     let Some(archive) = report("absolute-names-refused.tar.gz") else { return };
     let folder = scratch("archives");
@@ -90,7 +90,7 @@ fn an_archive_beside_a_note_opens_and_two_are_a_choice() {
     );
 }
 
-#[test]
+#[reference::test]
 fn keys_are_listed_and_counted_without_their_values() {
     let Some(file) = report("kubernetes-list-of-keys.db") else { return };
     let listed = text(&["get", &file, "/registry", "--prefix", "--keys-only"]);
@@ -152,7 +152,7 @@ fn get_prints_exactly_what_etcdctl_prints() {
     }
 }
 
-#[test]
+#[reference::test]
 fn the_key_that_takes_the_space_is_named() {
     let Some(file) = report("one-key-takes-the-space.db.gz") else { return };
     let summary = json(&quorarium(&["inspect", &file, "--json"]));
@@ -212,7 +212,7 @@ fn a_lost_password_of_root_keeps_nobody_out_of_an_export_without_users() {
     is_open(source, &data);
 }
 
-#[test]
+#[reference::test]
 fn deleted_keys_are_not_counted_as_live() {
     let Some(file) = reference::data("corpus/etcd/A1_single.tar.gz") else { return };
     let [summary, keys] =
@@ -226,7 +226,7 @@ fn errors(arguments: &[&str]) -> String {
     String::from_utf8(quorarium(arguments).stderr).unwrap()
 }
 
-#[test]
+#[reference::test]
 fn of_a_restored_database_and_an_older_log_one_is_read_and_the_other_is_named() {
     let Some(file) = report("restored-beside-old-log-called-clean.tar.gz") else { return };
     let out = scratch("older-log").join("out");
@@ -241,7 +241,7 @@ fn of_a_restored_database_and_an_older_log_one_is_read_and_the_other_is_named() 
     }
 }
 
-#[test]
+#[reference::test]
 fn keys_of_api_2_are_named() {
     let Some(file) = report("keys-of-api2-advice-in-a-circle.tar.gz") else { return };
     assert_eq!(json(&quorarium(&["inspect", &file, "--json"]))["v2_keys"][0], "/app/color");

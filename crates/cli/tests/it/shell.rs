@@ -69,7 +69,7 @@ fn shell_checks_an_exercise_at_the_end_of_its_input() {
     );
 }
 
-#[test]
+#[reference::test]
 fn shell_rehearses_a_restore_from_real_files() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www/samples.tgz");
     let mut inputs = vec![
@@ -93,7 +93,7 @@ fn shell_rehearses_a_restore_from_real_files() {
     }
 }
 
-#[test]
+#[reference::test]
 fn shell_rehearsal_keeps_the_write_after_the_stored_commit_index() {
     let Some(path) = reference::data("corpus/current/3.6.14/data/killed.tar.gz") else { return };
     let lines = format!("{}\netcdctl get /late/last", solution("own-directory"));

@@ -14,7 +14,7 @@ fn verify(path: &Path, options: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-#[test]
+#[reference::test]
 fn a_missing_file_gets_a_next_step() {
     let Some(corpus) = corpus() else { return };
     for (case, next) in [
@@ -26,7 +26,7 @@ fn a_missing_file_gets_a_next_step() {
     }
 }
 
-#[test]
+#[reference::test]
 fn an_oversized_record_length_is_not_called_torn() {
     let Some(corpus) = corpus() else { return };
     let text = verify(&corpus.join("zookeeper/d30-corrupt/c09-huge-length-middle"), &[]);
@@ -34,7 +34,7 @@ fn an_oversized_record_length_is_not_called_torn() {
     assert!(is_named && !text.contains("torn"), "{text}");
 }
 
-#[test]
+#[reference::test]
 fn a_long_report_lists_each_kind_and_counts_the_rest() {
     let Some(corpus) = corpus() else { return };
     let path = corpus.join("etcd/E32_db_key_order.tar.gz");
@@ -82,7 +82,7 @@ fn age_is_named_whatever_the_file_is_called() {
     }
 }
 
-#[test]
+#[reference::test]
 fn proof_is_required_only_on_request_and_can_come_from_another_member() {
     let Some(reports) = reference::data("reports6") else { return };
     let folder = scratch("proof");
@@ -116,7 +116,7 @@ fn proof_is_required_only_on_request_and_can_come_from_another_member() {
     assert!(report["proof"]["through"].is_u64());
 }
 
-#[test]
+#[reference::test]
 fn proof_of_a_zookeeper_tree_after_a_lossy_repair_needs_another_copy() {
     let Some(cases) = reference::data("corpus/zookeeper/d30-corrupt") else { return };
     let (folder, whole) = (scratch("zookeeper-proof"), cases.join("c02-bitflip-old-log"));
@@ -139,7 +139,7 @@ fn proof_of_a_zookeeper_tree_after_a_lossy_repair_needs_another_copy() {
     }
 }
 
-#[test]
+#[reference::test]
 fn causes_are_named_beside_their_symptoms() {
     let Some(reports) = reference::data("reports6") else { return };
     let folder = scratch("causes");

@@ -19,7 +19,7 @@ fn lines(arguments: &[&str]) -> Vec<String> {
     text.lines().map(str::to_string).collect()
 }
 
-#[test]
+#[reference::test]
 fn inspect_begins_with_what_can_be_restored_and_which_transactions_are_there() {
     let Some(path) = case("d01-basic-3.8") else { return };
     let text = lines(&["inspect", &path]);
@@ -55,7 +55,7 @@ fn inspect_begins_with_what_can_be_restored_and_which_transactions_are_there() {
     );
 }
 
-#[test]
+#[reference::test]
 fn the_tree_is_that_of_the_server_now_and_at_an_older_transaction() {
     let Some(path) = case("d01-basic-3.8") else { return };
     let truth = PathBuf::from(&path).with_file_name("truth.json");
@@ -77,7 +77,7 @@ fn the_tree_is_that_of_the_server_now_and_at_an_older_transaction() {
     assert!(error.contains("the last one is 0x117"), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn a_node_is_printed_as_by_zkcli_and_its_data_can_be_piped() {
     let Some(path) = case("d01-basic-3.8") else { return };
     let seq = "/app/seq-0000000000";
@@ -98,7 +98,7 @@ fn a_node_is_printed_as_by_zkcli_and_its_data_can_be_piped() {
     assert!(error.contains("apply only to ZooKeeper"), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn verify_fails_on_damage_and_names_the_record() {
     let Some(path) = case("d30-corrupt/c06-missing-0x42-middle") else { return };
     let output = quorarium(&["verify", &path, "--as", "3.8.0", "--json"]);
@@ -112,7 +112,7 @@ fn verify_fails_on_damage_and_names_the_record() {
     assert!(error.contains("unsupported ZooKeeper release"), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn what_repair_and_export_write_has_the_same_tree() {
     let Some(damaged) = case("d30-corrupt/c23-all-snapshots-bitflipped") else { return };
     let (whole, folder) = (case("d01-basic-3.8").unwrap(), scratch("zookeeper-repair"));
@@ -130,7 +130,7 @@ fn what_repair_and_export_write_has_the_same_tree() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_command_of_the_other_server_says_which_one_there_is() {
     let Some(path) = case("d01-basic-3.8") else { return };
     let etcd = corpus().unwrap().join("etcd/A1_single.tar.gz");

@@ -14,7 +14,7 @@ fn text(arguments: &[&str], code: i32) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-#[test]
+#[reference::test]
 fn members_in_step_are_equal_and_one_that_lags_says_so_first() {
     let Some(first) = report("members-equal-n1") else { return };
     let second = report("members-equal-n2").unwrap();
@@ -34,7 +34,7 @@ fn members_in_step_are_equal_and_one_that_lags_says_so_first() {
     assert!(lines.starts_with("{\"path\":\"/\","), "JSON has nodes alone: {lines}");
 }
 
-#[test]
+#[reference::test]
 fn damage_is_named_with_its_file_and_offset_and_restored_if_it_is_one_bit() {
     let Some(path) = report("damaged-record-tree-names-no-file") else { return };
     for arguments in [&["tree", &path][..], &["get", &path, "/solr/overseer"]] {
@@ -53,7 +53,7 @@ fn damage_is_named_with_its_file_and_offset_and_restored_if_it_is_one_bit() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_log_has_times_and_no_endless_lines() {
     let Some(path) = report("long-end-of-a-session-nothing-can-be-read") else { return };
     let log = text(&["log", &path, "--from", "0x130"], 0);
@@ -64,7 +64,7 @@ fn a_log_has_times_and_no_endless_lines() {
     assert_eq!(text(&["tree", &path], 0).lines().count(), 6);
 }
 
-#[test]
+#[reference::test]
 fn repair_says_what_a_server_needs() {
     let Some(path) = report("large-node-in-the-snapshot-empty-tree-not-said") else { return };
     let out = scratch("zookeeper-large-node").join("out");
@@ -74,7 +74,7 @@ fn repair_says_what_a_server_needs() {
     assert!(warning.contains("-Djute.maxbuffer=2640000"), "{warning}");
 }
 
-#[test]
+#[reference::test]
 fn a_copy_of_a_log_is_named_by_every_command_that_prints_the_tree() {
     let name = "reports4-zookeeper/copy-of-a-log-rolls-the-tree-back.tar.gz";
     let Some(path) = reference::data(name) else { return };
@@ -91,7 +91,7 @@ fn a_copy_of_a_log_is_named_by_every_command_that_prints_the_tree() {
     assert!(text(&["verify", path], 1).contains("next: move version-2/log.1.bak out"));
 }
 
-#[test]
+#[reference::test]
 fn an_ephemeral_node_of_server_255_is_printed_with_its_session() {
     let name = "reports4-zookeeper/server-255-ephemeral-called-ttl.tar.gz";
     let Some(path) = reference::data(name) else { return };
@@ -102,7 +102,7 @@ fn an_ephemeral_node_of_server_255_is_printed_with_its_session() {
     assert!(stat.contains("ephemeralOwner = 0xff000009ef8a0000"), "{stat}");
 }
 
-#[test]
+#[reference::test]
 fn emptied_data_directory_gets_the_snapshot_from_an_archive_or_a_folder() {
     let Some(archive) = reference::data("reports5/zookeeper-data-dir-lost.tar.gz") else { return };
     let folder = scratch("emptied-data-directory");

@@ -1,9 +1,10 @@
 //! Gives tests access to external resources: reference data, real server binaries and the current test tier.
 //!
-//! Reference data is read from the directory `QUORARIUM_SHARED`, which defaults to `shared` next to the checkout. If
-//! data or a binary is missing, the test prints `SKIPPED: TEST needs WHAT` and returns, and `cargo xtask test` counts
-//! it as skipped. With `QUORARIUM_REQUIRE_SHARED=1`, the test fails instead.
+//! Reference data is read from the directory `QUORARIUM_SHARED`, which defaults to `shared` next to the checkout.
+//! Without it, each [`macro@test`] is ignored. If a running test lacks a file or a binary, it prints
+//! `SKIPPED: TEST needs WHAT` and returns. With `QUORARIUM_REQUIRE_SHARED=1`, both kinds of test fail instead.
 
+use std::cell::Cell;
 use std::env;
 use std::io::Write as _;
 use std::net::Ipv4Addr;
@@ -12,9 +13,22 @@ use std::path::{Path, PathBuf};
 use std::process::{self, Command};
 use std::sync::atomic::{AtomicU8, Ordering};
 
+pub use reference_macros::test;
+
+thread_local!(static MAY_USE_DATA: Cell<bool> = const { Cell::new(false) });
+
+#[doc(hidden)]
+pub fn allow_data() {
+    MAY_USE_DATA.set(true);
+}
+
 /// Returns a file or folder of the reference data, or `None` after reporting that the test is skipped.
+///
+/// # Panics
+/// Panics in a plain `#[test]` of the short tier, which would count as passed without the data.
 #[must_use]
 pub fn data(name: &str) -> Option<PathBuf> {
+    assert!(MAY_USE_DATA.get() || !is_tier("short"), "mark this test with `#[reference::test]`");
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../../shared");
     let folder = env::var_os("QUORARIUM_SHARED").map_or(beside, PathBuf::from);
     let path = folder.join(name);

@@ -202,7 +202,7 @@ fn servers_on_the_stage_boot_what_real_ones_boot() {
     assert!(different.is_empty(), "{}", different.join("\n"));
 }
 
-#[test]
+#[reference::test]
 fn real_directories_of_zookeeper_boot_take_a_write_and_break_no_promise() {
     let Some(corpus) = reference::data("corpus/zookeeper") else { return };
     let inside = |folder: PathBuf| {

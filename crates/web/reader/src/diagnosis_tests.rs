@@ -313,7 +313,7 @@ fn the_sentence_is_true_of_the_directories_of_real_servers() {
     }
 }
 
-#[test]
+#[reference::test]
 fn advice_that_asks_for_more_than_a_repair_is_listed() {
     let Some(path) = reference::data("reports3/replaced-keys-lost-by-export.tar.gz") else {
         return;

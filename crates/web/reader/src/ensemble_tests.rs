@@ -60,7 +60,7 @@ fn agreed(name: &str, files: &[DataFile]) -> (World, Phrase) {
     (world, session.said.said)
 }
 
-#[test]
+#[reference::test]
 fn every_recorded_ensemble_boots_elects_and_agrees() {
     let Some(corpus) = reference::data("corpus/zookeeper-ensemble") else { return };
     let mut count = 0;
@@ -77,7 +77,7 @@ fn every_recorded_ensemble_boots_elects_and_agrees() {
     assert!(count >= 27, "{count}");
 }
 
-#[test]
+#[reference::test]
 fn the_tree_says_who_observes_and_who_was_removed() {
     let Some(files) = archive("observer-joins/data-before.tar.gz") else { return };
     let (world, said) = agreed("observer", &files);
@@ -91,7 +91,7 @@ fn the_tree_says_who_observes_and_who_was_removed() {
     assert!(said.contains("n2 is server 3. n3 is server 4. Server 2 is not in"), "{said}");
 }
 
-#[test]
+#[reference::test]
 fn a_log_directory_of_its_own_goes_with_its_server() {
     let Some(files) = archive("away-10-writes/data-before.tar.gz") else { return };
     let moved = |to: fn(&str) -> String| -> Vec<DataFile> {
@@ -107,7 +107,7 @@ fn a_log_directory_of_its_own_goes_with_its_server() {
     assert!(why.starts_with("logs-s") && why.contains("unknown whose log"), "{why}");
 }
 
-#[test]
+#[reference::test]
 fn directories_that_are_no_ensemble_are_refused_with_the_reason() {
     let Some(files) = archive("split-leader-in-minority/data-after.tar.gz") else { return };
     let refused = |files: &[DataFile], words: &str| {

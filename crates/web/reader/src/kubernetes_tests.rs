@@ -221,7 +221,7 @@ fn members_that_differ_are_named_and_the_best_is_offered() {
     assert!(matches!(link, Some(Link::Folder(folder)) if folder.ends_with("cp1/")), "{best:?}");
 }
 
-#[test]
+#[reference::test]
 fn an_export_applies_the_deltas_of_gardener() {
     let Some(files) = reference_files("gardener-deltas-ignored.tar.gz") else { return };
     for folder in ["", "backup/v2/Full-00000000-00000011-1790000000.gz"] {

@@ -79,7 +79,7 @@ fn every_damaged_directory_of_a_real_server_boots_after_the_repair_and_loses_not
     }
 }
 
-#[test]
+#[reference::test]
 fn repair_loses_nothing_if_the_database_has_what_a_missing_segment_had() {
     let Some(folder) = reference::data("corpus/etcd") else { return };
     let name = "E20_wal_missing_middle_segment.tar.gz";

@@ -5,7 +5,7 @@ use std::path::Path;
 /// The reference data has only a part of upstream's cases.
 const REFERENCE_CASES: usize = 506;
 
-#[test]
+#[reference::test]
 fn upstream_s_cases_pass_word_for_word() {
     let Some(folder) = reference::data("raft-conformance") else { return };
     let report = conformance::run_dir(&folder).unwrap();

@@ -67,7 +67,7 @@ fn is_of_name(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '_'
 }
 
-#[test]
+#[reference::test]
 fn every_claim_that_applies_has_a_test_of_its_name() {
     let Some(file) = reference::data("raft-conformance/unit-claims.md") else { return };
     let text = fs::read_to_string(file).unwrap();

@@ -115,7 +115,7 @@ mod tests {
         assert_eq!(flags.unknown_variables(), ["ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK"]);
     }
 
-    #[test]
+    #[reference::test]
     fn flags_are_known_to_the_releases_that_real_servers_showed() {
         let Some(path) = reference::data("corpus/current/flags.tsv") else { return };
         let table = std::fs::read_to_string(path).unwrap();

@@ -45,7 +45,7 @@ fn ends(whole: &DataDir) -> Vec<usize> {
     whole.records().map(|it| usize::try_from(it.offset + it.length).unwrap()).collect()
 }
 
-#[test]
+#[reference::test]
 fn a_repeat_takes_the_place_of_a_damaged_record() {
     let Some((whole, bytes)) = whole() else { return };
     let ends = ends(&whole);
@@ -54,7 +54,7 @@ fn a_repeat_takes_the_place_of_a_damaged_record() {
     assert_eq!(kept(&whole, &with_log(&whole, repeated)), 5);
 }
 
-#[test]
+#[reference::test]
 fn a_repeat_does_not_hide_the_record_that_it_overwrote() {
     let Some((whole, bytes)) = whole() else { return };
     let ends = ends(&whole);
@@ -63,7 +63,7 @@ fn a_repeat_does_not_hide_the_record_that_it_overwrote() {
     assert_eq!(repaired.discarded, ["transaction 0x100000004: missing from every file"]);
 }
 
-#[test]
+#[reference::test]
 fn logs_that_overlap_are_read_and_repaired_with_each_transaction_once() {
     let Some((whole, bytes)) = whole() else { return };
     let ends = ends(&whole);
@@ -82,7 +82,7 @@ fn logs_that_overlap_are_read_and_repaired_with_each_transaction_once() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_single_flipped_bit_loses_nothing() {
     let Some((whole, bytes)) = whole() else { return };
     // 7 and 8 are coprime, so every bit position is covered.
@@ -93,7 +93,7 @@ fn a_single_flipped_bit_loses_nothing() {
     }
 }
 
-#[test]
+#[reference::test]
 fn export_keeps_a_record_whose_flipped_length_makes_it_look_torn() {
     let Some((whole, bytes)) = whole() else { return };
     let offsets: Vec<u64> = whole.records().map(|record| record.offset).collect();
@@ -107,7 +107,7 @@ fn export_keeps_a_record_whose_flipped_length_makes_it_look_torn() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_log_that_was_cut_anywhere_keeps_every_complete_transaction() {
     let Some((whole, bytes)) = whole() else { return };
     let records = whole.records().map(|record| record.offset + record.length);
@@ -128,7 +128,7 @@ fn losses(whole: &DataDir, bytes: &[u8], change: impl FnOnce(&mut Vec<u8>, usize
     repaired.discarded.iter().map(ToString::to_string).collect()
 }
 
-#[test]
+#[reference::test]
 fn a_corrupt_last_record_is_a_loss_and_a_torn_one_is_not() {
     let Some((whole, bytes)) = whole() else { return };
     let offset = whole.records().last().unwrap().offset;
@@ -147,7 +147,7 @@ fn a_corrupt_last_record_is_a_loss_and_a_torn_one_is_not() {
     assert!(zeroed.is_empty(), "{zeroed:?}");
 }
 
-#[test]
+#[reference::test]
 fn a_corrupt_last_record_is_no_loss_if_a_snapshot_contains_it() {
     let Some((whole, bytes)) = whole() else { return };
     let files = whole.files().iter().cloned().chain(whole.export(None).unwrap().files);

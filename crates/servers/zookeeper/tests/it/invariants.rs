@@ -55,7 +55,7 @@ fn repair_keeps_whatever_the_untouched_server_keeps_and_advice_to_repair_can_be_
     }
 }
 
-#[test]
+#[reference::test]
 fn the_tree_is_the_same_without_the_files_that_may_be_deleted() {
     for (name, directory) in directories() {
         let purgeable = directory.inspect().purgeable;

@@ -37,7 +37,7 @@ fn write(zxid: Zxid, entries: &[Logged], preallocation_bytes: u64) -> (Vec<u8>, 
     (disk.read_range(file, 0..disk.data_end(file)).unwrap(), disk.len(file))
 }
 
-#[test]
+#[reference::test]
 fn what_a_real_server_has_logged_is_written_with_the_same_bytes() {
     let Some(folder) = corpus::folder() else { return };
     let (mut compared, mut as_long) = (0, 0);

@@ -34,7 +34,7 @@ const REPAIRED: [(&str, i64, &str); 24] = [
     ("c29-garbage-after-last-txn", 0x117, "damaged record in version-2/log.e6 at offset 7838"),
 ];
 
-#[test]
+#[reference::test]
 fn a_repaired_directory_starts_with_every_state_that_is_left() {
     let Some(folder) = corpus::folder() else { return };
     let undamaged = corpus::cases(&folder).into_iter().find(|case| case.name == "d01-basic-3.8");

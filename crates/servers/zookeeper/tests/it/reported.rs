@@ -37,7 +37,7 @@ fn nodes(directory: &DataDir) -> usize {
     directory.state().unwrap().database.tree.len()
 }
 
-#[test]
+#[reference::test]
 fn the_last_readable_snapshots_may_not_be_deleted() {
     let Some(directory) = report("newest-three-snapshots-rotten-delete-the-good-ones") else {
         return;
@@ -53,7 +53,7 @@ fn the_last_readable_snapshots_may_not_be_deleted() {
     );
 }
 
-#[test]
+#[reference::test]
 fn nodes_that_a_damaged_snapshot_calls_ephemeral_are_lost_at_the_start() {
     let Some(directory) = report("one-bit-in-the-newest-snapshot-deletes-a-subtree") else {
         return;
@@ -74,7 +74,7 @@ fn nodes_that_a_damaged_snapshot_calls_ephemeral_are_lost_at_the_start() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_often_has_one_transaction_more_than_its_name_says() {
     let Some(directory) = report("repair-loses-31-transactions-that-the-server-keeps") else {
         return;
@@ -92,7 +92,7 @@ fn a_snapshot_often_has_one_transaction_more_than_its_name_says() {
     assert_eq!(diff(&kept.database.tree, &result.database.tree).next(), None);
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_with_a_node_that_is_too_long_is_not_replaced_by_an_empty_tree() {
     let Some(directory) = report("large-node-in-the-snapshot-empty-tree-not-said") else { return };
     let found = verify(&directory, "3.8.0");
@@ -110,7 +110,7 @@ fn a_snapshot_with_a_node_that_is_too_long_is_not_replaced_by_an_empty_tree() {
     assert_eq!(result.state().unwrap().database.last_processed, Zxid(8));
 }
 
-#[test]
+#[reference::test]
 fn a_hole_in_the_log_ends_it_for_releases_that_exit_there() {
     let Some(directory) = report("hole-in-the-log-repair-refuses") else { return };
     assert_eq!(verify(&directory, "3.9.5").verdict, Verdict::Refuses);
@@ -147,7 +147,7 @@ fn with_flips(directory: &DataDir, path: &str, flips: &[(usize, u8)]) -> DataDir
     DataDir::from_files(files).unwrap()
 }
 
-#[test]
+#[reference::test]
 fn what_follows_a_damaged_first_record_is_not_kept_without_it() {
     let Some(directory) = report("first-record-damaged-the-rest-is-kept") else { return };
     let log = "version-2/log.200000031";
@@ -165,7 +165,7 @@ fn what_follows_a_damaged_first_record_is_not_kept_without_it() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_transaction_that_is_too_long_for_a_server_can_be_read_and_left_behind() {
     let Some(directory) = report("long-end-of-a-session-nothing-can-be-read") else { return };
     let found = verify(&directory, "3.8.0");
@@ -181,7 +181,7 @@ fn a_transaction_that_is_too_long_for_a_server_can_be_read_and_left_behind() {
     assert!(result.state_at(Zxid(0x100)).is_ok(), "older states are kept");
 }
 
-#[test]
+#[reference::test]
 fn a_missing_access_list_stops_a_replay_and_closes_a_node() {
     let Some(directory) = report("acl-missing-when-deleted-boots") else { return };
     for release in ["3.8.4", "3.8.6", "3.9.2", "3.9.5"] {
@@ -207,7 +207,7 @@ fn a_missing_access_list_stops_a_replay_and_closes_a_node() {
     assert!(verify(&result, "3.9.5").is_clean());
 }
 
-#[test]
+#[reference::test]
 fn a_member_with_an_epoch_file_that_is_no_number_does_not_start() {
     let Some(directory) = report("empty-current-epoch-boots") else { return };
     let found = directory.verify(None);
@@ -216,7 +216,7 @@ fn a_member_with_an_epoch_file_that_is_no_number_does_not_start() {
     assert_eq!(repaired.done, ["set currentEpoch to 2 (it had no valid value)"]);
 }
 
-#[test]
+#[reference::test]
 fn log_files_among_the_snapshots_stop_a_server_with_a_log_directory() {
     let Some(directory) = report("log-in-the-snapshot-directory-boots") else { return };
     let found = directory.verify(None);
@@ -233,7 +233,7 @@ fn log_files_among_the_snapshots_stop_a_server_with_a_log_directory() {
     assert_eq!((repaired.served, repaired.discarded), (Zxid(0xb1), Vec::new()));
 }
 
-#[test]
+#[reference::test]
 fn an_empty_newest_log_holds_nothing() {
     let Some(directory) = report("empty-newest-log-nothing-can-be-read") else { return };
     assert_eq!(served(&verify(&directory, "3.9.5")), Some(0xb1));
@@ -242,7 +242,7 @@ fn an_empty_newest_log_holds_nothing() {
     assert_eq!((inspection.reason, inspection.restored_zxid), (None, Some(Zxid(0xb1))));
 }
 
-#[test]
+#[reference::test]
 fn a_log_directory_alone_is_not_a_lost_tree() {
     let Some(directory) = report("log-directory-alone-tree-called-lost") else { return };
     let found = directory.verify(None);
@@ -257,7 +257,7 @@ fn a_log_directory_alone_is_not_a_lost_tree() {
     }
 }
 
-#[test]
+#[reference::test]
 fn snapshots_of_zeros_are_there_and_were_not_written() {
     let Some(directory) = report("snapshots-of-zeros-called-deleted") else { return };
     let found = directory.verify(None);
@@ -271,7 +271,7 @@ fn snapshots_of_zeros_are_there_and_were_not_written() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_member_that_the_ensemble_removed_does_not_start() {
     let Some(directory) = report("member-removed-not-said") else { return };
     let found = directory.verify(None);
@@ -288,14 +288,14 @@ fn a_member_that_the_ensemble_removed_does_not_start() {
     assert_eq!(report("members-equal-n1").unwrap().inspect().removed_zxid, None);
 }
 
-#[test]
+#[reference::test]
 fn an_empty_newest_log_has_a_next_step_in_every_release() {
     let Some(directory) = report("empty-newest-log-nothing-can-be-read") else { return };
     assert_eq!(remedy(&verify(&directory, "3.8.4")), "delete version-2/log.b2");
     assert!(remedy(&verify(&directory, "3.9.5")).starts_with("start the server, which deletes"));
 }
 
-#[test]
+#[reference::test]
 fn damage_with_which_a_server_starts_has_a_next_step() {
     let Some(directory) = report("newest-three-snapshots-rotten-delete-the-good-ones") else {
         return;
@@ -307,7 +307,7 @@ fn damage_with_which_a_server_starts_has_a_next_step() {
     );
 }
 
-#[test]
+#[reference::test]
 fn members_in_step_are_equal() {
     let Some(first) = report("members-equal-n1") else { return };
     let second = report("members-equal-n2").unwrap().state().unwrap().database.tree;
@@ -319,7 +319,7 @@ fn members_in_step_are_equal() {
     assert_eq!(diff(&older, &behind.tree).collect::<Vec<_>>(), []);
 }
 
-#[test]
+#[reference::test]
 fn damage_names_the_file_the_offset_and_the_last_tree_before_it() {
     let Some(directory) = report("damaged-record-tree-names-no-file") else { return };
     let error = directory.state().unwrap_err().to_string();
@@ -333,7 +333,7 @@ fn damage_names_the_file_the_offset_and_the_last_tree_before_it() {
     assert_eq!((repaired.served, repaired.discarded), (Zxid(0xb1), Vec::new()));
 }
 
-#[test]
+#[reference::test]
 fn zeros_over_a_record_are_named() {
     let Some(directory) = report("zeros-over-the-middle-of-a-record-not-said") else { return };
     let found = directory.verify(None);
@@ -341,14 +341,14 @@ fn zeros_over_a_record_are_named() {
     assert!(found.damage[0].detail.contains("8192 bytes from offset 4096 are zeros"), "{found:#?}");
 }
 
-#[test]
+#[reference::test]
 fn a_counter_of_sequential_nodes_that_runs_out_is_announced() {
     let Some(directory) = report("sequence-has-run-out-not-said") else { return };
     let warnings = directory.verify(None).warnings;
     assert!(warnings[0].starts_with("/locks: `create -s` succeeds 1 more time,"), "{warnings:?}");
 }
 
-#[test]
+#[reference::test]
 fn the_last_snapshot_is_restored_if_a_single_bit_was_flipped() {
     let Some(directory) = report("one-bit-in-the-newest-snapshot-deletes-a-subtree") else {
         return;
@@ -363,7 +363,7 @@ fn the_last_snapshot_is_restored_if_a_single_bit_was_flipped() {
     assert!(repaired.done[0].contains("restored flipped bit"), "{:?}", repaired.done);
 }
 
-#[test]
+#[reference::test]
 fn two_flipped_bits_that_look_like_one_are_not_restored() {
     let Some(directory) = report("repair-loses-31-transactions-that-the-server-keeps") else {
         return;
@@ -381,7 +381,7 @@ fn two_flipped_bits_that_look_like_one_are_not_restored() {
     assert!(!repaired.done.concat().contains("flipped"), "{:?}", repaired.done);
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_with_parts_of_lost_transactions_gives_way_to_an_older_one() {
     let Some(folder) = crate::corpus::folder() else { return };
     let fuzzy = crate::corpus::cases(&folder).into_iter().find(|case| case.name == "d12-fuzzy-3.8");
@@ -452,7 +452,7 @@ fn from_the_second_epoch() -> Option<DataDir> {
     Some(edited(&member, &["log.1"], &[("version-2/log.200000001", &bytes)]))
 }
 
-#[test]
+#[reference::test]
 fn a_log_that_begins_with_a_later_epoch_is_not_the_whole_history() {
     let Some(member) = from_the_second_epoch() else { return };
     assert_eq!(member.verify(None).lost, []);
@@ -468,7 +468,7 @@ fn a_log_that_begins_with_a_later_epoch_is_not_the_whole_history() {
     assert_eq!(nodes(&repair(&whole, "3.8.0").0), nodes(&member));
 }
 
-#[test]
+#[reference::test]
 fn transactions_that_are_missing_at_the_end_of_an_epoch_are_lost() {
     let Some(member) = from_the_second_epoch() else { return };
     for deleted in [&["snapshot.2"][..], &["snapshot.1", "snapshot.2"]] {
@@ -480,7 +480,7 @@ fn transactions_that_are_missing_at_the_end_of_an_epoch_are_lost() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_member_does_not_start_unless_its_id_is_a_number() {
     let Some(member) = report("members-equal-n1") else { return };
     for (content, line) in [("", "null"), ("1 \n", "1 "), ("x\n", "x")] {
@@ -493,7 +493,7 @@ fn a_member_does_not_start_unless_its_id_is_a_number() {
     }
 }
 
-#[test]
+#[reference::test]
 fn an_epoch_with_spaces_is_written_again() {
     let Some(member) = report("members-equal-n1") else { return };
     let directory = edited(&member, &[], &[("version-2/currentEpoch", b"2 \n")]);
@@ -501,14 +501,14 @@ fn an_epoch_with_spaces_is_written_again() {
     assert_eq!(&*repaired.done[0], "rewrote currentEpoch as 2, without whitespace");
 }
 
-#[test]
+#[reference::test]
 fn every_log_that_was_never_written_is_to_be_deleted() {
     let Some(one) = report("empty-newest-log-nothing-can-be-read") else { return };
     let two = edited(&one, &[], &[("version-2/log.b3", b"")]);
     assert_eq!(remedy(&verify(&two, "3.8.0")), "delete version-2/log.b2, version-2/log.b3");
 }
 
-#[test]
+#[reference::test]
 fn repair_is_not_advised_for_a_long_transaction_whose_node_still_exists() {
     let Some(whole) = report("long-end-of-a-session-nothing-can-be-read") else { return };
     assert!(remedy(&whole.verify(None)).contains("`repair`"), "its nodes are small");
@@ -523,7 +523,7 @@ fn repair_is_not_advised_for_a_long_transaction_whose_node_still_exists() {
     assert!(remedy(&found).ends_with("on the server and its clients"), "{found:#?}");
 }
 
-#[test]
+#[reference::test]
 fn a_long_node_is_named_although_a_newer_snapshot_is_damaged() {
     let Some(large) = report("large-node-in-the-snapshot-empty-tree-not-said") else { return };
     let cut = large.database().snapshots[1].file.range(0, 5000).unwrap();

@@ -73,7 +73,7 @@ fn compare(case: &Case, restored: &Restored) {
     assert_eq!(restored.mismatches, [], "{name}: digests of the log");
 }
 
-#[test]
+#[reference::test]
 fn every_directory_gives_the_tree_of_the_real_server() {
     let Some(folder) = corpus::folder() else { return };
     let cases = corpus::cases(&folder);
@@ -84,7 +84,7 @@ fn every_directory_gives_the_tree_of_the_real_server() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_damaged_directory_is_restored_or_refused_as_the_real_server_does() {
     let Some(folder) = corpus::folder() else { return };
     let report = std::fs::read(folder.join("d30-corrupt/report.json")).unwrap();
@@ -110,7 +110,7 @@ fn a_damaged_directory_is_restored_or_refused_as_the_real_server_does() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_repeated_transaction_is_removed_and_the_tree_is_that_of_the_real_server() {
     let Some(folder) = corpus::folder() else { return };
     let cases = corpus::cases(&folder.join("d30-corrupt"));
@@ -124,7 +124,7 @@ fn a_repeated_transaction_is_removed_and_the_tree_is_that_of_the_real_server() {
     compare(&case, &Files::of(&repaired.files).restore().unwrap());
 }
 
-#[test]
+#[reference::test]
 fn the_tree_at_any_transaction_has_the_digest_that_was_logged_with_it() {
     let Some(folder) = corpus::folder() else { return };
     let case = corpus::cases(&folder).into_iter().find(|case| case.name == "d01-basic-3.8");

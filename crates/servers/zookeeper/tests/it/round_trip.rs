@@ -8,7 +8,7 @@ use zookeeper::txnlog::FRAME_BYTES;
 
 use crate::corpus;
 
-#[test]
+#[reference::test]
 fn every_transaction_is_encoded_as_it_was_read() {
     let Some(folder) = corpus::folder() else { return };
     let mut transactions = 0;
@@ -32,7 +32,7 @@ fn every_transaction_is_encoded_as_it_was_read() {
     assert!(transactions > 10_000, "{transactions}");
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_is_written_as_long_as_it_was_and_read_back_equal() {
     let Some(folder) = corpus::folder() else { return };
     for case in corpus::cases(&folder) {
@@ -60,7 +60,7 @@ fn a_snapshot_is_written_as_long_as_it_was_and_read_back_equal() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_new_server_has_the_tree_of_a_real_first_snapshot() {
     let Some(folder) = corpus::folder() else { return };
     let case = corpus::cases(&folder).into_iter().find(|case| case.name == "d01-basic-3.8");

@@ -59,7 +59,7 @@ fn has_the_last_tree(directory: &DataDir) {
     }
 }
 
-#[test]
+#[reference::test]
 fn an_older_copy_of_a_log_is_to_be_moved_out() {
     let Some(directory) = operated(COPY) else { return };
     let old = bytes(&directory, "log.1.bak");
@@ -76,7 +76,7 @@ fn an_older_copy_of_a_log_is_to_be_moved_out() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_copy_that_has_more_than_the_log_is_merged() {
     let Some(directory) = operated(COPY) else { return };
     let (new, old) = (bytes(&directory, "log.1"), bytes(&directory, "log.1.bak"));
@@ -90,7 +90,7 @@ fn a_copy_that_has_more_than_the_log_is_merged() {
     }
 }
 
-#[test]
+#[reference::test]
 fn an_older_log_does_not_roll_back_a_snapshot_that_has_more_than_its_name_says() {
     let Some(directory) = operated(COPY) else { return };
     let snapshot = directory.export(None).unwrap().files.remove(0);
@@ -103,7 +103,7 @@ fn an_older_log_does_not_roll_back_a_snapshot_that_has_more_than_its_name_says()
     has_the_last_tree(&directory);
 }
 
-#[test]
+#[reference::test]
 fn a_copy_from_another_history_is_not_merged() {
     let Some(directory) = operated(COPY) else { return };
     let other = bytes(&operated(GZIPPED).unwrap(), "log.1");
@@ -116,7 +116,7 @@ fn a_copy_from_another_history_is_not_merged() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_copy_does_not_undo_what_the_leader_may_have_truncated() {
     let Some(member) = report("member-removed-not-said") else { return };
     let (log, last) = (bytes(&member, "log.100000001"), member.records().last().unwrap().offset);
@@ -128,7 +128,7 @@ fn a_copy_does_not_undo_what_the_leader_may_have_truncated() {
     assert!(warnings.contains("has transactions 0x100000005 to 0x100000005"), "{warnings}");
 }
 
-#[test]
+#[reference::test]
 fn a_gzipped_log_is_unpacked() {
     let Some(directory) = operated(GZIPPED) else { return };
     let packed = bytes(&directory, "log.f.gz");
@@ -144,7 +144,7 @@ fn a_gzipped_log_is_unpacked() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_log_that_cannot_be_unpacked_stops_repair_if_it_is_needed() {
     let Some(directory) = operated(GZIPPED) else { return };
     let packed = bytes(&directory, "log.f.gz");
@@ -161,7 +161,7 @@ fn a_log_that_cannot_be_unpacked_stops_repair_if_it_is_needed() {
     assert_eq!(repair(&old).1.served, Zxid(0x1c), "the snapshot has that log's transactions");
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_that_is_gzipped_under_another_suffix_is_unpacked() {
     let Some(directory) = operated(GZIPPED) else { return };
     let packed = gzip(&bytes(&directory, "snapshot.e"));
@@ -172,7 +172,7 @@ fn a_snapshot_that_is_gzipped_under_another_suffix_is_unpacked() {
     assert_eq!(result.database().snapshots[0].file.path, "version-2/snapshot.e");
 }
 
-#[test]
+#[reference::test]
 fn toolkit_output_changes_nothing_beside_the_damaged_log() {
     let Some(directory) = operated(TOOLKIT) else { return };
     let (result, repaired) = repair(&directory);
@@ -186,7 +186,7 @@ fn toolkit_output_changes_nothing_beside_the_damaged_log() {
     assert!(directory.export(None).is_err(), "the damaged value is not exported");
 }
 
-#[test]
+#[reference::test]
 fn toolkit_output_in_place_of_the_log_is_kept_with_a_warning_that_names_the_node() {
     let Some(directory) = operated(TOOLKIT) else { return };
     let (damaged, fixed) = (bytes(&directory, "log.f"), bytes(&directory, "log.f.fixed"));
@@ -202,7 +202,7 @@ fn toolkit_output_in_place_of_the_log_is_kept_with_a_warning_that_names_the_node
     }
 }
 
-#[test]
+#[reference::test]
 fn toolkit_output_gives_way_to_an_intact_copy() {
     let Some(directory) = operated(TOOLKIT) else { return };
     let damage = directory.records().find(|record| record.what.is_err()).unwrap();

@@ -7,7 +7,7 @@ use zookeeper_datadir::DataDir;
 
 use crate::corpus;
 
-#[test]
+#[reference::test]
 fn a_damaged_directory_gets_the_verdict_of_the_real_server_and_the_place() {
     let Some(folder) = corpus::folder() else { return };
     let report = std::fs::read(folder.join("d30-corrupt/report.json")).unwrap();
@@ -40,7 +40,7 @@ fn a_damaged_directory_gets_the_verdict_of_the_real_server_and_the_place() {
     }
 }
 
-#[test]
+#[reference::test]
 fn an_undamaged_directory_is_clean() {
     let Some(folder) = corpus::folder() else { return };
     for case in corpus::cases(&folder) {

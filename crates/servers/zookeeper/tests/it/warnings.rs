@@ -26,7 +26,7 @@ pub(crate) fn create(path: &str, kind: CreateKind) -> Txn {
     Txn::Create(Create { path: path.into(), data: None, acl, kind, parent_cversion: -1 })
 }
 
-#[test]
+#[reference::test]
 fn myid_is_missed_unless_it_is_a_file_next_to_version_2() {
     let Some(directory) = operated("missing-myid-boots") else { return };
     for wrong in [None, Some("version-2/myid"), Some("myid/myid")] {
@@ -41,7 +41,7 @@ fn myid_is_missed_unless_it_is_a_file_next_to_version_2() {
     assert_eq!(warnings(&edited(&directory, &["accepted", "current"], &[])), [""; 0], "standalone");
 }
 
-#[test]
+#[reference::test]
 fn server_255_has_ephemeral_nodes_in_its_log_and_in_its_snapshots() {
     let Some(logged) = operated("server-255-ephemeral-called-ttl") else { return };
     // Another member has the session too, but no `myid` of 255.
@@ -75,7 +75,7 @@ fn server_255_loses_the_nodes_of_a_closed_session_and_is_never_told_to_enable_ex
     }
 }
 
-#[test]
+#[reference::test]
 fn children_that_exceed_the_buffer_are_named_with_the_size_of_the_response() {
     let Some(directory) = operated("too-many-children-not-said") else { return };
     let [warning] = &warnings(&directory)[..] else { panic!("only one node cannot be listed") };

@@ -117,7 +117,7 @@ fn differences(lines: &[String]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs etcd 3.5"]
+#[ignore = "long tier: needs etcd 3.5"]
 fn real_etcd_answers_the_transcripts_like_the_terminal() {
     let names = "replace-member replace-member-wrong wiped-disk lost-quorum lost-quorum-stale-member lost-quorum-old-members \
         restore restore-no-bump restore-one-member nospace nospace-wrong";
@@ -148,7 +148,7 @@ fn real_etcd_answers_the_transcripts_like_the_terminal() {
 }
 
 #[test]
-#[ignore = "needs etcd 3.5"]
+#[ignore = "long tier: needs etcd 3.5"]
 fn real_etcd_serves_after_the_same_unusual_starts() {
     if reference::Etcd::v3_5().is_none() {
         return;
@@ -202,7 +202,7 @@ const LASTING: [&str; 9] = [
 ];
 
 #[test]
-#[ignore = "needs etcd 3.5"]
+#[ignore = "long tier: needs etcd 3.5"]
 fn real_etcdctl_has_the_same_output_errors_and_exit_codes() {
     if reference::Etcd::v3_5().is_none() {
         return;
@@ -225,7 +225,7 @@ fn real_etcdctl_has_the_same_output_errors_and_exit_codes() {
 }
 
 #[test]
-#[ignore = "needs etcd 3.5"]
+#[ignore = "long tier: needs etcd 3.5"]
 fn real_etcd_starts_from_a_simulated_restore_as_from_its_own() {
     if reference::Etcd::v3_5().is_none() {
         return;

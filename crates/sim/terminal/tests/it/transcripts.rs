@@ -142,14 +142,14 @@ fn replay(name: &str, varies: &[&str]) {
     session.finish(name);
 }
 
-#[test]
+#[reference::test]
 fn transcripts_of_member_replacement_match() {
     replay("replace-member", &[]);
     replay("replace-member-wrong", &[]);
     replay("wiped-disk", &[]);
 }
 
-#[test]
+#[reference::test]
 fn transcripts_of_a_lost_quorum_match() {
     replay("lost-quorum", &[]);
     replay("lost-quorum-stale-member", &[]);
@@ -157,7 +157,7 @@ fn transcripts_of_a_lost_quorum_match() {
     replay("lost-quorum-old-members", &["wait $P3"]);
 }
 
-#[test]
+#[reference::test]
 fn transcripts_of_restores_match() {
     // Any of the three endpoints may answer.
     replay("restore", &["--endpoints=$ALL del"]);
@@ -174,7 +174,7 @@ fn transcripts_of_a_full_database_match() {
 }
 
 /// The log lines of 3.6 name other source lines, and are left out.
-#[test]
+#[reference::test]
 fn transcript_of_3_6_matches() {
     let Some(steps) = steps("output-3.6") else { return };
     let mut session = Session::empty_of("3.6.14");
@@ -226,7 +226,7 @@ fn transcript_of_3_6_matches() {
 }
 
 /// That transcript injects its fault with strace, and its other lines are functions. These are their equivalents.
-#[test]
+#[reference::test]
 fn transcripts_of_a_slow_disk_have_the_same_lines_and_metrics() {
     let Some(steps) = steps("slow-disk") else { return };
     let mut session = Session::healthy();

@@ -72,7 +72,7 @@ fn audit_refuses_a_database_that_has_lost_every_leaf() {
     assert_eq!(directory(files).repair(None, 0, Vec::new()).unwrap_err(), RepairError::Empty);
 }
 
-#[test]
+#[reference::test]
 fn audit_refuses_to_drop_writes_that_etcd_would_serve() {
     let Some(folder) = reference::data("reports5") else { return };
     let files =
@@ -86,7 +86,7 @@ fn audit_refuses_to_drop_writes_that_etcd_would_serve() {
     assert!(matches!(&error, RepairError::Worse(keys) if keys.contains("/registry/")), "{error}");
 }
 
-#[test]
+#[reference::test]
 fn audit_names_no_failed_write_beside_an_intact_database() {
     let Some(folder) = corpus::folder() else { return };
     let repaired =

@@ -44,7 +44,7 @@ fn everything(applier: &Applier, revision: i64) -> Vec<KeyValue> {
     applier.range(&Range { key, range_end, revision, ..Range::default() }).unwrap().kvs
 }
 
-#[test]
+#[reference::test]
 fn what_real_servers_applied_is_what_we_apply() {
     let Some(folder) = corpus::folder() else { return };
     for case in CASES {
@@ -67,7 +67,7 @@ fn what_real_servers_applied_is_what_we_apply() {
     }
 }
 
-#[test]
+#[reference::test]
 fn members_and_their_names_come_from_the_log() {
     let Some(folder) = corpus::folder() else { return };
     for case in CASES {

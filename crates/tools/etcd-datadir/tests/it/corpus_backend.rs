@@ -45,7 +45,7 @@ fn as_bare_file(folder: &Path, case: &str) -> DataDir {
     DataDir::from_files([file]).unwrap()
 }
 
-#[test]
+#[reference::test]
 fn a_backend_tells_the_revision_and_hash_of_its_server() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in STOPPED {
@@ -59,7 +59,7 @@ fn a_backend_tells_the_revision_and_hash_of_its_server() {
     }
 }
 
-#[test]
+#[reference::test]
 fn hashes_of_the_past_are_those_of_the_server() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -77,7 +77,7 @@ fn hashes_of_the_past_are_those_of_the_server() {
     assert!(compared > 20, "{compared} hashes compared");
 }
 
-#[test]
+#[reference::test]
 fn snapshot_status_is_that_of_etcdctl() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in STOPPED.into_iter().chain(KILLED) {
@@ -97,7 +97,7 @@ fn snapshot_status_is_that_of_etcdctl() {
     }
 }
 
-#[test]
+#[reference::test]
 fn snapshot_files_are_read_and_their_digest_checked() {
     let Some(folder) = corpus::folder() else { return };
     let names = [
@@ -136,7 +136,7 @@ fn lease_id(line: &str) -> Option<i64> {
     i64::from_str_radix(id, 16).ok()
 }
 
-#[test]
+#[reference::test]
 fn leases_and_alarms_are_those_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in STOPPED.into_iter().chain(KILLED) {
@@ -155,7 +155,7 @@ fn leases_and_alarms_are_those_of_the_dump() {
     assert_eq!(alarms[0].alarm, "NOSPACE");
 }
 
-#[test]
+#[reference::test]
 fn leases_alarms_and_members_are_those_that_the_server_answered() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in STOPPED {
@@ -189,7 +189,7 @@ fn sorted(rows: &Value, by: &str) -> Vec<Value> {
     rows
 }
 
-#[test]
+#[reference::test]
 fn keys_of_the_backend_are_those_that_the_server_served() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in STOPPED {
@@ -230,7 +230,7 @@ fn dump_line(key: &[u8], value: &bytes::Bytes) -> Option<String> {
     ))
 }
 
-#[test]
+#[reference::test]
 fn every_revision_is_that_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -264,7 +264,7 @@ fn damaged(folder: &Path, case: &str) -> Inspection {
     ours
 }
 
-#[test]
+#[reference::test]
 fn damage_is_told_and_what_it_hides_is_not_read() {
     let Some(folder) = corpus::folder() else { return };
     for case in ["E11_db_meta0_bitflip", "E12_db_meta1_bitflip", "E14_db_newer_meta_zero"] {

@@ -23,7 +23,7 @@ fn stat(text: &str, label: &str) -> u64 {
     number.split(' ').next().unwrap().parse().unwrap()
 }
 
-#[test]
+#[reference::test]
 fn whole_files_have_no_problem_and_the_statistics_of_bbolt() {
     let Some(folder) = corpus::folder() else { return };
     for (case, truth) in corpus::UNDAMAGED {
@@ -54,7 +54,7 @@ fn whole_files_have_no_problem_and_the_statistics_of_bbolt() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_cursor_gives_the_same_keys_both_ways_and_finds_each() {
     let Some(folder) = corpus::folder() else { return };
     for (case, _) in corpus::UNDAMAGED {
@@ -96,7 +96,7 @@ fn describe(bucket: &Bucket<'_>, path: &str, lines: &mut Vec<String>) {
     }
 }
 
-#[test]
+#[reference::test]
 fn page_sizes_nested_buckets_and_both_freelists_are_read() {
     let Some(folder) = corpus::folder() else { return };
     for (case, page_bytes) in [("I_bbolt_bigfreelist", 4096), ("I_bbolt_ps16k", 16384)] {
@@ -128,7 +128,7 @@ fn first_problem(folder: &Path, case: &str) -> Problem {
     backend(folder, case).check().problems.into_iter().next().unwrap_or_else(|| panic!("{case}"))
 }
 
-#[test]
+#[reference::test]
 fn damage_is_told_with_page_and_offset() {
     let Some(folder) = corpus::folder() else { return };
     let both = corpus::files(&folder, "E13_db_both_meta");
@@ -165,7 +165,7 @@ fn damage_is_told_with_page_and_offset() {
     assert_eq!(backend(&folder, "E16_db_silent_value_bitflip").check().problems, [], "no checksum");
 }
 
-#[test]
+#[reference::test]
 fn snapshot_files_are_whole() {
     let Some(folder) = corpus::folder() else { return };
     for name in ["D_A1_snapshot.db", "D_B1_snapshot.db", "G1_v351_snapshot.db"] {

@@ -7,7 +7,7 @@ use crate::fixtures::listed;
 use crate::machine::directory;
 use crate::releases::verify;
 
-#[test]
+#[reference::test]
 fn current_releases_start_and_serve_as_predicted() {
     let Some(root) = reference::data("corpus/current") else { return };
     let common = ["clean", "compacted", "killed", "upgraded"];

@@ -81,7 +81,7 @@ fn value(piece: &Piece, name: &str) -> u64 {
 }
 
 /// Read off the bytes by hand.
-#[test]
+#[reference::test]
 fn fields_of_one_directory_are_those_of_the_worked_example() {
     let Some(folder) = corpus::folder() else { return };
     let directory = corpus::open(&folder, "A1_single");
@@ -127,7 +127,7 @@ fn fields_of_one_directory_are_those_of_the_worked_example() {
     assert_eq!(value(&snap, "data.metadata.conf_state.voters"), 0xd16_db4c_b96b_4372);
 }
 
-#[test]
+#[reference::test]
 fn damaged_files_have_fields_within_their_bytes_and_wrong_checksums_are_told() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::verdicts(&folder);

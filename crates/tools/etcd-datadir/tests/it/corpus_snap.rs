@@ -59,7 +59,7 @@ fn snapshots(folder: &Path, case: &str) -> Vec<(SnapName, Bytes)> {
     directory.files().iter().filter_map(snap).collect()
 }
 
-#[test]
+#[reference::test]
 fn a_boot_picks_the_snapshot_that_the_real_server_picked() {
     let Some(folder) = corpus::folder() else { return };
     for case in CASES {
@@ -77,7 +77,7 @@ fn a_boot_picks_the_snapshot_that_the_real_server_picked() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_boot_puts_aside_the_files_that_the_real_server_put_aside() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::json(&folder, "E_verdicts.json");
@@ -112,7 +112,7 @@ fn a_boot_puts_aside_the_files_that_the_real_server_put_aside() {
     }
 }
 
-#[test]
+#[reference::test]
 fn what_we_write_of_a_real_snapshot_reads_the_same() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -146,7 +146,7 @@ fn applied(directory: &DataDir, index: u64) -> Cluster {
     applier.cluster().clone()
 }
 
-#[test]
+#[reference::test]
 fn the_tree_that_we_build_from_the_log_is_the_one_that_the_real_server_wrote() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -170,7 +170,7 @@ fn the_tree_that_we_build_from_the_log_is_the_one_that_the_real_server_wrote() {
     assert!(compared > 8, "{compared} trees compared");
 }
 
-#[test]
+#[reference::test]
 fn as_released_the_log_brings_back_what_raft_took_back() {
     let Some(folder) = corpus::folder() else { return };
     let directory = corpus::open(&folder, "J_22442_resurrected");

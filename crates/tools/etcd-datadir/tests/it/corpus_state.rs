@@ -70,7 +70,7 @@ fn check_keys(case: &str, ours: &State, truth: &Value) {
     }
 }
 
-#[test]
+#[reference::test]
 fn the_keys_are_those_that_the_server_answered() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in CASES {
@@ -78,7 +78,7 @@ fn the_keys_are_those_that_the_server_answered() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_file_has_the_keys_that_the_server_answered() {
     let Some(folder) = corpus::folder() else { return };
     for (file, name) in [
@@ -91,7 +91,7 @@ fn a_snapshot_file_has_the_keys_that_the_server_answered() {
     }
 }
 
-#[test]
+#[reference::test]
 fn the_hashes_are_those_of_endpoint_hashkv() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -108,7 +108,7 @@ fn the_hashes_are_those_of_endpoint_hashkv() {
     assert!(compared > 40, "{compared} hashes compared");
 }
 
-#[test]
+#[reference::test]
 fn damaged_directories_that_a_server_boots_hold_what_it_then_served() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::json(&folder, "E_verdicts.json");
@@ -127,7 +127,7 @@ fn damaged_directories_that_a_server_boots_hold_what_it_then_served() {
     assert!(compared > 10, "{compared} directories compared");
 }
 
-#[test]
+#[reference::test]
 fn a_backend_that_cannot_be_read_is_an_error_with_its_place() {
     let Some(folder) = corpus::folder() else { return };
     for (case, place) in [
@@ -142,7 +142,7 @@ fn a_backend_that_cannot_be_read_is_an_error_with_its_place() {
     }
 }
 
-#[test]
+#[reference::test]
 fn what_the_log_adds_is_counted() {
     let Some(folder) = corpus::folder() else { return };
     let killed = state(&folder, "B2_kill9");
@@ -156,7 +156,7 @@ fn what_the_log_adds_is_counted() {
 }
 
 /// The killed member's backend is one entry ahead of the commit index in its WAL.
-#[test]
+#[reference::test]
 fn a_backend_ahead_of_the_commit_index_has_its_compacted_revisions_too() {
     let Some(folder) = corpus::folder() else { return };
     let at = |case: &str, revision: i64| {
@@ -171,7 +171,7 @@ fn a_backend_ahead_of_the_commit_index_has_its_compacted_revisions_too() {
     }
 }
 
-#[test]
+#[reference::test]
 fn entries_that_raft_took_back_do_not_return() {
     let Some(folder) = corpus::folder() else { return };
     // Real servers up to 3.6 serve `ghost/*` from it: issue 22442.

@@ -57,7 +57,7 @@ fn names(value: &Value, parent: &str, found: &mut BTreeSet<String>) {
 
 /// Every field name in the truth files must appear in the source of a test that compares it, or in the list above with
 /// the reason for skipping it.
-#[test]
+#[reference::test]
 fn no_field_of_the_truth_is_passed_over() {
     let Some(folder) = corpus::folder() else { return };
     let mut found = BTreeSet::new();
@@ -115,7 +115,7 @@ fn check_header(case: &str, ours: &Inspection, header: &Value, is_own: bool) {
     }
 }
 
-#[test]
+#[reference::test]
 fn members_and_their_urls_are_those_that_the_server_listed() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in stopped() {
@@ -142,7 +142,7 @@ fn members_and_their_urls_are_those_that_the_server_listed() {
     }
 }
 
-#[test]
+#[reference::test]
 fn leases_have_the_keys_that_the_server_told() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -176,7 +176,7 @@ fn leases_have_the_keys_that_the_server_told() {
     assert!(compared > 20, "{compared} keys with leases");
 }
 
-#[test]
+#[reference::test]
 fn the_status_is_that_of_the_endpoint() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in stopped() {
@@ -208,7 +208,7 @@ fn the_status_is_that_of_the_endpoint() {
     }
 }
 
-#[test]
+#[reference::test]
 fn what_is_refused_is_refused_in_the_servers_words() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -237,7 +237,7 @@ fn what_is_refused_is_refused_in_the_servers_words() {
     assert_eq!(theirs["alarm"], 1, "NOSPACE by its number");
 }
 
-#[test]
+#[reference::test]
 fn a_restart_serves_what_the_server_served_again() {
     let Some(folder) = corpus::folder() else { return };
     for case in ["A7_compact_on_tombstone", "A8_compact_head_delete"] {
@@ -253,7 +253,7 @@ fn a_restart_serves_what_the_server_served_again() {
     assert_eq!(truth["watch_from_compact_rev"], truth["events"]);
 }
 
-#[test]
+#[reference::test]
 fn every_write_that_was_acknowledged_before_the_kill_is_there() {
     let Some(folder) = corpus::folder() else { return };
     for case in ["B2_kill9", "B3_torn"] {
@@ -271,7 +271,7 @@ fn every_write_that_was_acknowledged_before_the_kill_is_there() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_torn_tail_lies_where_the_maker_tore_it() {
     let Some(folder) = corpus::folder() else { return };
     let truth = corpus::truth(&folder, "B3_torn");
@@ -305,7 +305,7 @@ fn a_torn_tail_lies_where_the_maker_tore_it() {
     }
 }
 
-#[test]
+#[reference::test]
 fn members_of_a_cluster_hash_alike_and_one_of_them_led() {
     let Some(folder) = corpus::folder() else { return };
     let truth = corpus::truth(&folder, "C_cluster");
@@ -361,7 +361,7 @@ fn saved(node: &Value, nodes: &mut V2Nodes) {
 
 /// Keys of the v2 API are read from snapshots and written back; requests that came later are not
 /// carried out (their loss is listed). So all that was not changed since the snapshot is the same.
-#[test]
+#[reference::test]
 fn v2_keys_that_the_server_told_are_those_of_the_snapshot_unless_they_changed_later() {
     let Some(folder) = corpus::folder() else { return };
     let truth = corpus::truth(&folder, "A5_v2store");
@@ -385,7 +385,7 @@ fn v2_keys_that_the_server_told_are_those_of_the_snapshot_unless_they_changed_la
     assert!(compared > 5, "{compared} of {} nodes were as old as the snapshot", theirs.len());
 }
 
-#[test]
+#[reference::test]
 fn an_export_keeps_the_keys_of_the_second_api_and_lists_what_it_leaves_out() {
     let Some(folder) = corpus::folder() else { return };
     let users = |files: &[DataFile]| {
@@ -435,7 +435,7 @@ fn quoted(bytes: &[u8]) -> String {
     bytes.iter().map(escape).collect()
 }
 
-#[test]
+#[reference::test]
 fn every_bucket_is_that_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in corpus::UNDAMAGED {
@@ -516,7 +516,7 @@ fn check_head(case: &str, directory: &DataDir, dump: &Value) {
     }
 }
 
-#[test]
+#[reference::test]
 fn users_and_roles_are_those_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in corpus::UNDAMAGED {
@@ -564,7 +564,7 @@ fn dumped_entries(text: &str) -> Vec<(u64, u64, String)> {
     lines.take_while(|line| !is_cut(line)).filter_map(entry).collect()
 }
 
-#[test]
+#[reference::test]
 fn entries_of_the_log_are_those_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     let mut compared = 0;
@@ -593,7 +593,7 @@ fn entries_of_the_log_are_those_of_the_dump() {
     assert!(compared > 1000, "{compared} entries");
 }
 
-#[test]
+#[reference::test]
 fn what_came_back_in_real_servers_is_told_beforehand() {
     let Some(folder) = corpus::folder() else { return };
     let truth = corpus::truth(&folder, "J_22442_resurrected");
@@ -612,7 +612,7 @@ fn what_came_back_in_real_servers_is_told_beforehand() {
     assert_eq!(directory.inspect().wal.unwrap().last_index, 5, "ours does not");
 }
 
-#[test]
+#[reference::test]
 fn sizes_and_checks_of_snapshots_and_damaged_files_are_the_tools() {
     let Some(folder) = corpus::folder() else { return };
     let truth = corpus::truth(&folder, "A1_single");

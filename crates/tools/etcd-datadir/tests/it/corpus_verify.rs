@@ -76,7 +76,7 @@ fn message_of(case: &Value) -> String {
     words.trim_start_matches("panic: ").to_string()
 }
 
-#[test]
+#[reference::test]
 fn every_damaged_directory_gets_the_real_verdict() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::json(&folder, "E_verdicts.json");
@@ -130,7 +130,7 @@ fn every_damaged_place_is_named() {
     assert_eq!(described, 10, "of so many damages the description names record or page");
 }
 
-#[test]
+#[reference::test]
 fn undamaged_directories_and_files_are_clean() {
     let Some(folder) = corpus::folder() else { return };
     let clean = |case: &str, found: &Verification| {
@@ -163,7 +163,7 @@ fn undamaged_directories_and_files_are_clean() {
     }
 }
 
-#[test]
+#[reference::test]
 fn what_a_hole_in_the_last_segment_costs_is_listed() {
     let Some(folder) = corpus::folder() else { return };
     let found = corpus::open(&folder, "E29_wal_midfile_zero_hole").verify(Some(release("3.4.23")));
@@ -174,7 +174,7 @@ fn what_a_hole_in_the_last_segment_costs_is_listed() {
     assert!(hole.follows.as_ref().unwrap().records > 12, "{hole:?}");
 }
 
-#[test]
+#[reference::test]
 fn what_broken_key_order_hides_is_listed() {
     let Some(folder) = corpus::folder() else { return };
     let directory = corpus::open(&folder, "E32_db_key_order");
@@ -185,7 +185,7 @@ fn what_broken_key_order_hides_is_listed() {
     assert_eq!(directory.verify(Some(release("3.4.34"))).verdict, Verdict::Refuses);
 }
 
-#[test]
+#[reference::test]
 fn entries_that_come_back_are_told() {
     let Some(folder) = corpus::folder() else { return };
     let found = corpus::open(&folder, "J_22442_resurrected").verify(Some(release("3.4.23")));
@@ -194,7 +194,7 @@ fn entries_that_come_back_are_told() {
     assert_eq!(ghosts.count(), 5, "{:#?}", found.lost);
 }
 
-#[test]
+#[reference::test]
 fn rules_of_releases_decide() {
     let Some(folder) = corpus::folder() else { return };
     let verdict = |case: &str, version: &str| {
@@ -220,7 +220,7 @@ fn rules_of_releases_decide() {
     assert!(reason.contains("Page expected to be: 10, but self identifies as 0"), "{reason}");
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_file_with_another_digest_is_refused() {
     let Some(folder) = corpus::folder() else { return };
     let mut files = corpus::one_file(&folder, "D_A1_snapshot.db");
@@ -233,7 +233,7 @@ fn a_snapshot_file_with_another_digest_is_refused() {
     assert_eq!(found.damage[0].kind, DamageKind::Digest, "{:?}", found.damage);
 }
 
-#[test]
+#[reference::test]
 fn keys_of_a_snapshot_file_with_another_digest_are_told_only_once_it_is_repaired() {
     let Some(folder) = corpus::folder() else { return };
     let original = corpus::one_file(&folder, "D_A1_snapshot.db").remove(0);
@@ -253,7 +253,7 @@ fn keys_of_a_snapshot_file_with_another_digest_are_told_only_once_it_is_repaired
     assert_eq!(repaired.state().unwrap().hash_kv(0), right, "and all is there");
 }
 
-#[test]
+#[reference::test]
 fn every_damaged_directory_is_repaired_with_all_that_can_be_read() {
     let Some(folder) = corpus::folder() else { return };
     for (case, truth) in corpus::json(&folder, "E_verdicts.json").as_object().unwrap() {
@@ -271,7 +271,7 @@ fn every_damaged_directory_is_repaired_with_all_that_can_be_read() {
     }
 }
 
-#[test]
+#[reference::test]
 fn repairing_drops_entries_that_raft_took_back() {
     let Some(folder) = corpus::folder() else { return };
     let directory = corpus::open(&folder, "J_22442_resurrected");
@@ -351,7 +351,7 @@ fn with_entry(files: &[DataFile], request: &InternalRaftRequest) -> Vec<DataFile
     changed(files, &last.file, |bytes| bytes[end..end + added.len()].copy_from_slice(&added))
 }
 
-#[test]
+#[reference::test]
 fn a_damaged_role_stops_a_server_whose_log_lists_the_roles() {
     let Some(folder) = corpus::folder() else { return };
     let row = b"\x0a\x06r1-dev\x12";
@@ -369,7 +369,7 @@ fn a_damaged_role_stops_a_server_whose_log_lists_the_roles() {
     assert_eq!((found.verdict, &found.reason[..]), (Verdict::Refuses, words));
 }
 
-#[test]
+#[reference::test]
 fn a_password_that_is_not_the_logs_is_told() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
@@ -388,7 +388,7 @@ fn a_password_that_is_not_the_logs_is_told() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_directory_whose_log_names_no_member_is_repaired_as_a_new_cluster() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
@@ -406,7 +406,7 @@ fn a_directory_whose_log_names_no_member_is_repaired_as_a_new_cluster() {
     }
 }
 
-#[test]
+#[reference::test]
 fn without_a_backend_the_log_is_repaired_up_to_what_cannot_be_read() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "E01_wal_bitflip_mid");
@@ -425,7 +425,7 @@ fn without_a_backend_the_log_is_repaired_up_to_what_cannot_be_read() {
     );
 }
 
-#[test]
+#[reference::test]
 fn a_flipped_bit_of_the_log_is_turned_back_and_nothing_is_lost() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "E01_wal_bitflip_mid");
@@ -439,7 +439,7 @@ fn a_flipped_bit_of_the_log_is_turned_back_and_nothing_is_lost() {
     assert!(log(&repaired.files) == log(whole.files()), "the log is as it was, byte for byte");
 }
 
-#[test]
+#[reference::test]
 fn a_database_without_its_root_is_repaired_with_all_revisions_that_lie_in_it() {
     let Some(folder) = corpus::folder() else { return };
     let file = |bytes: Vec<u8>| DataDir::from_files([DataFile::new("x.db", bytes, 0)]).unwrap();
@@ -469,7 +469,7 @@ fn u64_at(bytes: &[u8], at: usize) -> u64 {
 
 /// A bit in the number to which history was compacted sets the revision itself on: nothing in the file
 /// tells, and the log does.
-#[test]
+#[reference::test]
 fn a_compact_revision_above_all_revisions_is_found_beside_the_log() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
@@ -490,7 +490,7 @@ fn a_compact_revision_above_all_revisions_is_found_beside_the_log() {
     assert_eq!(directory.repair(None, 0, Vec::new()).unwrap().served, Some(164));
 }
 
-#[test]
+#[reference::test]
 fn a_backend_of_another_cluster_is_left_for_what_the_log_says() {
     let Some(folder) = corpus::folder() else { return };
     let mut files = corpus::files(&folder, "A1_single");
@@ -511,7 +511,7 @@ fn a_backend_of_another_cluster_is_left_for_what_the_log_says() {
     assert_eq!(own(&repaired.files).state().unwrap().hash_kv(0).unwrap().hash, hash.hash);
 }
 
-#[test]
+#[reference::test]
 fn an_export_lists_what_a_server_would_lose_or_read_wrongly() {
     let Some(folder) = corpus::folder() else { return };
     let discarded = |case: &str| {

@@ -140,7 +140,7 @@ fn check_summary(case: &str, directory: &DataDir, dump: &Dump) {
     assert_eq!(wal.snapshot.map_or(0, |snapshot| snapshot.index), dump.snapshot.1, "{case}");
 }
 
-#[test]
+#[reference::test]
 fn every_undamaged_log_is_read_as_etcd_dump_logs_reads_it() {
     let Some(folder) = corpus::folder() else { return };
     for (case, truth) in corpus::UNDAMAGED {
@@ -148,7 +148,7 @@ fn every_undamaged_log_is_read_as_etcd_dump_logs_reads_it() {
     }
 }
 
-#[test]
+#[reference::test]
 fn members_are_those_that_the_cluster_lists() {
     let Some(folder) = corpus::folder() else { return };
     for (case, truth) in corpus::UNDAMAGED {
@@ -214,7 +214,7 @@ fn rewrite(segments: &[Segment]) -> Vec<Vec<u8>> {
     written
 }
 
-#[test]
+#[reference::test]
 fn writing_the_records_again_gives_identical_bytes() {
     let Some(folder) = corpus::folder() else { return };
     for (case, _) in corpus::UNDAMAGED {
@@ -229,7 +229,7 @@ fn writing_the_records_again_gives_identical_bytes() {
     }
 }
 
-#[test]
+#[reference::test]
 fn raft_entries_are_encoded_as_etcd_wrote_them() {
     let Some(folder) = corpus::folder() else { return };
     let directory = corpus::open(&folder, "A5_v2store");
@@ -246,7 +246,7 @@ fn raft_entries_are_encoded_as_etcd_wrote_them() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_torn_log_ends_where_etcd_ends() {
     let Some(folder) = corpus::folder() else { return };
     let truth = corpus::truth(&folder, "B3_torn");
@@ -261,7 +261,7 @@ fn a_torn_log_ends_where_etcd_ends() {
     assert!(directory.inspect().wal.unwrap().torn);
 }
 
-#[test]
+#[reference::test]
 fn truncated_entries_do_not_come_back() {
     let Some(folder) = corpus::folder() else { return };
     let directory = corpus::open(&folder, "J_22442_resurrected");
@@ -312,7 +312,7 @@ fn judge(directory: &DataDir) -> Verdict {
     }
 }
 
-#[test]
+#[reference::test]
 fn damaged_logs_meet_the_verdict_of_the_real_server() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::json(&folder, "E_verdicts.json");
@@ -369,7 +369,7 @@ fn check_verdict(truth: &serde_json::Value, verdict: &Verdict, case: &str) {
     assert_eq!(key_log.contains("repaired WAL"), repairs, "{case}");
 }
 
-#[test]
+#[reference::test]
 fn records_behind_a_hole_are_shown() {
     let Some(folder) = corpus::folder() else { return };
     let case = "E06_wal_zero_frame_mid";

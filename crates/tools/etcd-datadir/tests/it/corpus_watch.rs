@@ -54,7 +54,7 @@ fn compare(folder: &Path, case: &str, truth: &str) -> usize {
     ours.len()
 }
 
-#[test]
+#[reference::test]
 fn a_watch_over_a_restored_store_tells_what_the_real_one_told() {
     let Some(folder) = corpus::folder() else { return };
     // These two were left behind while the cluster went on.

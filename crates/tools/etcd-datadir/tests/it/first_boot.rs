@@ -45,7 +45,7 @@ const SEGMENT: &str = "member/wal/0000000000000000-0000000000000000.wal";
 /// ones write its vote first.
 const SAME_BYTES: usize = 0xe8;
 
-#[test]
+#[reference::test]
 fn a_new_log_begins_with_the_bytes_of_a_real_one() {
     let Some(folder) = corpus::folder() else { return };
     let (mut server, mut disk) = (Server::new(config(), 1), Disk::new(1 << 30));
@@ -58,7 +58,7 @@ fn a_new_log_begins_with_the_bytes_of_a_real_one() {
     assert_eq!(disk.len(file), theirs.len(), "and is preallocated alike");
 }
 
-#[test]
+#[reference::test]
 fn a_server_publishes_what_a_real_one_publishes() {
     let Some(folder) = corpus::folder() else { return };
     let (mut server, mut disk) = (Server::new(config(), 1), Disk::new(1 << 30));

@@ -102,7 +102,7 @@ fn walk(bucket: &Bucket<'_>, depth: usize) -> Result<usize, bolt::Problem> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 2000, ..ProptestConfig::default() })]
 
-    #[test]
+    #[reference::test]
     fn damaged_backends_are_read_to_an_end(
         case in 0..4usize,
         damages in prop::collection::vec(damage(), 1..6),

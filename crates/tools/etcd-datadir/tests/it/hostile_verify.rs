@@ -51,7 +51,7 @@ fn files(folder: &std::path::Path) -> Vec<DataFile> {
     corpus::files(folder, CASE)
 }
 
-#[test]
+#[reference::test]
 fn truncated_files_give_a_verdict() {
     let Some(folder) = corpus::folder() else { return };
     let files = files(&folder);
@@ -71,7 +71,7 @@ fn truncated_files_give_a_verdict() {
     }
 }
 
-#[test]
+#[reference::test]
 fn flipped_bits_give_a_verdict_and_no_record_changes_unseen() {
     let Some(folder) = corpus::folder() else { return };
     let files = files(&folder);
@@ -98,7 +98,7 @@ fn flipped_bits_give_a_verdict_and_no_record_changes_unseen() {
     }
 }
 
-#[test]
+#[reference::test]
 fn every_missing_file_gives_a_verdict() {
     let Some(folder) = corpus::folder() else { return };
     for case in ["A3_smallseg", "B1_lowsnap", "C_alpha", "G1_v351_single", CASE] {
@@ -120,7 +120,7 @@ fn every_missing_file_gives_a_verdict() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_missing_last_segment_is_told_by_the_backend() {
     let Some(folder) = corpus::folder() else { return };
     let mut files = corpus::files(&folder, "A3_smallseg");

@@ -75,7 +75,7 @@ fn cases(folder: &std::path::Path) -> Vec<String> {
     all.step_by(reference::by_tier(5, 1)).collect()
 }
 
-#[test]
+#[reference::test]
 fn a_paged_database_says_what_the_same_bytes_in_memory_say() {
     let Some(folder) = corpus::folder() else { return };
     for case in cases(&folder) {
@@ -94,7 +94,7 @@ fn a_paged_database_says_what_the_same_bytes_in_memory_say() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_paged_log_gets_the_verdict_of_the_same_bytes_in_memory() {
     let Some(folder) = corpus::folder() else { return };
     let in_pieces = |file: &DataFile| {
@@ -144,7 +144,7 @@ fn a_paged_database_is_exported_and_repaired_as_the_same_bytes_in_memory_are() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_listing_says_what_the_whole_state_says_page_by_page_and_key_by_key() {
     let Some(folder) = corpus::folder() else { return };
     for (case, _) in corpus::UNDAMAGED {
@@ -170,7 +170,7 @@ fn a_listing_says_what_the_whole_state_says_page_by_page_and_key_by_key() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_disk_that_fails_on_the_way_is_an_error_that_names_file_and_reason() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
@@ -196,7 +196,7 @@ fn a_disk_that_fails_on_the_way_is_an_error_that_names_file_and_reason() {
 }
 
 /// If a file changes while it is read, the only guarantee is that the reader finishes with a result or an error.
-#[test]
+#[reference::test]
 fn a_file_that_changes_while_it_is_read_ends_in_an_answer() {
     let Some(folder) = corpus::folder() else { return };
     for (case, _) in [("A1_single", ""), ("B1_lowsnap", ""), ("C_alpha", "")] {

@@ -30,7 +30,7 @@ fn with_backup() -> Option<DataDir> {
     Some(directory(others.into_iter().filter(|file| file.path != DB).chain([backup]).collect()))
 }
 
-#[test]
+#[reference::test]
 fn power_failure_old_pages_are_found_and_every_key_is_restored() {
     for (name, keys, revision, right) in [
         ("old-root-page", 96, 635, Some(2_596_361_313)),
@@ -54,7 +54,7 @@ fn power_failure_old_pages_are_found_and_every_key_is_restored() {
     }
 }
 
-#[test]
+#[reference::test]
 fn power_failure_rows_ahead_of_an_old_root_page_need_no_intact_commit() {
     let Some(input) = input("old-root-page-harmless") else { return };
     let input = directory(without_earlier_commits(input.files().to_vec()));
@@ -64,7 +64,7 @@ fn power_failure_rows_ahead_of_an_old_root_page_need_no_intact_commit() {
     assert_eq!(repaired.discarded, [""; 0]);
 }
 
-#[test]
+#[reference::test]
 fn power_failure_keys_are_salvaged_after_etcd_has_overwritten_both_meta_pages() {
     let Some(restarted) = input("old-root-page-restarted") else { return };
     let right = listed(&repaired(&input("old-root-page").unwrap()).1, 0);
@@ -74,7 +74,7 @@ fn power_failure_keys_are_salvaged_after_etcd_has_overwritten_both_meta_pages() 
     assert_eq!(values(listed(&repaired(&restarted).1, 0)), values(right));
 }
 
-#[test]
+#[reference::test]
 fn power_failure_compacted_keys_come_back_from_an_incomplete_wal() {
     let Some(input) = input("zeroed-page") else { return };
     let (repaired, output) = repaired(&input);
@@ -82,7 +82,7 @@ fn power_failure_compacted_keys_come_back_from_an_incomplete_wal() {
     assert_eq!(repaired.discarded, [""; 0]);
 }
 
-#[test]
+#[reference::test]
 fn power_failure_a_truncated_database_gets_every_value_that_the_wal_has() {
     let Some(input) = input("truncated-database") else { return };
     let right = listed(&repaired(&with_backup().unwrap()).1, 0);
@@ -95,7 +95,7 @@ fn power_failure_a_truncated_database_gets_every_value_that_the_wal_has() {
     assert_eq!((kept.len(), wrong), (95, Vec::new()));
 }
 
-#[test]
+#[reference::test]
 fn power_failure_an_empty_result_is_refused_and_a_backup_gets_the_later_writes() {
     let Some(input) = input("database-deleted") else { return };
     let without_file =
@@ -118,7 +118,7 @@ fn power_failure_an_empty_result_is_refused_and_a_backup_gets_the_later_writes()
     assert!(!repaired.warnings.concat().contains("incomplete database"), "{:?}", repaired.warnings);
 }
 
-#[test]
+#[reference::test]
 fn power_failure_the_best_member_has_lost_the_fewest_keys_in_any_order() {
     let Some(folder) = reference::data("reports5") else { return };
     let files = corpus::files(&folder, "three-members");
@@ -135,7 +135,7 @@ fn power_failure_the_best_member_has_lost_the_fewest_keys_in_any_order() {
     assert_eq!([best(&[&a, &b]), best(&[&b, &a])], [Some(0), Some(1)]);
 }
 
-#[test]
+#[reference::test]
 fn power_failure_a_segment_that_etcd_has_cut_can_be_put_back() {
     let Some(input) = input("wal-cut-by-etcd") else { return };
     assert!(input.verify(None).warnings.concat().contains("replace the segment in the copy"));
@@ -145,7 +145,7 @@ fn power_failure_a_segment_that_etcd_has_cut_can_be_put_back() {
     assert_eq!(repaired(&directory(files)).0.served, Some(422));
 }
 
-#[test]
+#[reference::test]
 fn power_failure_leftovers_that_a_server_removes_are_only_warnings() {
     let Some(input) = input("leftovers") else { return };
     let journal = DataFile::new("member/snap/db.quorarium-patch", "x", 1);

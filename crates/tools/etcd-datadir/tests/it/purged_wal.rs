@@ -130,7 +130,7 @@ fn purged_wal_only_names_a_key_if_the_evidence_is_ambiguous() {
     }
 }
 
-#[test]
+#[reference::test]
 fn purged_wal_of_a_kubernetes_member_restores_a_config_map() {
     let Some(folder) = reference::data("reports3") else { return };
     let archive = std::fs::read(folder.join("deleted-object-only-in-the-log.tar.gz")).unwrap();

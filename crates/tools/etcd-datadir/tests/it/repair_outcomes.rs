@@ -12,7 +12,7 @@ fn repaired(source: &DataDir) -> DataDir {
     directory(source.repair(None, 0, Vec::new()).unwrap().files)
 }
 
-#[test]
+#[reference::test]
 fn advice_names_no_release_that_would_cut_the_wal() {
     let Some(folder) = corpus::folder() else { return };
     let source = corpus::open(&folder, "E07_wal_huge_len");
@@ -93,7 +93,7 @@ fn broken_copy_with_entries_after_a_hole_is_named() {
     }
 }
 
-#[test]
+#[reference::test]
 fn repair_of_a_lost_page_of_a_kubernetes_member_is_accepted_by_verify() {
     let Some(folder) = reference::data("reports4") else { return };
     let source = corpus::open(&folder, "zeroed-page");

@@ -25,7 +25,7 @@ fn hash(directory: &DataDir) -> (i64, u32) {
     (state.store().revision(), state.hash_kv(0).unwrap().hash)
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_restored_next_to_the_log_of_before_is_reported_and_brings_nothing_back() {
     let Some(directory) = reported("restored-beside-old-log-called-clean") else { return };
     assert_eq!(hash(&directory), (6, 232_946_175), "the log alone: `web` stays deleted");
@@ -44,7 +44,7 @@ fn a_snapshot_restored_next_to_the_log_of_before_is_reported_and_brings_nothing_
     assert!(new.verify(None).is_clean(), "{:#?}", new.verify(None));
 }
 
-#[test]
+#[reference::test]
 fn a_directory_of_etcd_2_is_healthy_and_keeps_its_writes() {
     let Some(directory) = reported("etcd2-directory-called-damaged") else { return };
     let found = directory.verify(None);
@@ -61,7 +61,7 @@ fn a_directory_of_etcd_2_is_healthy_and_keeps_its_writes() {
     assert!(remedy(&found).contains("etcdctl migrate"), "{found:#?}");
 }
 
-#[test]
+#[reference::test]
 fn a_damaged_log_of_etcd_2_is_cut_and_keeps_what_precedes_the_damage() {
     let Some(directory) = reported("etcd2-directory-called-damaged") else { return };
     // More than one bit of the ninth write.
@@ -74,7 +74,7 @@ fn a_damaged_log_of_etcd_2_is_cut_and_keeps_what_precedes_the_damage() {
     assert_eq!((last, new.verify(None).verdict), (Some(17), Verdict::Boots));
 }
 
-#[test]
+#[reference::test]
 fn a_database_ahead_of_the_log_keeps_clients_of_3_6_waiting() {
     let Some(directory) = reported("index-ahead-36-serves-nobody") else { return };
     let found = verify(&directory, "3.6.5");
@@ -92,7 +92,7 @@ fn a_database_ahead_of_the_log_keeps_clients_of_3_6_waiting() {
     assert!(!verify(&new, "3.6.5").reason.contains("Clients get no"));
 }
 
-#[test]
+#[reference::test]
 fn a_log_without_its_snapshots_is_repaired_and_not_given_to_another_release() {
     let Some(directory) = reported("snapshots-deleted-advice-is-37") else { return };
     for (as_release, words) in [
@@ -108,14 +108,14 @@ fn a_log_without_its_snapshots_is_repaired_and_not_given_to_another_release() {
     assert_eq!(hash(&new), (63, 1_872_230_139), "as 3.5.30 had it before");
 }
 
-#[test]
+#[reference::test]
 fn a_snapshot_file_with_an_alarm_comes_with_a_warning() {
     let Some(snapshot) = reported("snapshot-with-an-alarm.db") else { return };
     let found = snapshot.verify(None);
     assert!(found.warnings[0].starts_with("alarm NOSPACE"), "{found:#?}");
 }
 
-#[test]
+#[reference::test]
 fn keys_of_api_2_are_to_be_removed_before_3_6() {
     let Some(directory) = reported("keys-of-api2-advice-in-a-circle") else { return };
     let found = verify(&directory, "3.6.5");
@@ -128,7 +128,7 @@ fn keys_of_api_2_are_to_be_removed_before_3_6() {
     assert!(found.warnings[0].starts_with("found v2 keys (/app)"), "{found:#?}");
 }
 
-#[test]
+#[reference::test]
 fn a_repair_for_3_6_lists_the_keys_of_api_2_as_lost() {
     for (name, keys) in [
         (
@@ -150,7 +150,7 @@ fn a_repair_for_3_6_lists_the_keys_of_api_2_as_lost() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_log_in_a_folder_of_its_own_is_found() {
     let Some(directory) = reported("log-on-its-own-volume-called-missing") else { return };
     let found = directory.verify(None);
@@ -175,7 +175,7 @@ fn a_log_in_a_folder_of_its_own_is_found() {
     assert!(found.segments().is_empty(), "the database does not list its member");
 }
 
-#[test]
+#[reference::test]
 fn a_removal_after_the_snapshot_stops_3_5_0_alone() {
     let Some(directory) = reported("removal-behind-snapshot-stops-350") else { return };
     let found = verify(&directory, "3.5.0");
@@ -188,7 +188,7 @@ fn a_removal_after_the_snapshot_stops_3_5_0_alone() {
     }
 }
 
-#[test]
+#[reference::test]
 fn a_release_that_is_too_old_or_skips_one_is_reported() {
     let Some(directory) = reported("snapshots-deleted-advice-is-37") else { return };
     let found = verify(&directory, "3.4.23");

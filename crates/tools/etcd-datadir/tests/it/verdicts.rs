@@ -32,7 +32,7 @@ fn verdict_of_verify(input: &DataDir) -> String {
     found.proof.unwrap().line().to_string()
 }
 
-#[test]
+#[reference::test]
 fn verdicts_prove_only_what_real_etcd_had() {
     let Some(folder) = reference::data("reports6") else { return };
     let expected =
@@ -57,7 +57,7 @@ fn verdicts_prove_only_what_real_etcd_had() {
     assert_eq!(proved, ["copy-with-complete-wal"]);
 }
 
-#[test]
+#[reference::test]
 fn verdicts_name_the_consequences_in_the_last_line() {
     for (name, start, part) in [
         ("history-restarts", "Lost", "the result ends at revision 151"),
@@ -79,7 +79,7 @@ fn verdicts_name_the_consequences_in_the_last_line() {
     }
 }
 
-#[test]
+#[reference::test]
 fn verdicts_leave_a_second_consequence_to_a_warning() {
     let Some(repaired) = repair("old-leaf") else { return };
     let warning =
@@ -88,7 +88,7 @@ fn verdicts_leave_a_second_consequence_to_a_warning() {
     assert!(lines.iter().any(|line| line.to_string().starts_with(warning)), "{lines:?}");
 }
 
-#[test]
+#[reference::test]
 fn verdicts_come_with_the_keys_whose_last_write_is_before_a_hole() {
     let Some(repaired) = repair("two-holes") else { return };
     for key in ["nodes/10", "nodes/14", "nodes/19", "nodes/29", "users/20"] {
@@ -96,7 +96,7 @@ fn verdicts_come_with_the_keys_whose_last_write_is_before_a_hole() {
     }
 }
 
-#[test]
+#[reference::test]
 fn verdicts_remember_a_repair_that_lost_keys() {
     let Some(repaired) = repair("loss-forgotten") else { return };
     let verdict = verdict_of_verify(&directory(repaired.files));
@@ -185,7 +185,7 @@ fn verdicts_count_the_later_writes_of_a_backup_as_lost() {
     );
 }
 
-#[test]
+#[reference::test]
 fn verdicts_survive_an_export_of_damaged_or_unproved_data() {
     let exported = |files| {
         verdict_of_verify(&directory(

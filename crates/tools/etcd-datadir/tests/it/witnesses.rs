@@ -46,7 +46,7 @@ fn assert_line(proof: &Proof, start: &str, part: &str) {
     );
 }
 
-#[test]
+#[reference::test]
 fn witnesses_that_disagree_prevent_a_proof_and_name_the_key() {
     for (line, key, is_exact, is_clean) in [
         ("flipped-member m1 m0 m2 from-m1.db", "/account/7", true, false),
@@ -68,7 +68,7 @@ fn witnesses_that_disagree_prevent_a_proof_and_name_the_key() {
     }
 }
 
-#[test]
+#[reference::test]
 fn witnesses_that_are_backups_are_named_as_assumptions() {
     for line in [
         "edited-value dir after.db",
@@ -90,7 +90,7 @@ fn witnesses_that_are_backups_are_named_as_assumptions() {
     );
 }
 
-#[test]
+#[reference::test]
 fn witnesses_are_needed_for_a_wal_that_may_not_be_complete() {
     for (line, reason) in
         [("seeded no-db", "entry 15 refers to unknown data"), ("rejected-put no-db", "restart")]
@@ -102,7 +102,7 @@ fn witnesses_are_needed_for_a_wal_that_may_not_be_complete() {
     }
 }
 
-#[test]
+#[reference::test]
 fn witnesses_supply_data_that_they_cannot_prove() {
     for line in [
         "restored-twice no-db just-after.db",
@@ -117,7 +117,7 @@ fn witnesses_supply_data_that_they_cannot_prove() {
     }
 }
 
-#[test]
+#[reference::test]
 fn witnesses_do_not_make_a_healthy_member_look_damaged() {
     for (line, reason) in [
         ("healthy dir", "normal once etcd has purged old segments"),
@@ -134,7 +134,7 @@ fn witnesses_do_not_make_a_healthy_member_look_damaged() {
     assert_eq!(case("healthy dir backup.db").unwrap().found.not_checked, [""; 0]);
 }
 
-#[test]
+#[reference::test]
 fn witnesses_with_later_writes_show_a_loss() {
     let Some(Case { found, repaired, .. }) = case("rolled-back dir newer.db") else { return };
     assert_line(&repaired.proof, "Lost: newer.db has later writes", "Restore that backup");

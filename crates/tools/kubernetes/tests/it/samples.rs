@@ -13,7 +13,7 @@ fn open(name: &str) -> Option<(History, Catalog)> {
     Some((history, catalog))
 }
 
-#[test]
+#[reference::test]
 fn a_deployment_equals_the_answer_of_the_api_server() {
     let Some((history, catalog)) = open("monday.db.gz") else { return };
     let answer =
@@ -32,7 +32,7 @@ fn a_deployment_equals_the_answer_of_the_api_server() {
     assert_eq!(catalog.undecodable(&history).count(), 0);
 }
 
-#[test]
+#[reference::test]
 fn the_summary_shows_which_kind_and_namespace_fill_the_database() {
     let Some((_, catalog)) = open("reports-fill-the-database.db.gz") else { return };
     let summary = catalog.summary().unwrap();
@@ -45,7 +45,7 @@ fn the_summary_shows_which_kind_and_namespace_fill_the_database() {
     assert_eq!((largest.namespace.as_deref(), largest.objects), (Some("team-b"), 150));
 }
 
-#[test]
+#[reference::test]
 fn secrets_are_counted_by_key_and_old_clear_text_is_found() {
     let Some((_, catalog)) = open("secrets-under-two-keys.db.gz") else { return };
     let summary = catalog.summary().unwrap();
@@ -65,7 +65,7 @@ fn secrets_are_counted_by_key_and_old_clear_text_is_found() {
     assert_eq!(summary.exposed_secret_names, ["shop/db-login", "shop/mail-login"]);
 }
 
-#[test]
+#[reference::test]
 fn the_pod_that_stops_the_api_server_is_named() {
     let Some((history, catalog)) = open("pod-that-cannot-be-decoded.db.gz") else { return };
     let found = catalog
@@ -78,7 +78,7 @@ fn the_pod_that_stops_the_api_server_is_named() {
     );
 }
 
-#[test]
+#[reference::test]
 fn managers_that_write_in_turn_are_told_apart_within_one_second() {
     let Some((history, catalog)) = open("tuesday.db.gz") else { return };
     let mut steps = Steps::default();
@@ -94,7 +94,7 @@ fn managers_that_write_in_turn_are_told_apart_within_one_second() {
 }
 
 /// `tuesday.db` was saved before the compaction, so its database has what the directory has only in a purged log.
-#[test]
+#[reference::test]
 fn objects_that_only_a_purged_log_has_equal_those_of_an_earlier_snapshot() {
     let Some((earlier, earlier_catalog)) = open("tuesday.db.gz") else { return };
     let Some((history, catalog)) = open("deleted-object-only-in-the-log.tar.gz") else { return };

@@ -226,7 +226,7 @@ fn replay(file: &str, least_sequences: usize) {
     assert!(found.is_empty(), "{} responses differ:\n{}", found.len(), found.join("\n"));
 }
 
-#[test]
+#[reference::test]
 fn recorded_directed_calls_get_the_real_responses() {
     replay("directed.jsonl.gz", 34);
 }
@@ -251,7 +251,7 @@ struct Page {
     body: String,
 }
 
-#[test]
+#[reference::test]
 fn recorded_health_checks_get_the_real_responses() {
     let Some(root) = reference::data("corpus/current") else { return };
     // Real etcd runs its checks in any order.

@@ -104,7 +104,7 @@ impl User {
     }
 }
 
-#[test]
+#[reference::test]
 fn the_overview_names_the_kind_that_fills_the_file_and_links_to_its_list() {
     let Some(mut user) = User::open("reports-fill-the-database.db.gz") else { return };
     user.sees("of all object data, mostly in team-b");
@@ -120,7 +120,7 @@ fn the_overview_names_the_kind_that_fills_the_file_and_links_to_its_list() {
     assert!(window(&user).2.ends_with("ScanReport"), "{:?}", window(&user));
 }
 
-#[test]
+#[reference::test]
 fn a_pod_that_cannot_be_decoded_is_named_and_the_other_pods_are_shown() {
     let Some(mut user) = User::open("pod-that-cannot-be-decoded.db.gz") else { return };
     assert_eq!((user.overview.errors, &*user.overview.problem), (1, "one Pod cannot be decoded"));
@@ -138,7 +138,7 @@ fn a_pod_that_cannot_be_decoded_is_named_and_the_other_pods_are_shown() {
     user.sees("name: web-2");
 }
 
-#[test]
+#[reference::test]
 fn a_secret_leaves_the_worker_only_while_it_is_revealed() {
     let Some(mut user) = User::open("secrets-under-two-keys.db.gz") else { return };
     user.sees("1 of 4 Secrets is in clear text");
@@ -165,7 +165,7 @@ fn a_secret_leaves_the_worker_only_while_it_is_revealed() {
     user.sees("Encrypted with aescbc, key1.");
 }
 
-#[test]
+#[reference::test]
 fn a_deleted_object_that_only_the_log_has_is_copied_for_apply() {
     let Some(mut user) = User::open("deleted-object-only-in-the-log.tar.gz") else { return };
     user.search("price-list");
@@ -176,7 +176,7 @@ fn a_deleted_object_that_only_the_log_has_is_copied_for_apply() {
     assert!(text.contains("second-price-0.55") && !text.contains("uid"), "{text}");
 }
 
-#[test]
+#[reference::test]
 fn the_history_says_who_changed_which_line() {
     let Some(mut user) = User::open("tuesday.db.gz") else { return };
     user.search("deployment shop/web");
@@ -188,7 +188,7 @@ fn the_history_says_who_changed_which_line() {
     user.sees("No objects match.");
 }
 
-#[test]
+#[reference::test]
 fn two_backups_are_compared_in_the_order_of_their_revisions() {
     let Some(mut user) = User::open("tuesday.db.gz") else { return };
     user.compare("monday.db.gz");
@@ -205,7 +205,7 @@ fn two_backups_are_compared_in_the_order_of_their_revisions() {
     user.sees("No object has changed");
 }
 
-#[test]
+#[reference::test]
 fn two_revisions_of_one_file_are_compared() {
     let Some(mut user) = User::open("tuesday.db.gz") else { return };
     user.show(Tab::Compare);
@@ -226,7 +226,7 @@ fn two_revisions_of_one_file_are_compared() {
     user.sees("No object has changed since revision");
 }
 
-#[test]
+#[reference::test]
 fn a_second_file_that_is_not_a_snapshot_is_reported() {
     let Some(mut user) = User::open("monday.db.gz") else { return };
     user.session.compare("notes.txt", Ok(vec![DataFile::new("notes.txt", "hello", 5)]), &|_| {});

@@ -43,7 +43,7 @@ impl User {
     }
 }
 
-#[test]
+#[reference::test]
 fn recovery_of_a_deleted_namespace_has_only_what_the_accident_deleted() {
     let Some(mut user) = User::open("shop-deleted.tar.gz") else { return };
     user.sees("The namespace shop was deleted Its deletion began at revision 203.");
@@ -66,7 +66,7 @@ fn recovery_of_a_deleted_namespace_has_only_what_the_accident_deleted() {
     assert!(matches!(user.press("Download manifests"), Reply::Screen(..)));
 }
 
-#[test]
+#[reference::test]
 fn recovery_from_a_backup_takes_the_objects_of_one_cluster() {
     let Some(mut user) = User::open("two-clusters.db.gz") else { return };
     user.sees("2 clusters share this etcd");
@@ -81,7 +81,7 @@ fn recovery_from_a_backup_takes_the_objects_of_one_cluster() {
     assert!(text.contains("ZXhhbXBsZS10ZW5hbnQtYg=="), "{text}");
 }
 
-#[test]
+#[reference::test]
 fn free_page_value_is_marked_and_copied_with_its_notes() {
     let Some(mut user) = User::open("shop-deleted.tar.gz") else { return };
     user.search("svc web");
@@ -92,7 +92,7 @@ fn free_page_value_is_marked_and_copied_with_its_notes() {
     assert!(text.starts_with("# changed: gets a new cluster IP"), "{text}");
 }
 
-#[test]
+#[reference::test]
 fn keys_decrypt_a_secret_which_stays_masked() {
     let Some(mut user) = User::open("secrets-encrypted.db.gz") else { return };
     let keys = std::fs::read_to_string(reference::data("reports4/encryption-config.yaml").unwrap())
@@ -111,7 +111,7 @@ fn keys_decrypt_a_secret_which_stays_masked() {
     user.sees("password: example-gateway-1");
 }
 
-#[test]
+#[reference::test]
 fn findings_name_leftover_clear_text_and_dropped_versions() {
     let Some(user) = User::open("secrets-rewritten.db.gz") else { return };
     user.sees(
@@ -122,7 +122,7 @@ fn findings_name_leftover_clear_text_and_dropped_versions() {
     user.sees("Pipeline gitops/apps (v1alpha1)");
 }
 
-#[test]
+#[reference::test]
 fn label_selector_narrows_the_list_or_reports_its_error() {
     let Some(mut user) = User::open("shop.db.gz") else { return };
     user.search("po");
@@ -133,7 +133,7 @@ fn label_selector_narrows_the_list_or_reports_its_error() {
     user.sees("invalid label selector `app in db`");
 }
 
-#[test]
+#[reference::test]
 fn address_opens_an_object_and_follows_the_selection() {
     let Some(mut user) = User::open("route.db.gz") else { return };
     user.show(Tab::Objects);

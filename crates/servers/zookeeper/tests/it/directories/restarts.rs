@@ -64,7 +64,7 @@ fn generated_restarts_across_a_gap_give_no_false_proof() {
     assert!(wrong >= seeds.count() / 10, "only {wrong} trees are wrong");
 }
 
-#[test]
+#[reference::test]
 fn a_real_restart_does_not_hide_a_gap() {
     let Some(archive) = reference::data("reports7/zookeeper-gap.tar.gz") else { return };
     let mut files = unpack(&archive);

@@ -48,7 +48,7 @@ use wire::{Sent, Sessions};
 /// Sequences that must be equal, each under a name that says where it is from.
 type Sequences = BTreeMap<String, Vec<String>>;
 
-#[test]
+#[reference::test]
 fn our_ensemble_says_what_the_recorded_ones_said() {
     let Some(corpus) = reference::data("corpus/zookeeper-ensemble") else { return };
     let folders = fs::read_dir(corpus).unwrap().map(|entry| entry.unwrap().path());
