@@ -13,4 +13,6 @@ export default [
   { files: ["crates/**"], languageOptions: { globals: globals.node } },
   // Node.js runs the tests, and the page runs the functions that they pass to `evaluate`.
   { files: ["tests/**", "crates/dev/bench/browser/**"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
+  // Playwright Test reads a fixture's dependencies from its first parameter, which is `{}` if it has none.
+  { files: ["tests/e2e/**"], rules: { "no-empty-pattern": ["error", { allowObjectPatternsAsParameters: true }] } },
 ];

@@ -198,7 +198,7 @@ const JOURNEYS = {
   },
 };
 
-/** The browser that is running, once a case has asked for it. */
+/** The `kind` and the promised `browser` that is running, once a case has asked for it. */
 let running;
 
 async function start(kind) {
@@ -211,7 +211,11 @@ async function start(kind) {
 /** Runs a journey on a server of its own, and so with storage of its own. */
 async function visit(kind, directory, journey) {
   needs(kind.isInstalled, kind.name);
-  const browser = await (running ??= start(kind));
+  if (running?.kind !== kind) {
+    await closeOtherBrowser();
+    running = { kind, browser: start(kind) };
+  }
+  const browser = await running.browser;
   const server = await serve(directory, (file, body) => (/theme-.*\.js$/.test(file) ? `${body};(${noteErrors})();` : body));
   const guests = [];
   const arrive = async (address) => {
@@ -232,13 +236,10 @@ async function visit(kind, directory, journey) {
 }
 
 export const browsers = [firefox, webkit].flatMap((kind) =>
-  Object.entries(JOURNEYS).map(([claim, journey]) => ({ kind, claim: `${kind.name}: ${claim}`, test: ({ directory }) => visit(kind, directory, journey) })));
+  Object.entries(JOURNEYS).map(([claim, journey]) => ({ claim: `${kind.name}: ${claim}`, test: ({ directory }) => visit(kind, directory, journey) })));
 
-/** Tries cases with `work`, one after the other, because these browsers draw only the tab in front. */
-export async function inOtherBrowsers(cases, work) {
-  for (const kind of [firefox, webkit]) {
-    await work(cases.filter((one) => one.kind === kind));
-    await running?.then((browser) => browser.close(), () => {});
-    running = undefined;
-  }
+/** Ends the browser that is running. */
+export async function closeOtherBrowser() {
+  await running?.browser.then((browser) => browser.close(), () => {});
+  running = undefined;
 }

@@ -79,15 +79,21 @@ async function prepared(context) {
   return context;
 }
 
+/** `onFailure` gets the context of a failed `inWindow` before the context closes. */
+export const hooks = { onFailure: async () => {} };
+
 let browser;
 
-/** Runs a test with a browser's window of its own, whose storage ends with it. All of them share one
+/** Runs a test with a browser's window of its own, whose storage ends with it. A worker's tests share one
  * browser: to start another takes as long as a short test. */
 export async function inWindow(test, options = {}, { drawsLess = true } = {}) {
   browser ??= launchBrowser();
   const context = await (await browser).newContext({ ...SCREEN, ...options });
   try {
     await test(drawsLess ? await prepared(context) : context);
+  } catch (error) {
+    await hooks.onFailure(context);
+    throw error;
   } finally {
     await context.close();
   }

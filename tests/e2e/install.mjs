@@ -1,6 +1,6 @@
-// node tests/e2e/install.mjs FOLDER: installs the CLI in each documented way, outside the checkout, and uses its web app.
+// `cargo xtask test install`: installs the CLI in each documented way, outside the checkout, and uses its web app.
 //
-// FOLDER has the output of `cargo xtask dist`. The install from a git URL builds the last commit.
+// The folder QUORARIUM_BUILT has the output of `cargo xtask dist`. The install from a git URL builds the last commit.
 
 import { spawn } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { inFolders, run, toolchain } from "./outside.mjs";
 
-const [built, checkout] = [resolve(process.argv[2]), resolve(".")];
+const [built, checkout] = [resolve(process.env.QUORARIUM_BUILT ?? "target/dist"), resolve(".")];
 
 function fromGit(folder) {
   const install = ["cargo", "install", "--locked", "--git", pathToFileURL(checkout).href, "--features", "web-app", "quorarium"];
@@ -81,7 +81,7 @@ async function useLab(program, folder, isFromDist) {
 }
 
 const ways = { "a wheel": fromWheel, "a release, by the GitHub Action": fromAction, "a git URL": fromGit };
-await inFolders(Object.entries(ways).map(([source, install]) => ({
+inFolders(Object.entries(ways).map(([source, install]) => ({
   claim: `install: the CLI from ${source} serves a web app that survives a leader's crash`,
   test: (folder) => useLab(install(folder), folder, install !== fromGit),
 })));

@@ -1,6 +1,6 @@
-// node tests/e2e/library.mjs EXAMPLE [WORD]: uses quorarium-core as its users do.
+// `cargo xtask test library`: uses quorarium-core as its users do.
 //
-// EXAMPLE is the built page of examples/browser. The project with a git dependency builds the last commit.
+// QUORARIUM_BUILT is the built page of examples/browser. The project with a git dependency builds the last commit.
 
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { check, inWindow, moment, same, serve, until } from "./harness.mjs";
 import { inFolders, run, toolchain } from "./outside.mjs";
 import { CORE_DISKS, restore } from "./releases.mjs";
 
-const [example, word = ""] = process.argv.slice(2);
+const example = process.env.QUORARIUM_BUILT ?? "target/browser-example";
 
 /** Serves a folder. The test gets a function that opens it in a new tab. */
 async function inTabs(folder, test) {
@@ -126,11 +126,11 @@ function packages(folder) {
   check(readdirSync(join(folder, "package")).some((name) => /^quorarium-core-.*\.crate$/.test(name)), "the core is packaged");
 }
 
-await inFolders([
+inFolders([
   { claim: "library: the example page keeps its keys through a reload and a second tab", test: () => inTabs(example, reloads) },
   ...CORE_DISKS.map((sample) => ({ claim: `library: the example page opens ${sample.file}`, test: () => inTabs(example, opensSample(sample)) })),
   { claim: "library: the example page has one writer without Web Locks", test: () => inTabs(example, racesWithoutLocks) },
   { claim: "library: the example page loses nothing to a full quota", test: () => inTabs(example, fillsTheQuota) },
   { claim: "library: the README's examples run from a git URL, natively and in a browser", test: dependsByGit },
   { claim: "library: cargo packages the core and its dependencies", test: packages },
-].filter(({ claim }) => claim.includes(word)));
+]);

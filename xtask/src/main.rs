@@ -21,6 +21,7 @@ mod layers;
 mod lint;
 mod manual;
 mod names;
+mod playwright;
 mod process;
 mod progress;
 mod proto;
@@ -43,7 +44,8 @@ usage: cargo xtask COMMAND
 
   serve [TRUNK ARGS]    serve the web app on http://127.0.0.1:8080; --release serves the optimized build
   test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm, page, checks,
-                        install or library; `page WORD…` runs the browser tests whose name contains a WORD
+                        install or library; `page WORD…` runs the browser tests whose name contains a WORD,
+                        and passes any options after the words to Playwright Test
   install [CARGO ARGS]  install the CLI with the web app built in
   setup [--long]        install the tools for `serve` and for the short or long test tier
   lint [--no-clippy]    check formatting, scripts and workflows, and run clippy

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! test result: ok. 3 passed; 0 failed; 1 ignored; …      libtest and wasm-bindgen-test-runner
-//! result: 3 passed; 0 failed; 1 skipped; 2 ignored       tests/e2e/run.mjs
+//! result: 3 passed; 0 failed; 1 skipped; 2 ignored       tests/e2e/tally.mjs, a reporter for Playwright Test
 //! SKIPPED: TEST needs WHAT                               a test that lacks reference data or a real server
 //! ```
 //!

@@ -13,7 +13,7 @@ use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
 use crate::tools::{self, Browser, Missing, Tool};
-use crate::{Failure, bench, dist, download_size, instructions, process, proto};
+use crate::{Failure, bench, dist, download_size, instructions, playwright, process, proto};
 
 /// Where the site under test is built. `dist/` belongs to the user.
 pub(crate) const SITE_UNDER_TEST: &str = "target/page-under-test";
@@ -40,7 +40,7 @@ enum Part {
 struct Plan {
     is_long: bool,
     parts: Vec<Part>,
-    /// If not empty, only browser tests whose name contains one of these words run.
+    /// Selects the browser tests: see [`playwright::selection`].
     words: Vec<String>,
 }
 
@@ -106,7 +106,7 @@ impl Plan {
                 ["install"] => vec![Part::Install],
                 ["page", ..] => vec![Part::Page],
                 _ => return Err(
-                    "usage: cargo xtask test [--long] [native|wasm|checks|install|library|page [WORD…]]"
+                    "usage: cargo xtask test [--long] [native|wasm|checks|install|library|page [WORD…] [OPTION…]]"
                         .into(),
                 ),
             };
@@ -198,7 +198,8 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     // Some tests compare the web app with the CLI, which the native part has already built if it ran.
     let mut cli = Command::new("cargo");
     cli.args(["build", "--package", "quorarium"]);
-    if !plan.parts.contains(&Part::Native) && !report.step("build the CLI", &mut cli)? {
+    let has_cli = plan.parts.contains(&Part::Native) || std::env::var_os("QUORARIUM").is_some();
+    if !has_cli && !report.step("build the CLI", &mut cli)? {
         return Ok(());
     }
     if !report.attempt("build the site", || plan.build().site(SITE_UNDER_TEST)) {
@@ -207,9 +208,9 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     if plan.is_long && report.attempt("download limits", || download_size::check(SITE_UNDER_TEST)) {
         report.tally.step_passed();
     }
-    let mut node = Command::new("node");
-    node.args(["tests/e2e/run.mjs", SITE_UNDER_TEST]).args(plan.is_long.then_some("--long"));
-    node.args(&plan.words).env("CHROMIUM", Browser::installed()?.program);
+    let mut node = playwright::command("page", SITE_UNDER_TEST)?;
+    node.args(playwright::selection(plan.is_long, &plan.words));
+    node.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
     node.envs(tools::firefox().map(|firefox| ("FIREFOX", firefox)));
     node.envs(tools::webkit_driver().map(|driver| ("WEBKIT_DRIVER", driver)));
     report.step("browser tests", &mut node)?;
@@ -237,18 +238,15 @@ pub(crate) fn in_browser() -> Result<Command, Failure> {
 
 fn library(report: &mut Report) -> Result<(), Failure> {
     if report.attempt("build the example page", download_size::check_example) {
-        let mut node = Command::new("node");
-        node.args(["tests/e2e/library.mjs", download_size::EXAMPLE]);
-        report.step("library tests", node.env("CHROMIUM", Browser::installed()?.program))?;
+        let mut node = playwright::command("library", download_size::EXAMPLE)?;
+        report.step("library tests", &mut node)?;
     }
     Ok(())
 }
 
 fn install(report: &mut Report) -> Result<(), Failure> {
     if report.attempt("build the wheel", || dist::run(&[]).map(drop)) {
-        let mut node = Command::new("node");
-        node.args(["tests/e2e/install.mjs", dist::FOLDER]);
-        report.step("install tests", node.env("CHROMIUM", Browser::installed()?.program))?;
+        report.step("install tests", &mut playwright::command("install", dist::FOLDER)?)?;
     }
     Ok(())
 }

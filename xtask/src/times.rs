@@ -23,8 +23,8 @@ impl Times {
         result
     }
 
-    /// Records a test's duration from a line of output: `test NAME ... ok <1.234s>` from libtest, or `ok NAME (1.2 s)`
-    /// from the browser tests.
+    /// Records a test's duration from a line of output: `test NAME ... ok <1.234s>` from libtest, or a line from
+    /// Playwright Test.
     pub(crate) fn see(&mut self, line: &str) {
         let line = line.trim();
         let of_libtest = line.strip_prefix("test ").and_then(|rest| rest.strip_suffix("s>"));
@@ -32,10 +32,8 @@ impl Times {
             let (name, time) = rest.rsplit_once('<')?;
             Some((time, name.split_once(" ... ")?.0))
         });
-        let of_ours = line.strip_prefix("ok ").and_then(|rest| rest.strip_suffix(" s)"));
-        let of_ours =
-            of_ours.and_then(|rest| rest.rsplit_once('(').map(|(name, time)| (time, name)));
-        let Some((time, name)) = of_libtest.or(of_ours) else { return };
+        self.tests.extend(crate::playwright::duration(line));
+        let Some((time, name)) = of_libtest else { return };
         if let Ok(seconds) = time.parse() {
             self.tests.push((seconds, name.trim().to_owned()));
         }
@@ -72,7 +70,7 @@ mod tests {
         for line in [
             "test chaos::quick ... ok <0.004s>",
             "test chaos::every_seed ... ok <12.250s>",
-            "ok      a tab is killed (3 times) (7.5 s)",
+            "  ✓  1 [chromium] › page.spec.mjs:24:3 › a tab is killed (3 times) @tabs (7.5s)",
             "test without_time ... ok",
             "ok 3 of them (quickly)",
         ] {
