@@ -30,13 +30,15 @@ export default defineConfig({
   // Each wait has a limit. A whole test has none, because campaigns choose its length.
   timeout: 0,
   reporter: [["list"], ["./e2e/tally.mjs"]],
+  // It would list files, and one file registers all cases. xtask lists the slowest tests.
+  reportSlowTests: null,
   // The tests are plain JavaScript, and need no Babel.
   build: { external: ["**/*.mjs"] },
   use: {
     // These are the library's defaults, which Playwright Test would turn off.
     actionTimeout: 30_000,
     navigationTimeout: 30_000,
-    // Snapshots and the filmstrip cost a third more processor time. `--trace=on` adds them.
+    // DOM snapshots and the filmstrip slow down every action of every test. `--trace=on` adds them.
     trace: { mode: "retain-on-failure", snapshots: false, screenshots: false },
   },
 });

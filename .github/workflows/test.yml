@@ -67,3 +67,10 @@ jobs:
         run: |
           apt-get install --yes --no-install-recommends valgrind
           cargo xtask test --long
+      - name: Keep the traces of failed browser tests
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: traces
+          path: target/test-results
+          if-no-files-found: ignore

@@ -1,4 +1,4 @@
-// `cargo xtask test install`: installs the CLI in each documented way, outside the checkout, and uses its web app.
+// Installs the CLI in each documented way, outside the checkout, and uses its web app.
 //
 // The folder QUORARIUM_BUILT has the output of `cargo xtask dist`. The install from a git URL builds the last commit.
 

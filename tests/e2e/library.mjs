@@ -1,4 +1,4 @@
-// `cargo xtask test library`: uses quorarium-core as its users do.
+// Uses quorarium-core as its users do.
 //
 // QUORARIUM_BUILT is the built page of examples/browser. The project with a git dependency builds the last commit.
 
