@@ -5,9 +5,10 @@ import { access, mkdtemp, readFile, readdir, rm } from "node:fs/promises";
 import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join, normalize } from "node:path";
+import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
-export const CHROMIUM = process.env.CHROMIUM ?? "/usr/bin/chromium";
+const CHROMIUM = fileURLToPath(new URL("chromium.sh", import.meta.url));
 /** The CLI that the web app is compared with. */
 export const CLI = process.env.QUORARIUM ?? "target/debug/quorarium";
 export const FLAGS = [
