@@ -25,6 +25,7 @@ mod playwright;
 mod process;
 mod progress;
 mod proto;
+mod resume;
 mod rivals;
 mod serve;
 mod site;
@@ -46,6 +47,8 @@ usage: cargo xtask COMMAND
   test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm, page, checks,
                         install or library; `page WORD…` runs the browser tests whose name contains a WORD,
                         and passes any options after the words to Playwright Test
+  test [--long] --resume
+                        skip the parts of that tier that have passed
   install [CARGO ARGS]  install the CLI with the web app built in
   setup [--long]        install the tools for `serve` and for the short or long test tier
   lint [--no-clippy]    check formatting, scripts and workflows, and run clippy

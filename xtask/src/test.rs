@@ -9,6 +9,7 @@
 
 use std::process::{Command, ExitCode};
 
+use crate::resume::Passed;
 use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
@@ -35,10 +36,18 @@ enum Part {
     Library,
 }
 
+impl Part {
+    fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+}
+
 /// The tests that the command line selects.
 #[derive(Debug, PartialEq, Eq)]
 struct Plan {
     is_long: bool,
+    /// Whether to skip the parts that have passed.
+    resumes: bool,
     parts: Vec<Part>,
     /// Selects the browser tests: see [`playwright::selection`].
     words: Vec<String>,
@@ -61,22 +70,50 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         // The user can install them while the other parts run.
         println!("xtask: {missing}");
     }
-    for part in parts {
-        match part {
-            Part::Native => native(&plan, &mut report)?,
-            Part::Page => page(&plan, &mut report)?,
-            Part::Wasm => wasm(&plan, &mut report)?,
-            Part::Checks => checks(&mut report)?,
-            Part::Install => install(&mut report)?,
-            Part::Library => library(&mut report)?,
-        }
-    }
+    let earlier = run_parts(&plan, parts, &mut report)?;
     if let Some(missing) = &missing {
         report.fail_for(missing, &blocked);
     }
     let Report { tally, times } = report;
-    println!("\n{times}\n{tally}");
+    println!("\n{times}\n{}{tally}", earlier.concat());
     Ok(if tally.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Returns a line for each part that has passed in an earlier run, and was skipped.
+fn run_parts(
+    plan: &Plan,
+    mut parts: Vec<Part>,
+    report: &mut Report,
+) -> Result<Vec<String>, Failure> {
+    let mut passed = Passed::read(format!("target/passed-{}.json", plan.tier()).into())?;
+    let commit = process::output_of("git", &["describe", "--always", "--dirty"]);
+    let commit = commit.as_deref().unwrap_or("an unknown commit");
+    if !plan.resumes {
+        plan.parts.iter().try_for_each(|part| passed.set(&part.name(), None))?;
+    }
+    let line = |name: String| {
+        Some(format!(
+            "The part `{name}` passed at {}, and did not run again.\n",
+            passed.commit(&name)?
+        ))
+    };
+    let earlier = parts.iter().filter_map(|part| line(part.name())).collect();
+    parts.retain(|part| passed.commit(&part.name()).is_none());
+    for part in parts {
+        let failed_before = report.tally.failed;
+        match part {
+            Part::Native => native(plan, report)?,
+            Part::Page => page(plan, report)?,
+            Part::Wasm => wasm(plan, report)?,
+            Part::Checks => checks(report)?,
+            Part::Install => install(report)?,
+            Part::Library => library(report)?,
+        }
+        if report.tally.failed == failed_before && plan.words.is_empty() {
+            passed.set(&part.name(), Some(commit))?;
+        }
+    }
+    Ok(earlier)
 }
 
 /// Returns every tool that the tests of a tier use.
@@ -90,7 +127,7 @@ impl Plan {
         let parts = parts
             .chain([Part::Checks, Part::Install, Part::Library].into_iter().filter(|_| is_long))
             .collect();
-        Plan { is_long, parts, words: Vec::new() }
+        Plan { is_long, resumes: false, parts, words: Vec::new() }
     }
 
     fn parse(arguments: &[String]) -> Result<Plan, Failure> {
@@ -99,6 +136,7 @@ impl Plan {
         let parts =
             match rest[..] {
                 [] => return Ok(Plan::whole(!long.is_empty())),
+                ["--resume"] => return Ok(Plan { resumes: true, ..Plan::whole(!long.is_empty()) }),
                 ["native"] => vec![Part::Native],
                 ["wasm"] => vec![Part::Wasm],
                 ["checks"] => vec![Part::Checks],
@@ -106,12 +144,16 @@ impl Plan {
                 ["install"] => vec![Part::Install],
                 ["page", ..] => vec![Part::Page],
                 _ => return Err(
-                    "usage: cargo xtask test [--long] [native|wasm|checks|install|library|page [WORD…] [OPTION…]]"
+                    "usage: cargo xtask test [--long] [--resume|native|wasm|checks|install|library|page [WORD…] [OPTION…]]"
                         .into(),
                 ),
             };
         let words = rest.iter().skip(1).map(|word| (*word).to_owned()).collect();
-        Ok(Plan { is_long: !long.is_empty(), parts, words })
+        Ok(Plan { is_long: !long.is_empty(), resumes: false, parts, words })
+    }
+
+    fn tier(&self) -> &'static str {
+        if self.is_long { "long" } else { "short" }
     }
 
     fn build(&self) -> Build {
@@ -171,16 +213,11 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
         return Ok(());
     }
     let mut cargo = Command::new("cargo");
-    cargo.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
+    cargo.env("QUORARIUM_TIER", plan.tier());
     if plan.is_long {
         cargo.env("PATH", tools::path_for_tests()?);
     }
     let mut options = GENERATORS.to_vec();
-    if cfg!(unix) {
-        // `--report-time` is unstable. Set the variable only for the test binaries, or Cargo would rebuild.
-        cargo.args(["--config", "target.'cfg(unix)'.runner = ['env', 'RUSTC_BOOTSTRAP=1']"]);
-        options.extend(["-Z", "unstable-options", "--report-time"]);
-    }
     options.extend(plan.is_long.then_some("--include-ignored"));
     report.step("native tests", cargo.args(test).args(["--tests", "--"]).args(options))?;
     // `--doc` ignores `doctest = false`, and would build the web app natively although it has no doc tests.
@@ -198,7 +235,8 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     // Some tests compare the web app with the CLI, which the native part has already built if it ran.
     let mut cli = Command::new("cargo");
     cli.args(["build", "--package", "quorarium"]);
-    let has_cli = plan.parts.contains(&Part::Native) || std::env::var_os("QUORARIUM").is_some();
+    let has_cli = (plan.parts.contains(&Part::Native) && !plan.resumes)
+        || std::env::var_os("QUORARIUM").is_some();
     if !has_cli && !report.step("build the CLI", &mut cli)? {
         return Ok(());
     }
@@ -210,7 +248,7 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     }
     let mut node = playwright::command("page", SITE_UNDER_TEST)?;
     node.args(playwright::selection(plan.is_long, &plan.words));
-    node.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
+    node.env("QUORARIUM_TIER", plan.tier());
     node.envs(tools::firefox().map(|firefox| ("FIREFOX", firefox)));
     node.envs(tools::webkit_driver().map(|driver| ("WEBKIT_DRIVER", driver)));
     report.step("browser tests", &mut node)?;
@@ -220,6 +258,10 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
 fn wasm(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     let selection = ["--package", "quorarium-wasm-tests", "--profile", plan.build().profile()];
     report.step("wasm tests", in_browser()?.args(selection))?;
+    if plan.is_long {
+        report
+            .step("wasm tests of the core", in_browser()?.args(["--package", "quorarium-core"]))?;
+    }
     Ok(())
 }
 
@@ -229,10 +271,8 @@ pub(crate) fn in_browser() -> Result<Command, Failure> {
     let mut cargo = Command::new("cargo");
     cargo
         .args(["test", "--target", site::TARGET])
-        .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner")
         .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", browser.write_capabilities()?)
-        .env("CHROMEDRIVER", browser.driver)
-        .env("WASM_BINDGEN_TEST_TIMEOUT", "300");
+        .env("CHROMEDRIVER", browser.driver);
     Ok(cargo)
 }
 
@@ -290,7 +330,7 @@ impl Report {
         println!("FAILED  {missing}");
         self.tally.step_died();
         for part in blocked {
-            println!("FAILED  the part `{}` did not run", format!("{part:?}").to_lowercase());
+            println!("FAILED  the part `{}` did not run", part.name());
             self.tally.step_died();
         }
     }
@@ -333,7 +373,12 @@ mod tests {
 
     #[test]
     fn the_tier_can_be_named_before_or_after_the_part() {
-        let expected = Plan { is_long: true, parts: vec![Part::Page], words: vec!["link".into()] };
+        let expected = Plan {
+            is_long: true,
+            resumes: false,
+            parts: vec![Part::Page],
+            words: vec!["link".into()],
+        };
         assert_eq!(plan(&["--long", "page", "link"]).unwrap(), expected);
         assert_eq!(plan(&["page", "link", "--long"]).unwrap(), expected);
         assert!(plan(&["--lng"]).is_err() && plan(&["native", "word"]).is_err());

@@ -23,20 +23,9 @@ impl Times {
         result
     }
 
-    /// Records a test's duration from a line of output: `test NAME ... ok <1.234s>` from libtest, or a line from
-    /// Playwright Test.
+    /// Records a browser test's duration from a line of output. Stable libtest reports none.
     pub(crate) fn see(&mut self, line: &str) {
-        let line = line.trim();
-        let of_libtest = line.strip_prefix("test ").and_then(|rest| rest.strip_suffix("s>"));
-        let of_libtest = of_libtest.and_then(|rest| {
-            let (name, time) = rest.rsplit_once('<')?;
-            Some((time, name.split_once(" ... ")?.0))
-        });
-        self.tests.extend(crate::playwright::duration(line));
-        let Some((time, name)) = of_libtest else { return };
-        if let Ok(seconds) = time.parse() {
-            self.tests.push((seconds, name.trim().to_owned()));
-        }
+        self.tests.extend(crate::playwright::duration(line.trim()));
     }
 }
 
@@ -65,11 +54,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_slowest_tests_of_both_runners_come_first() {
+    fn the_slowest_tests_come_first() {
         let mut times = Times::default();
         for line in [
-            "test chaos::quick ... ok <0.004s>",
-            "test chaos::every_seed ... ok <12.250s>",
+            "✓  2 [chromium] › page.spec.mjs:24:3 › quick (4ms)",
+            "✓  3 [chromium] › page.spec.mjs:24:3 › slow (12.2s)",
             "  ✓  1 [chromium] › page.spec.mjs:24:3 › a tab is killed (3 times) @tabs (7.5s)",
             "test without_time ... ok",
             "ok 3 of them (quickly)",
@@ -78,8 +67,7 @@ mod tests {
         }
         let shown = times.to_string();
         let (_, tests) = shown.split_once("slowest tests\n").unwrap();
-        let expected = "   12.2  chaos::every_seed\n    7.5  a tab is killed (3 times)\n    0.0  \
-                        chaos::quick\n";
+        let expected = "   12.2  slow\n    7.5  a tab is killed (3 times)\n    0.0  quick\n";
         assert_eq!(tests, expected);
     }
 }
