@@ -87,7 +87,7 @@ const DIRECTORIES: Stack = Stack {
 
 const PAGE: Stack = Stack {
     crates: &["web/page"],
-    layers: &["app", "panels", "actions", "bridge words", "model"],
+    layers: &["testing", "app", "panels", "actions", "bridge words", "model"],
     covers_tests: true,
 };
 

@@ -65,15 +65,26 @@ pub(crate) fn App(props: &Props) -> Html {
     use_selection(&page, &actions);
     use_drop(actions.reader());
     let (layout, screen) = layouts::draw(&actions, &page, &motion);
+    let content = html! {
+        <>
+            <div class="screen" data-layout={layout} data-framed={page.is_embedded.to_string()}
+                inert={page.has_dialog()}>{ screen }</div>
+            <ReadingCard reading={page.reading.clone()} />
+            { cards::over(&actions, &page) }
+            <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>
+        </>
+    };
+    with_contexts(&actions, &page, content)
+}
+
+/// Provides the contexts that every component may use.
+pub(crate) fn with_contexts(actions: &Actions, page: &Page, content: Html) -> Html {
     html! {
         <ContextProvider<Language> context={Language(language::current())}>
         <ContextProvider<Actions> context={actions.clone()}>
         <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
         <ContextProvider<Sources> context={Sources { table: page.sources.clone(), version: page.version.clone() }}>
-            <div class="screen" data-layout={layout} data-framed={page.is_embedded.to_string()} inert={page.has_dialog()}>{ screen }</div>
-            <ReadingCard reading={page.reading.clone()} />
-            { cards::over(&actions, &page) }
-            <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>
+            { content }
         </ContextProvider<Sources>>
         </ContextProvider<&'static EngineText>>
         </ContextProvider<Actions>>
@@ -83,7 +94,7 @@ pub(crate) fn App(props: &Props) -> Html {
 
 /// Starts the worker once, and passes its events and frames to the page.
 #[hook]
-fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
+pub(crate) fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
     let (page, motion) = (page.clone(), motion.clone());
     let actions = use_state(move || {
         let (heard, hello) =
@@ -124,7 +135,7 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
 
 /// Sends the panel selection to the worker when it changes.
 #[hook]
-fn use_selection(page: &Page, actions: &Actions) {
+pub(crate) fn use_selection(page: &Page, actions: &Actions) {
     let actions = actions.clone();
     use_effect_with(page.selection(), move |selection| {
         if selection.node.is_some() {

@@ -9,7 +9,7 @@
 //! ```
 //!
 //! A file may use only its own layer and lower layers, which xtask tests. `model` and `words` need no browser, so
-//! their tests run natively.
+//! their tests run natively. Components are tested in a browser, through [`testing`].
 //!
 //! A frame from the worker arrives as a `PageEvent`, and `model::page::Page::after` applies it. Panels skip rendering
 //! when their data is pointer-equal to the previous frame's. A click runs an action, which is defined in
@@ -23,6 +23,7 @@ mod app;
 mod bridge;
 pub(crate) mod model;
 mod panels;
+pub mod testing;
 pub(crate) mod words;
 
 /// Loads the user's language, then mounts the UI in place of the static content of `index.html`.

@@ -17,10 +17,10 @@ use sim::view::{Task, TaskOptions};
 use sim_tools::timeline::Wanted;
 
 use super::journal::OWN_LINES;
-use super::run::{Reply, Run, captioned, story_step};
+use super::run::{Reply, Run, captioned, programs, story_step, usages};
 use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
-    RequestId, StorageStatus,
+    RequestId, RunId, StorageStatus,
 };
 use web_store::{Note, Slice};
 
@@ -121,6 +121,19 @@ impl Session {
     pub fn run_mut(&mut self) -> &mut Run {
         self.is_stale = true;
         &mut self.run
+    }
+
+    /// Returns the event that announces this session to the UI, under the ID `run`.
+    pub fn engine_event(&self, run: RunId) -> Event {
+        let (engine, world) = (self.run.engine(), self.run.world());
+        Event::Engine {
+            run,
+            name: engine.name.to_owned(),
+            is_ensemble: world.has_connections(),
+            version: world.spec().engine.version(),
+            verbs: usages(engine),
+            programs: programs(engine),
+        }
     }
 
     /// Returns the storage status for the UI.

@@ -11,7 +11,7 @@ use super::home::{Parked, stamp};
 use super::{IS_DEAD, Shell, Store, TURN_MS, nanoseconds, pause};
 use crate::keeper::Keeper;
 use crate::revive::{Revived, revive};
-use crate::run::{MOMENT_MAX, Run, programs, syntax, usages};
+use crate::run::{MOMENT_MAX, Run, syntax};
 use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
@@ -451,19 +451,8 @@ impl Shell {
     fn put(&self, mut session: Session) {
         self.parking.borrow_mut().forget_visited();
         session.command(Command::Rest(self.is_resting.get()));
-        let engine = session.run().engine();
-        let version = session.run().world().spec().engine.version();
-        let name = engine.name.to_owned();
-        let is_ensemble = session.run().world().has_connections();
         self.run.set(RunId(self.run.get().0 + 1));
-        self.say(&Event::Engine {
-            run: self.run.get(),
-            name,
-            is_ensemble,
-            version,
-            verbs: usages(engine),
-            programs: programs(engine),
-        });
+        self.say(&session.engine_event(self.run.get()));
         *self.session.borrow_mut() = Some(session);
     }
 

@@ -13,11 +13,10 @@ use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
-use crate::panels::play::client::Client;
-use crate::panels::play::crash;
+use crate::panels::play::client::{self, Client};
 use crate::panels::play::crash_test::{self, Finding, Grid};
 use crate::panels::play::log_ends::log_ends;
-use crate::panels::play::servers::ServerActions;
+use crate::panels::play::servers::{self, ServerActions};
 use crate::panels::play::stages::{self, Stages};
 use crate::panels::server::{self, Server};
 use crate::panels::timebar::time_bar;
@@ -71,18 +70,16 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         possible: Possible::on(page),
         picked: page.picked_message().cloned(),
     };
-    let (selected, possible) = (page.looked_at().map(|node| node.node), controls.possible);
-    let crash = stages::Props::of(page).is_none().then(|| crash::Props::of(page));
-    let stored = scene.annotations.values.iter().flatten().next().map(|value| value.text.clone());
+    let selected = page.looked_at().map(|node| node.node);
     // An open drawer takes their room, and the Logs panel shows the same.
     let has_room = !page.is_embedded && page.drawer.is_none() && page.inspected.tab != Panel::Logs;
     let ends = has_room.then(|| log_ends(&scene)).flatten();
     let has_raft_logs = ends.is_some() && page.engine.consensus == Consensus::Raft;
     html! {
         <div class={classes!("play-cluster", has_raft_logs.then_some("with-raft-logs"))}>
-            if !page.is_embedded { <Client {stored} server={page.client_server()} /> }
+            if !page.is_embedded { <Client ..client::Props::of(page) /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
-            if let Some(node) = selected { <ServerActions {node} {possible} {crash} has_client={page.client_server() == Some(node)} has_marked={!page.marked.is_empty()} /> }
+            if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> }
             // Yew matches children by position. With one child less, the client's fields would lose their text.
             { ends.unwrap_or_default() }
         </div>

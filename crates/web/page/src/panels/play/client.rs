@@ -5,7 +5,7 @@ use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
 use crate::actions::{browser, use_actions, use_engine};
-use crate::model::page::PageEvent;
+use crate::model::page::{Page, PageEvent};
 use crate::panels::menu::{item, menu};
 use crate::panels::text::ToHtml as _;
 use crate::words::{disk, inside, play};
@@ -16,9 +16,20 @@ const VALUES: [&str; 6] = ["cat", "dog", "fox", "owl", "cow", "elk"];
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// The value that the servers show.
-    pub(crate) stored: Option<String>,
+    stored: Option<String>,
     /// The server that the client talks to, instead of the leader.
-    pub(crate) server: Option<Node>,
+    server: Option<Node>,
+}
+
+impl Props {
+    pub(crate) fn of(page: &Page) -> Props {
+        let mut values =
+            page.scene.iter().flat_map(|scene| scene.annotations.values.iter().flatten());
+        Props {
+            stored: values.next().map(|value| value.text.clone()),
+            server: page.client_server(),
+        }
+    }
 }
 
 #[component]

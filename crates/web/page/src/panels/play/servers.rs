@@ -4,10 +4,11 @@ use sim_view::{Node, Task};
 use yew::prelude::*;
 
 use super::crash::{self, Crash};
+use super::stages;
 use crate::actions::table::{Action, Possible};
 use crate::actions::{use_actions, use_engine};
 use crate::model::engine::Consensus;
-use crate::model::page::PageEvent;
+use crate::model::page::{Page, PageEvent};
 use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::{action_button, action_item, item, menu};
 use crate::panels::text::button;
@@ -15,14 +16,28 @@ use crate::words::{self, play};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) node: Node,
-    pub(crate) possible: Possible,
+    node: Node,
+    possible: Possible,
     /// Whether servers are marked for a partition.
-    pub(crate) has_marked: bool,
+    has_marked: bool,
     /// Whether the client talks to this server, instead of the leader.
-    pub(crate) has_client: bool,
+    has_client: bool,
     /// The control that crashes servers, unless the stages have it.
-    pub(crate) crash: Option<crash::Props>,
+    crash: Option<crash::Props>,
+}
+
+impl Props {
+    /// Returns `None` until there is a server to select.
+    pub(crate) fn of(page: &Page) -> Option<Props> {
+        let node = page.looked_at()?.node;
+        Some(Props {
+            node,
+            possible: Possible::on(page),
+            has_marked: !page.marked.is_empty(),
+            has_client: page.client_server() == Some(node),
+            crash: stages::Props::of(page).is_none().then(|| crash::Props::of(page)),
+        })
+    }
 }
 
 #[component]

@@ -1,0 +1,25 @@
+//! The components that tests can mount. Each gets its props from the page, as it does in its layout.
+
+use yew::prelude::*;
+
+use super::play::client::{self, Client};
+use super::play::servers::{self, ServerActions};
+use super::play::stages::{self, Stages};
+use crate::model::page::Page;
+
+/// Draws one component from the page's state.
+#[derive(Clone, Copy)]
+pub struct Fixture(pub(crate) fn(&Page) -> Html);
+
+/// The client bar.
+pub const CLIENT: Fixture = Fixture(|page| html! { <Client ..client::Props::of(page) /> });
+
+/// The actions on the selected server.
+pub const SERVER_ACTIONS: Fixture = Fixture(|page| {
+    html! { if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> } }
+});
+
+/// The stages of the last action.
+pub const STAGES: Fixture = Fixture(|page| {
+    html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
+});
