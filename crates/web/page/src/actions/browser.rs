@@ -3,13 +3,12 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use js_sys::{Array, Function, Promise, Reflect, Uint8Array};
+use gloo::file::ObjectUrl;
+use js_sys::{Array, Function, Reflect, Uint8Array};
 use sim_view::Node;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{
-    Blob, Document, Element, File, HtmlAnchorElement, HtmlElement, Storage, Url, Window,
-};
+use web_sys::{Blob, Document, Element, File, HtmlAnchorElement, HtmlElement, Storage, Window};
 use yew::prelude::*;
 
 use crate::actions::api::Imported;
@@ -115,6 +114,7 @@ pub(crate) fn offer_api(
     }
 }
 
+/// gloo's storage would write JSON, unlike earlier releases, and would panic if the browser blocks storage.
 pub(super) fn storage() -> Option<Storage> {
     window().local_storage().ok().flatten().filter(|_| !is_embedded())
 }
@@ -260,13 +260,12 @@ pub(crate) fn download(name: &str, bytes: &[u8]) -> Result<(), JsValue> {
 
 /// Downloads an existing blob as a file.
 pub(crate) fn save(name: &str, content: &Blob) -> Result<(), JsValue> {
-    let address = Url::create_object_url_with_blob(content)?;
+    let address = ObjectUrl::from(content.clone());
     let link: HtmlAnchorElement = document().create_element("a")?.unchecked_into();
     link.set_href(&address);
     link.set_download(name);
     link.click();
-    // The download has started, so the URL is no longer needed.
-    Url::revoke_object_url(&address)
+    Ok(())
 }
 
 /// Creates a file from these bytes, zero-padded to its length.
@@ -281,12 +280,6 @@ pub(crate) fn file(path: &str, length: u64, bytes: &[u8]) -> Result<File, JsValu
 pub(crate) fn meta(name: &str) -> Option<String> {
     let entry = document().query_selector(&format!("meta[name={name}]")).ok()??;
     entry.get_attribute("content").filter(|content| !content.is_empty())
-}
-
-/// Fetches a site file whose URL is given in the document.
-pub(crate) fn fetch(name: &str) -> Result<Promise, JsValue> {
-    let file = meta(name).ok_or_else(|| JsValue::from(format!("the document names no {name}")))?;
-    Ok(window().fetch_with_str(&file))
 }
 
 /// Requests persistent storage, once. Some browsers prompt the user, so call this only after the user's first action.

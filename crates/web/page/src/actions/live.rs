@@ -4,10 +4,9 @@
 
 use std::time::Duration;
 
+use gloo::net::http::Request;
 use phrase::{Phrase, Say as _, Text};
-use wasm_bindgen::{JsCast, JsValue};
-use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{RequestInit, Response};
+use wasm_bindgen_futures::spawn_local;
 
 use crate::bridge::Bridge;
 use crate::model::page::PageEvent;
@@ -67,17 +66,13 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
 
 /// Sends a request to `quorarium lab`. `no_answer` is the error if another server responds, or none.
 pub(super) async fn post(path: &str, body: &str, no_answer: Text) -> Result<String, Phrase> {
-    let request = RequestInit::new();
-    request.set_method("POST");
-    request.set_body(&body.into());
     let answer = async {
-        let response = browser::window().fetch_with_str_and_init(path, &request);
-        let response: Response = JsFuture::from(response).await?.dyn_into()?;
-        Ok::<_, JsValue>((response.status(), JsFuture::from(response.text()?).await?.as_string()))
+        let response = Request::post(path).body(body)?.send().await?;
+        Ok::<_, gloo::net::Error>((response.status(), response.text().await?))
     };
     match answer.await {
-        Ok((200, Some(text))) => Ok(text),
-        Ok((400 | 403 | 409, Some(why))) => Err(why.into()),
+        Ok((200, text)) => Ok(text),
+        Ok((400 | 403 | 409, why)) => Err(why.into()),
         Ok(_) | Err(_) => Err(no_answer.into()),
     }
 }

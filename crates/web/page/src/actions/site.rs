@@ -5,12 +5,12 @@
 
 use std::cell::RefCell;
 
+use gloo::net::http::Request;
 use js_sys::{Promise, Uint8Array};
 use ordered::Map;
 use phrase::Phrase;
-use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, future_to_promise, spawn_local};
-use web_sys::Response;
 use yew::prelude::*;
 
 use crate::model::address::Place;
@@ -45,11 +45,12 @@ pub(super) async fn load(name: &str) -> Result<Vec<u8>, Phrase> {
 }
 
 async fn fetch(name: String) -> Result<JsValue, JsValue> {
-    let response: Response = JsFuture::from(browser::fetch(&name)?).await?.dyn_into()?;
+    let url = browser::meta(&name).ok_or("the document does not name the file")?;
+    let response = Request::get(&url).send().await.or(Err("no response"))?;
     // Some hosts answer with the home page in place of a missing file.
-    let is_page = response.headers().get("content-type")?.is_some_and(|it| it.contains("html"));
+    let is_page = response.headers().get("content-type").is_some_and(|it| it.contains("html"));
     match response.status() {
-        200 if !is_page => JsFuture::from(response.array_buffer()?).await,
+        200 if !is_page => Ok(response.binary().await.or(Err("incomplete response"))?.into()),
         200 | 404 | 410 => Err(GONE.into()),
         status => Err(status.into()),
     }
