@@ -60,7 +60,7 @@ pub struct ConsoleAnswer {
     pub took_ns: u64,
 }
 
-/// `window.quorarium.state()`.
+/// The result of `window.quorarium.state()`. Its field names, and those of [`NodeState`], are the keys in JavaScript.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionState {
     /// The event number.

@@ -4,24 +4,24 @@
 //! complete. Every method returns a promise, which rejects with an `Error` on failure. The exception is `run`, which
 //! resolves with `ok: false` if its command fails. 64-bit integers are `BigInt` values.
 
+mod results;
+
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
 
 use js_sys::{Array, BigInt, Error, Object, Promise, Reflect, Uint8Array};
 use phrase::{Phrase, Say, say};
-use sim_view::timeline::Mark;
-use sim_view::{Ending, Trail};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
 use web_sys::{Blob, File};
 
 use crate::actions::scenarios;
 use crate::bridge::Bridge;
-use crate::model::scenarios::Scenario;
-use crate::model::trail::{NamedStep, stages};
 use web_protocol::UNPACKED_BYTES_MAX;
-use web_protocol::{Answer, Command, ConsoleAnswer, NodeState, Refusal, SessionState, Speed};
+use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Speed};
+
+use results::{CommandResult, Marker, RequestTrace, ScenarioSummary, to_js};
 
 /// Resolves to the inspection report of an imported file, or to an error message.
 pub(crate) type Imported = Pin<Box<dyn Future<Output = Result<JsValue, String>>>>;
@@ -91,21 +91,21 @@ pub(crate) fn install(
     call(&api, bridge, "marks", |bridge, _| async move {
         let answer = bridge.request(|id| Command::Marks { id }).await.map_err(refused)?;
         let Answer::Marks(marks) = answer else { return Err(unexpected()) };
-        marks.iter().map(plain_mark).collect::<Result<Array, _>>().map(JsValue::from)
+        to_js(&marks.iter().map(Marker::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "scenarios", |_, _| async move {
         let scenarios = scenarios::load().await.map_err(|why| Error::new(&why))?;
-        scenarios.iter().map(plain_scenario).collect::<Result<Array, _>>().map(JsValue::from)
+        to_js(&scenarios.iter().map(ScenarioSummary::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "state", |bridge, _| async move {
         let answer = bridge.request(|id| Command::State { id }).await.map_err(refused)?;
         let Answer::State(state) = answer else { return Err(unexpected()) };
-        plain_state(&state)
+        to_js(&state)
     })?;
     call(&api, bridge, "trail", |bridge, _| async move {
         let answer = bridge.request(|id| Command::Trail { id }).await.map_err(refused)?;
         let Answer::Trail(trail) = answer else { return Err(unexpected()) };
-        trail.map_or(Ok(JsValue::NULL), |trail| plain_trail(&trail))
+        to_js(&trail.as_deref().map(RequestTrace::of))
     })?;
     call(&api, bridge, "fingerprint", |bridge, _| async move {
         text(bridge.request(|id| Command::Fingerprint { id }).await)
@@ -203,99 +203,7 @@ fn console(result: Result<Answer, Refusal>) -> Result<JsValue, JsValue> {
         Ok(_) => return Err(unexpected()),
         Err(refusal) => ConsoleAnswer { error: Some(refusal.say()), ..Default::default() },
     };
-    let object = plain(&[("ok", answer.ok.into()), ("output", answer.output.english().into())])?;
-    if let Some(error) = answer.error {
-        Reflect::set(&object, &"error".into(), &error.english().into())?;
-    }
-    Ok(object.into())
-}
-
-fn plain_mark(mark: &Mark) -> Result<JsValue, JsValue> {
-    let node = mark.node.map_or_else(String::new, |node| format!("{node} "));
-    let mark = plain(&[
-        ("event", mark.event.into()),
-        ("virtual_ns", mark.at_ns.into()),
-        ("kind", mark.kind.name().into()),
-        ("text", format!("{node}{}", mark.text.english()).into()),
-    ])?;
-    Ok(mark.into())
-}
-
-fn plain_scenario(scenario: &Scenario) -> Result<JsValue, JsValue> {
-    let scenario = plain(&[
-        ("name", scenario.name.as_str().into()),
-        ("title", scenario.title.as_str().into()),
-        ("says", scenario.says.as_str().into()),
-        ("minutes", scenario.minutes.into()),
-    ])?;
-    Ok(scenario.into())
-}
-
-/// Converts the state, with 64-bit integers as `BigInt` and `None` as `null`.
-fn plain_state(state: &SessionState) -> Result<JsValue, JsValue> {
-    let nodes = state.nodes.iter().map(plain_node).collect::<Result<Array, _>>()?;
-    let state = plain(&[
-        ("event", state.event.into()),
-        ("virtual_ns", state.virtual_ns.into()),
-        ("playing", state.playing.into()),
-        ("leader", or_null(state.leader.as_deref())),
-        ("nodes", nodes.into()),
-    ])?;
-    Ok(state.into())
-}
-
-fn plain_node(node: &NodeState) -> Result<JsValue, JsValue> {
-    let node = plain(&[
-        ("name", node.name.as_str().into()),
-        ("role", node.role.as_str().into()),
-        ("term", node.term.into()),
-        ("commit", node.commit.into()),
-        ("applied", node.applied.into()),
-        ("up", node.up.into()),
-        ("fatal", or_null(node.fatal.as_deref())),
-    ])?;
-    Ok(node.into())
-}
-
-fn plain_trail(trail: &Trail) -> Result<JsValue, JsValue> {
-    let stages =
-        stages(trail).iter().map(|step| plain_stage(trail, step)).collect::<Result<Array, _>>()?;
-    let trail = plain(&[
-        ("line", trail.command.as_str().into()),
-        ("request", trail.request.into()),
-        ("outcome", or_null(trail.ending().map(Ending::name))),
-        ("stages", stages.into()),
-    ])?;
-    Ok(trail.into())
-}
-
-fn plain_stage(trail: &Trail, step: &NamedStep) -> Result<JsValue, JsValue> {
-    let stage = plain(&[
-        ("stage", step.name.into()),
-        ("passed", step.is_passed.into()),
-        ("event", step.event.map_or(JsValue::NULL, JsValue::from)),
-    ])?;
-    let add = |name: &str, value: Option<JsValue>| match value.filter(|_| step.is_passed) {
-        Some(value) => Reflect::set(&stage, &name.into(), &value).map(|_| ()),
-        None => Ok(()),
-    };
-    add("node", step.node.map(|node| node.to_string().into()))?;
-    add("index", trail.index.map(JsValue::from))?;
-    add("term", trail.term.map(JsValue::from))?;
-    add("revision", trail.revision.map(JsValue::from))?;
-    Ok(stage.into())
-}
-
-fn plain(fields: &[(&str, JsValue)]) -> Result<Object, JsValue> {
-    let object = Object::new();
-    for (name, value) in fields {
-        Reflect::set(&object, &(*name).into(), value)?;
-    }
-    Ok(object)
-}
-
-fn or_null(text: Option<&str>) -> JsValue {
-    text.map_or(JsValue::NULL, JsValue::from)
+    to_js(&CommandResult::of(&answer))
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "it is the last stop of a refusal")]
