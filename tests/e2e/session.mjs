@@ -254,6 +254,17 @@ export const session = [
       }),
   },
   {
+    claim: "the API loads every scenario that it lists",
+    test: (place) =>
+      visit(place, async (visitor) => {
+        const names = (await visitor.call("scenarios")).map(({ name }) => name);
+        check(names.includes("challenge/figure-8"), "the list has names with a slash");
+        const rejected = [];
+        for (const name of names) await visitor.call("load", name).catch((error) => rejected.push(`${name}: ${error}`));
+        same(rejected, [], "rejected names");
+      }),
+  },
+  {
     claim: "a loaded scenario plays in memory, and the stored session waits untouched",
     test: (place) =>
       visit(place, async (visitor) => {

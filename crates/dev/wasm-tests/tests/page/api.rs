@@ -83,3 +83,13 @@ async fn a_scenario_has_its_minutes_as_a_number() {
     let all = "[{name: 'challenge/five', title: 'Five', says: 'A larger cluster.', minutes: 3}]";
     check(&mut screen, "scenarios()", all).await;
 }
+
+#[wasm_bindgen_test]
+async fn load_accepts_a_name_with_a_slash() {
+    serve("scenarios", GALLERY);
+    let mut screen = Screen::mount(ETCD, &[]).await;
+    check(&mut screen, "load('challenge/five')", "undefined").await;
+    check(&mut screen, "state().then(({nodes}) => nodes.length)", "5").await;
+    check(&mut screen, "load('challenge/six')", "Error: there is no scenario `challenge/six`")
+        .await;
+}

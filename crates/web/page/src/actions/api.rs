@@ -128,8 +128,8 @@ pub(crate) fn install(
 
 /// Returns the text of the gallery scenario named `word`, or `None` if `word` does not look like a name.
 async fn scenario_named(word: &str) -> Result<Option<String>, JsValue> {
-    let is_name =
-        !word.is_empty() && word.bytes().all(|one| one.is_ascii_alphanumeric() || one == b'-');
+    let is_name = !word.is_empty()
+        && word.bytes().all(|one| one.is_ascii_alphanumeric() || b"-/".contains(&one));
     if !is_name {
         return Ok(None);
     }
