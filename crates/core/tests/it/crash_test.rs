@@ -19,6 +19,7 @@ fn is_old_or_new(disk: &Disk, is_saved: bool) -> Outcome {
 }
 
 #[test]
+#[cfg_attr(panic = "abort", ignore = "WebAssembly cannot catch the panic of a check")]
 fn crash_test_passes_a_rename_only_with_both_fsyncs() {
     for skipped in ["", "/new", "/"] {
         let sync = |disk: &mut Disk, path| if path == skipped { Ok(()) } else { disk.sync(path) };
@@ -37,6 +38,7 @@ fn crash_test_passes_a_rename_only_with_both_fsyncs() {
 }
 
 #[test]
+#[cfg_attr(panic = "abort", ignore = "WebAssembly cannot catch the panic of a check")]
 fn crash_test_tears_an_overwrite_and_replays_it() {
     let work = |disk: &mut Disk, (): &mut ()| Ok(disk.write("/file", 0, &[2; 1024])?);
     let failure = crash_test(&old_file(), work, |disk, ()| is_old_or_new(disk, false)).unwrap_err();
