@@ -59,7 +59,12 @@ impl<'a> Checker<'a> {
             source.fit == Fit::Good
                 || (source.fit == Fit::Possible
                     && source.witness.is_some()
-                    && condition == Condition::Incomplete)
+                    && condition
+                        >= if source.doubt.is_none() {
+                            Condition::Estimated
+                        } else {
+                            Condition::Incomplete
+                        })
                 || self.members_behind(source) > 1
         };
         let is_usable = |source: &&Source<'a>| {

@@ -13,7 +13,7 @@ use crate::read::wal::{Contents, log_outline};
 use crate::read::whole_history;
 use crate::verify::{beyond_proof, scan, sequence};
 use crate::{DamageAt, DamageKind, DataDir, Kind, Lost, LostKind, State, Verdict, Verification};
-use etcd::mvcc::FileBackend;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend};
 use etcd::restore::DATABASE;
 
 impl DataDir {
@@ -73,6 +73,12 @@ fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness
     disagreement(&checker)
         .unwrap_or_else(|| Proof::unproved(say!("{name} does not confirm these files as they are")))
         .advising(say!("`repair` can rebuild the data from {name} through entry {index}"))
+}
+
+/// Why a replay of the WAL alone is not proved.
+pub(crate) fn doubt_of_wal(directory: &DataDir) -> Option<Phrase> {
+    let release = release_of(directory);
+    objections::checker(directory, &scan(directory.segments()), &[], &release).doubt
 }
 
 /// Names the keys whose rows differ from a source that overrules them.
@@ -141,20 +147,34 @@ pub(crate) fn rolled_back(checker: &Checker<'_>) -> Option<(Lost, Proof)> {
         last_revision: Some(end),
         ..Lost::new(LostKind::Revisions, DATABASE, reason.clone())
     };
-    Some((lost, Proof::lost(reason).advising(say!("Restore that backup instead"))))
+    Some((lost, Proof::lost(reason).advising(say!("Restore {name} instead"))))
 }
 
 /// A backup that continues the directory's data, and the directory's revision. One of several voters is only behind.
 fn later_backup<'a>(checker: &'a Checker<'_>) -> Option<(&'a Source<'a>, i64)> {
     let revision = |source: &Source<'_>| source.state.store().revision();
-    let own = checker.sources.iter().filter(|it| it.fit == Fit::Good).map(revision).max()?;
+    let own =
+        checker.sources.iter().filter(|it| it.fit == Fit::Good).max_by_key(|it| revision(it))?;
     let backups = checker.sources.iter().filter(|it| {
         it.origin == Origin::Backup
             && it.disagreeing.is_empty()
             && it.state.index > checker.last_entry()
+            && shares_row(&own.state, &it.state)
     });
-    let backup = backups.max_by_key(|it| revision(it)).filter(|it| revision(it) > own)?;
-    Contents::of(checker.directory()).is_lone(checker.directory()).then_some((backup, own))
+    let backup = backups.max_by_key(|it| revision(it)).filter(|it| revision(it) > revision(own))?;
+    Contents::of(checker.directory())
+        .is_lone(checker.directory())
+        .then_some((backup, revision(own)))
+}
+
+/// After a compaction, the backup of another cluster has no revision in which it could disagree.
+fn shares_row(one: &Replay, other: &Replay) -> bool {
+    let mut shares = false;
+    one.store().backend().each(Bucket::Key, &mut |name, row| {
+        shares =
+            shares || other.store().backend().get(Bucket::Key, name).is_some_and(|it| it == row);
+    });
+    shares
 }
 
 fn disagreement(checker: &Checker<'_>) -> Option<Proof> {
@@ -169,7 +189,12 @@ pub(crate) fn of_source(checker: &Checker<'_>, source: &Source<'_>, own: Option<
     checker.prove(source, own).or_else(disputed).unwrap_or_else(|| match &source.doubt {
         Some(doubt) if source.witness.is_none() => doubtful(doubt),
         Some(doubt) => doubtful(&say!("the data is from {name}, but {doubt}")),
-        None => doubtful(&say!("the data is from {name}, but only part of it has a second copy")),
+        None => doubtful(&match own.and_then(|own| differing_keys(own, &source.state)) {
+            Some(keys) => {
+                say!("the data is from {name}, but the damaged database differs in {keys}")
+            }
+            None => say!("the data is from {name}, but only part of it has a second copy"),
+        }),
     })
 }
 

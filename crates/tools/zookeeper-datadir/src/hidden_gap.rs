@@ -25,6 +25,7 @@ pub(super) fn before(directory: &DataDir, end: Zxid) -> Option<Phrase> {
             let next = logged.header.zxid;
             if let Some(after) = previous.filter(|it| *it < end && !it.is_followed_by(next))
                 && !may_be_received(directory, after, next)
+                && !has_snapshot_of_each(directory, after, next)
             {
                 return Some(say!(
                     "the logs lack the transactions between {after} and {next}, and a later snapshot may lack them too"
@@ -46,6 +47,13 @@ pub(super) fn before(directory: &DataDir, end: Zxid) -> Option<Phrase> {
 fn may_be_received(directory: &DataDir, after: Zxid, next: Zxid) -> bool {
     let mut names = directory.database.snapshots.iter().map(|snapshot| snapshot.zxid);
     next.epoch() > 0 && names.any(|zxid| zxid > after && zxid.is_followed_by(next))
+}
+
+/// Whether each transaction between two zxids is the last of an intact snapshot. A killed server starts with its unsynced
+/// last record and saves it in a snapshot. A later power failure can still remove that record.
+fn has_snapshot_of_each(directory: &DataDir, after: Zxid, next: Zxid) -> bool {
+    let missing = std::iter::successors(Some(after.next()), |zxid| Some(zxid.next()));
+    missing.take_while(|zxid| *zxid < next).all(|zxid| snapshot_digest(directory, zxid).is_some())
 }
 
 /// The digest of the snapshot that a server wrote if it started with `last` as its last transaction.

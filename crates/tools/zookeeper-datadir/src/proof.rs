@@ -36,12 +36,16 @@ impl DataDir {
             _ if !found.lost.is_empty() => {
                 Proof::lost(say!("a server would drop what is marked LOST"))
             }
-            Some(restored) if found.is_clean() => self.with_witnesses(
-                self.check(&restored),
-                &restored,
-                witnesses,
-                &mut found.warnings,
-            ),
+            Some(restored) if found.is_clean() => {
+                let (proof, is_disputed) = self.with_witnesses(
+                    self.check(&restored),
+                    &restored,
+                    witnesses,
+                    &mut found.warnings,
+                );
+                found.is_disputed = is_disputed;
+                proof
+            }
             Some(_) | None => Proof::unproved(say!("these files have problems"))
                 .advising(say!("`repair` checks the data that it keeps")),
         });
@@ -87,13 +91,14 @@ impl DataDir {
     }
 
     /// Compares the tree of this directory, whose verdict is `own`, with each witness whose tree is proved.
+    /// Also returns whether one disagrees and none confirms it.
     pub(super) fn with_witnesses(
         &self,
         own: Proof,
         restored: &Restored,
         witnesses: &[Witness],
         warnings: &mut Vec<Phrase>,
-    ) -> Proof {
+    ) -> (Proof, bool) {
         let (last, mut witnesses) = (restored.last(), Vec::from_iter(witnesses));
         witnesses.sort_by_key(|(name, _)| name);
         let (mut confirming, mut conflicts) = (None, Vec::new());
@@ -109,6 +114,7 @@ impl DataDir {
                 Err(reason) => warnings.push(say!("{name} proves nothing: {reason}")),
             }
         }
+        let is_disputed = !conflicts.is_empty() && confirming.is_none();
         let proof = match (&own.status, confirming) {
             (Status::Lost { .. }, _) => own,
             _ if !conflicts.is_empty() => Proof::disputed(conflicts.remove(0)),
@@ -120,7 +126,7 @@ impl DataDir {
             (Status::Proved { .. } | Status::Unproved { .. }, _) => own,
         };
         warnings.extend(conflicts);
-        proof
+        (proof, is_disputed)
     }
 
     /// Returns the last transaction that `other` has too, and the first znode that differs there.

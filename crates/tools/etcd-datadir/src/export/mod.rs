@@ -30,6 +30,7 @@ use crate::read::rows::{interrupted, newest_revision};
 use crate::read::wal::Contents;
 use crate::read::{ignored, leftovers, members};
 use crate::state::listing::Pages;
+use crate::verdict::doubt_of_wal;
 use crate::verify::{alarm_warning, is_harmful, sequence, stale, verify_with_suspect};
 use crate::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
@@ -178,10 +179,13 @@ pub(super) fn export(
         is_harmful(damage.kind)
             && (directory.kind() != Kind::Etcd || crate::is_database(&damage.file))
     };
-    if findings.1.is_some() || findings.0.damage.iter().any(is_in_database) {
+    let is_replayed = directory.kind() == Kind::Etcd && directory.backend().is_err();
+    let doubt = is_replayed.then(|| doubt_of_wal(directory)).flatten();
+    if doubt.is_some() || findings.1.is_some() || findings.0.damage.iter().any(is_in_database) {
         sequence::mark_unproved(state.store_mut().backend_mut());
     }
-    let (exported, damage) = with_findings(directory, findings, state, export, store)?;
+    let (mut exported, damage) = with_findings(directory, findings, state, export, store)?;
+    exported.warnings.extend(doubt);
     check_omissions(directory, &damage, revision, compacts_flaw)?;
     Ok(exported)
 }

@@ -30,7 +30,7 @@ struct Guard {
 /// Whether the entries have the backup's last puts in order. Fails if they have other puts instead.
 pub(super) fn are_in_wal(backup: &Store<FileBackend>, chain: &Chain) -> Result<bool, Phrase> {
     let mut puts = newest_first(backup);
-    let (all, mut last_request) = (puts.len(), None);
+    let (all, mut last_request, mut may_refuse) = (puts.len(), None, false);
     for entry in chain.back_from(backup.consistent_index()) {
         let (Some(request), index) = (v3_request(&entry), entry.index) else { continue };
         let Some(newest) = puts.front().map(|put| put.revision) else { break };
@@ -53,7 +53,8 @@ pub(super) fn are_in_wal(backup: &Store<FileBackend>, chain: &Chain) -> Result<b
             || guard.is_some_and(|guard| {
                 before == all && writes.has_plain_puts() && guard.shows_write_after(backup, newest)
             });
-        if puts.len() == before && must_write && !may_have_refused(backup.backend(), &[entry]) {
+        may_refuse = may_refuse || may_have_refused(backup.backend(), &[entry]);
+        if puts.len() == before && must_write && !may_refuse {
             return Err(say!("it lacks the write of entry {index}"));
         }
     }
@@ -61,6 +62,20 @@ pub(super) fn are_in_wal(backup: &Store<FileBackend>, chain: &Chain) -> Result<b
         return Err(say!("no entry up to {index} has its last put"));
     }
     Ok(puts.len() < all)
+}
+
+/// Whether a backup has the key and value of one of the WAL's last puts.
+pub(super) fn has_any(backup: &Store<FileBackend>, chain: &Chain) -> bool {
+    let (mut puts, mut has_one) = (Vec::new(), false);
+    for request in chain.back_from(chain.last()).filter_map(|it| v3_request(&it)).take(LINKED_PUTS)
+    {
+        puts.extend(Writes::of(*request).puts().map(|put| (put.key.clone(), digest(&put.value))));
+    }
+    backup.backend().each(Bucket::Key, &mut |_, row| {
+        has_one |= Row::read(row)
+            .is_some_and(|row| puts.iter().any(|it| it.0 == row.key && it.1 == digest(row.value)));
+    });
+    has_one
 }
 
 fn newest_first(backup: &Store<FileBackend>) -> VecDeque<Put> {

@@ -117,7 +117,7 @@ impl<'a> Checker<'a> {
         let carried =
             is_placed.then(|| self.carried(&older.state, newer.state.index, true)).flatten();
         let carried = carried.as_ref().map(|(state, _)| state);
-        let agrees = carried.is_some_and(|state| equal::states(state, &newer.state));
+        let agrees = carried.is_some_and(|state| equal::difference(state, &newer.state).is_none());
         let difference = match carried {
             _ if agrees => None,
             Some(state) if !older.may_be_ahead && !newer.may_be_ahead => {
@@ -201,6 +201,8 @@ impl<'a> Checker<'a> {
         let mut others = source.agreeing.iter().map(|at| &self.sources[*at]);
         let other = others.find(|it| {
             it.doubt.is_none() && it.state.index <= index && it.member != source.member
+                // Sources that agree can have other password hashes.
+                && self.matches(&it.state, true, source).is_some()
         })?;
         Some(other.proof_through(index))
     }

@@ -212,7 +212,10 @@ impl<'a> Member<'a> {
 
     /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.
     fn restored_from(&self, store: &Store<FileBackend>) -> Option<Source<'a>> {
-        if self.chain.first() != Some(1) || !whole_history::is_restored(self.directory) {
+        if self.chain.first() != Some(1)
+            || !whole_history::is_restored(self.directory)
+            || self.database().is_ok_and(|own| own.store().revision() < store.revision())
+        {
             return None;
         }
         let mut backend = store.backend().clone();
@@ -225,7 +228,10 @@ impl<'a> Member<'a> {
         let (source, [shared, later]) = self.continued(restored, Cluster::default());
         let is_linked =
             later > 0 || (shared > 0 && source.state.store().revision() == store.revision());
-        Some(if is_linked { source } else { source.unlinked(Some(unrelated())) })
+        // A later backup already has the writes of this WAL, and a replay would undo newer ones.
+        let fits = source.fit > Fit::Contradicted
+            && (is_linked || !last_puts::has_any(store, &self.chain));
+        fits.then(|| if is_linked { source } else { source.unlinked(Some(unrelated())) })
     }
 
     /// Applies the WAL to a witness's state. Also counts the puts of that state, and of the WAL, that the database has.

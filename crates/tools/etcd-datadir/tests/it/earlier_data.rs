@@ -1,11 +1,12 @@
 //! A server that began a new WAL on an existing database.
 
 use etcd::request::{
-    Compact, Compare, CompareResult, CompareTarget, LeaseGrant, Operation, Put, Request, Txn,
+    Compact, Compare, CompareResult, CompareTarget, DeleteRange, LeaseGrant, Operation, Put,
+    Request, Txn,
 };
-use etcd_datadir::DataFile;
+use etcd_datadir::{DataFile, ExportAs};
 
-use crate::fixtures::{DB, first_log, listed, restored};
+use crate::fixtures::{DB, first_log, listed, restored, with_db_changed};
 use crate::machine::{Machine, directory};
 use crate::verdicts::backup_of;
 
@@ -20,7 +21,7 @@ fn seeded(count: usize) -> Machine {
     Machine::boot(&files)
 }
 
-fn without_database(files: &[DataFile]) -> Vec<DataFile> {
+pub(crate) fn without_database(files: &[DataFile]) -> Vec<DataFile> {
     files.iter().filter(|file| file.path != DB).cloned().collect()
 }
 
@@ -36,6 +37,7 @@ fn earlier_data_that_a_request_refers_to_prevents_a_proof_by_the_wal() {
     };
     for request in [
         Request::Compact(Compact { revision: 6, physical: true }),
+        Request::DeleteRange(DeleteRange { key: "old/0".into(), ..DeleteRange::default() }),
         Request::LeaseRevoke { id: 7 },
         Request::Put(Put { key: "leased".into(), lease: 7, ..Put::default() }),
         Request::Put(Put { key: "old/0".into(), ignore_value: true, ..Put::default() }),
@@ -74,4 +76,30 @@ fn earlier_data_in_the_database_or_in_a_backup_is_kept() {
             assert_eq!(listed(&directory(repaired.files), 0), served, "{case}");
         }
     }
+}
+
+#[test]
+fn earlier_data_is_not_proved_by_the_digest_of_an_export() {
+    let mut machine = seeded(5);
+    machine.put("new", "later");
+    machine.call(Request::LeaseRevoke { id: 7 }).unwrap();
+    let exported = directory(without_database(&machine.files()))
+        .export(ExportAs::Snapshot, Vec::new())
+        .unwrap();
+    assert!(exported.warnings.concat().contains("unknown data"), "{:?}", exported.warnings);
+    assert!(!directory(exported.files).repair(None, 0, Vec::new()).unwrap().proof.is_proved());
+}
+
+#[test]
+fn earlier_data_is_not_inferred_from_one_damaged_row() {
+    let mut machine = Machine::boot(&[]);
+    for key in ["first", "second", "third"] {
+        machine.put(key, &key.to_uppercase());
+    }
+    let files = machine.files();
+    let flip = |files, text| with_db_changed(files, text, |bytes| bytes[0] ^= 1);
+    let damaged = directory(flip(flip(files.clone(), b"first"), b"FIRST"));
+    assert!(!damaged.verify(None).is_clean());
+    let repaired = damaged.repair(None, 0, Vec::new()).unwrap();
+    assert_eq!(listed(&directory(repaired.files), 0), listed(&directory(files), 0));
 }

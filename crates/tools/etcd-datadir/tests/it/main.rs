@@ -8,6 +8,7 @@
 )]
 
 mod audit;
+mod backups;
 mod corpus;
 mod corpus_apply;
 mod corpus_backend;

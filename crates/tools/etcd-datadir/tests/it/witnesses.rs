@@ -137,7 +137,7 @@ fn witnesses_do_not_make_a_healthy_member_look_damaged() {
 #[reference::test]
 fn witnesses_with_later_writes_show_a_loss() {
     let Some(Case { found, repaired, .. }) = case("rolled-back dir newer.db") else { return };
-    assert_line(&repaired.proof, "Lost: newer.db has later writes", "Restore that backup");
+    assert_line(&repaired.proof, "Lost: newer.db has later writes", "Restore newer.db");
     assert!(!found.is_clean() && found.warnings.is_empty(), "{found:?}");
     assert_eq!(found.proof, Some(repaired.proof));
 }

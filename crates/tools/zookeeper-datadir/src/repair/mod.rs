@@ -156,7 +156,7 @@ impl DataDir {
             let result = DataDir::from_files(repaired.files.clone())
                 .map_err(|error| RepairError::ReadBack(error.say()))?;
             let restored = result.state().map_err(|error| RepairError::ReadBack(error.say()))?;
-            repaired.proof =
+            (repaired.proof, _) =
                 result.with_witnesses(repaired.proof, &restored, witnesses, &mut repaired.warnings);
         }
         repaired.files.retain(|file| !file.path.ends_with(proof::NOT_PROVED));

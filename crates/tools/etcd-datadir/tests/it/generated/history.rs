@@ -36,7 +36,7 @@ pub(super) struct Truth {
     pub(super) others: Vec<Vec<DataFile>>,
     pub(super) leases: Leases,
     /// The index of the last event after which a replay is not proved without the database, or 0: the only member
-    /// restarted, or a client expected a value of a key without history.
+    /// restarted, or a client referred to a key without history.
     pub(super) needs_database: u64,
 }
 
@@ -216,17 +216,17 @@ impl Writer {
             (Requests::Guarded, _) | (Requests::Mixed, 2..6) => {
                 self.guarded(&key, Operation::Put(put))
             }
-            (Requests::Mixed, 6) => Request::DeleteRange(delete),
+            (Requests::Mixed, 6) => {
+                self.refer_to(&key);
+                Request::DeleteRange(delete)
+            }
             (Requests::Mixed, 7) => {
                 Request::DeleteRange(DeleteRange { range_end: "key/05".into(), ..delete })
             }
             (Requests::Mixed, 8) => self.next_lease(),
             (Requests::Mixed, 9 | 10) => Request::Put(Put { lease: self.lease, ..put }),
             (Requests::Mixed, 11) => {
-                let is_unknown =
-                    self.lab.view(self.leader).store().unwrap().index().key(&key).is_none();
-                // That is a sign only for a replay from the first entry.
-                self.needs_database = self.needs_database.max(is_unknown.into());
+                self.refer_to(&key);
                 Request::Put(Put { key, ignore_value: true, ..Put::default() })
             }
             (Requests::Mixed, 12) => {
@@ -245,6 +245,12 @@ impl Writer {
             }
             (Requests::Puts | Requests::Mixed, _) => Request::Put(put),
         }
+    }
+
+    /// An unknown key is a sign of earlier data, but only for a replay from the first entry.
+    fn refer_to(&mut self, key: &Bytes) {
+        let is_unknown = self.lab.view(self.leader).store().unwrap().index().key(key).is_none();
+        self.needs_database = self.needs_database.max(is_unknown.into());
     }
 
     /// Compares with the key's `mod_revision`, or now and then with an older one, as a stale cache does.

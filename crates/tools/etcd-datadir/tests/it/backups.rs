@@ -1,0 +1,67 @@
+//! Backups from before and after a restored member's files, and from other clusters.
+
+use etcd::request::{Compact, Request};
+use etcd_datadir::{DataFile, Repaired};
+
+use crate::earlier_data::without_database;
+use crate::fixtures::{listed, restored, with_db_changed};
+use crate::machine::{Machine, directory};
+use crate::verdicts::backup_of;
+
+/// The files of one history: twice before a restore, right after it, and twice later.
+fn history() -> [Vec<DataFile>; 5] {
+    let write = |machine: &mut Machine, value: &str| {
+        (0..4).for_each(|key| machine.put(&format!("key/{key}"), &format!("{value}-{key}")));
+        machine.files()
+    };
+    let mut machine = Machine::boot(&[]);
+    let [older, source] = ["older", "saved"].map(|value| write(&mut machine, value));
+    let mut machine = Machine::boot(&restored(&backup_of(&source)));
+    [older, source, machine.files(), write(&mut machine, "early"), write(&mut machine, "late")]
+}
+
+fn repair(files: Vec<DataFile>, backups: &[&[DataFile]]) -> Repaired {
+    let witnesses: Vec<_> = backups.iter().map(|it| ("saved.db".into(), backup_of(it))).collect();
+    directory(files).repair_with(&witnesses, None, 0, Vec::new()).unwrap()
+}
+
+#[test]
+fn backups_from_any_time_of_the_same_history_do_not_disagree() {
+    let all = history();
+    for own in 2..all.len() {
+        for (time, backup) in all.iter().enumerate() {
+            let line = repair(all[own].clone(), &[&all[1], backup]).proof.line().to_string();
+            let expected = if time > own { "Lost: saved.db has later writes" } else { "Proved" };
+            assert!(line.starts_with(expected), "files {own}, backup {time}: {line}");
+        }
+    }
+}
+
+#[test]
+fn backups_that_are_newer_do_not_get_the_wal_again() {
+    let [.., early, late] = history();
+    let alone = repair(without_database(&early), &[&late]);
+    assert!(alone.warnings.concat().contains("newer than the WAL"), "{:?}", alone.warnings);
+    let line = repair(without_database(&early), &[&early, &late]).proof.line().to_string();
+    assert!(line.starts_with("Lost: saved.db has later writes"), "{line}");
+}
+
+#[test]
+fn backups_of_another_cluster_show_no_loss() {
+    let (mut own, mut other) = (Machine::boot(&[]), Machine::boot(&[]));
+    own.put("own", "value");
+    (0..20).for_each(|_| other.put("other", "value"));
+    other.call(Request::Compact(Compact { revision: other.revision(), physical: true })).unwrap();
+    let line = repair(own.files(), &[&other.files()]).proof.line().to_string();
+    assert!(line.starts_with("Proved: the complete WAL"), "{line}");
+}
+
+#[test]
+fn backups_replace_a_database_with_demonstrated_damage() {
+    let [.., late] = history();
+    let flip = |files, text: &str| with_db_changed(files, text.as_bytes(), |bytes| bytes[0] ^= 1);
+    let repaired = repair(flip(flip(late.clone(), "late-1"), "saved-2"), &[&late]);
+    let line = repaired.proof.line().to_string();
+    assert!(line.starts_with("Not proved") && line.contains("differs in key/2"), "{line}");
+    assert_eq!(listed(&directory(repaired.files), 9), listed(&directory(late), 9));
+}
