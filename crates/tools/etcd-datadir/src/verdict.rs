@@ -155,12 +155,10 @@ fn later_backup<'a>(checker: &'a Checker<'_>) -> Option<(&'a Source<'a>, i64)> {
     let revision = |source: &Source<'_>| source.state.store().revision();
     let own =
         checker.sources.iter().filter(|it| it.fit == Fit::Good).max_by_key(|it| revision(it))?;
-    let backups = checker.sources.iter().filter(|it| {
-        it.origin == Origin::Backup
-            && it.disagreeing.is_empty()
-            && it.state.index > checker.last_entry()
-            && shares_row(&own.state, &it.state)
-    });
+    let backups = checker
+        .sources
+        .iter()
+        .filter(|it| it.is_newer && it.disagreeing.is_empty() && shares_row(&own.state, &it.state));
     let backup = backups.max_by_key(|it| revision(it)).filter(|it| revision(it) > revision(own))?;
     Contents::of(checker.directory())
         .is_lone(checker.directory())
@@ -189,7 +187,10 @@ pub(crate) fn of_source(checker: &Checker<'_>, source: &Source<'_>, own: Option<
     checker.prove(source, own).or_else(disputed).unwrap_or_else(|| match &source.doubt {
         Some(doubt) if source.witness.is_none() => doubtful(doubt),
         Some(doubt) => doubtful(&say!("the data is from {name}, but {doubt}")),
-        None => doubtful(&match own.and_then(|own| differing_keys(own, &source.state)) {
+        None => doubtful(&match own
+            .filter(|_| checker.directory().backend().is_ok())
+            .and_then(|own| differing_keys(own, &source.state))
+        {
             Some(keys) => {
                 say!("the data is from {name}, but the damaged database differs in {keys}")
             }

@@ -24,14 +24,29 @@ pub(super) fn states(one: &Replay, other: &Replay) -> bool {
         && first.problem().or(second.problem()).is_none()
 }
 
-/// Names what differs between two states at the same index. Before 3.5, each member hashes a password with its own salt.
+/// Names what differs between two states at the same index.
 pub(super) fn difference(one: &Replay, other: &Replay) -> Option<Phrase> {
     let [first, second] =
         [one, other].map(|it| (it.store().revision(), it.store().compact_revision().max(0)));
-    let has_other_buckets = !small_buckets(one.store().backend(), other.store().backend());
+    let has_other_buckets = !small_buckets(one.store().backend(), other.store().backend())
+        || has_altered_hash(one, other);
     differing_keys(one, other)
         .or_else(|| (first != second).then(|| say!("their revision or their compaction")))
         .or_else(|| has_other_buckets.then(|| say!("their leases, alarms, users or roles")))
+}
+
+fn has_altered_hash(one: &Replay, other: &Replay) -> bool {
+    let [first, second] = [one, other]
+        .map(|it| decoded(it.store().backend(), Bucket::AuthUsers, |it: User| it.password));
+    first.into_iter().zip(second).any(|((name, own), (_, theirs))| {
+        let is_hashed = [one, other].iter().all(|it| !it.passwords.contains_key(&name));
+        is_hashed && own.zip(theirs).is_some_and(|(own, theirs)| is_altered(&own, &theirs))
+    })
+}
+
+/// Before 3.5, each member hashes a password with its own salt. Such hashes differ in both the salt and the digest.
+fn is_altered(one: &[u8], other: &[u8]) -> bool {
+    one != other && [7..29, 29..60].into_iter().any(|part| one.get(part.clone()) == other.get(part))
 }
 
 /// Names the keys that differ in the revisions that both states have reached.
@@ -107,4 +122,21 @@ fn passwords(one: &Replay, other: &Replay) -> bool {
         hashed += 1;
         hashed <= HASHED_MAX && stored.and_then(|hash| clear.is_hashed_as(&hash)) == Some(true)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_changed_byte_alters_a_hash_and_another_salt_does_not() {
+        let [hash, salted] = ["a", "b"].map(|it| format!("$2a$10${}", it.repeat(53)).into_bytes());
+        assert!(
+            !super::is_altered(&hash, &hash) && !super::is_altered(&hash, &salted),
+            "both are healthy"
+        );
+        for at in 0..hash.len() {
+            let mut flipped = hash.clone();
+            flipped[at] ^= 1;
+            assert!(super::is_altered(&hash, &flipped), "byte {at}");
+        }
+    }
 }

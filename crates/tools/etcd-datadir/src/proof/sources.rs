@@ -24,6 +24,8 @@ pub(crate) struct Source<'a> {
     pub(crate) doubt: Option<Phrase>,
     /// Whether its leases and users can be from after its index.
     pub(super) may_be_ahead: bool,
+    /// Whether it is a backup that lists this member, and has an index after the WAL.
+    pub(crate) is_newer: bool,
     /// Positions in the checker's list.
     pub(crate) agreeing: Vec<usize>,
     pub(crate) disagreeing: Vec<usize>,
@@ -60,6 +62,7 @@ impl<'a> Source<'a> {
             fit: Fit::Good,
             doubt: None,
             may_be_ahead: false,
+            is_newer: false,
             agreeing,
             disagreeing,
         }
@@ -171,23 +174,30 @@ impl<'a> Member<'a> {
 
     pub(super) fn backup(&self, backup: &DataDir) -> Result<Source<'a>, Phrase> {
         let store = intact_store(backup, self.rules)?;
-        let saved = self.saved_here(&store, cluster_of(backup)?);
-        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(&store));
+        let cluster = cluster_of(backup)?;
+        let (is_listed, saved) = (self.is_in(&cluster), self.saved_here(&store, cluster));
+        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(&store, is_listed));
         let merit = |source: &Source<'_>| (source.fit, source.doubt.is_none());
         Ok(restored.filter(|restored| merit(restored) > merit(&saved)).unwrap_or(saved))
+    }
+
+    fn is_in(&self, cluster: &Cluster) -> bool {
+        self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some())
     }
 
     /// Replays the entries after a backup of the same cluster.
     fn saved_here(&self, store: &Store<FileBackend>, cluster: Cluster) -> Source<'a> {
         let (index, source) =
             (store.consistent_index(), Source::new(Replay::of(store.clone()), Origin::Backup));
+        let is_listed = self.is_in(&cluster);
         if index > self.chain.last() {
-            return source.doubted(
-                Fit::Unplaced,
-                Some(say!("it is newer than the WAL, which ends at entry {}", self.chain.last())),
-            );
+            let doubt = if is_listed {
+                say!("it is newer than the WAL, which ends at entry {}", self.chain.last())
+            } else {
+                unrelated()
+            };
+            return Source { is_newer: is_listed, ..source }.doubted(Fit::Unplaced, Some(doubt));
         }
-        let is_listed = self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some());
         let other_values =
             self.objections.other_values(store, &self.chain.outline, &self.chain.unloaded);
         let has_last_puts = match last_puts::are_in_wal(store, &self.chain) {
@@ -211,7 +221,7 @@ impl<'a> Member<'a> {
     }
 
     /// Replays the whole WAL over the backup that the directory was restored from. A restore starts the indexes again.
-    fn restored_from(&self, store: &Store<FileBackend>) -> Option<Source<'a>> {
+    fn restored_from(&self, store: &Store<FileBackend>, is_listed: bool) -> Option<Source<'a>> {
         if self.chain.first() != Some(1)
             || !whole_history::is_restored(self.directory)
             || self.database().is_ok_and(|own| own.store().revision() < store.revision())
@@ -228,9 +238,9 @@ impl<'a> Member<'a> {
         let (source, [shared, later]) = self.continued(restored, Cluster::default());
         let is_linked =
             later > 0 || (shared > 0 && source.state.store().revision() == store.revision());
-        // A later backup already has the writes of this WAL, and a replay would undo newer ones.
+        // A later backup lists this member and has the writes of this WAL, and a replay would undo newer ones.
         let fits = source.fit > Fit::Contradicted
-            && (is_linked || !last_puts::has_any(store, &self.chain));
+            && (is_linked || !is_listed || !last_puts::has_any(store, &self.chain));
         fits.then(|| if is_linked { source } else { source.unlinked(Some(unrelated())) })
     }
 

@@ -11,7 +11,7 @@ use super::request::v3_request;
 use super::rows::rows_at;
 use super::unloaded::is_write;
 use super::wal::{has_later_term, unloaded_log, until};
-use super::writes::Writes;
+use super::writes::{Write, Writes};
 use crate::{BackendFile, DataDir};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Store};
 use etcd::proto::etcdserverpb::InternalRaftRequest;
@@ -27,12 +27,13 @@ pub(crate) fn is_in_database(directory: &DataDir) -> Option<bool> {
         .consistent_index()
         .ok()
         .filter(|it| log.last().is_some_and(|last| (1..=last.index).contains(it)))?;
-    let (oldest, newest) = outer_puts(&file).filter(|_| log[0].index == 1)?;
+    let (first, newest) = outer_puts(&file).filter(|_| log[0].index == 1)?;
     let has = |entry: raft::Entry, is_it: &dyn Fn(&PutRequest) -> bool| {
         v3_request(&entry).is_some_and(|request| Writes::of(*request).puts().any(is_it))
     };
-    // Damage keeps the lengths, and leaves the key or the value of at least one of two rows.
-    let resembles = |oldest: &KeyValue, put: &PutRequest| {
+    // Most damage keeps the lengths, and leaves either the key or the value.
+    let oldest = first.first()?;
+    let resembles_oldest = |put: &PutRequest| {
         (put.key == oldest.key && (put.ignore_value || put.value.len() == oldest.value.len()))
             || (put.value == oldest.value && put.key.len() == oldest.key.len())
     };
@@ -45,10 +46,8 @@ pub(crate) fn is_in_database(directory: &DataDir) -> Option<bool> {
         log.iter().filter(may_write).skip_while(|entry| unloaded.load(entry).data.is_empty());
     let entries = if has_later_term(log) { log.len() } else { writes.count() };
     let has_older = newest.mod_revision.unsigned_abs() > entries as u64 + 1
-        || (oldest.len() == 2
-            && !unloaded
-                .load_each(log)
-                .any(|entry| has(entry, &|put| oldest.iter().any(|it| resembles(it, put)))));
+        || !(unloaded.load_each(log).any(|entry| has(entry, &resembles_oldest))
+            || is_unshifted(&first, unloaded.load_each(log)));
     let wrote_newest =
         |put: &PutRequest| put.key == newest.key && (put.ignore_value || put.value == newest.value);
     Some(
@@ -59,19 +58,37 @@ pub(crate) fn is_in_database(directory: &DataDir) -> Option<bool> {
     )
 }
 
-/// The first two puts and the last put of a database, if they are valid.
+/// Whether the WAL has enough writes for the revision of the first row that it wrote. Earlier data shifts that revision.
+fn is_unshifted(rows: &[KeyValue], log: impl Iterator<Item = raft::Entry>) -> bool {
+    let requests = log.filter_map(|entry| {
+        v3_request(&entry).filter(|it| is_write(&entry) || it.lease_revoke.is_some())
+    });
+    let mut highest = vec![None; rows.len()];
+    for (request, revision) in requests.zip(2..) {
+        let writes = Writes::of(*request);
+        for (row, highest) in rows.iter().zip(&mut highest) {
+            if writes.puts().any(|put| put.key == row.key && put.value == row.value) {
+                *highest = Some(revision);
+            }
+        }
+    }
+    rows.iter().zip(highest).find_map(|(row, highest)| Some(row.mod_revision <= highest?))
+        == Some(true)
+}
+
+/// The first few valid puts of a database, and its last put if that is valid.
 fn outer_puts(file: &BackendFile) -> Option<(Vec<KeyValue>, KeyValue)> {
     let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok()??;
     let (mut forwards, mut backwards) = (bucket.cursor(), bucket.cursor());
     let is_put = |item: &bolt::Item| !item.key.ends_with(b"t") && !item.value.is_empty();
-    let first = std::iter::from_fn(|| forwards.next().ok()?).filter(is_put).take(2);
+    let first = std::iter::from_fn(|| forwards.next().ok()?).filter(is_put).take(8);
     let last =
         std::iter::successors(backwards.last().ok()?, |_| backwards.prev().ok()?).find(is_put)?;
     let valid = |item: bolt::Item| {
         super::leaves::revision_of(&item.key, &item.value)?;
         KeyValue::decode(item.value.clone()).ok().filter(|kv| kv.encode_to_vec() == item.value)
     };
-    Some((first.map(valid).collect::<Option<_>>()?, valid(last)?))
+    Some((first.filter_map(valid).collect(), valid(last)?))
 }
 
 /// Doubts from the requests of a replay, which only the database can settle.
@@ -148,11 +165,11 @@ impl References {
         let needs_key = |put: &PutRequest| {
             (put.ignore_value || put.ignore_lease) && store.index().key(&put.key).is_none()
         };
-        let deleted = request.delete_range.as_ref().filter(|it| it.range_end.is_empty());
-        let deletes_unknown = deleted.is_some_and(|it| store.index().key(&it.key).is_none());
+        let deletes_unknown = |write: &Write| matches!(write, Write::Delete(range, first) if range.contains(first) && store.index().histories(range).next().is_none());
         request.compaction.is_some_and(|it| it.revision > store.revision())
             || compares.any(|compare| self.expects_unknown(compare, store))
-            || (self.leases.is_some() && (deletes_unknown || writes.puts().any(needs_key)))
+            || (self.leases.is_some()
+                && (writes.all().iter().any(deletes_unknown) || writes.puts().any(needs_key)))
     }
 
     fn has_unknown_lease_or_user(

@@ -35,9 +35,20 @@ fn earlier_data_that_a_request_refers_to_prevents_a_proof_by_the_wal() {
             failure: vec![Operation::Put(Put { key: "failed".into(), ..Put::default() })],
         })
     };
+    let delete = |end: &'static str| DeleteRange {
+        key: "old/0".into(),
+        range_end: end.into(),
+        ..DeleteRange::default()
+    };
     for request in [
         Request::Compact(Compact { revision: 6, physical: true }),
-        Request::DeleteRange(DeleteRange { key: "old/0".into(), ..DeleteRange::default() }),
+        Request::DeleteRange(delete("")),
+        Request::DeleteRange(delete("old0")),
+        Request::Txn(Txn {
+            compares: Vec::new(),
+            success: vec![Operation::DeleteRange(delete(""))],
+            failure: Vec::new(),
+        }),
         Request::LeaseRevoke { id: 7 },
         Request::Put(Put { key: "leased".into(), lease: 7, ..Put::default() }),
         Request::Put(Put { key: "old/0".into(), ignore_value: true, ..Put::default() }),
@@ -91,15 +102,27 @@ fn earlier_data_is_not_proved_by_the_digest_of_an_export() {
 }
 
 #[test]
-fn earlier_data_is_not_inferred_from_one_damaged_row() {
+fn earlier_data_is_not_inferred_from_damaged_rows() {
     let mut machine = Machine::boot(&[]);
-    for key in ["first", "second", "third"] {
+    for key in ["first", "second", "third", "fourth", "fifth"] {
         machine.put(key, &key.to_uppercase());
     }
     let files = machine.files();
-    let flip = |files, text| with_db_changed(files, text, |bytes| bytes[0] ^= 1);
-    let damaged = directory(flip(flip(files.clone(), b"first"), b"FIRST"));
+    let flip = |files, text: &str| with_db_changed(files, text.as_bytes(), |bytes| bytes[0] ^= 1);
+    let damaged =
+        directory(["first", "FIRST", "second", "SECOND"].into_iter().fold(files.clone(), flip));
     assert!(!damaged.verify(None).is_clean());
     let repaired = damaged.repair(None, 0, Vec::new()).unwrap();
     assert_eq!(listed(&directory(repaired.files), 0), listed(&directory(files), 0));
+}
+
+#[test]
+fn earlier_data_of_one_key_is_no_damage_after_a_restart() {
+    let mut machine = seeded(1);
+    machine.put("new", "later");
+    let mut machine = Machine::boot(&machine.files());
+    (0..40).for_each(|_| machine.tick());
+    machine.put("newer", "latest");
+    let found = directory(machine.files()).verify(None);
+    assert!(found.is_clean(), "{found:?}");
 }

@@ -211,6 +211,7 @@ impl Writer {
         let delete = DeleteRange { key: key.clone(), ..DeleteRange::default() };
         match (self.plan.requests, self.random.below(20)) {
             (Requests::Guarded | Requests::Mixed, 0 | 1) => {
+                self.refer_to(&key);
                 self.guarded(&key, Operation::DeleteRange(delete))
             }
             (Requests::Guarded, _) | (Requests::Mixed, 2..6) => {
@@ -221,6 +222,7 @@ impl Writer {
                 Request::DeleteRange(delete)
             }
             (Requests::Mixed, 7) => {
+                self.refer_to(&key);
                 Request::DeleteRange(DeleteRange { range_end: "key/05".into(), ..delete })
             }
             (Requests::Mixed, 8) => self.next_lease(),
