@@ -106,10 +106,12 @@ fn proof_is_required_only_on_request_and_can_come_from_another_member() {
     assert_eq!((code, &report["proof"]["status"]), (0, &"lost".into()));
     let (code, report) = repair(&lossy, "foreign", &flags);
     assert!(code == 1 && report["warnings"].to_string().contains("m1 proves nothing"), "{report}");
-    repair(&member("m0"), "copy", &[]);
+    assert_eq!(repair(&member("m0"), "copy", &[]).1["proof"]["by"], "complete_wal");
     fs::remove_file(folder.join("copy/member/snap/db")).unwrap();
+    // Entry 9 deletes a key that the WAL never wrote, which a lost database may have had.
+    let (_, report) = repair(&folder.join("copy"), "rebuilt", &[]);
+    assert!(report["proof"]["reason"].to_string().contains("entry 9 refers to"), "{report}");
     // The rebuilt WAL has no entries, so it proves nothing on its own.
-    assert_eq!(repair(&folder.join("copy"), "rebuilt", &[]).1["proof"]["by"], "complete_wal");
     assert_eq!(repair(&folder.join("rebuilt"), "alone", &flags[..1]).0, 1);
     let (code, report) = repair(&folder.join("rebuilt"), "confirmed", &flags);
     assert_eq!((code, &report["proof"]["by"]), (0, &"member".into()), "{report}");
