@@ -70,10 +70,12 @@ fn real_directories_that_are_proved_have_their_keys_leases_users_and_roles() {
                 if is_proved || must_be_exact {
                     assert!(contents(&host, &repaired.unwrap().files) == truth, "{case}");
                 }
-                // Only the database shows that a restart has not cut the WAL. The backup is from after the last one.
-                let may_be_cut =
-                    trial > 0 && witnesses.is_empty() && !written.plan.earlier_runs.is_empty();
-                assert!(is_proved || !must_be_exact || may_be_cut, "{case}");
+                // Only the database shows that a restart has not cut the WAL, and that an unknown key or lease never
+                // existed. The backup is from after the last restart.
+                let has_doubt = !written.plan.earlier_runs.is_empty()
+                    || case.contains("refers to unknown data");
+                let needs_database = trial > 0 && witnesses.is_empty() && has_doubt;
+                assert!(is_proved || !must_be_exact || needs_database, "{case}");
             }
         }
     }
