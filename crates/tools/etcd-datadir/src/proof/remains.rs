@@ -53,15 +53,15 @@ struct Tree {
     index: u64,
     compacted: i64,
     is_intact: bool,
-    /// False if the other meta page is unreadable, and may have had a later commit.
-    is_newest: bool,
+    /// Whether it hides no write. An invalid row can be any write, and an unreadable meta page can be a later commit.
+    is_complete: bool,
 }
 
 impl Remains {
     pub(super) fn of(directory: &DataDir) -> Remains {
         let mut remains = Remains::default();
         let Ok(file) = directory.backend() else { return remains };
-        each_whole_row(&file, &mut |at, row| {
+        let has_valid_rows = each_whole_row(&file, &mut |at, row| {
             let copies = remains
                 .rows
                 .entry((at.revision, at.tombstone))
@@ -80,7 +80,7 @@ impl Remains {
                 backend,
                 index,
                 is_intact,
-                is_newest: file.file().previous_root().is_some(),
+                is_complete: has_valid_rows && file.file().previous_root().is_some(),
             });
         }
         remains
@@ -178,18 +178,18 @@ impl Remains {
 
     /// What too little of the database is left to show.
     fn doubt(&self, origin: Origin) -> Option<Phrase> {
-        let has_last_commit = self.intact_tree().is_some_and(|tree| tree.is_newest);
+        let has_all_writes = self.intact_tree().is_some_and(|tree| tree.is_complete);
         let has_buckets = self.tree.as_ref().is_some_and(|tree| tree.index >= self.start.0);
         if origin == Origin::Backup && has_buckets && !self.has_same_buckets {
             Some(say!("it has other leases, users or roles"))
-        } else if origin == Origin::Backup && self.start.0 == 0 && !has_last_commit {
+        } else if origin == Origin::Backup && self.start.0 == 0 && !has_all_writes {
             // No entry ties the backup of a restore to the WAL. Another backup can have the same keys.
             Some(say!("the database does not show that it was restored from this file"))
-        } else if self.cut.is_some() && !has_last_commit {
+        } else if self.cut.is_some() && !has_all_writes {
             Some(say!(
                 "a restart can cut the WAL, and only an intact database shows that it did not"
             ))
-        } else if self.has_same_buckets && (has_last_commit || self.matching_puts > 0) {
+        } else if self.has_same_buckets && (has_all_writes || self.matching_puts > 0) {
             None
         } else {
             // Earlier keys would have shifted every revision.

@@ -26,19 +26,23 @@ pub(crate) fn each_row_of_any_commit(file: &BackendFile, visit: &mut dyn FnMut(&
 }
 
 /// Visits the valid rows of the tree and of all other leaves, some of them twice. It skips free leaves with overflow
-/// pages, which later commits may have overwritten in part.
-pub(crate) fn each_whole_row(file: &BackendFile, visit: &mut dyn FnMut(StoredRevision, &[u8])) {
-    let mut take = |name: &[u8], row: &[u8]| {
-        if let Some(at) = revision_of(name, row).and(Revision::from_bytes(name)) {
-            visit(at, row);
-        }
+/// pages, which later commits may have overwritten in part. Returns whether every row of the tree is valid.
+pub(crate) fn each_whole_row(
+    file: &BackendFile,
+    visit: &mut dyn FnMut(StoredRevision, &[u8]),
+) -> bool {
+    let mut take_valid = |name: &[u8], row: &[u8]| {
+        let at = revision_of(name, row).and(Revision::from_bytes(name));
+        at.map(|at| visit(at, row)).is_some()
     };
+    let mut take = |name: &[u8], row: &[u8]| _ = take_valid(name, row);
     file.file().each_strewn_without_overflow(&mut take);
     file.file().root_pages().for_each(|root| each_inline_row(&file.with_root(root), &mut take));
     each_inline_row(file, &mut take);
-    if let Ok(tree) = FileBackend::new(file.file().clone()) {
-        tree.each(Bucket::Key, &mut take);
-    }
+    let Ok(tree) = FileBackend::new(file.file().clone()) else { return false };
+    let mut is_valid = true;
+    tree.each(Bucket::Key, &mut |name, row| is_valid &= take_valid(name, row));
+    is_valid
 }
 
 fn each_inline_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {

@@ -14,7 +14,7 @@ use etcd::server::Input;
 use etcd_datadir::{DataFile, ExportAs, RepairError};
 
 use super::Random;
-use super::damage::{self, Stored};
+use super::damage::{self, Change, Damage, Stored};
 use super::rules::{is_tombstone, main_of};
 use super::tally::{Outcome, Tally};
 use crate::fixtures::{DB, after_a_restore, cut};
@@ -73,7 +73,9 @@ impl Client {
 }
 
 /// The last revision of a directory, and its rows without the tombstones that a compaction may leave.
-fn rows(files: Vec<DataFile>) -> (i64, BTreeMap<Bytes, Bytes>) {
+type Rows = (i64, BTreeMap<Bytes, Bytes>);
+
+fn rows(files: Vec<DataFile>) -> Rows {
     let state = directory(files).state().unwrap();
     let store = state.store();
     let is_read = |name: &Bytes| !is_tombstone(name) || main_of(name) > store.compact_revision();
@@ -171,18 +173,22 @@ fn is_live(name: &Bytes, rows: &BTreeMap<Bytes, Bytes>) -> bool {
 
 /// A proved result has the rows that the server served.
 fn check_proof(seed: u64) -> Outcome {
-    let (writes, mut files) = continued(seed, 600);
+    let (writes, files) = continued(seed, 600);
     let (served, places) = (rows(files.clone()), damage::stored_rows(&files));
     let damage = (!places.is_empty() && !seed.is_multiple_of(3))
         .then(|| damage::in_database(&mut Random::new(!seed), &files, &places));
-    if let Some(damage) = &damage {
+    judge(files, damage.as_ref(), &served).map_err(|it| format!("seed {seed}, {writes:?}, {it}"))
+}
+
+fn judge(mut files: Vec<DataFile>, damage: Option<&Damage>, served: &Rows) -> Outcome {
+    if let Some(damage) = damage {
         damage.apply(&mut files);
     }
     super::keep(&files);
     let Ok(repaired) = directory(files).repair(None, 0, Vec::new()) else { return Ok(false) };
-    let is_exact = rows(repaired.files) == served;
+    let is_exact = rows(repaired.files) == *served;
     if repaired.proof.is_proved() && !is_exact {
-        return Err(format!("seed {seed}, {writes:?}, {damage:?}: {}", repaired.proof.line()));
+        return Err(format!("{damage:?}: {}", repaired.proof.line()));
     }
     Ok(is_exact)
 }
@@ -193,6 +199,25 @@ fn generated_continued_wal_gives_no_false_proof() {
     Tally::of(seeds.map(check_proof)).assert_exact(66, 60);
     // Repeated writes move the first missing revision away from the cut. The last seed has lost a meta page.
     Tally::of([960, 1008, 1507, 1623, 6215].map(check_proof));
+    // The flip invalidates the only row that shows the cut.
+    Tally::of([1_200_865, 1_202_827, 1_212_107, 1_212_961, 1_213_046, 1_219_429].map(check_proof));
+}
+
+/// Flips bits all over the database, except in zeros and padding. With the default seed, a single row shows the cut.
+#[test]
+fn generated_flipped_bit_hides_no_cut() {
+    for seed in reference::range("CUT_SEEDS", 1_200_865..1_200_866) {
+        let (_, files) = continued(seed, 600);
+        let served = rows(files.clone());
+        let database = files.iter().find(|file| file.path == DB).unwrap().kept().unwrap();
+        let words = database.chunks(8).enumerate();
+        let used = words.filter(|(_, word)| word.iter().any(|byte| !b"\0.".contains(byte)));
+        let bits = used.flat_map(|(at, _)| at * 64..(at + 1) * 64);
+        let flip = |bit: usize| Change::Flip(bit / 8, u8::try_from(bit % 8).unwrap());
+        let flips = bits.step_by(reference::by_tier(61, 5)).map(flip);
+        let damage = flips.map(|change| Damage { path: DB.into(), change });
+        assert!(Tally::of(damage.map(|it| judge(files.clone(), Some(&it), &served))).cases > 0);
+    }
 }
 
 fn check_all(seeds: Range<u64>, check: fn(u64) -> Result<(), String>) {
