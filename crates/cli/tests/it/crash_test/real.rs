@@ -190,12 +190,13 @@ fn simulated_zookeeper(crashed: &Crashed) -> Started<BTreeMap<String, String>> {
     )
 }
 
+/// Tests run in parallel, so each needs its own `folder`.
 fn real_zookeeper(
+    folder: &str,
     addresses: &[Ipv4Addr],
     crashed: &Crashed,
 ) -> (Started<BTreeMap<String, String>>, String) {
-    let (folder, all) =
-        (scratch("crashed-zookeeper"), &addresses[..crashed.world.machines().len()]);
+    let (folder, all) = (scratch(folder), &addresses[..crashed.world.machines().len()]);
     let start = |(address, number): (&Ipv4Addr, u32)| {
         Member::start(
             &export(&crashed.world, Node(number), &folder),
@@ -271,7 +272,9 @@ fn crashed_disks_start_real_zookeeper_as_they_start_the_simulated_one() {
     let cases = CASES.iter().filter(|case| !case.is_etcd() && !case.name.contains("membership"));
     let runs: Vec<Crashed> =
         cases.flat_map(|case| crashed(case, &case.text(case.nodes_min), &mut seen)).collect();
-    compare(&runs, |run| (simulated_zookeeper(run), real_zookeeper(&addresses, run)));
+    compare(&runs, |run| {
+        (simulated_zookeeper(run), real_zookeeper("crashed-zookeeper", &addresses, run))
+    });
 }
 
 #[test]
@@ -304,7 +307,7 @@ fn exits_without_a_skipped_fsync_are_those_of_real_zookeeper() {
             name: message.into(),
             differs: false,
         };
-        let (started, log) = real_zookeeper(&addresses, &crashed);
+        let (started, log) = real_zookeeper("exiting-zookeeper", &addresses, &crashed);
         assert!(started.is_none() && log.contains(message), "{message}: {log}");
     }
 }
