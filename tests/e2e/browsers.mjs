@@ -12,12 +12,41 @@ import { webkit } from "./webkit.mjs";
 
 const ARCHIVE = fileURLToPath(new URL("./fixtures/n1.tar.gz", import.meta.url));
 
-/** Keeps the page's errors through reloads. WebDriver has no event for them. */
+/** Keeps the page's errors through reloads, and counts its workers' messages. WebDriver has no event for either. */
 function noteErrors() {
   const note = (what) => (localStorage.errors = `${localStorage.errors ?? ""}${what}\n`);
   addEventListener("error", ({ message }) => message.startsWith("ResizeObserver") || note(message));
   addEventListener("unhandledrejection", ({ reason }) => note(reason));
   console.error = note;
+  window.workerMessages = 0;
+  window.Worker = class extends Worker {
+    constructor(...words) {
+      super(...words);
+      this.addEventListener("message", () => (window.workerMessages += 1));
+    }
+  };
+}
+
+/** Describes a page that is stuck. No message means that its worker has not loaded. Runs in the page. */
+async function diagnosis() {
+  const within = (answer) => Promise.race([answer, new Promise((late) => setTimeout(late, 5_000, "no answer"))]);
+  const ask = (request) => new Promise((done) => (request.onsuccess = request.onerror = () => done(request.result)));
+  const count = async ({ name }) => {
+    const database = await ask(indexedDB.open(name));
+    const [store] = database.objectStoreNames;
+    return ask(database.transaction(store).objectStore(store).count());
+  };
+  const counts = (all) => Promise.all(all.map(async (one) => [one.name, await within(count(one).catch(String))]));
+  const databases = await within(indexedDB.databases());
+  return {
+    address: location.href,
+    visibility: document.visibilityState,
+    errors: localStorage.errors,
+    workerMessages: window.workerMessages,
+    locks: await within(navigator.locks.query()),
+    databases: Array.isArray(databases) ? await counts(databases) : databases,
+    text: document.body.innerText.slice(0, 400),
+  };
 }
 
 /** Returns the middle of the first visible element with a text. Runs in the page. */
@@ -37,7 +66,7 @@ class Guest {
   /** Waits for an element, also while another page is still leaving. */
   sees(selector, text = "", scrolls = false) {
     return until(`${selector} with "${text}"`, () => this.tab.evaluate(middleOf, selector, text, scrolls).catch(() => null)).catch(async (cause) => {
-      const state = await this.tab.evaluate(() => [location.href, document.visibilityState, localStorage.errors, document.body.innerText.slice(0, 400)]).catch(String);
+      const state = await this.tab.evaluate(diagnosis).catch(String);
       throw new Error(`${cause.message}; the page: ${JSON.stringify(state)}`, { cause });
     });
   }

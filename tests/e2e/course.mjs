@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { readFile, readdir } from "node:fs/promises";
 import { promisify } from "node:util";
 import { CLI, Visitor, check, inWindow, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen } from "./looks.mjs";
+import { accessible, onEveryScreen, screenshot } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const LAPTOP = { viewport: { width: 1280, height: 720 } };
@@ -168,7 +168,7 @@ async function framed({ page }, context) {
     const { y, height } = await inside.locator(part).boundingBox();
     check(y + height <= 682, `${part} ends at ${y + height}`);
   }
-  await host.screenshot({ path: "screenshots/frame-lesson.png" });
+  await screenshot(host, "frame", "lesson");
   await host.setContent(`<body style="margin: 0">${frame.replace(/#[^"]+/, "#challenge/take-the-lead")}`);
   await hasMoves(inside, 0);
   await play(inside, ["restart n3", "crash n1", "campaign n3"]);
@@ -181,7 +181,7 @@ async function framed({ page }, context) {
     const { y, height } = await inside.locator(part).boundingBox();
     check(y >= 0 && y + height <= bottom, `${part} is out of sight`);
   }
-  await host.screenshot({ path: "screenshots/frame-challenge.png" });
+  await screenshot(host, "frame", "challenge");
 }
 
 async function ownLesson({ page }) {
@@ -239,7 +239,7 @@ async function looks(visitor, screen) {
   const still = { page, state: async () => ({ playing: false }) };
   const look = async (name, ready) => {
     await page.locator(ready).first().waitFor();
-    await page.screenshot({ path: `screenshots/${screen}-course-${name}.png` });
+    await screenshot(page, screen, `course-${name}`);
     same(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, `pixels beside the screen (${name})`);
     await accessible(still, name);
   };

@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen } from "./looks.mjs";
+import { accessible, onEveryScreen, screenshot } from "./looks.mjs";
 import { visit } from "./session.mjs";
 import { asks } from "./users-work.mjs";
 
@@ -257,7 +257,7 @@ async function looks(visitor, screen) {
   await page.evaluate(fill, "localStorage");
   await type(visitor, ETCD);
   await warning(page, "not saved").waitFor();
-  await page.screenshot({ path: `screenshots/${screen}-draft.png` });
+  await screenshot(page, screen, "draft");
   check(await page.locator(".editor-card").evaluate((it) => it.scrollHeight <= it.clientHeight), "the editor scrolls");
   await accessible(visitor, "a draft that is not saved");
 }

@@ -3,7 +3,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { CLI, check, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen } from "./looks.mjs";
+import { accessible, onEveryScreen, screenshot } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const NAMES = "member-down will-not-start writes-refused slow-writes no-leader nothing-answers missing-keys two-answers".split(" ");
@@ -109,7 +109,7 @@ async function workbench({ page }) {
 async function looks({ page }, screen) {
   const look = async (name, ready) => {
     await page.locator(ready).first().waitFor();
-    await page.screenshot({ path: `screenshots/${screen}-exercise-${name}.png` });
+    await screenshot(page, screen, `exercise-${name}`);
     same(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, `pixels beside the screen (${name})`);
     await accessible({ page, state: async () => ({ playing: false }) }, name);
   };

@@ -83,12 +83,15 @@ async function prepared(context) {
 /** `onFailure` gets the context of a failed `inWindow` before the context closes. */
 export const hooks = { onFailure: async () => {} };
 
+/** Most pages close within seconds, so compiling optimized WebAssembly pays only for the hottest loops. */
+const LATE_TIER_UP = "--js-flags=--wasm-tiering-budget=260000000";
+
 let browser;
 
 /** Runs a test with a browser's window of its own, whose storage ends with it. A worker's tests share one
  * browser: to start another takes as long as a short test. */
 export async function inWindow(test, options = {}, { drawsLess = true } = {}) {
-  browser ??= launchBrowser();
+  browser ??= launchBrowser([LATE_TIER_UP]);
   const context = await (await browser).newContext({ ...SCREEN, ...options });
   try {
     await test(drawsLess ? await prepared(context) : context);
@@ -100,7 +103,8 @@ export async function inWindow(test, options = {}, { drawsLess = true } = {}) {
   }
 }
 
-export const launchBrowser = () => chromium.launch({ executablePath: CHROMIUM, args: FLAGS, headless: true });
+export const launchBrowser = (flags = []) =>
+  chromium.launch({ executablePath: CHROMIUM, args: [...FLAGS, ...flags], headless: true });
 
 /** Ends the browser that the tests share. */
 export async function closeBrowser() {

@@ -1,7 +1,7 @@
 // The layouts: Welcome, a story, the gallery and the workbench, with their limits and their addresses.
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
-import { accessible, onEveryScreen } from "./looks.mjs";
+import { accessible, onEveryScreen, screenshot } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const LAPTOP = { viewport: { width: 1280, height: 720 } };
@@ -225,7 +225,7 @@ async function violation({ page }) {
 async function looks(visitor, screen) {
   const { page } = visitor;
   const look = async (name) => {
-    await page.screenshot({ path: `screenshots/${screen}-${name}.png` });
+    await screenshot(page, screen, name);
     same(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, `pixels beside the screen (${name})`);
     await accessible({ page, state: async () => ({ playing: false }) }, name);
   };

@@ -1,29 +1,51 @@
-// Saves screenshots of the main states to screenshots/ for manual review, and checks them automatically for
-// accessibility violations, clipped or covered elements, and a reachable prompt. The prompt must be reachable for every
-// screen size and number of servers.
+// Checks the main states for accessibility violations, clipped or covered elements, and a reachable prompt. The prompt
+// must be reachable for every screen size and number of servers.
+//
+// A theme changes only colors, so one page serves both themes. With SCREENSHOTS=DIR, each state's pictures are saved.
 
-import { mkdir } from "node:fs/promises";
-import { AxeBuilder } from "@axe-core/playwright";
+import { join } from "node:path";
+import axe from "axe-core";
 import { Visitor, moment, same, until } from "./harness.mjs";
 import { visit } from "./session.mjs";
 
-const DIRECTORY = "screenshots";
-
-const DESKTOP = { viewport: { width: 1366, height: 860 } };
-const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true };
-const SCREENS = [
-  { name: "desktop-light", options: { ...DESKTOP, colorScheme: "light" } },
-  { name: "phone-dark", options: { ...PHONE, colorScheme: "dark" } },
-  { name: "desktop-dark", options: { ...DESKTOP, colorScheme: "dark" } },
-  { name: "phone-light", options: { ...PHONE, colorScheme: "light" } },
-];
+const SCREENS = {
+  desktop: { viewport: { width: 1366, height: 860 } },
+  phone: { viewport: { width: 390, height: 844 }, hasTouch: true },
+};
+/** The rules of axe that depend on colors. */
+const COLOR_RULES = ["color-contrast", "link-in-text-block"];
 
 /** The same claim for every screen. `look(visitor, screen, context, address)` takes the pictures and judges them. */
 export function onEveryScreen(claim, look, browser = {}) {
-  return SCREENS.map(({ name, options }) => ({
+  return Object.entries(SCREENS).map(([name, options]) => ({
     claim: `${claim}: ${name}`,
-    test: (place) => visit(place, (visitor, context) => look(visitor, name, context, place.address), { ...options, ...browser }),
+    test: (place) =>
+      visit(place, (visitor, context) => look(visitor, name, context, place.address), { ...options, ...browser }),
   }));
+}
+
+/** Calls `work` with the name of each theme, once no color is in transition. Ends in the light theme. */
+async function inEachTheme(page, work) {
+  for (const colorScheme of ["light", "dark"]) {
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate(() => {
+      const ends = (animation) => animation.effect.getComputedTiming().iterations !== Infinity;
+      const finite = document.getAnimations().filter(ends);
+      return Promise.allSettled(finite.map((animation) => animation.finished));
+    });
+    await work(colorScheme);
+  }
+  await page.emulateMedia({ colorScheme: "light" });
+}
+
+/** Lists the violations of some rules, or of all. */
+async function violations(page, runOnly) {
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
+  return page.evaluate(async (options) => {
+    const { violations } = await window.axe.run(options);
+    const targets = (nodes) => nodes.map(({ target }) => target.join(" ")).slice(0, 3).join(", ");
+    return violations.map(({ id, nodes }) => `${id}: ${targets(nodes)}`);
+  }, { resultTypes: ["violations"], ...(runOnly && { runOnly }) });
 }
 
 /** Looks at a state that keeps still: colours on their way between two states are no colours. */
@@ -39,17 +61,11 @@ export async function accessible(visitor, state) {
   }
   // A second run is dimmed until its replay has caught up.
   await page.locator(".beside .behind").waitFor({ state: "detached" });
-  await page.evaluate(() => {
-    const ends = (animation) => animation.effect.getComputedTiming().iterations !== Infinity;
-    const finite = document.getAnimations().filter(ends);
-    return Promise.allSettled(finite.map((animation) => animation.finished));
+  await inEachTheme(page, async (theme) => {
+    const found = await violations(page, theme === "dark" && COLOR_RULES);
+    same(found, [], `accessibility rules broken (${state}, ${theme})`);
   });
-  const { violations } = await new AxeBuilder({ page }).analyze();
   if (playing) await visitor.call("play");
-  const found = violations.map(
-    ({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).slice(0, 3).join(", ")}`,
-  );
-  same(found, [], `accessibility rules broken (${state})`);
 }
 
 /** What is cut by the edge of the screen or covered by something else. Runs in the page. */
@@ -97,10 +113,17 @@ export async function fits(page, state) {
   same(found, [], `misplaced (${state})`);
 }
 
-export async function picture(visitor, screen, state) {
-  await mkdir(DIRECTORY, { recursive: true });
-  await visitor.page.screenshot({ path: `${DIRECTORY}/${screen}-${state}.png` });
-  await fits(visitor.page, `${state} on ${screen}`);
+/** Waits until the page has drawn its newest frame, and saves its pictures on request. */
+export async function screenshot(page, screen, state) {
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+  const folder = process.env.SCREENSHOTS;
+  const save = (theme) => page.screenshot({ path: join(folder, `${screen}-${theme}-${state}.png`) });
+  if (folder) await inEachTheme(page, save);
+}
+
+export async function picture({ page }, screen, state) {
+  await screenshot(page, screen, state);
+  await fits(page, `${state} on ${screen}`);
 }
 
 /** Clicks a button of the top bar, which a narrow screen has in the ••• menu. */

@@ -1,7 +1,7 @@
 // The picture of a server's storage: a write in its four places, a power cut, the recovery, and the way to the details.
 
 import { check, same, until } from "./harness.mjs";
-import { accessible, illegible, onEveryScreen } from "./looks.mjs";
+import { accessible, illegible, onEveryScreen, screenshot } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const PETS = `cluster etcd nodes=3 seed=50 latency=1ms sync=4ms
@@ -128,7 +128,7 @@ async function looks(visitor, screen) {
   await page.getByRole("button", { name: /^Next/ }).click();
   await page.locator(".whole .verb", { hasText: "apply" }).waitFor();
   await legible(visitor, "a story");
-  await page.screenshot({ path: `screenshots/${screen}-storage.png` });
+  await screenshot(page, screen, "storage");
   check(await page.locator(".server.whole").evaluate((panel) => panel.scrollWidth <= panel.clientWidth), "the picture fits the width");
 }
 
