@@ -156,6 +156,15 @@ impl Plan {
         if self.is_long { "long" } else { "short" }
     }
 
+    /// Returns the Cargo profile of the native tests, and the CLI that it builds.
+    fn native_build(&self) -> (&'static str, &'static str) {
+        if self.is_long {
+            ("--profile=long", "target/long/quorarium")
+        } else {
+            ("--profile=test", "target/debug/quorarium")
+        }
+    }
+
     fn build(&self) -> Build {
         if self.is_long { Build::Release } else { Build::Quick }
     }
@@ -206,7 +215,7 @@ impl Plan {
 }
 
 fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
-    let test = ["test", "--workspace", "--no-fail-fast"];
+    let test = ["test", "--workspace", "--no-fail-fast", plan.native_build().0];
     let mut build = Command::new("cargo");
     build.args(test).args(["--tests", "--examples", "--no-run"]);
     if !report.step("build native tests", &mut build)? {
@@ -216,6 +225,10 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     cargo.env("QUORARIUM_TIER", plan.tier());
     if plan.is_long {
         cargo.env("PATH", tools::path_for_tests()?);
+        // Many long tests wait for a real server, and would leave a core idle.
+        let threads = std::thread::available_parallelism()?.get() + 2;
+        let threads = std::env::var("RUST_TEST_THREADS").unwrap_or(threads.to_string());
+        cargo.env("RUST_TEST_THREADS", threads);
     }
     let mut options = GENERATORS.to_vec();
     options.extend(plan.is_long.then_some("--include-ignored"));
@@ -233,10 +246,10 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
 
 fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     // Some tests compare the web app with the CLI, which the native part has already built if it ran.
+    let ((profile, built), given) = (plan.native_build(), std::env::var_os("QUORARIUM"));
     let mut cli = Command::new("cargo");
-    cli.args(["build", "--package", "quorarium"]);
-    let has_cli = (plan.parts.contains(&Part::Native) && !plan.resumes)
-        || std::env::var_os("QUORARIUM").is_some();
+    cli.args(["build", "--package=quorarium", profile]);
+    let has_cli = (plan.parts.contains(&Part::Native) && !plan.resumes) || given.is_some();
     if !has_cli && !report.step("build the CLI", &mut cli)? {
         return Ok(());
     }
@@ -248,7 +261,7 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     }
     let mut node = playwright::command("page", SITE_UNDER_TEST)?;
     node.args(playwright::selection(plan.is_long, &plan.words));
-    node.env("QUORARIUM_TIER", plan.tier());
+    node.env("QUORARIUM_TIER", plan.tier()).env("QUORARIUM", given.unwrap_or(built.into()));
     node.envs(tools::firefox().map(|firefox| ("FIREFOX", firefox)));
     node.envs(tools::webkit_driver().map(|driver| ("WEBKIT_DRIVER", driver)));
     report.step("browser tests", &mut node)?;
