@@ -1,4 +1,4 @@
-//! The checker, which decides whether a state is proved. It uses no estimate.
+//! The checker, which decides whether a state is proved. An estimate can disqualify a source, but never supports one.
 //!
 //! Each complete WAL, backup and database without demonstrated damage is a [`Source`], and is evaluated alone.
 //!
