@@ -112,12 +112,21 @@ fn enter(world: &mut World, line: &str) -> Option<String> {
         .map(|answer| answer.output.into_english())
 }
 
+/// Returns the crashed world once its clients have given up. The real server gets only the files, so no request from
+/// before the power cut may reach the simulated one.
+fn without_requests(crashed: &Crashed) -> World {
+    let mut world = crashed.world.clone();
+    world.run_until(world.now_ns() + 60 * SECOND_NS);
+    assert_eq!(world.up().count(), 0, "a running server would change its files");
+    world
+}
+
 const READS: [&[&str]; 2] =
     [&["get", "a", "--from-key"], &["get", "a", "--from-key", "--rev", "2"]];
 
 /// Returns the revision, the keys, and whether the history reaches back to the first write.
-fn simulated_etcd(Crashed { world, node, .. }: &Crashed) -> Started<(i64, String, bool)> {
-    let mut world = world.clone();
+fn simulated_etcd(crashed: &Crashed) -> Started<(i64, String, bool)> {
+    let (mut world, node) = (without_requests(crashed), &crashed.node);
     let alone = if world.spec().founders() > 1 { " force-new-cluster" } else { "" };
     enter(&mut world, &format!("restart {node}{alone}"));
     let [keys, old] =
@@ -174,7 +183,7 @@ fn real_etcd(
 }
 
 fn simulated_zookeeper(crashed: &Crashed) -> Started<BTreeMap<String, String>> {
-    let mut world = crashed.world.clone();
+    let mut world = without_requests(crashed);
     enter(&mut world, "restart all");
     let paths = enter(&mut world, &format!("as reader on {} ls -R /", crashed.node))?;
     let server = world.machine(crashed.node).server()?;
