@@ -35,6 +35,7 @@ import { panels } from "./panels.mjs";
 import { pictures } from "./pictures.mjs";
 import { play } from "./play.mjs";
 import { sources } from "./sources.mjs";
+import { steps } from "./steps.mjs";
 import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
 import { usersWork } from "./users-work.mjs";
@@ -48,7 +49,7 @@ import { randomUsers } from "./random-user.mjs";
 const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
-  messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session,
+  steps, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

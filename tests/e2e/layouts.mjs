@@ -147,7 +147,7 @@ async function workbench(visitor) {
   await visitor.hurry();
   await visitor.output("partition n1 n2 | n3 n4 n5");
   await visitor.call("pause");
-  await button(page, "Step ›").waitFor();
+  await button(page, "Event ›").waitFor();
   await page.locator(".stage .side").first().waitFor();
   same(await page.locator(".stage .side").allTextContents(), ["2 of 5 · no quorum", "3 of 5 · has quorum"], "the sides");
   for (const name of ["n1", "n2", "n3", "n4", "n5"]) {

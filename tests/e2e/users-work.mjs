@@ -288,7 +288,7 @@ async function refusedValue(visitor) {
   await visitor.says("Shorten it");
   check((await field.inputValue()) === long, "the refused value is gone");
   await visitor.press("Events");
-  await page.locator(".log-ends").waitFor({ state: "detached" });
+  await page.locator("#drawer").waitFor();
   check((await field.inputValue()) === long, "the drawer has emptied the field");
   await field.fill("short");
   await button(page, "Write").click();

@@ -21,6 +21,7 @@ const SIMULATOR: Stack = Stack {
         "crash_test",
         "shrink",
         "seed_search",
+        "steps",
         "stages",
         "tasks",
         "timeline",

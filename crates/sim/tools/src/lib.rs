@@ -7,7 +7,8 @@
 //! crash_test   cuts the power at every disk operation of an action
 //! shrink       finds a smaller scenario that violates the same invariant
 //! seed_search  runs one seed of a seed search
-//! stages       the stages of a user's action, found by running ahead
+//! steps        a run as a list of steps, with their outcomes
+//! stages       the stages of a step, found by running ahead
 //! tasks        turns the goal behind a button into scenario lines
 //! timeline     seeks to any point in a run, and branches from there
 //! transcript   a run as text
@@ -22,6 +23,7 @@ pub mod crash_test;
 pub mod seed_search;
 pub mod shrink;
 pub mod stages;
+pub mod steps;
 pub mod tasks;
 pub mod timeline;
 pub mod transcript;

@@ -27,6 +27,7 @@ mod recovery;
 mod server;
 mod side;
 mod stages;
+mod steps;
 mod storage;
 mod story;
 mod task;
@@ -71,6 +72,7 @@ pub use server::{
 };
 pub use side::SideView;
 pub use stages::{ActionView, Call, Offer, Picture, Remedy, Scope, StageView};
+pub use steps::{RunRow, StepsView};
 pub use storage::{
     DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Opened, Quota,
     Revisions, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,

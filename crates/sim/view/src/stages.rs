@@ -1,4 +1,4 @@
-//! The stages of the user's last action: the moments at which playback holds, and what it says there.
+//! The stages of a step: the moments at which playback holds, and what it says there.
 
 use phrase::{Phrase, Text};
 use serde::{Deserialize, Serialize};
@@ -122,11 +122,15 @@ impl StageView {
     }
 }
 
-/// The user's last action, as far as it has played.
+/// The step at the displayed time, as far as it has played.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActionView {
     /// Tells one action from the next.
     pub number: u32,
+    /// Whether the step comes from the scenario, and not from what the user has just done.
+    pub is_replayed: bool,
+    /// Counts the times that the user has gone to a stage.
+    pub visits: u32,
     /// The scenario line that ran last.
     pub line: String,
     /// The names of all stages.

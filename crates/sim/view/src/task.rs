@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use crate::base::Node;
 
 /// A goal of the user, which may need several scenario lines.
+///
+/// Links and saved clusters store a variant by its position, so add new ones at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Task {
     /// Sets a key, or creates or sets a znode.
@@ -62,6 +64,35 @@ pub enum Task {
 }
 
 impl Task {
+    /// Returns the server that the task names.
+    pub fn node(&self) -> Option<Node> {
+        match self {
+            Task::Write { .. }
+            | Task::Read(_)
+            | Task::Delete(_)
+            | Task::WriteMany(_)
+            | Task::WriteDistinct(_)
+            | Task::DefragmentAll
+            | Task::AddServer
+            | Task::RestartAll => None,
+            Task::ReadRevision(node, _)
+            | Task::SnapshotAfter(node, _)
+            | Task::FillLog(node)
+            | Task::FillQuota(node)
+            | Task::Tear(node)
+            | Task::Snapshot(node)
+            | Task::CompactLog(node)
+            | Task::CompactKeys(node)
+            | Task::Defragment(node)
+            | Task::Purge(node)
+            | Task::FlipBit(node)
+            | Task::Campaign(node)
+            | Task::RemoveServer(node)
+            | Task::Repair(node)
+            | Task::Replace(node) => Some(*node),
+        }
+    }
+
     /// Whether the task is a request of the client bar.
     pub fn is_request(&self) -> bool {
         matches!(

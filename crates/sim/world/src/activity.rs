@@ -1,8 +1,9 @@
-//! What the pictures need to remember of a run: roles, partitions, votes, sizes and each client's latest request.
+//! What the pictures need to remember of a run: roles, partitions, votes, sizes, outcomes and each client's latest request.
 //!
 //! Only a timeline keeps this. It is for display: nothing in the world depends on it, and a reload discards it.
 
 mod level;
+mod outcomes;
 mod storage;
 
 use std::collections::VecDeque;
@@ -11,6 +12,7 @@ use std::sync::Arc;
 use ordered::Map;
 
 pub use self::level::{Level, Levels};
+pub use self::outcomes::{LineOutcome, LineResult, LoadTally, Outcomes};
 pub use self::storage::{PowerCut, StoragePast};
 use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
 use crate::engine::{Ballot, Command, Ended};
@@ -42,6 +44,8 @@ pub struct Activity {
     flips: VecDeque<Flipped>,
     /// The past of each server's storage.
     pub storage: StoragePast,
+    /// How each line has ended.
+    pub(crate) outcomes: Outcomes,
     /// Whether the current event is an action.
     has_acted: bool,
 }
@@ -131,8 +135,18 @@ impl Activity {
             TraceEvent::Booted(node, _) => {
                 self.take_role(record.at_ns, *node, Some((Role::Follower, 0)));
             }
-            TraceEvent::PowerCut { node, .. } | TraceEvent::Died(node, _) => {
+            TraceEvent::PowerCut { node, .. } => self.take_role(record.at_ns, *node, None),
+            TraceEvent::Died(node, _) => {
                 self.take_role(record.at_ns, *node, None);
+                self.outcomes.exited(*node);
+            }
+            TraceEvent::Skipped(_)
+            | TraceEvent::Flipped { ok: false, .. }
+            | TraceEvent::DiskTouched { ok: false, .. } => {
+                self.outcomes.set_at(record.event, LineResult::Skipped);
+            }
+            TraceEvent::HostRefused(why) => {
+                self.outcomes.set_at(record.event, LineResult::Refused(why.clone()));
             }
             TraceEvent::Reported(node, event) => {
                 if let Some(role) = event.role() {

@@ -19,6 +19,10 @@ pub struct Caption {
     pub screen: String,
     /// The crash test that the sender had open.
     pub crash_test: Option<CrashTestLink>,
+    /// The step that the sender saw, and the stage's position among those of every picture.
+    pub stage: Option<(usize, usize)>,
+    /// Which lines form one step, as one word that only the worker reads.
+    pub groups: String,
 }
 
 impl Caption {
@@ -45,7 +49,19 @@ impl Caption {
             (line(&self.screen, Self::TITLE_MAX), if self.plays { "plays" } else { "" });
         let test =
             self.crash_test.as_ref().map(|test| format!("\ntest {test}")).unwrap_or_default();
-        format!("title {title}\nsays {sentence}\nscreen {screen}\n{plays}{test}")
+        let stage = self.stage.map(|(step, at)| format!("\nstage {step} {at}")).unwrap_or_default();
+        let groups = Caption::of_groups(&self.groups);
+        format!("title {title}\nsays {sentence}\nscreen {screen}\n{plays}{test}{stage}{groups}")
+    }
+
+    /// Encodes the `view` field of a link that has nothing but its groups.
+    pub fn of_groups(groups: &str) -> String {
+        if groups.is_empty() { String::new() } else { format!("\ngroups {groups}") }
+    }
+
+    /// Whether a link's `view` field has more than groups.
+    pub fn is_in(view: &str) -> bool {
+        view.lines().any(|line| !line.is_empty() && !line.starts_with("groups "))
     }
 
     /// Decodes the link's `view` field. Accepts any input.
@@ -57,6 +73,11 @@ impl Caption {
             plays: part("plays").is_some(),
             screen: line(part("screen ").unwrap_or_default(), Self::TITLE_MAX),
             crash_test: part("test ").and_then(CrashTestLink::parse),
+            stage: part("stage ").and_then(|words| {
+                let (step, at) = words.split_once(' ')?;
+                step.parse().ok().zip(at.parse().ok())
+            }),
+            groups: part("groups ").unwrap_or_default().to_owned(),
         }
     }
 }
@@ -77,6 +98,8 @@ mod tests {
             plays: false,
             screen: title.into(),
             crash_test: None,
+            stage: Some((3, 1)),
+            groups: "AQID".into(),
         };
         let (sent, expected) = (caption("选举\nplays", 999), caption("选举 plays", 280));
         assert_eq!(Caption::decode(&sent.encode()), expected);

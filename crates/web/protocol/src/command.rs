@@ -80,8 +80,15 @@ pub enum Command {
     },
     /// Drops the task that waits for the user's consent.
     DeclineOffer,
-    /// Goes to a stage of the last action, counted from 0, and pauses there.
-    GoToStage(usize),
+    /// Goes to a step or a stage, and pauses there.
+    Go(Move),
+    /// Makes frames list the steps from this one on, until another step opens.
+    ListSteps(usize),
+    /// Asks for [`Answer::Steps`](crate::Answer::Steps), once the outcomes are known.
+    Steps {
+        /// Identifies the reply.
+        id: RequestId,
+    },
     /// Opens, changes or closes the crash test of the last action. Frames have its grid, or say why there is none.
     CrashTest(crate::CrashTestAct),
     /// Asks for [`Answer::Link`](crate::Answer::Link) to the recovery in the crash test's selected cell.
@@ -368,6 +375,19 @@ pub enum Command {
     ContinueInMemory,
     /// Takes the session from the tab that holds it. That tab continues in memory and shows a notice.
     TakeOver,
+}
+
+/// A way through the steps of a run. Positions count from 0.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Move {
+    /// To the first stage of a step.
+    Step(usize),
+    /// To a stage of the open step.
+    Stage(usize),
+    /// Back by one stage, also into the step before.
+    Previous,
+    /// Forward by one stage, also into the next step.
+    Next,
 }
 
 /// A change to the attempt at an exercise.

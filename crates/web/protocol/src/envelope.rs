@@ -90,7 +90,7 @@ impl Command {
         self.acts()
             || matches!(
                 self,
-                Command::GoToStage(_)
+                Command::Go(_)
                     | Command::Play { .. }
                     | Command::PlayToStop
                     | Command::GoToStep { .. }
@@ -120,6 +120,7 @@ impl Command {
             | Command::Find { id, .. }
             | Command::Branch { id, .. }
             | Command::Marks { id }
+            | Command::Steps { id }
             | Command::Requests { id, .. }
             | Command::Link { id }
             | Command::Share { id, .. }
@@ -154,7 +155,8 @@ impl Command {
             | Command::Enter
             | Command::Leave
             | Command::Rest(..)
-            | Command::GoToStage(..)
+            | Command::Go(..)
+            | Command::ListSteps(..)
             | Command::CrashTest(..)
             | Command::Undo
             | Command::DeclineOffer

@@ -60,8 +60,10 @@ pub struct Frame<View> {
     pub number: u32,
     /// The playback state.
     pub playback: Playback,
-    /// The stages of the user's last action.
+    /// The stages of the step at the displayed time.
     pub action: sim_view::ActionView,
+    /// The list of steps, if the layout has one.
+    pub steps: Option<sim_view::StepsView>,
     /// The open crash test. The servers in `view` then belong to its selected cell.
     pub crash_test: Option<Box<sim_view::CrashTestView>>,
     /// Everything that panels draw.
@@ -97,6 +99,7 @@ mod tests {
             number: 7,
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
+            steps: None,
             crash_test: None,
             view: vec![1_u64, u64::MAX],
         };

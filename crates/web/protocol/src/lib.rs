@@ -35,7 +35,7 @@ mod wire;
 
 pub use caption::Caption;
 pub use command::{
-    BranchAct, Command, ExerciseAct, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
+    BranchAct, Command, ExerciseAct, Move, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
     SessionAct,
 };
 pub use crash_test::{CrashTestAct, CrashTestLink};

@@ -39,6 +39,8 @@ pub enum Answer {
     Marks(Vec<Mark>),
     /// The latest matching requests of external clients, newest first, and the number of all matches.
     Requests(Vec<RequestRow>, usize),
+    /// All steps of the run, and their consequences.
+    Steps(Vec<sim_view::RunRow>),
     /// The run as a scenario.
     Text(String),
     /// All stored sessions, most recently used first.

@@ -4,19 +4,24 @@
 //! the lines and responses up to that point, and a new branch starts with them. A response is stored as soon as it is
 //! known, but the UI sees it only when its reply is sent.
 //!
+//! The journal also has each branch's [groups](Group), which say which lines came from one button.
+//!
 //! The stored form is a format byte followed by each branch's postcard-encoded lines, with the current branch first.
+//! If any branch has groups, those of each branch follow in the same order.
 
 use std::ops::Range;
 
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
+use sim::world::World;
+use sim_tools::steps::{Group, Groups};
 
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
 
 /// The IDs of the lines that the worker enters itself. The UI counts up from 1, and scripts down from the top.
 pub const OWN_LINES: Range<RequestId> = 1 << 31..3 << 30;
-/// Those of them that continue a task. *Undo* takes them back together with the task's first line.
-pub const CONTINUED_LINES: Range<RequestId> = 5 << 29..OWN_LINES.end;
+/// Those with which earlier releases marked the lines that continue a task.
+const CONTINUED_LINES: Range<RequestId> = 5 << 29..OWN_LINES.end;
 
 /// Must change whenever the encoding of [`ConsoleLine`] changes.
 const FORMAT: u8 = 1;
@@ -34,6 +39,7 @@ const OUTPUT_BYTES_MAX: usize = 4 << 10;
 pub struct Journal {
     /// Each branch's lines, in time order.
     branches: Map<u32, Vec<ConsoleLine>>,
+    groups: Map<u32, Groups>,
     /// Lines whose answer is known and must not be shown yet.
     held: Set<RequestId>,
     /// Counts the changes.
@@ -86,8 +92,10 @@ impl Journal {
         self.changes += u64::from(self.held.remove(&id));
     }
 
-    /// Starts a branch with its parent's lines up to the branch point.
-    pub fn branched(&mut self, from: u32, branch: u32, at_ns: u64) {
+    /// Starts a branch with its parent's lines up to the branch point, and with the groups of its world's lines.
+    pub fn branched(&mut self, from: u32, (branch, world): (u32, &World), at_ns: u64) {
+        *self.groups_mut(branch) = self.groups(from).clone();
+        self.groups_mut(branch).keep_lines_of(world);
         let mut lines = self.branches.get(&from).cloned().unwrap_or_default();
         lines.retain(|line| line.at_ns <= at_ns);
         for line in lines.iter_mut().filter(|line| !is_answered(line, at_ns)) {
@@ -118,10 +126,16 @@ impl Journal {
         Some(Event::Console(lines))
     }
 
-    /// Whether the line at this time continues a task.
-    pub fn is_continued(&self, branch: u32, at_ns: u64) -> bool {
-        let mut lines = self.branches.get(&branch).into_iter().flatten();
-        lines.any(|line| line.at_ns == at_ns && CONTINUED_LINES.contains(&line.id))
+    /// Returns a branch's groups.
+    pub fn groups(&self, branch: u32) -> &Groups {
+        static NONE: Groups = Groups::NONE;
+        self.groups.get(&branch).unwrap_or(&NONE)
+    }
+
+    /// Returns a branch's groups, to change them.
+    pub fn groups_mut(&mut self, branch: u32) -> &mut Groups {
+        self.changes += 1;
+        self.groups.get_or_default(branch)
     }
 
     /// Makes the next news complete.
@@ -136,6 +150,7 @@ impl Journal {
 
     /// Encodes these branches for the store, keeping the newest lines and truncating long outputs.
     pub fn encode(&self, branches: &[u32]) -> Vec<u8> {
+        let groups: Vec<&[Group]> = branches.iter().map(|id| self.groups(*id).as_slice()).collect();
         let mut bytes = 0;
         let mut newest = |branch: &u32| {
             let lines = self.branches.get(branch).map_or(&[][..], Vec::as_slice);
@@ -151,31 +166,47 @@ impl Journal {
             kept
         };
         let branches: Vec<Vec<ConsoleLine>> = branches.iter().map(&mut newest).collect();
-        if branches.iter().all(Vec::is_empty) {
+        let has_groups = groups.iter().any(|groups| !groups.is_empty());
+        if branches.iter().all(Vec::is_empty) && !has_groups {
             return Vec::new();
         }
-        let lines = postcard::to_allocvec(&branches).expect("plain data encodes");
-        [&[FORMAT], &lines[..]].concat()
+        let bytes = postcard::to_extend(&branches, vec![FORMAT]).expect("plain data encodes");
+        if has_groups {
+            postcard::to_extend(&groups, bytes).expect("plain data encodes")
+        } else {
+            bytes
+        }
     }
 
     /// Decodes a stored transcript, or returns `None` for another format. Lines without a response will never get one.
     pub fn decode(bytes: &[u8]) -> Option<Journal> {
         let Some((format, bytes)) = bytes.split_first() else { return Some(Journal::default()) };
-        let read = postcard::from_bytes::<Vec<Vec<ConsoleLine>>>(bytes);
-        let mut branches = read.ok().filter(|_| *format == FORMAT)?;
+        let read = postcard::take_from_bytes::<Vec<Vec<ConsoleLine>>>(bytes);
+        let (mut branches, trailer) = read.ok().filter(|_| *format == FORMAT)?;
+        let groups: Vec<Vec<Group>> = if trailer.is_empty() {
+            branches.iter().map(|lines| groups_of_continued(lines)).collect()
+        } else {
+            postcard::from_bytes(trailer).ok()?
+        };
+        let groups = (0..).zip(groups.into_iter().map(Groups::from)).collect();
         // Count down, since the IDs of new lines count up.
         for (line, count) in branches.iter_mut().flatten().zip(1..) {
-            let end = if CONTINUED_LINES.contains(&line.id) {
-                CONTINUED_LINES.end
-            } else {
-                RequestId::MAX
-            };
-            line.id = end - count;
+            line.id = RequestId::MAX - count;
             let lost = || failed(say!("The page was closed before this was answered."));
             line.answer.get_or_insert_with(lost);
         }
-        Some(Journal { branches: (0..).zip(branches).collect(), ..Journal::default() })
+        Some(Journal { branches: (0..).zip(branches).collect(), groups, ..Journal::default() })
     }
+}
+
+/// Finds the tasks in a transcript that an earlier release has stored.
+fn groups_of_continued(lines: &[ConsoleLine]) -> Vec<Group> {
+    let tasks = lines.chunk_by(|_, next| CONTINUED_LINES.contains(&next.id));
+    let group = |task: &[ConsoleLine]| {
+        let times = task.iter().map(|line| line.at_ns).collect();
+        Group { begins_ns: task[0].at_ns, times, watched: None, task: None }
+    };
+    tasks.filter(|task| task.len() > 1).map(group).collect()
 }
 
 fn is_answered(line: &ConsoleLine, at_ns: u64) -> bool {
@@ -258,7 +289,7 @@ mod tests {
             journal.answered(id, &Ok(answer("OK", 5)));
             journal.replied(id);
         }
-        journal.branched(0, 1, 22);
+        journal.branched(0, (1, &World::new(sim::scenario::ClusterSpec::default())), 22);
         journal.typed(1, line(4, 23));
         let ids = |lines: Vec<(u32, String)>| lines.iter().map(|(id, _)| *id).collect::<Vec<_>>();
         let branch = shown(&mut journal, 1, None);
@@ -295,6 +326,28 @@ mod tests {
         );
         assert!(Journal::default().encode(&[0]).is_empty());
         assert!(Journal::decode(&[]).is_some());
+    }
+
+    #[test]
+    fn tasks_of_an_earlier_release_become_groups() {
+        let mut journal = Journal::default();
+        let ids = [1, OWN_LINES.start + 1, CONTINUED_LINES.start + 2, CONTINUED_LINES.start + 3, 2];
+        ids.into_iter().zip(1..).for_each(|(id, at_ns)| journal.typed(0, line(id, at_ns)));
+        let read = Journal::decode(&journal.encode(&[0])).expect("our own");
+        let task = Group { begins_ns: 2, times: vec![2, 3, 4], watched: None, task: None };
+        assert_eq!(read.groups(0).as_slice(), [task]);
+    }
+
+    #[test]
+    fn the_stored_form_of_groups_stays_as_it_is() {
+        use sim::view::{Node, Task};
+        let task = Some((Task::Replace(Node(3)), Some(Node(1))));
+        let group = Group { begins_ns: 7, times: vec![8, 9], watched: Some(Node(2)), task };
+        let mut journal = Journal::default();
+        journal.groups_mut(0).insert(group.clone());
+        let stored = [1, 1, 0, 1, 1, 7, 2, 8, 9, 1, 2, 1, 21, 3, 1, 1];
+        assert_eq!(journal.encode(&[0]), stored, "links have this form too");
+        assert_eq!(Journal::decode(&stored).expect("our own").groups(0).as_slice(), [group]);
     }
 
     #[test]

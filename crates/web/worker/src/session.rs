@@ -151,7 +151,7 @@ impl Session {
             Persistence::Store(keeper) => keeper.is_behind(),
             Persistence::Memory(_) | Persistence::Halted(..) => false,
         };
-        let moves = self.is_moving() || self.run.is_recalling();
+        let moves = self.is_moving() || self.run.is_surveying();
         let is_told = !self.run.has_timeline_news();
         behind || self.is_stale || !is_told || (moves && !self.is_halted())
     }
@@ -251,7 +251,9 @@ impl Session {
             }
             Command::Task { id, task, options } => self.start(id, &task, &options),
             Command::DeclineOffer => self.run.decline_offer(),
-            Command::GoToStage(at) => self.run.go_to_stage(at),
+            Command::Go(to) => self.run.go(to),
+            Command::ListSteps(first) => self.run.list_steps(first),
+            Command::Steps { id } => self.run.ask_for_steps(id),
             Command::CrashTest(act) => self.run.change_crash_test(act),
             Command::Recovery { id, screen } => {
                 self.reply((id, self.run.link_to_recovery(screen).map(Answer::Link)));
@@ -263,9 +265,7 @@ impl Session {
             Command::Rest(is_resting) => self.is_resting = is_resting,
             Command::Step { id, count } => self.run.step(id, count),
             Command::Seek { id, event } => self.run.travel(Some(id), event),
-            Command::SeekTime { at_ns } => {
-                self.run.look_for(None, Wanted::Time(at_ns.min(self.run.last_ns())));
-            }
+            Command::SeekTime { at_ns } => self.seek_time(at_ns),
             Command::Find { id, text } => self.find(id, &text),
             Command::StepAtLine { id, line } => self.reply((id, Ok(self.run.step_at_line(line)))),
             Command::Moves { id, lines, is_fixed, is_animated } => {
@@ -382,7 +382,7 @@ impl Session {
         let mut count = 0;
         for line in &lines {
             let typed = ConsoleLine {
-                id: self.run.next_own_id(false),
+                id: self.run.next_own_id(),
                 at,
                 line: line.clone(),
                 at_ns: 0,
@@ -400,6 +400,10 @@ impl Session {
         }
         let skipped = lines.split_off(count).len();
         self.answer(vec![(id, Ok(Answer::Pasted(lines, skipped)))]);
+    }
+
+    fn seek_time(&mut self, at_ns: u64) {
+        self.run.look_for(None, Wanted::Time(at_ns.min(self.run.last_ns())));
     }
 
     fn find(&mut self, id: RequestId, text: &str) {
@@ -566,7 +570,10 @@ impl Session {
         self.real_ns = real_ns;
         if !self.is_waiting() {
             self.is_stale |= self.is_moving();
+            let was_surveying = self.run.is_surveying();
             let replies = self.run.turn(elapsed_ns, out_of_time);
+            // New outcomes are shown as often as new marks, and when the last one is known.
+            self.is_stale |= was_surveying && (self.is_timeline_due() || !self.run.is_surveying());
             self.answer(replies);
         }
         self.follow_branch();
@@ -577,8 +584,12 @@ impl Session {
         self.tell_timeline_in_time();
     }
 
+    fn is_timeline_due(&self) -> bool {
+        self.real_ns.saturating_sub(self.timeline_at_ns) >= TIMELINE_EVERY_NS
+    }
+
     fn tell_timeline_in_time(&mut self) {
-        if self.real_ns.saturating_sub(self.timeline_at_ns) < TIMELINE_EVERY_NS {
+        if !self.is_timeline_due() {
             return;
         }
         self.timeline_at_ns = self.real_ns;
@@ -621,7 +632,7 @@ impl Session {
             }
         };
         let is_due = !self.is_moving() || self.cadence.is_frame_due(&self.run, self.real_ns);
-        if self.is_stale && may_show && is_due {
+        if self.is_stale && may_show && is_due && !self.run.is_entering_step() {
             let frame = self.run.frame(self.is_waiting());
             self.outputs.push(Output::Show(frame));
             self.is_stale = false;

@@ -59,6 +59,14 @@ async fn a_marker_names_its_server_in_its_text() {
 }
 
 #[wasm_bindgen_test]
+async fn steps_has_the_rows_that_have_not_played() {
+    let mut screen = Screen::mount(&format!("{ETCD}\n3s put a 1"), &[]).await;
+    let rows = "[{text: 'n1 is elected leader in term 2', outcome: null, event: bigint}, \
+        {text: 'Write a=1', outcome: 'OK, revision 2', event: bigint}]";
+    check(&mut screen, "steps()", rows).await;
+}
+
+#[wasm_bindgen_test]
 async fn a_stage_has_details_only_after_it_has_passed() {
     let mut screen = Screen::mount(ETCD, &[]).await;
     check(&mut screen, "trail()", "null").await;

@@ -8,6 +8,7 @@ mod client;
 mod screen;
 mod server_actions;
 mod stages;
+mod steps;
 mod worker;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);

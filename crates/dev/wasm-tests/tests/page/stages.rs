@@ -1,4 +1,4 @@
-//! The stages of the last action.
+//! The stages of the open step.
 
 use wasm_bindgen_test::wasm_bindgen_test;
 use web_page::testing::fixtures::{CLIENT, STAGES};

@@ -43,8 +43,8 @@ impl Subject {
         let own = match purpose_of(steps).map(|last| &steps[..=last]) {
             // A log compaction changes only memory. The snapshot before it does the writing.
             Some(all @ [.., snapshot, compact])
-                if snapshot.line.starts_with("snapshot take")
-                    && compact.line.starts_with("raft compact") =>
+                if snapshot.line.contains("snapshot take")
+                    && compact.line.contains("raft compact") =>
             {
                 &all[all.len() - 2..]
             }

@@ -1,7 +1,7 @@
-//! Finds the stages of a user's action before it plays.
+//! Finds the stages of an action before it plays.
 //!
 //! A copy of the world runs ahead until the action has had its effects. Runs are deterministic, so the real world
-//! reaches each stage at the same event, provided that it gets each [`Step`] at its event and no other action.
+//! reaches each stage at the same event, provided that it gets each [`Step`] at its time and no other action.
 //!
 //! This module decides which moments are stages. The engine's `Narrator` describes what its servers do in them.
 //!
@@ -21,11 +21,12 @@ mod request;
 mod write;
 mod zookeeper;
 
+use phrase::Phrase;
 use sim::base::{Node, SECOND_NS};
-use sim::console;
 use sim::view::{Picture, Scope, StageView};
 use sim::world::World;
 
+use self::narrator::narrator;
 use self::observer::Observer;
 use crate::tasks::Step;
 
@@ -43,14 +44,22 @@ pub struct Stage {
     pub event: u64,
     /// That event's virtual time.
     pub at_ns: u64,
+    /// Its position among the stages of every scope.
+    pub place: usize,
     /// What is said and shown.
     pub view: StageView,
+}
+
+impl Stage {
+    fn is_in(&self, scope: Scope) -> bool {
+        [scope, Scope::Everywhere].contains(&self.view.scope)
+    }
 }
 
 /// An action's future.
 pub struct Preview {
     start: World,
-    /// The lines that the real world must still get.
+    /// The action's lines.
     pub steps: Vec<Step>,
     /// The stages of every scope.
     all: Vec<Stage>,
@@ -58,6 +67,8 @@ pub struct Preview {
     pub stages: Vec<Stage>,
     /// The event at which the action is over, and its time.
     pub end: (u64, u64),
+    /// The leader after the action.
+    pub leader: Option<Node>,
 }
 
 impl Preview {
@@ -65,32 +76,66 @@ impl Preview {
     /// servers alike, the stages are about `selected`.
     #[must_use]
     pub fn of(start: &World, steps: Vec<Step>, selected: Option<Node>) -> Preview {
+        Preview::until(start, steps, selected, None, None)
+    }
+
+    /// Like [`Preview::of`], but stops where another action begins. If no other stage is told in every picture, the
+    /// action gets the `plain` one.
+    pub(crate) fn until(
+        start: &World,
+        mut steps: Vec<Step>,
+        selected: Option<Node>,
+        until_ns: Option<u64>,
+        plain: Option<StageView>,
+    ) -> Preview {
         let selected = selected.filter(|node| node.index() < start.machines().len());
         let mut observer = Observer::new(start.clone(), selected);
-        for (at, step) in steps.iter().enumerate() {
-            while observer.world().event() < step.event && observer.is_busy() && observer.step() {}
+        let count = steps.len();
+        for (at, step) in steps.iter_mut().enumerate() {
+            let at_ns = step.at_ns;
+            let is_early = |observer: &Observer| observer.world().next_event_ns() < Some(at_ns);
+            while is_early(&observer) && observer.is_busy() && observer.step() {}
             if let Some(reason) = &step.reason {
                 observer.prepare(reason);
             }
-            while observer.world().event() < step.event && observer.step() {}
-            observer.enter(&step.line, at + 1 < steps.len());
+            while is_early(&observer) && observer.step() {}
+            step.event = observer.world().event();
+            observer.enter(step, at + 1 < count);
         }
-        let limit =
-            (observer.world().event() + EVENTS_MAX, observer.world().now_ns() + AHEAD_NS_MAX);
-        let is_near = |world: &World| world.event() < limit.0 && world.now_ns() < limit.1;
-        observer.await_action();
+        observer.run_action();
+        let acted = (observer.world().event(), observer.world().now_ns());
+        let limit_ns = until_ns.unwrap_or(u64::MAX);
+        let is_near = |world: &World| {
+            world.event() < acted.0 + EVENTS_MAX
+                && world.now_ns() < acted.1 + AHEAD_NS_MAX
+                && world.next_event_ns() < Some(limit_ns)
+        };
         while observer.is_busy() && is_near(observer.world()) && observer.step() {}
-        let (all, end) = observer.finish();
-        let mut preview = Preview { start: start.clone(), steps, all, stages: Vec::new(), end };
+        let leader = observer.world().leader();
+        let (mut all, end) = observer.finish();
+        let has_own = |scope| all.iter().any(|stage| stage.is_in(scope));
+        let plain = plain.filter(|_| !has_own(Scope::Overview) || !has_own(Scope::Database));
+        if let Some(view) = plain {
+            let at = all.partition_point(|stage| stage.event < acted.0);
+            all.insert(at, Stage { event: acted.0, at_ns: acted.1, place: 0, view });
+        }
+        (0..).zip(&mut all).for_each(|(place, stage)| stage.place = place);
+        let (start, end) = (start.clone(), end.max(acted));
+        let mut preview = Preview { start, steps, all, stages: Vec::new(), end, leader };
         preview.set_scope(Scope::Overview);
         preview
     }
 
     /// Chooses the stages for a picture.
     pub fn set_scope(&mut self, scope: Scope) {
-        let is_told = |stage: &&Stage| [scope, Scope::Everywhere].contains(&stage.view.scope);
-        self.stages = self.all.iter().filter(is_told).cloned().collect();
+        self.stages = self.all.iter().filter(|stage| stage.is_in(scope)).cloned().collect();
         show_whole_events(&mut self.stages);
+    }
+
+    /// Returns a stage of any scope.
+    #[must_use]
+    pub fn stage_at(&self, place: usize) -> Option<&Stage> {
+        self.all.get(place)
     }
 
     /// Returns the event after which the action begins.
@@ -111,15 +156,21 @@ impl Preview {
         let mut world = self.start.clone();
         for step in self.steps.iter().take_while(|step| step.event < event) {
             world.run_to_event(step.event);
-            enter(&mut world, &step.line);
+            world.perform_at(step.at_ns, step.action.clone());
         }
         world.run_to_event(event);
         world
     }
 }
 
-fn enter(world: &mut World, line: &str) {
-    console::enter(world, line).expect("the plan has entered this line at this event");
+/// Names a position in the log: `entry 9`.
+pub(crate) fn entry_name(world: &World, index: u64) -> Phrase {
+    narrator(world).entry(index)
+}
+
+/// Names the state after a write: `revision 2`.
+pub(crate) fn revision_name(world: &World, revision: i64) -> Phrase {
+    narrator(world).revision(revision)
 }
 
 /// Lets the last stage of each event show all of it.

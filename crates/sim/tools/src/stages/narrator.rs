@@ -40,6 +40,9 @@ pub(crate) trait Narrator: Sync {
     /// Names a position in the log: `entry 9`.
     fn entry(&self, index: u64) -> Phrase;
 
+    /// Names the state after a write: `revision 2`.
+    fn revision(&self, revision: i64) -> Phrase;
+
     /// Whether the server has just logged an error at this position, in place of the write.
     fn is_error(&self, _index: u64, _server: &Server) -> bool {
         false

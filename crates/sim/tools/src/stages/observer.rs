@@ -18,6 +18,7 @@ use super::load::Load;
 use super::narrator::{Topic, narrator};
 use super::request::Request;
 use super::{Stage, faults};
+use crate::tasks::Step;
 
 pub(super) struct Observer {
     world: World,
@@ -97,14 +98,15 @@ impl Observer {
         &self.world
     }
 
-    pub(super) fn enter(&mut self, line: &str, is_preparation: bool) {
-        super::enter(&mut self.world, line);
+    pub(super) fn enter(&mut self, line: &Step, is_preparation: bool) {
+        self.world.perform_at(line.at_ns, line.action.clone());
         (self.is_preparation, self.awaits_action) = (is_preparation, true);
     }
 
-    /// Stays busy until the next action has run.
-    pub(super) fn await_action(&mut self) {
+    /// Runs up to and including the next action.
+    pub(super) fn run_action(&mut self) {
         self.awaits_action = true;
+        while self.awaits_action && self.world.has_action_due(u64::MAX) && self.step() {}
     }
 
     pub(super) fn finish(mut self) -> (Vec<Stage>, (u64, u64)) {
@@ -157,7 +159,7 @@ impl Observer {
 
     fn add(&mut self, view: StageView) {
         self.extend_to_now();
-        self.stages.push(Stage { event: self.end.0, at_ns: self.end.1, view });
+        self.stages.push(Stage { event: self.end.0, at_ns: self.end.1, place: 0, view });
     }
 
     fn extend_to_now(&mut self) {

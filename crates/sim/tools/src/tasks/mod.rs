@@ -20,6 +20,7 @@ mod waits;
 
 use phrase::{Phrase, say};
 use sim::base::Node;
+use sim::scenario::Action;
 use sim::view::Task;
 use sim::world::World;
 
@@ -33,10 +34,22 @@ pub struct Step {
     pub event: u64,
     /// A console command.
     pub line: String,
+    /// When the line runs.
+    pub at_ns: u64,
+    /// The line as the run records it.
+    pub action: Action,
     /// Why the task needs this line or the wait before it, as one sentence.
     pub reason: Option<Phrase>,
     /// How the line changes the user's data, unless that is the task's purpose.
     pub side_effect: Option<SideEffect>,
+}
+
+impl Step {
+    /// Describes a line of a run. Its event is not known yet.
+    pub(crate) fn of(at_ns: u64, action: &Action) -> Step {
+        let (line, action) = (action.to_string(), action.clone());
+        Step { event: 0, line, at_ns, action, reason: None, side_effect: None }
+    }
 }
 
 /// Plans a task. A plan has at least one step. The error says why the task cannot act, and what the user can do.

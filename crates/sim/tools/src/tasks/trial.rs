@@ -34,6 +34,8 @@ impl Trial {
         let mut world = world.checkpoint();
         world.forget_trace();
         world.activity = None;
+        // The plan then depends only on the time, and can be made again from a link.
+        world.settle();
         Trial { world, steps: Vec::new(), reason: None, events_left: EVENTS_MAX }
     }
 
@@ -146,15 +148,14 @@ impl Trial {
         let event = self.world.event();
         let entered = console::enter(&mut self.world, line)
             .map_err(|error| say!("This is not a valid command: {}.", error.problem))?;
-        self.steps.push(Step {
-            event,
-            line: line.to_owned(),
-            reason: self.reason.take(),
-            side_effect: None,
-        });
-        if let Entered::Acted(performed, _) | Entered::Asked(performed) = &entered {
-            self.world.run_until(performed.at_ns);
-        }
+        let (Entered::Acted(performed, _) | Entered::Asked(performed)) = &entered else {
+            unreachable!("every line of a task is an action")
+        };
+        let due = self.world.scheduled_actions().filter(|(at_ns, _)| *at_ns == performed.at_ns);
+        let (at_ns, action) = due.last().expect("the line is scheduled");
+        let (line, reason) = (line.to_owned(), self.reason.take());
+        self.steps.push(Step { event, line, reason, ..Step::of(at_ns, action) });
+        self.world.run_until(performed.at_ns);
         Ok(entered)
     }
 

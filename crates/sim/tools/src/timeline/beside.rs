@@ -20,7 +20,14 @@ impl Beside {
     /// Copies the branch with this ID, if it exists.
     pub fn branch(of: &Timeline, id: u32) -> Option<Beside> {
         let branches = vec![of.find_branch(id)?.clone()];
-        let timeline = Timeline { branches, on: 0, next_id: id + 1, earlier: None, recalled: None };
+        let timeline = Timeline {
+            branches,
+            on: 0,
+            next_id: id + 1,
+            earlier: None,
+            recalled: None,
+            recalled_outcomes: None,
+        };
         Some(Beside { timeline, viewer: Viewer::new(), made_from: None })
     }
 

@@ -119,7 +119,7 @@ impl History {
 
     fn note_violations(&mut self, world: &World) {
         let violations = world.checks().results().violations();
-        let new = violations.iter().skip(self.violations).map(mark_of).collect();
+        let new = violations.iter().skip(self.violations).map(violation_mark).collect();
         self.violations = violations.len();
         self.insert(new);
     }
@@ -196,7 +196,7 @@ fn moments_max(world: &World) -> usize {
     usize::try_from(most).unwrap_or(MOMENTS_MAX).min(MOMENTS_MAX)
 }
 
-fn mark_of(violation: &Violation) -> Mark {
+pub(crate) fn violation_mark(violation: &Violation) -> Mark {
     Mark {
         event: violation.event,
         at_ns: violation.virtual_ns,

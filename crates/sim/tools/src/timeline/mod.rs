@@ -14,8 +14,10 @@ use std::sync::Arc;
 
 pub use beside::Beside;
 pub use find::Wanted;
+pub(crate) use history::violation_mark;
 pub use history::{History, MOMENTS_MAX};
 
+use sim::activity::Outcomes;
 use sim::world::World;
 
 pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
@@ -44,6 +46,8 @@ pub struct Timeline {
     earlier: Option<World>,
     /// The replay of the run from before the world was resumed.
     recalled: Option<World>,
+    /// The outcomes in that replay, once it has ended.
+    recalled_outcomes: Option<Outcomes>,
 }
 
 impl Timeline {
@@ -61,8 +65,14 @@ impl Timeline {
         } else {
             History::new(&world, world.event())
         };
-        let mut timeline =
-            Timeline { branches: Vec::new(), on: 0, next_id: 0, earlier: None, recalled };
+        let mut timeline = Timeline {
+            branches: Vec::new(),
+            on: 0,
+            next_id: 0,
+            earlier: None,
+            recalled,
+            recalled_outcomes: None,
+        };
         timeline.add(MAIN.to_owned(), None, world, history);
         timeline
     }
@@ -115,11 +125,19 @@ impl Timeline {
             return event;
         };
         let event = world.step_again(newest);
+        // The history has these marks. A branch from here would add them again.
+        world.take_marks();
         history.keep(world);
         if world.event() >= newest.event() {
             self.earlier = None;
         }
         event
+    }
+
+    /// Returns the time of the event that [`Timeline::step`] would run.
+    pub fn next_event_ns(&self) -> Option<u64> {
+        let given_ns = self.earlier.as_ref().and_then(|world| world.next_given_ns(self.newest()));
+        self.shown().next_event_ns().into_iter().chain(given_ns).min()
     }
 
     /// Jumps to the nearest checkpoint from which [`Timeline::step`] reaches the target. Returns the target to step to,
@@ -167,9 +185,16 @@ impl Timeline {
         let is_over = world.event() >= history.resumed() || world.step().is_none();
         history.note_recalled(world);
         if is_over {
+            self.recalled_outcomes = world.outcomes().cloned();
             self.recalled = None;
         }
         !is_over
+    }
+
+    /// Returns the outcomes of the lines from before the resume, as far as they are replayed.
+    pub(crate) fn recalled_outcomes(&self) -> Option<&Outcomes> {
+        let so_far = self.recalled.as_ref().and_then(World::outcomes);
+        so_far.or(self.recalled_outcomes.as_ref()).filter(|_| self.newest().remembers_all())
     }
 
     /// Whether the replay from before the resume is unfinished.
@@ -333,6 +358,11 @@ impl Branch {
     /// Returns a number that changes with [`Branch::requests`].
     pub fn request_changes(&self) -> u64 {
         self.history.request_changes()
+    }
+
+    /// Returns the event at which the run was resumed from the store, or 0.
+    pub fn resumed(&self) -> u64 {
+        self.history.resumed()
     }
 
     /// Returns the earliest world that can be shown.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{RequestOptions, World};
+use crate::activity::LineResult;
 use crate::base::{ClientId, Node};
 use crate::engine::{Command, PATIENCE_NS, Subscription};
 use crate::fault::Chaos;
@@ -14,13 +15,14 @@ impl World {
     pub(super) fn act(&mut self, scheduled: Scheduled) {
         let Scheduled { id, line, action } = scheduled;
         if let Action::Fault(Fault::Chaos(plan)) = &action {
-            self.plan(plan.clone(), line);
+            self.plan(id, plan.clone(), line);
             return;
         }
         let statement = Statement::At(self.now_ns, action.clone());
         self.recorded.push(Arc::new(Line { number: line, statement }));
         self.record(TraceEvent::Acted(Box::new(action.clone())));
         self.grow_to(action.machines_needed());
+        self.begin_outcome(id, &action);
         match action {
             Action::Client(ClientAction { on, command }) => {
                 let node = self.addressee(on, &command);
@@ -61,6 +63,7 @@ impl World {
                 retry_of: None,
                 patience_ns: PATIENCE_NS,
             };
+            self.set_result(LineResult::Waiting);
             self.ask_of(options, node, is_named, command);
         }
     }
@@ -90,10 +93,11 @@ impl World {
     }
 
     /// Expands a plan. Records it as `drawn`, followed by the concrete faults.
-    fn plan(&mut self, plan: Chaos, line: u32) {
+    fn plan(&mut self, id: u64, plan: Chaos, line: u32) {
         let action = Action::Fault(plan.drawn().into());
         let statement = Statement::At(self.now_ns, action.clone());
         self.recorded.push(Arc::new(Line { number: line, statement }));
+        self.begin_outcome(id, &action);
         self.record(TraceEvent::Acted(Box::new(action)));
         self.fault(plan.into());
     }

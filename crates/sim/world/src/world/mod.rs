@@ -18,6 +18,7 @@ mod faults;
 mod find;
 mod host;
 mod isolation;
+mod line_results;
 mod liveness;
 mod logs;
 mod long;
@@ -339,6 +340,7 @@ impl World {
         if let Some(activity) = &mut self.activity {
             activity.end_event(self.now_ns, || self.network.groups());
             activity.storage.measure(self.now_ns, self.spec.engine.engine(), &self.machines);
+            self.follow_starts();
         }
         self.poll_expectations();
         if !self.narration.is_empty() {

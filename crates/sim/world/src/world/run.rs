@@ -167,8 +167,12 @@ impl World {
     pub fn begin_timeline(&mut self) {
         self.trace.keep_marks();
         self.keep_logs();
+        let is_new = self.activity.is_none();
         let loads = self.clients.workloads().map(|one| (one.client, one.load.clients()));
         self.activity.get_or_insert_default().loads.extend(loads);
+        if is_new {
+            self.follow_reload();
+        }
         self.machines.iter_mut().for_each(Machine::keep_starts);
         self.given = Some(Vec::new());
     }
@@ -302,6 +306,11 @@ impl World {
     /// Actions that have run since the world began or was resumed.
     pub fn recorded_lines(&self) -> &[Arc<Line>] {
         &self.recorded
+    }
+
+    /// Lists all actions that have yet to run, with their times.
+    pub fn scheduled_actions(&self) -> impl Iterator<Item = (u64, &Action)> {
+        self.queue.actions().map(|(at_ns, scheduled)| (at_ns, &scheduled.action))
     }
 
     /// Lists the commands of the scenario that have yet to run, with their times.

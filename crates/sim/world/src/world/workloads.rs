@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{RequestOptions, World};
+use crate::activity::LineResult;
 use crate::base::{ClientId, Node, Outcome};
 use crate::engine::{Command, Ended, Server, Subscription, Watch};
 use crate::machine::{Machine, Start};
@@ -21,6 +22,7 @@ impl World {
             if let Some(activity) = &mut self.activity {
                 activity.loads.insert(client, command.clients());
             }
+            self.set_result(LineResult::Load(client));
             if let Some(workload) = command.start(self, client) {
                 self.clients.workloads.insert(workload);
             }

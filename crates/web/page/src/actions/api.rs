@@ -21,7 +21,7 @@ use crate::bridge::Bridge;
 use web_protocol::UNPACKED_BYTES_MAX;
 use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Speed};
 
-use results::{CommandResult, Marker, RequestTrace, ScenarioSummary, to_js};
+use results::{CommandResult, Marker, RequestTrace, ScenarioSummary, StepRow, to_js};
 
 /// Resolves to the inspection report of an imported file, or to an error message.
 pub(crate) type Imported = Pin<Box<dyn Future<Output = Result<JsValue, String>>>>;
@@ -92,6 +92,11 @@ pub(crate) fn install(
         let answer = bridge.request(|id| Command::Marks { id }).await.map_err(refused)?;
         let Answer::Marks(marks) = answer else { return Err(unexpected()) };
         to_js(&marks.iter().map(Marker::of).collect::<Vec<_>>())
+    })?;
+    call(&api, bridge, "steps", |bridge, _| async move {
+        let answer = bridge.request(|id| Command::Steps { id }).await.map_err(refused)?;
+        let Answer::Steps(rows) = answer else { return Err(unexpected()) };
+        to_js(&rows.iter().map(StepRow::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "scenarios", |_, _| async move {
         let scenarios = scenarios::load().await.map_err(|why| Error::new(&why))?;

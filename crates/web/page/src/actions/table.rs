@@ -5,13 +5,14 @@
 
 use gloo::timers::callback::Timeout;
 use phrase::Text;
+use sim_view::StepsView;
 
 use crate::model::card::Card;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
 use crate::model::view_model::Part;
 use crate::words;
-use web_protocol::{Command, Playback, Speed};
+use web_protocol::{Command, Move, Playback, Speed};
 
 use super::browser::{PROMPT, close_menu, focus_element, take_focus_along};
 use super::time::{play_or_pause, rung, set_speed, step};
@@ -33,6 +34,8 @@ pub(crate) enum Action {
     Select,
     Previous,
     Next,
+    PreviousStage,
+    NextStage,
     Crash,
     Restart,
     Partition,
@@ -105,9 +108,12 @@ const NOTHING: Row = Row {
 
 /// Elements that use the arrow keys for scrolling or navigation.
 const SCROLLS: &str = "[role=tablist], [role=region], [role=log], [role=tabpanel], ol, input";
+/// Those of them that use the left and right arrows.
+const MOVES_SIDEWAYS: &str =
+    "[role=tablist], [role=region], [role=log], [role=tabpanel], .menu, input";
 
 /// All actions, in the order in which the help lists their keys.
-static TABLE: [Row; 26] = [
+static TABLE: [Row; 28] = [
     Row {
         action: Action::Play,
         keys: &[" "],
@@ -218,20 +224,40 @@ static TABLE: [Row; 26] = [
     },
     Row {
         action: Action::Previous,
-        keys: &["ArrowLeft", "ArrowUp"],
+        keys: &["ArrowUp"],
         free: Free::Outside(SCROLLS),
-        caps: "←",
+        caps: "↑",
         help: words::SELECT_HELP,
         run: |now| now.select_beside(now.page.servers.len().wrapping_sub(1)),
         ..NOTHING
     },
     Row {
         action: Action::Next,
-        keys: &["ArrowRight", "ArrowDown"],
+        keys: &["ArrowDown"],
         free: Free::Outside(SCROLLS),
-        caps: "→",
+        caps: "↓",
         help: words::SELECT_HELP,
         run: |now| now.select_beside(1),
+        ..NOTHING
+    },
+    Row {
+        action: Action::PreviousStage,
+        keys: &["ArrowLeft"],
+        free: Free::Outside(MOVES_SIDEWAYS),
+        caps: "←",
+        help: words::steps::MOVE_HELP,
+        is_possible: |page| steps(page).is_some_and(|steps| steps.has_previous),
+        run: |now| now.actions.send(Command::Go(Move::Previous)),
+        ..NOTHING
+    },
+    Row {
+        action: Action::NextStage,
+        keys: &["ArrowRight"],
+        free: Free::Outside(MOVES_SIDEWAYS),
+        caps: "→",
+        help: words::steps::MOVE_HELP,
+        is_possible: |page| steps(page).is_some_and(|steps| steps.has_next),
+        run: |now| now.actions.send(Command::Go(Move::Next)),
         ..NOTHING
     },
     Row {
@@ -384,13 +410,17 @@ impl Action {
     /// A stray key must not inject a fault into a story during a lecture.
     fn has_key_in(self, layout: Layout) -> bool {
         let is_of_story = matches!(self, Action::StoryBack | Action::StoryNext);
+        let is_arrow = matches!(
+            self,
+            Action::Previous | Action::Next | Action::PreviousStage | Action::NextStage
+        );
         matches!(self, Action::Help | Action::Close)
             || match layout {
                 Layout::Gallery { .. } | Layout::Course => false,
                 Layout::Story => {
                     is_of_story || matches!(self, Action::Console | Action::Source | Action::Select)
                 }
-                Layout::Welcome => !is_of_story && !matches!(self, Action::Previous | Action::Next),
+                Layout::Welcome => !is_of_story && !is_arrow,
                 Layout::Workbench => !is_of_story,
             }
     }
@@ -488,6 +518,10 @@ impl Now<'_> {
     }
 }
 
+fn steps(page: &Page) -> Option<&StepsView> {
+    page.scene.as_ref().filter(|scene| scene.crash_test.is_none())?.steps.as_deref()
+}
+
 fn is_up(page: &Page) -> bool {
     page.looked_at().is_some_and(|node| Part::of(node).is_up())
 }
@@ -545,7 +579,7 @@ mod tests {
     fn the_help_lists_every_key_that_a_button_shows_and_puts_related_ones_together() {
         let lines: Vec<_> = keys().collect();
         assert_eq!(lines[2], (vec![",", "."], words::STEP_HELP));
-        assert_eq!(lines.len(), 17);
+        assert_eq!(lines.len(), 18);
     }
 
     #[test]

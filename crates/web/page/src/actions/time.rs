@@ -24,7 +24,7 @@ pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
         && !page.is_embedded;
     let pauses = is_watched
         && scene.is_some_and(|scene| {
-            scene.playback.playing && scene.narration.is_none() && scene.action.names.is_empty()
+            scene.playback.playing && scene.narration.is_none() && !scene.is_following_step()
         });
     use_effect_with(
         scene.and_then(|scene| scene.violations.first()).map(|first| first.event),

@@ -23,7 +23,7 @@ use super::console::Transcript;
 use super::course::Finished;
 use super::directory::Reading;
 use super::draft::Draft;
-use super::engine::{Consensus, ENGINES, Engine};
+use super::engine::{ENGINES, Engine};
 use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, Navigation, Origin};
 use super::scenarios::Scenario;
@@ -34,9 +34,6 @@ use super::story::Story;
 use super::timeline::Timeline;
 use super::unsaved::Reminder;
 use super::view_model::{Depth, ViewModel};
-
-/// With more servers, the workbench has no room for their logs below the cluster.
-pub(crate) const LOG_ENDS_MAX: usize = 5;
 
 /// The status of the simulation worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -386,15 +383,10 @@ impl Page {
             Layout::Workbench | Layout::Gallery { .. } | Layout::Course | Layout::Story => {
                 let has_stages = self.navigation.layout == Layout::Workbench;
                 let selection = self.inspected.selection(node);
-                // The workbench draws the ends of the logs below the cluster.
-                let has_ends = has_stages
-                    && self.engine.consensus != Consensus::Standalone
-                    && self.servers.len() <= LOG_ENDS_MAX;
                 Selection {
                     message: self.shown_message(),
                     has_stages,
                     is_by_hand: has_stages && !self.navigation.is_scripted,
-                    has_logs: selection.has_logs || has_ends,
                     ..selection
                 }
             }

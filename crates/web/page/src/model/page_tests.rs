@@ -39,7 +39,14 @@ fn picture() -> ViewFrame {
     view.cluster.leader = Some(Node(2));
     view.cluster.groups = vec![vec![Node(1), Node(2), Node(3)]];
     let playback = Playback { playing: true, ..Playback::default() };
-    Frame { number: 1, playback, action: sim_view::ActionView::default(), crash_test: None, view }
+    Frame {
+        number: 1,
+        playback,
+        action: sim_view::ActionView::default(),
+        steps: None,
+        crash_test: None,
+        view,
+    }
 }
 
 pub(in crate::model) fn draw(page: Page, change: impl FnOnce(&mut ViewFrame)) -> Page {

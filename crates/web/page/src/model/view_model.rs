@@ -9,7 +9,8 @@ use sim_view::invariant::Violation;
 use sim_view::{
     ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, CrashTestView,
     DiagramView, ExpectationView, InvariantView, LogLine, LogView, MessageCard, NarrationView,
-    Node, NodeView, Role, ServerView, SideView, StorageView, Trail, View, WalView, WriteView,
+    Node, NodeView, Role, ServerView, SideView, StepsView, StorageView, Trail, View, WalView,
+    WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -76,8 +77,10 @@ pub(crate) struct ViewModel {
     pub(crate) writes: Rc<Vec<WriteView>>,
     /// The trace of the console's last request.
     pub(crate) trail: Option<Rc<Trail>>,
-    /// The stages of the user's last action.
+    /// The stages of the step at the displayed time.
     pub(crate) action: Rc<ActionView>,
+    /// The list of steps, if the run has one.
+    pub(crate) steps: Option<Rc<StepsView>>,
     /// The open crash test. The view then shows the servers of its selected cell.
     pub(crate) crash_test: Option<Rc<CrashTestView>>,
 }
@@ -127,6 +130,9 @@ impl ViewModel {
             writes: keep(before.map(|scene| &scene.writes), writes),
             trail: trail.map(|trail| keep(trail_before, trail)),
             action: keep(before.map(|scene| &scene.action), picture.action),
+            steps: picture
+                .steps
+                .map(|now| keep(before.and_then(|scene| scene.steps.as_ref()), now)),
             crash_test: picture
                 .crash_test
                 .map(|now| keep(before.and_then(|scene| scene.crash_test.as_ref()), *now)),
@@ -187,6 +193,7 @@ impl ViewModel {
             writes: Rc::default(),
             trail: None,
             action: Rc::default(),
+            steps: None,
             crash_test: None,
         }
     }
@@ -200,6 +207,11 @@ impl ViewModel {
             .map(|challenge| challenge.title.as_str())
             .or(of_story)
             .or(of_exercise)
+    }
+
+    /// Whether the user follows a step: one just made, or one that is paused at a stage.
+    pub(crate) fn is_following_step(&self) -> bool {
+        !(self.action.names.is_empty() || self.action.is_replayed && self.playback.playing)
     }
 
     /// Returns a server by its number.
@@ -305,6 +317,7 @@ mod tests {
             number: 1,
             playback: Playback::default(),
             action: sim_view::ActionView::default(),
+            steps: None,
             crash_test: None,
             view,
         }

@@ -5,6 +5,7 @@ use yew::prelude::*;
 use super::play::client::{self, Client};
 use super::play::servers::{self, ServerActions};
 use super::play::stages::{self, Stages};
+use super::play::steps::{self, StepList};
 use crate::model::page::Page;
 
 /// Draws one component from the page's state.
@@ -19,7 +20,12 @@ pub const SERVER_ACTIONS: Fixture = Fixture(|page| {
     html! { if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> } }
 });
 
-/// The stages of the last action.
+/// The list of steps.
+pub const STEPS: Fixture = Fixture(|page| {
+    html! { if let Some(props) = steps::Props::of(page) { <StepList ..props /> } }
+});
+
+/// The stages of the open step.
 pub const STAGES: Fixture = Fixture(|page| {
     html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
 });

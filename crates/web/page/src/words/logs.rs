@@ -8,7 +8,6 @@ use super::list;
 use super::quantity::count;
 
 pub(crate) const RAFT_LOGS: Text = text!("Raft logs");
-pub(crate) const IN_SNAPSHOT: Text = text!("log tile" => "snapshot");
 pub(crate) const DISCARDED: Text = text!("log tile" => "discarded");
 /// The long and the short form.
 pub(crate) const EMPTY_ENTRY: [Text; 2] = [text!("empty entry"), text!("log tile" => "empty")];

@@ -30,6 +30,7 @@ mod scenarios;
 mod search;
 mod sessions;
 mod share;
+pub(crate) mod steps;
 mod storage;
 mod story;
 mod transactions;

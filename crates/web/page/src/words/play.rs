@@ -12,7 +12,7 @@ pub(crate) const UNDO: Text = text!("↶ Undo");
 pub(crate) const UNDO_HELP: Text = text!("undo the last action; it remains as a branch");
 pub(crate) const AUTO: Text = text!("Auto: stage by stage");
 pub(crate) const SPEED_AUTO: Text = text!("Speed: Auto");
-pub(crate) const STAGES: Text = text!("Stages of the last action");
+pub(crate) const STAGES: Text = text!("Stages of the step");
 pub(crate) const REMOVED: Text = text!("server" => "removed");
 pub(crate) const SETUP_ENTRY: Text = text!("kind of entry" => "setup");
 pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
@@ -120,14 +120,6 @@ pub(crate) fn remove(node: Node) -> String {
 
 pub(crate) fn source_at(release: &str) -> String {
     said!("The source of this function in {release}")
-}
-
-pub(crate) fn log_of(node: Node) -> String {
-    said!("The end of the log of {node}")
-}
-
-pub(crate) fn log_ends_at(last: Option<String>) -> String {
-    last.map_or_else(|| said!("its log is empty"), |last| said!("its log ends at {last}"))
 }
 
 pub(crate) fn dropped(lines: &[String]) -> String {

@@ -1,12 +1,15 @@
-//! Starts the user's actions with their [stages](sim_tools::stages), and enters the lines of a task as the run reaches them.
+//! Adds the lines of the user's actions. A task's lines are entered as the run reaches them.
+//!
+//! An action only adds lines, and a [`Group`] that keeps them together. Its stages come from [`steps`](super::steps).
 
 use phrase::{Phrase, say};
 use sim::console::{self, Entered};
-use sim::scenario::{Node, Statement};
+use sim::scenario::{Action, Node};
 use sim::view::{ActionView, Offer, Scope, Task, TaskOptions};
-use sim::world::World;
+use sim::world::{GivenAction, Performed, World};
 use sim_tools::crash_test::{is_offered, purpose_of};
-use sim_tools::stages::{Preview, remedies};
+use sim_tools::stages::remedies;
+use sim_tools::steps::{Group, Steps};
 use sim_tools::tasks;
 use sim_tools::tasks::Step;
 use sim_tools::timeline::Timeline;
@@ -14,35 +17,24 @@ use web_protocol::{Answer, ConsoleLine, Refusal, RequestId};
 
 use super::Run;
 use super::console::{Ask, printed};
-use super::stages::Progress;
+use super::steps::OpenStep;
 use super::undo::pictured;
-use crate::journal::{CONTINUED_LINES, OWN_LINES};
-
-/// The user's last action.
-pub(super) struct Action {
-    pub(super) preview: Preview,
-    pub(super) progress: Progress,
-    /// The number of the preview's steps that have been entered.
-    pub(super) entered: usize,
-    /// The line that ran last.
-    pub(super) line: String,
-    /// The leader and the number of recorded actions at the end. Once they change, the last sentence is outdated.
-    outcome: Option<(Option<Node>, u64)>,
-}
-
-impl Action {
-    /// Returns the main line of a task, or the line that the user has typed.
-    fn purpose(&self) -> &str {
-        let steps = &self.preview.steps;
-        purpose_of(steps).map_or(&self.line, |at| &steps[at].line)
-    }
-}
+use crate::journal::OWN_LINES;
 
 /// What the run remembers of the user's actions.
 #[derive(Default)]
 pub(super) struct Actions {
-    pub(super) last: Option<Box<Action>>,
+    pub(super) open: Option<Box<OpenStep>>,
+    /// The number of steps that have been opened.
     pub(super) count: u32,
+    /// See [`ActionView::visits`].
+    pub(super) visits: u32,
+    /// The plan of the user's last task.
+    plan: Vec<Step>,
+    /// The number of its lines that have been entered.
+    entered: usize,
+    /// The user's last line, as it was entered.
+    line: String,
     own_lines: u32,
     /// The picture that the stages are for.
     pub(super) scope: Scope,
@@ -59,18 +51,27 @@ pub(super) struct Actions {
 }
 
 impl Actions {
-    pub(super) fn forget_last(&mut self) {
-        (self.last, self.refusal, self.undone) = (None, None, None);
-        (self.past_read, self.offer) = (None, None);
-        self.dropped.clear();
+    /// Returns the lines that a task has yet to enter.
+    pub(super) fn planned(&self) -> &[Step] {
+        &self.plan[self.entered..]
     }
 
-    pub(super) fn begin(&mut self, mut preview: Preview, line: String) {
-        preview.set_scope(self.scope);
-        let action =
-            Action { preview, progress: Progress::default(), entered: 0, line, outcome: None };
-        self.forget_last();
-        (self.last, self.count) = (Some(Box::new(action)), self.count + 1);
+    /// Whether a task still waits for its first line.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.entered == 0 && !self.plan.is_empty()
+    }
+
+    /// Returns the last task's plan, if it has made this step.
+    pub(super) fn plan_of(&self, index: usize, steps: &Steps) -> Option<&[Step]> {
+        (steps.with_line_at(self.plan.first()?.at_ns) == Some(index)).then_some(&self.plan)
+    }
+
+    /// Forgets the open step and the messages about it. A task's remaining lines will not run.
+    pub(super) fn forget_last(&mut self) {
+        (self.open, self.refusal, self.undone) = (None, None, None);
+        (self.past_read, self.offer) = (None, None);
+        (self.plan, self.entered) = (Vec::new(), 0);
+        self.dropped.clear();
     }
 }
 
@@ -95,7 +96,7 @@ impl Run {
             Ok(steps) if self.live.is_some() => self.forward_steps(&steps),
             Ok(steps) => {
                 self.is_edited |= !matches!(task, Task::Read(_) | Task::ReadRevision(..));
-                self.play_steps(steps);
+                self.play_plan(steps, (task.clone(), options.server));
             }
         }
         let refusal = self.actions.refusal.clone();
@@ -110,7 +111,7 @@ impl Run {
     /// A followed cluster is ahead of this run, so the events of a plan mean nothing there.
     fn forward_steps(&mut self, steps: &[Step]) {
         self.actions.refusal = if let [Step { line, .. }] = steps {
-            let id = self.note_own_line(line, false, None);
+            let id = self.note_own_line(line, None);
             self.forwards(id, line);
             None
         } else {
@@ -119,46 +120,72 @@ impl Run {
         };
     }
 
-    /// Plays lines from the displayed time on. In the past, that starts a branch.
-    fn play_steps(&mut self, steps: Vec<Step>) {
+    /// Plays a task's lines from the displayed time on. In the past, that starts a branch.
+    fn play_plan(&mut self, plan: Vec<Step>, task: (Task, Option<Node>)) {
         self.give_up_goal();
         if self.timeline.is_earlier() {
             self.branch_off(Timeline::branch_here);
             self.act(|_| {});
         }
         self.play(None);
-        self.actions.begin(Preview::of(self.world(), steps, self.query.node), String::new());
+        self.end_task();
+        let (first_ns, has_reason) = (plan[0].at_ns, plan.iter().any(|line| line.reason.is_some()));
+        if has_reason || plan.len() > 1 || !is_request(&plan[0].action) {
+            self.add_group(Group {
+                begins_ns: self.world().now_ns() + 1,
+                times: plan.iter().map(|line| line.at_ns).collect(),
+                watched: self.query.node,
+                task: has_reason.then_some(task),
+            });
+        }
+        (self.actions.plan, self.actions.line) = (plan, String::new());
+        self.open_own_step(first_ns);
         self.enter_due_steps();
     }
 
-    /// Finds the stages of the line that the user has just entered.
-    pub(super) fn preview(&mut self, line: &str) {
-        self.actions.forget_last();
+    /// Makes a step of the line that the user has just entered.
+    pub(super) fn begin_step(&mut self, line: &str, Performed { at_ns, .. }: Performed) {
+        self.end_task();
+        line.clone_into(&mut self.actions.line);
+        if !self.world().given().last().and_then(GivenAction::action).is_some_and(is_request) {
+            let watched = self.query.node;
+            self.add_group(Group { begins_ns: at_ns, times: vec![at_ns], watched, task: None });
+        }
         if self.has_stages {
-            self.actions
-                .begin(Preview::of(self.world(), Vec::new(), self.query.node), line.to_owned());
+            self.open_own_step(at_ns);
         }
     }
 
-    /// Finds the stages of the last action before the displayed time, so that a link opens with its sender's sentence.
-    pub fn recall_action(&mut self) {
-        let Some(Statement::At(at_ns @ 1.., action)) =
-            self.shown().recorded_lines().last().map(|line| &line.statement)
-        else {
-            return;
-        };
-        let preview = Preview::of(&self.timeline.world_at(at_ns - 1), Vec::new(), None);
-        self.actions.begin(preview, action.to_string());
+    fn add_group(&mut self, group: Group) {
+        self.journal.groups_mut(self.timeline.branch().id).insert(group);
+    }
+
+    fn open_own_step(&mut self, at_ns: u64) {
+        self.update_steps();
+        if let Some(index) = self.steps.with_line_at(at_ns) {
+            self.narrate(index, false);
+        }
+    }
+
+    /// Drops the lines that a task has yet to enter, and what was said about the last action.
+    pub(super) fn end_task(&mut self) {
+        if let Some(first) = self.actions.planned().first() {
+            let (branch, at_ns) = (self.timeline.branch().id, self.actions.plan[0].at_ns);
+            self.journal.groups_mut(branch).end_before(at_ns, first.at_ns);
+        }
+        self.actions.forget_last();
     }
 
     /// Runs the rest of a playing action at once, because the user has begun another. A paused action stays where the
     /// user has stopped it.
     pub fn finish_action(&mut self) -> Vec<super::Reply> {
         let mut replies = Vec::new();
-        let is_due =
-            |action: &&Action| self.is_auto() || action.entered < action.preview.steps.len();
-        let action = self.current_action().filter(is_due).filter(|_| self.mode.is_playing());
-        let Some((event, _)) = action.map(|action| action.preview.end) else { return replies };
+        let has_lines = !self.actions.planned().is_empty();
+        let open = self.open_step().filter(|_| self.is_auto() || has_lines);
+        // Another step may begin before a task's last line.
+        let last_line = self.actions.planned().last().map(|line| line.event + 1);
+        let event = open.map(|open| open.preview.end.0).max(last_line);
+        let Some(event) = event.filter(|_| self.mode.is_playing()) else { return replies };
         while self.shown().event() < event && self.step_world().is_some() {}
         self.playhead.move_to(self.clock_ns());
         self.skip_passed_stages();
@@ -166,47 +193,33 @@ impl Run {
         replies
     }
 
-    /// Returns the last action, unless the displayed time is before it.
-    pub(super) fn current_action(&self) -> Option<&Action> {
-        self.actions
-            .last
-            .as_deref()
-            .filter(|action| self.shown().event() >= action.preview.first_event())
-    }
-
     /// Runs or replays the next event.
     pub(super) fn step_world(&mut self) -> Option<u64> {
         self.enter_due_steps();
         let event = self.timeline.step();
         self.enter_due_steps();
-        let world = self.timeline.newest();
-        if let Some(action) =
-            self.actions.last.as_mut().filter(|action| world.event() >= action.preview.end.0)
-        {
-            action.outcome.get_or_insert_with(|| outcome(world));
-        }
         event
     }
 
     pub(super) fn enter_due_steps(&mut self) {
-        while let Some(action) = self.actions.last.as_mut().filter(|_| !self.timeline.is_earlier())
-            && let Some(step) = action.preview.steps.get(action.entered)
+        while let Some(step) = self.actions.planned().first()
+            && !self.timeline.is_earlier()
             && step.event <= self.timeline.newest().event()
         {
-            let (line, is_continued) = (step.line.clone(), action.entered > 0);
-            (action.entered, action.line) = (action.entered + 1, line.clone());
+            let line = step.line.clone();
+            (self.actions.entered, self.actions.line) = (self.actions.entered + 1, line.clone());
             let performed = match console::enter(self.timeline.newest_mut(), &line) {
                 Ok(Entered::Asked(performed)) => {
-                    let id = self.note_own_line(&line, is_continued, None);
+                    let id = self.note_own_line(&line, None);
                     self.asks.push(Ask { id, performed, drive: false });
                     performed
                 }
                 Ok(Entered::Acted(performed, answer)) => {
-                    self.note_own_line(&line, is_continued, Some(answer));
+                    self.note_own_line(&line, Some(answer));
                     performed
                 }
                 Ok(Entered::Answered(_)) | Err(_) => {
-                    unreachable!("the preview has run `{line}` as an action")
+                    unreachable!("the plan has run `{line}` as an action")
                 }
             };
             self.script.iter_mut().for_each(|script| script.leave_out(performed));
@@ -214,19 +227,14 @@ impl Run {
     }
 
     /// Returns the ID for a console line that has no request of its own.
-    pub fn next_own_id(&mut self, is_continued: bool) -> RequestId {
+    pub fn next_own_id(&mut self) -> RequestId {
         self.actions.own_lines += 1;
-        (if is_continued { CONTINUED_LINES } else { OWN_LINES }).start + self.actions.own_lines
+        OWN_LINES.start + self.actions.own_lines
     }
 
     /// Adds a line to the console, and returns its ID.
-    fn note_own_line(
-        &mut self,
-        line: &str,
-        is_continued: bool,
-        answer: Option<console::Answer>,
-    ) -> RequestId {
-        let (id, at_ns) = (self.next_own_id(is_continued), self.world().now_ns() + 1);
+    fn note_own_line(&mut self, line: &str, answer: Option<console::Answer>) -> RequestId {
+        let (id, at_ns) = (self.next_own_id(), self.world().now_ns() + 1);
         let line =
             ConsoleLine { id, at: None, line: line.to_owned(), at_ns, answer: answer.map(printed) };
         self.journal.typed(self.branch(), line);
@@ -237,6 +245,7 @@ impl Run {
         let (refusal, world) = (self.actions.refusal.clone(), pictured(&self.timeline, &self.mode));
         let idle = ActionView {
             number: self.actions.count,
+            visits: self.actions.visits,
             refusal,
             offer: self.actions.offer.clone(),
             dropped: self.actions.dropped.clone(),
@@ -246,34 +255,35 @@ impl Run {
             is_over: true,
             ..ActionView::default()
         };
-        let Some(action) = self.current_action() else { return idle };
-        let (stages, is_over) = (&action.preview.stages, self.clock_ns() > action.preview.end.1);
-        if is_over && action.outcome.is_some_and(|then| then != outcome(world)) {
+        let Some(OpenStep { preview, is_replayed, .. }) = self.open_step() else { return idle };
+        let is_over = self.clock_ns() > preview.end.1;
+        // The last sentence would be outdated.
+        if idle.undone.is_some() || is_over && world.leader() != preview.leader {
             return idle;
         }
+        let (stages, lines) = (&preview.stages, &preview.steps);
+        let purpose = &lines[purpose_of(lines).unwrap_or(0)].line;
+        let will_restart = |node: Node| will_restart(lines, world, node);
         ActionView {
-            line: action.line.clone(),
+            is_replayed: *is_replayed,
+            line: if *is_replayed { purpose } else { &self.actions.line }.clone(),
             names: stages.iter().map(|stage| stage.view.name.clone()).collect(),
             stage: self.shown_stage().map(|at| (at, stages[at].view.clone())),
             is_over,
-            can_test: self.live.is_none() && is_offered(action.purpose(), world),
-            remedies: idle
-                .remedies
-                .iter()
-                .copied()
-                .filter(|(node, _)| !will_restart(action, world, *node))
-                .collect(),
+            can_test: self.live.is_none() && is_offered(purpose, world),
+            remedies: idle.remedies.iter().copied().filter(|it| !will_restart(it.0)).collect(),
             ..idle
         }
     }
 }
 
-/// Whether a later line of the action brings back the server anyway.
-fn will_restart(action: &Action, world: &World, node: Node) -> bool {
-    let line = format!("restart {node}");
-    action.preview.steps.iter().any(|step| step.event >= world.event() && step.line == line)
+/// The stages of a request are about its own servers, whichever the user has selected.
+fn is_request(action: &Action) -> bool {
+    matches!(action, Action::Client(_))
 }
 
-fn outcome(world: &World) -> (Option<Node>, u64) {
-    (world.leader(), world.recorded_count())
+/// Whether a later line of the step brings back the server anyway.
+fn will_restart(lines: &[Step], world: &World, node: Node) -> bool {
+    let line = format!("restart {node}");
+    lines.iter().any(|step| step.event >= world.event() && step.line == line)
 }

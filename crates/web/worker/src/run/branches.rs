@@ -81,7 +81,7 @@ impl Run {
         let result = change(&mut self.timeline);
         if self.branch() != left {
             self.leave_branch();
-            self.journal.branched(left, self.branch(), left_ns);
+            self.journal.branched(left, (self.branch(), self.timeline.newest()), left_ns);
             self.left_branch = self.has_later_actions(left, left_ns).then_some(left);
         }
         result

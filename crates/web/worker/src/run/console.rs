@@ -51,8 +51,10 @@ impl Run {
         }
         let entered = self.act(|world| console::enter(world, &line));
         match entered {
-            Ok(Entered::Acted(..) | Entered::Asked(_)) if drive => self.actions.forget_last(),
-            Ok(Entered::Acted(..) | Entered::Asked(_)) => self.preview(&line),
+            Ok(Entered::Acted(..) | Entered::Asked(_)) if drive => self.end_task(),
+            Ok(Entered::Acted(performed, _) | Entered::Asked(performed)) => {
+                self.begin_step(&line, performed);
+            }
             Ok(Entered::Answered(_)) | Err(_) => {}
         }
         match entered {
@@ -103,7 +105,7 @@ impl Run {
         let line = request.to_string();
         let performed = self.act(|world| world.perform(request));
         if !drive {
-            self.preview(&line);
+            self.begin_step(&line, performed);
         }
         self.carry_out(performed);
         self.asks.push(Ask { id, performed, drive });
@@ -116,7 +118,7 @@ impl Run {
         match read_command(line, context) {
             Ok(action) => {
                 let performed = self.act(|world| world.perform(action));
-                self.preview(line);
+                self.begin_step(line, performed);
                 self.carry_out(performed);
                 (id, Ok(Answer::Done))
             }
@@ -197,6 +199,7 @@ impl Run {
         self.workbench.waiting = None;
         let gone = || Refusal::NotPossible { message: why.say() };
         let ids = self.asks.drain(..).map(|ask| ask.id).chain(self.mode.end_seek());
+        let ids = ids.chain(self.step_requests.drain(..));
         ids.map(|id| (id, Err(gone()))).collect()
     }
 }

@@ -52,7 +52,7 @@ impl Run {
     pub fn change_crash_test(&mut self, act: CrashTestAct) {
         match act {
             CrashTestAct::Open(options) => {
-                let subject = match (&self.crash_test, self.current_action()) {
+                let subject = match (&self.crash_test, self.open_step()) {
                     (Some(open), _) => Ok(open.test.subject().clone()),
                     (None, Some(action)) if !self.is_told() => Subject::of_preview(&action.preview),
                     (None, _) => Subject::of_timeline(&self.timeline, 1),
@@ -173,7 +173,7 @@ impl Run {
 }
 
 fn link(scenario: Option<Scenario>, event: u64, caption: &Caption) -> Result<String, Refusal> {
-    let scenario = scenario.ok_or_else(super::frame::not_replayable)?;
+    let scenario = scenario.ok_or_else(super::link::not_replayable)?;
     Link::new(scenario, event, None, caption.encode())
         .encode()
         .map_err(|error| Refusal::Link { message: error.say() })

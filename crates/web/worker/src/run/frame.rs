@@ -1,6 +1,5 @@
-//! Builds frames, summaries and links for the displayed point in time.
-use phrase::{Phrase, Say as _, say};
-use sim::link::Link;
+//! Builds frames and summaries for the displayed point in time.
+use phrase::{Phrase, say};
 use sim::scenario::Node;
 use sim::view::{Condition, Opened, Query, Role, Scope, Trail, View, Window};
 use sim::world::World;
@@ -8,11 +7,8 @@ use sim_tools::viewer::{Viewer, archive, card, contents, diagram};
 
 use super::Run;
 use web_protocol::{
-    Answer, Caption, Frame, NodeState, Playback, ROWS_MAX, Refusal, Selection, SessionState, Span,
+    Answer, Frame, NodeState, Playback, ROWS_MAX, Refusal, Selection, SessionState, Span,
 };
-
-/// Later events cannot be linked, because replaying to them would take minutes.
-pub const MOMENT_MAX: u64 = 20_000_000;
 
 impl Run {
     /// Sets the data that frames contain.
@@ -51,6 +47,7 @@ impl Run {
     /// Builds and encodes a frame.
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
         self.frames = self.frames.wrapping_add(1);
+        self.follow_step();
         let mut view = self.staged_view();
         self.show_crashed(&mut view);
         view.cluster.now_ns = self.clock_ns().max(view.cluster.now_ns);
@@ -86,6 +83,7 @@ impl Run {
             number: self.frames,
             playback: self.playback(stalled),
             action: self.action_view(),
+            steps: self.steps_view(),
             crash_test: self.crash_test_view(),
             view,
         };
@@ -191,51 +189,6 @@ impl Run {
     pub fn fingerprint(&self) -> String {
         format!("{:016x}", self.shown().fingerprint())
     }
-
-    /// Returns a link to the displayed point in time.
-    pub fn link(&self) -> Result<String, Refusal> {
-        self.link_with(String::new())
-    }
-
-    /// Returns a link that also restores the sender's layout and selection.
-    pub fn share(&self, screen: String) -> Result<String, Refusal> {
-        self.share_crash_test(&screen)
-            .unwrap_or_else(|| self.link_with(Caption { screen, ..Caption::default() }.encode()))
-    }
-
-    fn link_with(&self, view: String) -> Result<String, Refusal> {
-        let (event, fingerprint) = (self.shown().event(), self.shown().fingerprint());
-        if event > MOMENT_MAX {
-            let message = say!("it has {event} events, and a link replays at most {MOMENT_MAX}");
-            return Err(Refusal::NotPossible { message });
-        }
-        if !self.world().remembers_all() {
-            return Err(not_replayable());
-        }
-        // The moves of a challenge say where its link opens.
-        let (event, fingerprint) = if self.game().is_some() || self.exercise().is_some() {
-            (0, None)
-        } else {
-            (event, Some(fingerprint))
-        };
-        Link::new(self.scenario(), event, fingerprint, view)
-            .encode()
-            .map_err(|error| Refusal::Link { message: error.say() })
-    }
-}
-
-pub(super) fn not_replayable() -> Refusal {
-    let message = say!("it cannot be replayed from its actions alone, and a link carries no disks");
-    Refusal::NotPossible { message }
-}
-
-/// Adds a caption to a link.
-pub fn captioned(link: &str, caption: Caption) -> Result<Answer, Refusal> {
-    let link = Link::decode(link).and_then(|link| {
-        let Caption { screen, crash_test, .. } = Caption::decode(&link.view);
-        Link { view: Caption { screen, crash_test, ..caption }.encode(), ..link }.encode()
-    });
-    link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.say() })
 }
 
 fn role(role: Role) -> &'static str {

@@ -28,26 +28,26 @@ impl Run {
     }
 
     fn plays_fault(&self) -> bool {
-        let single = self.current_action().filter(|action| action.preview.steps.is_empty());
-        single.is_some_and(|action| {
-            read_command(&action.line, self.world().spec().context())
-                .is_ok_and(|action| is_fault(&action))
-        })
+        let lines = self.open_step().map(|open| &open.preview.steps[..]);
+        matches!(lines, Some([only]) if is_fault(&only.action))
     }
 
     /// Runs `act`. If that begins an action in the middle of a task, notes the task's lines that will not run.
     pub fn noting_dropped<T>(&mut self, act: impl FnOnce(&mut Run) -> T) -> T {
-        let left = self.current_action().map_or(&[][..], |action| {
-            let steps = &action.preview.steps;
+        let mut left = self.actions.planned();
+        if self.timeline.is_earlier() {
+            let lines = self.open_step().map_or(&[][..], |open| &open.preview.steps);
             // A replayed world gets a line only with its next event.
-            let past = steps.partition_point(|step| step.event < self.shown().event());
-            &steps[if self.timeline.is_earlier() { past } else { action.entered }..]
-        });
-        let (count, left) =
-            (self.actions.count, left.iter().map(|step| step.line.clone()).collect());
+            left = &lines[lines.partition_point(|line| line.event < self.shown().event())..];
+        }
+        let (count, mut left) = (self.actions.count, left.to_vec());
         let result = act(self);
         if self.actions.count != count {
-            self.actions.dropped = left;
+            // The lines of a link stay scheduled.
+            left.retain(|line| {
+                self.world().planned_actions().all(|it| it != (line.at_ns, &line.action))
+            });
+            self.actions.dropped = left.into_iter().map(|line| line.line).collect();
         }
         result
     }

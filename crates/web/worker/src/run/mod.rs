@@ -8,8 +8,9 @@
 //! | `replay` | the progress of a long seek, and cancelling it |
 //! | `past_read` | reading at an earlier time without a branch |
 //! | `story` | going to a story step, immediately or animated |
-//! | `action` | the user's last action, and the lines of a task |
-//! | `stages` | the speed *Auto*, and a power cut at a stage |
+//! | `action` | adding the lines of a button or the prompt |
+//! | `steps` | the list of steps, and the open step |
+//! | `stages` | the speed *Auto*, and going to a stage of the open step |
 //! | `crash_test` | the crash test of the last action |
 //! | `undo` | taking back the last action |
 //! | `animation` | playing to a story step, or through a turn of a challenge |
@@ -23,7 +24,8 @@
 //! | `follow` | mirroring a live cluster |
 //! | `branches` | branches and the side-by-side run |
 //! | `stored_branches` | the stored form of the other branches |
-//! | `frame` | frames and links |
+//! | `frame` | frames and summaries |
+//! | `link` | links |
 
 mod action;
 mod animation;
@@ -35,6 +37,7 @@ mod exercise;
 mod follow;
 mod frame;
 mod interrupt;
+mod link;
 mod mode;
 mod pace;
 mod past_read;
@@ -45,6 +48,7 @@ mod script;
 mod seek;
 mod shell;
 mod stages;
+mod steps;
 mod stored_branches;
 mod story;
 #[cfg(test)]
@@ -55,11 +59,12 @@ use sim::engine::Engine;
 use sim::scenario::{Scenario, Statement};
 use sim::view::Query;
 use sim::world::{Guess, World};
+use sim_tools::steps::Steps;
 use sim_tools::timeline::{Beside, Timeline};
 use sim_tools::viewer::Viewer;
 
 pub use self::console::{syntax, usages};
-pub use self::frame::{MOMENT_MAX, captioned};
+pub use self::link::{MOMENT_MAX, captioned};
 pub use self::shell::programs;
 pub use self::story::story_step;
 
@@ -103,6 +108,11 @@ pub struct Run {
     /// Whether the speed that the user chose last is *Auto*.
     chose_auto: Option<bool>,
     actions: Actions,
+    steps: Steps,
+    /// The first step that the user has asked to list, and the number of the action that was open then.
+    listed: Option<(u32, usize)>,
+    /// The requests for all rows, which wait for their outcomes.
+    step_requests: Vec<RequestId>,
     crash_test: Option<Box<OpenTest>>,
     playhead: Playhead,
     mode: Mode,
@@ -151,6 +161,9 @@ impl Run {
             is_by_hand: false,
             chose_auto: None,
             actions: Actions::default(),
+            steps: Steps::default(),
+            listed: None,
+            step_requests: Vec::new(),
             crash_test: None,
             mode: Mode::of(playing.then_some(Until::Question)),
             departure: None,

@@ -3,6 +3,7 @@
 use sim::scenario::Node;
 use sim_tools::timeline::Wanted;
 
+use super::steps::Entrance;
 use web_protocol::RequestId;
 
 #[derive(Debug, Clone)]
@@ -46,6 +47,8 @@ pub(super) struct Goal {
     pub(super) turn: Option<(Node, Option<u64>)>,
     /// Whether a branch without the later actions starts at the goal.
     pub(super) is_undo: bool,
+    /// The step that begins at the goal, and is entered there.
+    pub(super) step: Option<(usize, Entrance)>,
     /// The branch that is replayed instead of the displayed world, and opened on arrival.
     pub(super) opens: Option<u32>,
     /// The position at which the replay began, in the unit of `moment`.
@@ -66,6 +69,7 @@ impl Goal {
             is_asked: false,
             turn: None,
             is_undo: false,
+            step: None,
             opens: None,
             start: 0,
             turns: 0,

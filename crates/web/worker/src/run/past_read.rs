@@ -37,7 +37,7 @@ impl Run {
         let step = copy.act(|world| tasks::plan_at(world, task, server)).ok()?.pop()?;
         // The plan may wait for an election.
         copy.world_mut().run_to_event(step.event);
-        let id = self.next_own_id(false);
+        let id = self.next_own_id();
         let reply = copy.console(id, None, &step.line, false);
         let answer = Some(self.finish_read(&mut copy, reply)?);
         let at_ns = self.shown().now_ns();
@@ -76,7 +76,7 @@ impl Run {
 
     /// Returns the sentence at the response. Later stages tell of an election that was under way.
     fn last_sentence(&self) -> Option<Phrase> {
-        let mut stages = self.actions.last.as_ref()?.preview.stages.iter();
+        let mut stages = self.actions.open.as_ref()?.preview.stages.iter();
         Some(stages.rfind(|stage| stage.event <= self.world().event())?.view.sentence.clone())
     }
 }

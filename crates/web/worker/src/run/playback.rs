@@ -102,6 +102,7 @@ impl Run {
         let mut replies = std::mem::take(&mut self.unanswered);
         // Saving finishes the current nanosecond, and may so have reached the event of a task's next line.
         self.enter_due_steps();
+        self.follow_step();
         let stops = self.stops();
         let pause_ns = self.pause_ns();
         self.advance(elapsed_ns);
@@ -110,6 +111,7 @@ impl Run {
             finished = self.look(&mut replies);
         }
         self.end_turn(finished, stops);
+        self.follow_step();
         self.hold_reached_stage();
         if pause_ns == Some(self.clock_ns()) {
             self.pause();
@@ -130,6 +132,7 @@ impl Run {
         self.advance_crash_test(out_of_time);
         if !self.mode.is_behind() {
             self.recall();
+            replies.extend(self.survey(out_of_time));
         }
         replies
     }
@@ -209,11 +212,6 @@ impl Run {
         }
     }
 
-    /// Returns whether that replay is still in progress.
-    pub fn is_recalling(&self) -> bool {
-        self.timeline.is_recalling()
-    }
-
     /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
         if let Some(branch) = self.opening_branch() {
@@ -266,7 +264,7 @@ impl Run {
         match &self.mode {
             Mode::Seeking(goal) => self.is_ahead(goal) && self.question_before(goal).is_none(),
             Mode::Playing(_) => {
-                self.shown().next_event_ns().is_some_and(|ns| ns <= self.playhead.now_ns())
+                self.timeline.next_event_ns().is_some_and(|ns| ns <= self.playhead.now_ns())
                     && self.next_hold().is_none_or(|(event, _)| self.shown().event() < event)
             }
             Mode::Paused => self.waits_for_answer(),

@@ -84,7 +84,7 @@ impl Run {
 
     pub(super) fn set_out(&mut self, mut goal: Goal) {
         (goal.start, _) = self.position(&goal);
-        self.actions.past_read = None;
+        (self.actions.past_read, self.actions.undone) = (None, None);
         self.animation = None;
         self.at_newest = self.mode.until().or(self.at_newest);
         self.give_up_goal();
@@ -111,7 +111,7 @@ impl Run {
     /// Ends the seek if its goal is reached or nothing more is due, and returns the answer to its request.
     pub(super) fn arrive(&mut self, finished: bool) -> Option<Reply> {
         let goal = self.mode.goal().filter(|goal| finished || !self.is_ahead(goal))?;
-        let (moment, is_undo) = (goal.moment.clone(), goal.is_undo);
+        let (moment, is_undo, step) = (goal.moment.clone(), goal.is_undo, goal.step);
         if let Some(at_ns) = self.question_before(goal) {
             self.playhead.move_to(at_ns);
             self.after_question = Until::Stop;
@@ -125,10 +125,15 @@ impl Run {
         if let (Wanted::Time(at_ns), Some(_)) = (&moment, &self.game) {
             self.playhead.move_to(*at_ns);
         }
+        self.close_step_ahead();
         if is_undo {
             self.finish_undo();
         }
         self.skip_passed_stages();
-        self.mode.end_seek().map(|id| (id, Ok(Answer::Done)))
+        let id = self.mode.end_seek();
+        if let Some((index, entrance)) = step {
+            self.enter_step(index, entrance);
+        }
+        id.map(|id| (id, Ok(Answer::Done)))
     }
 }

@@ -41,7 +41,7 @@ impl Run {
         line: &str,
         drive: bool,
     ) -> Option<Reply> {
-        self.actions.forget_last();
+        self.end_task();
         let mut terminal =
             match self.terminal().map_or_else(|| Terminal::in_workbench(self.shown()), Ok) {
                 Ok(terminal) => terminal,

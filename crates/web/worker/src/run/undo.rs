@@ -3,7 +3,6 @@
 
 use sim::scenario::{Action, Fault, Node, Statement, Target};
 use sim::world::World;
-use sim_tools::stages::{AHEAD_NS_MAX, Preview};
 use sim_tools::timeline::{Timeline, Wanted};
 
 use super::Run;
@@ -13,17 +12,19 @@ impl Run {
     /// Returns the time of the action that *Undo* would take back.
     pub(super) fn undone_ns(&self) -> Option<u64> {
         let mut times = user_actions(self.shown()).rev().map(|(at_ns, _)| at_ns);
-        let first = times.find(|at_ns| !self.journal.is_continued(self.branch(), *at_ns))?;
+        let first = times.find(|at_ns| !self.continues(*at_ns))?;
         (self.live.is_none() && first > self.timeline.branch().first().now_ns()).then_some(first)
+    }
+
+    fn continues(&self, at_ns: u64) -> bool {
+        self.journal.groups(self.branch()).continues(at_ns)
     }
 
     /// Starts the way back. A task that still waits for its first line is simply dropped.
     pub fn undo(&mut self) {
-        let is_waiting = self
-            .current_action()
-            .is_some_and(|action| action.entered == 0 && !action.preview.steps.is_empty());
+        let is_waiting = self.actions.is_waiting();
         let Some(at_ns) = self.undone_ns().filter(|_| !is_waiting) else {
-            return self.actions.forget_last();
+            return self.end_task();
         };
         let then = self.mode.until();
         self.look_for(None, Wanted::Time(at_ns - 1));
@@ -42,43 +43,25 @@ impl Run {
         let now_ns = self.shown().now_ns();
         let mut later = user_actions(self.timeline.newest()).filter(|(at_ns, _)| *at_ns > now_ns);
         let first = later.next();
-        let rest = later.take_while(|(at_ns, _)| self.journal.is_continued(self.branch(), *at_ns));
+        let rest = later.take_while(|(at_ns, _)| self.continues(*at_ns));
         let main = rest.filter(|(_, action)| !is_routine(&action.to_string())).last().or(first);
         let line = main.map(|(_, action)| (action.to_string(), named_server(action)));
         self.branch_off(Timeline::branch_without_future);
         // *Undo* has its own sentence about the branch that is left.
         self.left_branch = None;
         self.playhead.move_to(self.shown().now_ns());
-        if self.recall_interrupted_action() {
+        if self.reopen_interrupted_step() {
             self.pause();
         } else {
             self.actions.undone = line;
         }
     }
 
-    /// Brings back the stages of an action that the undone action had interrupted, and returns whether there is one.
-    fn recall_interrupted_action(&mut self) -> bool {
-        let (event, now_ns) = (self.shown().event(), self.shown().now_ns());
-        let Some(Statement::At(at_ns, action)) =
-            self.shown().recorded_lines().last().map(|line| line.statement.clone())
-        else {
-            return false;
-        };
-        let is_replayable = at_ns > self.timeline.branch().first().now_ns();
-        let is_recent = now_ns <= at_ns + AHEAD_NS_MAX;
-        if !is_replayable || !is_recent || matches!(action, Action::Fault(Fault::Reload(_))) {
-            return false;
-        }
-        // A replayed world lacks the action, or after a reload also has the undone ones.
-        let mut start = self.timeline.world_at(at_ns - 1);
-        start.cancel_actions();
-        start.schedule(at_ns, action.clone(), 0);
-        let preview = Preview::of(&start, Vec::new(), self.query.node);
-        let is_interrupted = preview.stages.last().is_some_and(|stage| stage.event > event);
-        if is_interrupted {
-            self.actions.begin(preview, action.to_string());
-        }
-        is_interrupted
+    /// Opens a step that the undone action had interrupted, and returns whether there is one.
+    fn reopen_interrupted_step(&mut self) -> bool {
+        self.open_near_step();
+        let last = self.open_step().and_then(|open| open.preview.stages.last());
+        last.is_some_and(|stage| stage.event > self.shown().event())
     }
 }
 

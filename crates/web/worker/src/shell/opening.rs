@@ -124,6 +124,8 @@ impl Shell {
         link: &Link,
         text: String,
     ) -> Result<(), LinkRefusal> {
+        let mut caption = Caption::decode(&link.view);
+        run.restore_groups(&std::mem::take(&mut caption.groups));
         if link.scenario.challenge.is_none() {
             run.travel(None, link.moment);
         }
@@ -136,8 +138,7 @@ impl Shell {
             self.session.borrow().as_ref().map(|session| session.run().world().fingerprint());
         let differs =
             !self.is_travelling() && link.fingerprint.is_some_and(|shared| Some(shared) != found);
-        let mut caption = Caption::decode(&link.view);
-        if link.view.is_empty() && !is_told {
+        if !Caption::is_in(&link.view) && !is_told {
             // `quorarium link` adds no caption. A story shows its title anyway.
             caption = Caption::titled(link.scenario.title().unwrap_or_default());
         }
@@ -153,7 +154,7 @@ impl Shell {
         if let Some(session) =
             self.session.borrow_mut().as_mut().filter(|_| !is_told && !caption.plays)
         {
-            session.run_mut().recall_action();
+            session.run_mut().open_linked_step(caption.stage);
             if let Some(test) = &caption.crash_test {
                 session.run_mut().open_linked_crash_test(test);
             }

@@ -42,6 +42,10 @@ impl narrator::Narrator for Narrator {
         say!("entry {index}")
     }
 
+    fn revision(&self, revision: i64) -> Phrase {
+        say!("revision {revision}")
+    }
+
     fn has_replaced(&self, write: &LoggedWrite, server: &Server) -> bool {
         let entry = view(server).entries(write.index..write.index + 1).pop();
         server.status().commit >= write.index

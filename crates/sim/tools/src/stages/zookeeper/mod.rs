@@ -54,6 +54,10 @@ impl narrator::Narrator for Narrator {
         say!("transaction {}", zxid(index))
     }
 
+    fn revision(&self, revision: i64) -> Phrase {
+        format!("zxid {}", zxid(revision.cast_unsigned())).into()
+    }
+
     fn is_error(&self, index: u64, server: &Server) -> bool {
         let (view, zxid) = (view(server), zxid(index));
         let logged = view.pending_transaction(zxid).or_else(|| view.peer()?.transaction(zxid));

@@ -5,6 +5,7 @@
 
 mod experiment;
 mod lessons;
+mod outcomes;
 mod planted;
 mod user;
 

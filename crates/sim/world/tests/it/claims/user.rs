@@ -104,6 +104,11 @@ impl User {
         User { world, random, selected: Node(1), writes: 0, is_interrupting: false }
     }
 
+    /// Returns what the user has done.
+    pub(super) fn scenario(&self) -> Scenario {
+        self.world.recorded()
+    }
+
     fn chance(&mut self, percent: u32) -> bool {
         self.random.next_u32() % 100 < percent
     }

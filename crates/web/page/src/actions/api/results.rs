@@ -4,7 +4,7 @@ use phrase::Phrase;
 use serde::Serialize;
 use serde_wasm_bindgen::Serializer;
 use sim_view::timeline::Mark;
-use sim_view::{Ending, Trail};
+use sim_view::{Ending, RunRow, Trail};
 use wasm_bindgen::JsValue;
 
 use crate::model::scenarios::Scenario;
@@ -47,6 +47,20 @@ impl Marker {
         let node = mark.node.map_or_else(String::new, |node| format!("{node} "));
         let text = format!("{node}{}", mark.text.english());
         Self { event: mark.event, virtual_ns: mark.at_ns, kind: mark.kind.name(), text }
+    }
+}
+
+#[derive(Serialize)]
+pub(super) struct StepRow<'a> {
+    text: &'a str,
+    outcome: Option<&'a str>,
+    event: Option<u64>,
+}
+
+impl<'a> StepRow<'a> {
+    pub(super) fn of(row: &'a RunRow) -> Self {
+        let outcome = row.outcome.as_ref().map(Phrase::english);
+        Self { text: row.text.english(), outcome, event: row.event }
     }
 }
 

@@ -22,7 +22,6 @@ use crate::model::view_model::ViewFrame;
 
 /// An event that changes the UI state.
 #[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "a turn is moved once or twice, and then it is gone")]
 pub(crate) enum PageEvent {
     /// The worker sent an event.
     Worker(Event),

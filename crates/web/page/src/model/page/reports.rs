@@ -134,7 +134,7 @@ impl Page {
             && scene.challenge.is_none()
             && scene.exercise.is_none()
             && scene.crash_test.is_none()
-            && scene.action.names.is_empty()
+            && !scene.is_following_step()
             && !self.navigation.is_recovery()
         {
             self.drawer = Some(Drawer::Invariants);
@@ -145,7 +145,7 @@ impl Page {
 
     /// Selects the server that a new stage is about. While an action plays on one server, the user may look at another.
     fn follow_stage(&mut self, scene: &ViewModel) {
-        let (Some(before), Some((at, stage))) = (&self.scene, &scene.action.stage) else { return };
+        let (Some(before), Some((_, stage))) = (&self.scene, &scene.action.stage) else { return };
         let earlier =
             before.action.stage.as_ref().filter(|_| before.action.number == scene.action.number);
         let is_new = if scene.playback.playing {
@@ -153,9 +153,8 @@ impl Page {
                 && earlier
                     .is_none_or(|(_, it)| it.node != stage.node || it.picture == Picture::Cluster)
         } else {
-            // The opened database has other stages, so the position can change without a step.
-            before.action.names == scene.action.names
-                && earlier.is_some_and(|(earlier, _)| earlier != at)
+            // A link opens with its sender's server, and a new run counts its visits from 0.
+            scene.action.visits > before.action.visits
         };
         if let Some(node) = stage.node.filter(|_| is_new && stage.picture != Picture::Cluster) {
             self.select(node);

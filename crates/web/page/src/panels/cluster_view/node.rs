@@ -189,7 +189,7 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
         |width: f64| props.place.x.max(width / 2.0).min(props.width - width / 2.0) - props.place.x;
     let edge = (role_width - term_width) / 2.0 + inwards(role_width + term_width + 6.0);
     html! {
-        <g class={classes!((props.is_above && has_fine).then_some("above-fine"))}>
+        <g>
             if *detail != Detail::Name && term.is_empty() {
                 <text class="under role" y={px(first)}>{ role }</text>
             } else if *detail != Detail::Name {

@@ -1,12 +1,10 @@
-//! The workbench layout (time bar, stages, client, cluster view, one panel, prompt and drawers), and its reduced form for
-//! a frame whose run is no story.
+//! The workbench layout (time bar, stages, client, cluster view, steps, one panel, prompt and drawers), and its reduced
+//! form for a frame whose run is no story.
 
 use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::actions::table::Possible;
-use crate::model::engine::Consensus;
-use crate::model::inspected::Panel;
 use crate::model::page::Page;
 use crate::panels::beside;
 use crate::panels::cluster_view::motion::SharedMotion;
@@ -15,9 +13,9 @@ use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
 use crate::panels::play::client::{self, Client};
 use crate::panels::play::crash_test::{self, Finding, Grid};
-use crate::panels::play::log_ends::log_ends;
 use crate::panels::play::servers::{self, ServerActions};
 use crate::panels::play::stages::{self, Stages};
+use crate::panels::play::steps::{self, StepList};
 use crate::panels::server::{self, Server};
 use crate::panels::timebar::time_bar;
 use crate::words::EngineText;
@@ -71,17 +69,13 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
         picked: page.picked_message().cloned(),
     };
     let selected = page.looked_at().map(|node| node.node);
-    // An open drawer takes their room, and the Logs panel shows the same.
-    let has_room = !page.is_embedded && page.drawer.is_none() && page.inspected.tab != Panel::Logs;
-    let ends = has_room.then(|| log_ends(&scene)).flatten();
-    let has_raft_logs = ends.is_some() && page.engine.consensus == Consensus::Raft;
     html! {
-        <div class={classes!("play-cluster", has_raft_logs.then_some("with-raft-logs"))}>
+        <div class="play-cluster">
             if !page.is_embedded { <Client ..client::Props::of(page) /> }
             <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
             if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> }
             // Yew matches children by position. With one child less, the client's fields would lose their text.
-            { ends.unwrap_or_default() }
+            { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
         </div>
     }
 }

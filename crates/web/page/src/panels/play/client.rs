@@ -76,7 +76,7 @@ pub(crate) fn Client(Props { stored, server }: &Props) -> Html {
     html! {
         <div class="play-client" role="group" aria-label={inside::CLIENT.spoken()}>
             <form onsubmit={write}>
-                <b>{ inside::CLIENT.html() }</b>{ field(&key, key_name) }{ "=" }{ field(&value, value_name) }
+                { field(&key, key_name) }{ "=" }{ field(&value, value_name) }
                 <button class="strong">{ play::WRITE.html() }</button>
             </form>
             <button onclick={of_key(Task::Read)}>{ play::READ.html() }</button>

@@ -3,6 +3,6 @@
 pub(super) mod client;
 pub(crate) mod crash;
 pub(super) mod crash_test;
-pub(super) mod log_ends;
 pub(super) mod servers;
 pub(super) mod stages;
+pub(super) mod steps;

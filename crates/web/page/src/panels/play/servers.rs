@@ -58,7 +58,7 @@ pub(crate) fn ServerActions(
         more.splice(
             0..0,
             [
-                item("narrow", play::ADD_SERVER, Some(actions.starting(Task::AddServer))),
+                item("", play::ADD_SERVER, Some(actions.starting(Task::AddServer))),
                 item("", play::remove(node), Some(actions.starting(Task::RemoveServer(node)))),
                 item("", play::RESTART_ALL, Some(actions.starting(Task::RestartAll))),
                 action_item(&actions, possible, Action::Mark),
@@ -79,7 +79,6 @@ pub(crate) fn ServerActions(
                 <button aria-pressed={has_client.to_string()} title={play::TALK_TITLE.spoken()} onclick={actions.dispatching(move |_| PageEvent::Prompt((!has_client).then_some(node)))}>{ play::talk_to(node) }</button>
             }
             { menu("server-menu", "", Some(words::MORE_SERVER), "•••".into(), more) }
-            if has_peers { { button("add", play::ADD_SERVER, actions.starting(Task::AddServer)) } }
         </div>
     }
 }

@@ -1,13 +1,14 @@
-//! The stages of the user's last action: their names, one sentence, the upstream call, and what can be done next.
+//! The stages of the open step: their names, one sentence, the upstream call, and what can be done next.
 
 use std::rc::Rc;
 
 use phrase::Phrase;
 use sim_view::{ActionView, Call, CrashOptions, Label, Node, Offer, Remedy, StageView, Task};
-use web_protocol::Command;
+use web_protocol::{Command, Move};
 use yew::prelude::*;
 
 use super::crash::{self, Crash};
+use super::steps::{MoveProps, Moves};
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, crash_test, use_actions, use_engine};
 use crate::model::page::Page;
@@ -23,6 +24,7 @@ pub(crate) struct Props {
     action: Rc<ActionView>,
     situation: Situation,
     crash: crash::Props,
+    moves: Option<MoveProps>,
     /// The stopped server to offer a way back for.
     stopped: Option<(Node, Remedy)>,
 }
@@ -40,17 +42,18 @@ impl Props {
             action: scene.action.clone(),
             situation: Situation::of(scene).with_task(page.story.trial.is_some()),
             crash: crash::Props::of(page),
+            moves: MoveProps::of(page),
             stopped: selected.or(remedies.first()).copied(),
         })
     }
 }
 
 #[component]
-pub(crate) fn Stages(Props { action, situation, crash, stopped }: &Props) -> Html {
+pub(crate) fn Stages(Props { action, situation, crash, moves, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
     use_kept_focus(&next, Some(".strong"));
     // On a phone, an action on the disk would play below the screen.
-    use_effect_with(action.can_test.then_some(action.number), |number| {
+    use_effect_with((action.can_test && !action.is_replayed).then_some(action.number), |number| {
         if number.is_some() {
             browser::reveal(".inside.tight .logfile > .heading");
         }
@@ -59,7 +62,9 @@ pub(crate) fn Stages(Props { action, situation, crash, stopped }: &Props) -> Htm
     let name = |(own, name): (usize, &Phrase)| {
         html! {
             <li><button class={classes!((Some(own) < at).then_some("done"))} aria-current={(Some(own) == at).then_some("step")}
-                title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::GoToStage(own))}>{ name.html() }</button></li>
+                title={play::GO_TO_STAGE.spoken()} onclick={actions.sending(Command::Go(Move::Stage(own)))}>
+                { name.html() }
+            </button></li>
         }
     };
     let is_about_stage =
@@ -86,6 +91,7 @@ pub(crate) fn Stages(Props { action, situation, crash, stopped }: &Props) -> Htm
                 { for action.names.iter().enumerate().map(name) }
                 if action.names.is_empty() { <Ahead /> }
             </ol>
+            if let Some(props) = moves.clone() { <Moves ..props /> }
             <p class="sentence" aria-live="polite">{ said }</p>
             if let Some(offer) = action.offer.clone() {
                 <p class="call hint offer">{ offer_buttons(&actions, offer) }</p>

@@ -5,10 +5,11 @@ mod crash_test;
 mod interrupt;
 mod offers;
 mod stages;
+mod steps;
 mod work;
 
 use sim::view::{Node, Picture, StageView, Task, TaskOptions};
-use web_protocol::Selection;
+use web_protocol::{Move, Selection};
 
 use super::*;
 use crate::welcome::welcome;
@@ -101,7 +102,7 @@ impl Tab {
 
     fn go_to(&mut self, name: &str) {
         let at = self.stage_named(name);
-        self.command(Command::GoToStage(at));
+        self.command(Command::Go(Move::Stage(at)));
     }
 
     fn cut_at(&mut self, name: &str) {

@@ -138,7 +138,7 @@ fn stages_of_one_event_do_not_show_each_other() {
             (tab.stage_named("Written"), tab.stage_named("Applied"), tab.leader());
         // Backward, so that each stage is also found in the past.
         for at in (1..=applied).rev() {
-            tab.command(Command::GoToStage(at));
+            tab.command(Command::Go(Move::Stage(at)));
             let Frame { view, action, playback, .. } = tab.frame();
             assert_eq!((action.stage.map(|(at, _)| at), playback.playing), (Some(at), false));
             assert_eq!(
@@ -178,7 +178,7 @@ fn cut_at_every_stage(preset: &str, moves: &str) {
         assert_eq!(action.refusal, None, "{preset}: {moves}");
         let Some(name) = action.names.get(at) else { return assert!(at > 0, "{preset}: {moves}") };
         let place = format!("{preset}: {moves}, at {name}");
-        tab.command(Command::GoToStage(at));
+        tab.command(Command::Go(Move::Stage(at)));
         let node = tab.frame().action.stage.and_then(|(_, stage)| stage.node);
         let Some(node) = node.filter(|node| tab.world().machine(*node).is_up()) else { continue };
         let event = tab.world().event();
@@ -311,7 +311,7 @@ fn restart_of_all_servers_shows_none_of_them_down_at_any_stage() {
         }
         let stages = tab.watch().len();
         for at in (tab.stage_named("Load snapshot")..stages).rev() {
-            tab.command(Command::GoToStage(at));
+            tab.command(Command::Go(Move::Stage(at)));
             assert_eq!(tab.frame().action.remedies, [], "{preset}, stage {at}");
         }
     }

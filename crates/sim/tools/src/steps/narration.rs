@@ -1,0 +1,98 @@
+//! Finds the stages of one step.
+
+use phrase::{say, text};
+use sim::base::Node;
+use sim::scenario::{Action, ClientAction, Target};
+use sim::view::StageView;
+use sim::world::World;
+
+use super::title::shortened;
+use super::{Step, Steps};
+use crate::stages::Preview;
+use crate::tasks;
+use crate::timeline::Timeline;
+
+impl Steps {
+    /// Whether a timeline can show a step. A run that was booted from files has no past.
+    pub fn can_show(&self, timeline: &Timeline, index: usize) -> bool {
+        let first = timeline.branch().first();
+        self.get(index).is_some_and(|step| step.lines.start >= first.recorded_count())
+    }
+
+    /// Finds a step's stages, of which there is at least one. This replays from the last checkpoint before the step.
+    /// `plan` saves planning the step's task again.
+    pub fn narrate(
+        &self,
+        timeline: &Timeline,
+        index: usize,
+        plan: Option<&[tasks::Step]>,
+    ) -> Option<Preview> {
+        let step = self.get(index).filter(|_| self.can_show(timeline, index))?;
+        let (start, first) = (start_of(step, timeline), self.line(step.lines.start).1);
+        let count = step.lines.end - step.lines.start;
+        let mut lines = step.lines.clone().map(|position| self.line(position));
+        let (own, until_ns, sentence) = if matches!(first, Action::External(_)) {
+            let own = Vec::from_iter(lines.next());
+            let until_ns = lines.next().map(|(at_ns, _)| at_ns).or(step.until_ns);
+            (own, until_ns, say!("External clients act. Their commands in this step: {count}."))
+        } else {
+            (lines.collect(), step.until_ns, say!("The simulator runs: {}", shortened(first)))
+        };
+        let planned = plan.map_or_else(|| plan_again(step, &start), <[_]>::to_vec);
+        let watched = step.group.as_ref().map_or_else(|| addressee(first), |group| group.watched);
+        let watched = watched.filter(|node| is_machine(&start, *node));
+        let command = StageView::of_cluster(None, text!("stage" => "Command"), sentence);
+        let lines = with_reasons(&own, planned);
+        Some(Preview::until(&start, lines, watched, until_ns, Some(command)))
+    }
+}
+
+/// Returns the world just before a step, without scheduled actions.
+fn start_of(step: &Step, timeline: &Timeline) -> World {
+    let (shown, first) = (timeline.shown(), timeline.branch().first());
+    let before_ns = step.begins_ns.checked_sub(1).filter(|at_ns| *at_ns >= first.now_ns());
+    let mut world = if shown.recorded_count() == step.lines.start && shown.now_ns() < step.begins_ns
+    {
+        shown.clone()
+    } else {
+        before_ns.map_or_else(|| first.clone(), |at_ns| timeline.world_at(at_ns))
+    };
+    // Several lines can have the same time.
+    let is_early = |world: &World| {
+        world.recorded_count() < step.lines.start || world.next_event_ns() < Some(step.begins_ns)
+    };
+    while is_early(&world) && world.step_again(timeline.newest()).is_some() {}
+    world.cancel_actions();
+    world.wait_until(before_ns.unwrap_or(0));
+    world
+}
+
+fn is_machine(world: &World, node: Node) -> bool {
+    (1..=world.spec().nodes).contains(&node.0)
+}
+
+fn addressee(action: &Action) -> Option<Node> {
+    let Action::Client(ClientAction { on: Some(Target::Node(node)), .. }) = action else {
+        return None;
+    };
+    Some(*node)
+}
+
+fn plan_again(step: &Step, start: &World) -> Vec<tasks::Step> {
+    let task = step.group.as_ref().and_then(|group| group.task.as_ref());
+    let task = task.filter(|(task, server)| {
+        task.node().iter().chain(server).all(|node| is_machine(start, *node))
+    });
+    task.and_then(|(task, server)| tasks::plan_at(start, task, *server).ok()).unwrap_or_default()
+}
+
+/// Takes the plan's lines as long as they equal the run's lines. Another release may have planned differently.
+fn with_reasons(lines: &[(u64, &Action)], planned: Vec<tasks::Step>) -> Vec<tasks::Step> {
+    let is_same =
+        |(plan, line): &(tasks::Step, &(u64, &Action))| (plan.at_ns, &plan.action) == **line;
+    let mut all: Vec<_> =
+        planned.into_iter().zip(lines).take_while(is_same).map(|(plan, _)| plan).collect();
+    let rest = lines[all.len()..].iter();
+    all.extend(rest.map(|(at_ns, action)| tasks::Step::of(*at_ns, action)));
+    all
+}

@@ -1,0 +1,103 @@
+//! Puts the result of a line into a few words. `sim/world/tests/it/claims/outcomes.rs` checks them by experiments.
+
+use phrase::{Phrase, say};
+use sim::activity::{LineResult, LoadTally};
+use sim::base::{ClientId, Tone};
+use sim::scenario::Action;
+use sim::view::{Label, Reply};
+use sim::world::World;
+
+use crate::stages::{entry_name, revision_name};
+
+/// An outcome and its tone.
+pub(super) type Said = (Phrase, Tone);
+
+/// Describes a result in the world that has run furthest. `has_one_key` is false for a range of keys.
+pub(super) fn describe(
+    result: &LineResult,
+    action: &Action,
+    has_one_key: bool,
+    world: &World,
+    tally: &dyn Fn(u32) -> LoadTally,
+) -> Said {
+    match result {
+        LineResult::Done => (say!("outcome" => "done"), Tone::Plain),
+        LineResult::Skipped => (say!("outcome" => "skipped"), Tone::Undecided),
+        LineResult::Refused(why) => failure(why),
+        LineResult::Waiting => (say!("outcome" => "waiting"), Tone::Undecided),
+        LineResult::Dropped => no_reply(),
+        LineResult::Answered { reply, printed, .. } if !has_one_key => of_reply(reply, printed),
+        LineResult::Answered { reply, revision, printed } => {
+            of_key(action, reply, *revision, printed, world)
+        }
+        LineResult::Load(client) => of_load(*client, tally(*client), world),
+        LineResult::PowerCut(Some(entry)) => {
+            (say!("outcome" => "{} not synced", entry_name(world, *entry)), Tone::Broken)
+        }
+        LineResult::PowerCut(None) => (say!("outcome" => "down"), Tone::Plain),
+        LineResult::Starting => (say!("outcome" => "not serving yet"), Tone::Undecided),
+        LineResult::Serving => (say!("outcome" => "serving"), Tone::Agreed),
+        LineResult::Exited(node) => (say!("outcome" => "{node} exits"), Tone::Broken),
+        LineResult::Expectation(at) => match world.judgements().get(*at).and_then(|it| it.ok) {
+            Some(true) => (say!("outcome" => "passed"), Tone::Agreed),
+            Some(false) => (say!("outcome" => "failed"), Tone::Broken),
+            None => (say!("outcome" => "waiting"), Tone::Undecided),
+        },
+    }
+}
+
+fn failure(why: &str) -> Said {
+    (say!("outcome" => "failed: {}", why.trim_start_matches("Error: ")), Tone::Broken)
+}
+
+fn no_reply() -> Said {
+    (say!("outcome" => "no reply"), Tone::Undecided)
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "only the pictures make the other replies")]
+fn of_reply(reply: &Reply, printed: &str) -> Said {
+    match reply {
+        Reply::Ok | Reply::Read(_) => (say!("outcome" => "OK"), Tone::Agreed),
+        Reply::CompareFailed => (say!("outcome" => "comparison failed"), Tone::Plain),
+        Reply::TimedOut => (say!("outcome" => "timeout"), Tone::Undecided),
+        Reply::Lost => no_reply(),
+        _ => failure(printed),
+    }
+}
+
+fn of_key(
+    action: &Action,
+    reply: &Reply,
+    revision: Option<i64>,
+    printed: &str,
+    world: &World,
+) -> Said {
+    let label =
+        if let Action::Client(request) = action { Some(request.command.label()) } else { None };
+    let missing = || (say!("outcome" => "no such key"), Tone::Plain);
+    match (reply, revision) {
+        (Reply::Read(Some(value)), _) => (say!("outcome" => "gets {}", value.text), Tone::Agreed),
+        (Reply::Read(None), _) => missing(),
+        // etcdctl prints the number of deleted keys.
+        (Reply::Ok, _) if label.as_ref().is_some_and(Label::is_deletion) && printed == "0" => {
+            missing()
+        }
+        (Reply::Ok, Some(revision)) => {
+            (say!("outcome" => "OK, {}", revision_name(world, revision)), Tone::Agreed)
+        }
+        _ => of_reply(reply, printed),
+    }
+}
+
+fn of_load(client: u32, LoadTally { acknowledged, ended }: LoadTally, world: &World) -> Said {
+    let clients = world.clients();
+    let is_running = clients.workloads.first_of(client).is_some()
+        || clients.under_way(ClientId::Simulated(client)) > 0;
+    if is_running {
+        (say!("outcome" => "running, {acknowledged} OK"), Tone::Plain)
+    } else if acknowledged == ended {
+        (say!("outcome" => "{acknowledged} OK"), Tone::Agreed)
+    } else {
+        (say!("outcome" => "{acknowledged} of {ended} OK"), Tone::Undecided)
+    }
+}

@@ -1,0 +1,116 @@
+//! How each line of a run has ended, for the list of steps. `world/line_results.rs` notes it as it happens.
+
+use std::sync::Arc;
+
+use ordered::Map;
+
+use crate::base::{Node, Outcome};
+use crate::view::Reply;
+
+/// What became of one line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LineOutcome {
+    /// The event in which the line ran.
+    pub event: u64,
+    /// The leader at that time.
+    pub leader: Option<Node>,
+    /// The result so far.
+    pub result: LineResult,
+    pub(crate) action: u64,
+}
+
+/// The result of a line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LineResult {
+    /// The line has run, and has no result of its own.
+    Done,
+    /// It could not act in that state.
+    Skipped,
+    /// The host has refused it with this message.
+    Refused(String),
+    /// Its request has no response yet.
+    Waiting,
+    /// A reload has dropped its request.
+    Dropped,
+    /// Its request has ended.
+    Answered {
+        /// What the client has learned.
+        reply: Reply,
+        /// The revision or zxid in the response.
+        revision: Option<i64>,
+        /// The start of the last line that the client prints.
+        printed: String,
+    },
+    /// It has started the load with this first client.
+    Load(u32),
+    /// It has cut the power. The entry is the user's last write, if a server had logged it and not synced it.
+    PowerCut(Option<u64>),
+    /// It starts servers, and not all of them serve before the next fault.
+    Starting,
+    /// All servers that it starts serve clients.
+    Serving,
+    /// This server has exited during its start.
+    Exited(Node),
+    /// It is the expectation at this position.
+    Expectation(usize),
+}
+
+/// The requests of a load that have ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LoadTally {
+    /// Those that were acknowledged.
+    pub acknowledged: u64,
+    /// All of them.
+    pub ended: u64,
+}
+
+/// The outcomes since a world joined its timeline.
+#[derive(Clone, Debug, Default)]
+pub struct Outcomes {
+    /// One for each line. Checkpoints share them.
+    pub(crate) lines: Vec<Arc<LineOutcome>>,
+    /// The position of the line that is [`LineResult::Starting`], and its servers.
+    pub(crate) starting: Option<(usize, Vec<Node>)>,
+    loads: Map<u32, LoadTally>,
+}
+
+impl Outcomes {
+    /// Returns the outcomes of the world's last lines, oldest first.
+    pub fn lines(&self) -> &[Arc<LineOutcome>] {
+        &self.lines
+    }
+
+    /// Returns the tally of the load with this first client.
+    pub fn load(&self, client: u32) -> LoadTally {
+        self.loads.get(&client).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn count(&mut self, load: u32, outcome: Outcome) {
+        let tally = self.loads.get_or_default(load);
+        tally.ended += 1;
+        tally.acknowledged += u64::from(outcome == Outcome::Acknowledged);
+    }
+
+    pub(crate) fn set(&mut self, line: usize, result: LineResult) {
+        Arc::make_mut(&mut self.lines[line]).result = result;
+    }
+
+    /// Sets the result of the line that runs in this event, if there is one.
+    pub(crate) fn set_at(&mut self, event: u64, result: LineResult) {
+        if let Some(line) = self.lines.last_mut().filter(|line| line.event == event) {
+            Arc::make_mut(line).result = result;
+        }
+    }
+
+    pub(crate) fn drop_requests(&mut self) {
+        for line in self.lines.iter_mut().filter(|line| line.result == LineResult::Waiting) {
+            Arc::make_mut(line).result = LineResult::Dropped;
+        }
+    }
+
+    pub(crate) fn exited(&mut self, node: Node) {
+        if let Some((line, _)) = self.starting.take_if(|(_, nodes)| nodes.contains(&node)) {
+            self.set(line, LineResult::Exited(node));
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! The outcome of each step holds in a replay that shares no code with the list.
+//!
+//! The replay has no timeline, so its world notes no outcomes. It asks the clients and the servers directly.
+
+use sim::console::answer_of;
+use sim::scenario::{Action, Fault, Scenario, Statement};
+use sim::trace::TraceEvent;
+use sim::view::RunRow;
+use sim::{CommandState, Performed, World};
+use sim_tools::steps::{Groups, Steps};
+use sim_tools::timeline::Timeline;
+
+use super::MOVES;
+use super::user::User;
+use crate::support::seeds;
+
+/// Lists the steps of a scenario that has not run yet. Without groups, each line is one.
+fn steps_of(scenario: &Scenario) -> Vec<RunRow> {
+    let (timeline, mut steps) = (Timeline::new(World::of_scenario(scenario)), Steps::default());
+    steps.update(&timeline, &Groups::NONE, &[]);
+    steps.look_ahead(&timeline, 0, &mut || false);
+    steps.update(&timeline, &Groups::NONE, &[]);
+    steps.rows(&timeline, 0..steps.count()).into_iter().filter(|row| row.step.is_some()).collect()
+}
+
+/// Returns what the client of the next action prints, unless it gets no response.
+fn printed(mut world: World, action: u64) -> Option<Result<String, String>> {
+    let performed = Performed { at_ns: 0, action };
+    while matches!(world.command_state(performed), CommandState::Waiting) {
+        world.step()?;
+    }
+    let CommandState::Ended(ended) = world.command_state(performed) else { return None };
+    let (answer, revision) = (answer_of(&ended), ended.answer.revision.unwrap_or(0));
+    let output = format!("{} revision {revision} zxid {revision:#x} ", answer.output);
+    Some(answer.error.map_or(Ok(output), |error| Err(error.into_english())))
+}
+
+/// Whether all servers that are down now serve together before the next fault but one.
+fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
+    let targets = fault.targets().into_iter().flat_map(|target| world.targets(target));
+    let down: Vec<_> = targets.filter(|node| !world.machine(*node).is_up()).collect();
+    let nodes = if matches!(fault, Fault::Reload(_)) { world.members() } else { down };
+    world.step();
+    let until_ns = world.now_ns() + 60 * sim::scenario::SECOND_NS;
+    world.run_while(until_ns, |world| !nodes.iter().all(|node| world.is_serving(*node)));
+    !nodes.is_empty() && nodes.iter().all(|node| world.is_serving(*node))
+}
+
+/// Whether the next action, a power cut, finds data that is not synced.
+fn loses_data(mut world: World) -> bool {
+    world.step();
+    let records = world.trace().of_event(world.event());
+    records.iter().any(
+        |it| matches!(it.what, TraceEvent::PowerCut { survived, lost, .. } if survived + lost > 0),
+    )
+}
+
+/// Checks an outcome in the world just before its line. `None` if the outcome claims nothing.
+fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool> {
+    let Action::Fault(fault) = action else {
+        let Action::Client(_) = action else { return None };
+        let printed = printed(before.clone(), id);
+        let has = |part: &str| matches!(&printed, Some(Ok(output)) if output.contains(part));
+        return Some(match outcome.split_once(' ').unwrap_or((outcome, "")) {
+            ("OK", _) | ("no", "such key") => has(""),
+            ("OK,", position) => has(&format!(" {position} ")),
+            ("gets", value) => has(value.trim_matches('…')),
+            ("failed:" | "timeout" | "no", _) => !has(""),
+            _ => false,
+        });
+    };
+    Some(match outcome {
+        "serving" => comes_to_serve(before.clone(), fault),
+        _ if outcome.ends_with(" not synced") => loses_data(before.clone()),
+        "down" => {
+            let mut after = before.clone();
+            after.step();
+            let mut nodes = fault.targets().into_iter().flat_map(|target| before.targets(target));
+            nodes.all(|node| !after.machine(node).is_up())
+        }
+        _ => return None,
+    })
+}
+
+/// Checks the steps of a random user, and returns how many of their outcomes claim something.
+fn check(seed: u64, edit: fn(&str) -> String) -> Result<usize, String> {
+    let mut user = User::new(seed);
+    for _ in 0..MOVES {
+        let preview = user.random_action();
+        user.watch(&preview);
+    }
+    let scenario = user.scenario();
+    let (mut world, mut count) = (World::of_scenario(&scenario), 0);
+    let lines = scenario.lines.iter().filter_map(|line| {
+        if let Statement::At(_, action) = &line.statement { Some(action) } else { None }
+    });
+    for ((action, row), id) in lines.zip(steps_of(&scenario)).zip(1..) {
+        world.run_to_event(row.event.expect("the forecast has run the line") - 1);
+        let outcome = edit(&row.outcome.expect("every step has an outcome"));
+        match holds(&outcome, action, id, &world) {
+            Some(false) => return Err(format!("false: {action}: {outcome}\n{scenario}")),
+            checked => count += usize::from(checked.is_some()),
+        }
+    }
+    Ok(count)
+}
+
+#[test]
+fn outcomes_of_random_users_hold() {
+    let seeds = seeds(reference::by_tier(0..6, 0..150));
+    let checked = seeds
+        .clone()
+        .map(|seed| check(seed, str::to_owned).unwrap_or_else(|why| panic!("seed {seed}: {why}")));
+    assert!(checked.sum::<usize>() >= 5 * seeds.count(), "too few claims");
+}
+
+#[test]
+fn planted_false_outcomes_are_found() {
+    let edits: [fn(&str) -> String; 3] = [
+        |outcome| outcome.replace("revision ", "revision 1"),
+        |outcome| outcome.replace("no reply", "OK"),
+        |outcome| {
+            if outcome == "skipped" {
+                "serving".to_owned()
+            } else {
+                outcome.replace("not serving yet", "serving")
+            }
+        },
+    ];
+    for (at, edit) in edits.into_iter().enumerate() {
+        assert!((0..60).any(|seed| check(seed, edit).is_err()), "edit {at} passes");
+    }
+}

@@ -1,0 +1,94 @@
+//! Makes links to the displayed point in time. A link has the run's scenario, its groups, and what the sender saw.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use phrase::{Say as _, say};
+use sim::link::Link;
+use sim::scenario::{Line, Scenario, Statement};
+use sim_tools::steps::{Group, Groups};
+use web_protocol::{Answer, Caption, Refusal};
+
+use super::Run;
+
+/// Later events cannot be linked, because replaying to them would take minutes.
+pub const MOMENT_MAX: u64 = 20_000_000;
+
+impl Run {
+    /// Takes the groups of a link. If they cannot be read, each line is a step.
+    pub fn restore_groups(&mut self, encoded: &str) {
+        let bytes = STANDARD_NO_PAD.decode(encoded).unwrap_or_default();
+        if let Ok(groups) = postcard::from_bytes::<Vec<Group>>(&bytes) {
+            *self.journal.groups_mut(self.branch()) = Groups::from(groups);
+        }
+    }
+
+    fn encode_groups(&self) -> String {
+        match self.journal.groups(self.branch()).as_slice() {
+            [] => String::new(),
+            all => STANDARD_NO_PAD.encode(postcard::to_allocvec(all).expect("plain data encodes")),
+        }
+    }
+
+    /// Returns the scenario with the lines that a task has yet to enter, so that a link has the whole step.
+    fn whole_scenario(&self) -> Scenario {
+        let mut scenario = self.scenario();
+        for step in self.actions.planned() {
+            let is_earlier = |line: &Line| match line.statement {
+                Statement::At(at_ns, _) | Statement::Say(at_ns, ..) => at_ns <= step.at_ns,
+                Statement::Comment(_) | Statement::AtEnd(_) | Statement::End(_) => false,
+            };
+            let place = scenario.lines.iter().rposition(is_earlier).map_or(0, |last| last + 1);
+            let statement = Statement::At(step.at_ns, step.action.clone());
+            scenario.lines.insert(place, Line { number: 0, statement });
+        }
+        scenario
+    }
+
+    /// Returns a link to the displayed point in time.
+    pub fn link(&self) -> Result<String, Refusal> {
+        self.link_with(Caption::of_groups(&self.encode_groups()))
+    }
+
+    /// Returns a link that also restores the sender's layout and selection.
+    pub fn share(&self, screen: String) -> Result<String, Refusal> {
+        self.share_crash_test(&screen).unwrap_or_else(|| {
+            let (stage, groups) = (self.shown_place(), self.encode_groups());
+            self.link_with(Caption { screen, stage, groups, ..Caption::default() }.encode())
+        })
+    }
+
+    fn link_with(&self, view: String) -> Result<String, Refusal> {
+        let (event, fingerprint) = (self.shown().event(), self.shown().fingerprint());
+        if event > MOMENT_MAX {
+            let message = say!("it has {event} events, and a link replays at most {MOMENT_MAX}");
+            return Err(Refusal::NotPossible { message });
+        }
+        if !self.world().remembers_all() {
+            return Err(not_replayable());
+        }
+        // The moves of a challenge say where its link opens.
+        let (event, fingerprint) = if self.game().is_some() || self.exercise().is_some() {
+            (0, None)
+        } else {
+            (event, Some(fingerprint))
+        };
+        Link::new(self.whole_scenario(), event, fingerprint, view)
+            .encode()
+            .map_err(|error| Refusal::Link { message: error.say() })
+    }
+}
+
+pub(super) fn not_replayable() -> Refusal {
+    let message = say!("it cannot be replayed from its actions alone, and a link carries no disks");
+    Refusal::NotPossible { message }
+}
+
+/// Adds a caption to a link.
+pub fn captioned(link: &str, caption: Caption) -> Result<Answer, Refusal> {
+    let link = Link::decode(link).and_then(|link| {
+        let Caption { screen, crash_test, stage, groups, .. } = Caption::decode(&link.view);
+        Link { view: Caption { screen, crash_test, stage, groups, ..caption }.encode(), ..link }
+            .encode()
+    });
+    link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.say() })
+}

@@ -1,0 +1,321 @@
+//! Steps, stages and outcomes are the same whatever has made the run: buttons, a text, a link or a reload.
+
+use sim::view::{RunRow, Scope};
+use web_protocol::Caption;
+
+use super::stages::make_move;
+use super::*;
+
+/// Moves with overlapping actions, and with tasks that have several lines and reasons.
+const RUNS: [(&str, &str); 6] = [
+    ("etcd", "Write; Write; Cut Written; restart all; Read"),
+    ("etcd", "CompactLog n1; Snapshot n2; FlipBit n3; Repair n3; isolate n1; heal"),
+    ("etcd", "AddServer; At Voter added; crash n1; Write; expect leader; watch pet"),
+    ("zookeeper", "Write; Snapshot n1; Write; CutAll Written; restart n1; Read"),
+    ("ensemble-3", "Write; Campaign n1; WriteMany; crash all; restart all; Read"),
+    ("etcd", "Snapshot n2; CompactLog n1; FlipBit n3; Repair n3"),
+];
+
+impl Tab {
+    fn after_moves(preset: &str, moves: &str) -> Tab {
+        let mut tab = Tab::by_hand(preset);
+        for line in moves.split("; ") {
+            match line.strip_prefix("Stage ").and_then(|at| at.parse().ok()) {
+                Some(at) => {
+                    tab.command(Command::Go(Move::Stage(at)));
+                    continue;
+                }
+                None => make_move(&mut tab, line),
+            }
+            tab.command(Command::Play { speed: None });
+        }
+        tab.watch();
+        // A link looks this far ahead for the last outcomes.
+        let until_ns = tab.world().now_ns() + sim::scenario::AFTERMATH_NS;
+        tab.session.run_mut().look_for(None, sim_tools::timeline::Wanted::Time(until_ns));
+        tab.play(1);
+        tab
+    }
+
+    fn visiting(run: Run) -> Tab {
+        let mut tab =
+            Tab::of(Session::in_memory(run, MemoryReason::Visiting), MemoryStore::default());
+        tab.command(Command::Pause);
+        tab.command(Command::AutoSpeed);
+        tab.look_at(Node(1));
+        tab
+    }
+
+    fn of_text(text: &str) -> Tab {
+        Tab::visiting(Run::of_scenario(&Scenario::parse(text).expect("well-formed")))
+    }
+
+    fn shared(&mut self) -> Link {
+        let id = self.ask(|id| Command::Share { id, screen: String::new() });
+        let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there should be a link") };
+        Link::decode(&link).expect("our own link")
+    }
+
+    /// Opens a link as the worker's shell does.
+    fn of_link(link: &Link) -> Tab {
+        let (mut tab, caption) =
+            (Tab::visiting(Run::of_scenario(&link.scenario)), Caption::decode(&link.view));
+        tab.session.run_mut().restore_groups(&caption.groups);
+        let id = tab.ask(|id| Command::Seek { id, event: link.moment });
+        assert_eq!(tab.answer(id), Ok(Answer::Done));
+        tab.session.run_mut().open_linked_step(caption.stage);
+        tab
+    }
+
+    fn go(&mut self, to: Move) {
+        self.command(Command::Go(to));
+        self.play(1);
+    }
+
+    fn all_rows(&mut self) -> Vec<RunRow> {
+        let id = self.ask(|id| Command::Steps { id });
+        let Ok(Answer::Steps(rows)) = self.answer(id) else { panic!("there should be rows") };
+        rows
+    }
+
+    /// Returns each step with its outcome.
+    fn rows(&mut self) -> Vec<String> {
+        let steps = self.all_rows().into_iter().filter(|row| row.step.is_some());
+        steps.map(|row| format!("{}: {}", row.text, row.outcome.unwrap_or_default())).collect()
+    }
+
+    fn shown_stage(&mut self) -> (usize, String) {
+        let Frame { action, steps, .. } = self.frame();
+        let Some((_, stage)) = &action.stage else { panic!("no stage: {action:?} {steps:#?}") };
+        let step = steps.and_then(|steps| steps.current).expect("a step is shown");
+        (step, format!("{}: {}", stage.name, stage.sentence))
+    }
+
+    /// Moves by stages as far as possible, and returns them.
+    fn walk(&mut self, to: Move) -> Vec<(usize, String)> {
+        let mut stages = vec![self.shown_stage()];
+        let can_move = |steps: sim::view::StepsView| {
+            if to == Move::Next { steps.has_next } else { steps.has_previous }
+        };
+        while self.frame().steps.is_some_and(can_move) {
+            assert!(stages.len() < 500, "the walk does not end: {stages:#?}");
+            self.go(to);
+            stages.push(self.shown_stage());
+        }
+        stages
+    }
+
+    fn retold(&mut self) -> Vec<(usize, String)> {
+        self.go(Move::Step(0));
+        self.walk(Move::Next)
+    }
+
+    /// Plays at the speed *Auto* from the start, and returns the stages that were shown.
+    fn played(&mut self) -> Vec<(usize, String)> {
+        self.command(Command::Seek { id: 0, event: 0 });
+        self.command(Command::Play { speed: None });
+        let mut stages = Vec::new();
+        for _ in 0..2_000 {
+            self.real_ns += 200_000_000;
+            self.play(1);
+            let Frame { action, steps, .. } = self.frame();
+            if action.stage.is_some() {
+                stages.push(self.shown_stage());
+            }
+            if action.is_over && steps.is_some_and(|steps| !steps.has_next) {
+                stages.dedup();
+                return stages;
+            }
+        }
+        panic!("the run does not end: {stages:#?}");
+    }
+}
+
+/// Returns the sender and the stages, if a link retells them.
+fn assert_link_retells(preset: &str, moves: &str) -> (Tab, Vec<(usize, String)>) {
+    let mut sender = Tab::after_moves(preset, moves);
+    let (rows, stages) = (sender.rows(), sender.retold());
+    let mut reader = Tab::of_link(&sender.shared());
+    assert_eq!(reader.rows(), rows, "{preset}: {moves}");
+    assert_eq!(reader.retold(), stages, "{preset}: {moves}");
+    let mut back = reader.walk(Move::Previous);
+    back.reverse();
+    assert_eq!(back, stages, "Previous, {preset}: {moves}");
+    assert_eq!(reader.played(), stages, "the reader's Play, {preset}: {moves}");
+    (sender, stages)
+}
+
+#[test]
+fn link_has_the_rows_stages_and_sentences_of_its_sender() {
+    for (preset, moves) in &RUNS[..reference::by_tier(1, RUNS.len())] {
+        let (mut sender, stages) = assert_link_retells(preset, moves);
+        assert_eq!(sender.played(), stages, "the sender's Play, {preset}: {moves}");
+    }
+}
+
+#[test]
+#[ignore = "long tier: plays each run four times"]
+fn link_retells_random_moves() {
+    let moves = "Write; Write; Read; Delete; WriteMany; Snapshot N; CompactLog N; CompactKeys N; FlipBit N; \
+        Campaign N; Repair N; Replace N; AddServer; RestartAll; RestartAll; crash N; crash all; isolate N; heal; \
+        Stage 0; Stage 1; Stage 2; Stage 3";
+    let moves: Vec<&str> = moves.split("; ").collect();
+    for seed in reference::range("SEEDS", 0..9) {
+        let mut random = sim::rng::Stream::at(seed, sim::rng::Consumer::Session(0), 0);
+        let mut pick =
+            |count: usize| usize::try_from(random.below(count as u64)).expect("it is small");
+        let (preset, mut own) = (PRESETS[pick(PRESETS.len())], vec!["Write".to_owned()]);
+        let servers = if preset == "zookeeper" { 1 } else { 3 };
+        for _ in 0..7 {
+            let line = moves[pick(moves.len())];
+            own.push(line.replace(" N", &format!(" n{}", 1 + pick(servers))));
+        }
+        assert_link_retells(preset, &(own.join("; ") + "; RestartAll"));
+    }
+}
+
+#[test]
+fn rows_say_what_was_done_and_how_it_ended() {
+    let rows = RUNS.map(|(preset, moves)| Tab::after_moves(preset, moves).rows().join("\n"));
+    assert_eq!(rows.join("\n\n"), include_str!("steps.txt").trim_end());
+}
+
+#[test]
+fn replayed_task_keeps_the_stages_that_it_had_when_it_was_new() {
+    for (preset, task) in
+        [("etcd", "CompactKeys n1"), ("etcd", "Replace n3"), ("ensemble-3", "Purge n1")]
+    {
+        let mut tab = Tab::by_hand(preset);
+        make_move(&mut tab, task);
+        let names = tab.frame().action.names;
+        assert!(names.iter().any(|name| name == "Prepare"), "{task}: {names:?}");
+        // The task has not entered all its lines yet.
+        let mut reader = Tab::of_link(&tab.shared());
+        reader.go(Move::Step(0));
+        assert_eq!((reader.rows().len(), reader.frame().action.names), (1, names), "{task}");
+    }
+}
+
+#[test]
+fn link_opens_at_the_stage_of_its_sender() {
+    for (preset, moves) in &[RUNS[0], RUNS[4]][..reference::by_tier(1, 2)] {
+        let mut sender = Tab::after_moves(preset, moves);
+        let count = sender.retold().len();
+        sender.go(Move::Step(0));
+        for _ in 0..count {
+            assert_eq!(Tab::of_link(&sender.shared()).shown_stage(), sender.shown_stage());
+            sender.go(Move::Next);
+        }
+    }
+}
+
+#[test]
+fn link_opens_at_a_stage_that_only_the_opened_database_has() {
+    let opened = Some(sim::view::Opened::Database(None));
+    let in_database =
+        Selection { opened, has_stages: true, is_by_hand: true, ..Selection::default() };
+    let mut sender = Tab::after_moves("etcd", "Write");
+    sender.command(Command::Select(in_database.clone()));
+    let count = sender.retold().len();
+    sender.go(Move::Step(0));
+    let mut scopes = Vec::new();
+    for _ in 0..count {
+        let mut reader = Tab::of_link(&sender.shared());
+        reader.command(Command::Select(in_database.clone()));
+        assert_eq!(reader.shown_stage(), sender.shown_stage());
+        scopes.extend(reader.frame().action.stage.map(|(_, stage)| stage.scope));
+        sender.go(Move::Next);
+    }
+    assert!(scopes.contains(&Scope::Database));
+}
+
+#[test]
+fn reload_keeps_the_steps_and_is_one_with_the_stages_of_its_recovery() {
+    let mut tab = Tab::after_moves("etcd", "Write; CompactLog n1; WriteMany");
+    let (mut rows, stages) = (tab.rows(), tab.retold());
+    tab.command(Command::Newest);
+    let mut tab = tab.reloaded();
+    rows.push("Reload: all servers lose power: serving".to_owned());
+    assert_eq!(tab.rows(), rows);
+    let after = tab.retold();
+    assert_eq!(after[..stages.len()], stages);
+    assert!(
+        after[stages.len()..].iter().any(|(_, stage)| stage.starts_with("Replay WAL")),
+        "{after:#?}"
+    );
+}
+
+#[test]
+fn load_is_counted_across_a_reload() {
+    let mut tab = Tab::by_hand("etcd");
+    tab.type_in("load put key=a rate=20/s count=60");
+    tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
+    tab.play(80);
+    let mut tab = tab.reloaded();
+    tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
+    tab.play(400);
+    let acknowledged = tab.world().operations().acknowledged;
+    assert!((25..=60).contains(&acknowledged), "{acknowledged}");
+    assert!(
+        tab.rows()[0].starts_with(&format!("Write 60 values: {acknowledged} ")),
+        "{:?}",
+        tab.rows()
+    );
+}
+
+#[test]
+fn every_line_of_a_text_has_a_stage_and_an_outcome() {
+    let text = "cluster etcd nodes=3 seed=1 tick=20ms\n0s put a 0\n2s put a 1\n2s put b 2\n2s get a --prefix\n\
+        3s crash leader\n3s restart n2\n5s expect leader\n5s delay 5ms\n6s del nothing\n7s restart all\n";
+    let mut tab = Tab::of_text(text);
+    let rows = tab.all_rows();
+    assert!(
+        rows.iter().all(|row| row.event.is_some() && row.step.is_some() == row.outcome.is_some())
+    );
+    let leaders = rows.iter().filter(|row| row.step.is_none() && row.text.contains("leader"));
+    assert_eq!(leaders.count(), 2, "{rows:#?}");
+    let stages = tab.retold();
+    let mut steps: Vec<usize> = stages.iter().map(|(step, _)| *step).collect();
+    steps.dedup();
+    assert_eq!(steps, (0..10).collect::<Vec<_>>());
+    assert_eq!(Tab::of_text(text).played(), stages);
+}
+
+#[test]
+fn action_in_the_past_lists_no_consequence_twice() {
+    let mut tab = Tab::after_moves("etcd", "Write; crash leader; Write");
+    let before = tab.all_rows();
+    tab.go(Move::Step(2));
+    tab.type_in("heal");
+    let after = tab.all_rows();
+    assert_eq!(after[..after.len() - 2], before[..before.len() - 1]);
+}
+
+#[test]
+fn way_to_a_step_shows_no_other_stage() {
+    let mut tab = Tab::after_moves("etcd", "Write; Write");
+    tab.command(Command::Go(Move::Step(0)));
+    let mut is_over = false;
+    tab.session.turn(tab.real_ns + TURN_NS, &mut || std::mem::replace(&mut is_over, true));
+    assert!(tab.session.run().is_travelling(), "one look is not enough");
+    assert!(!tab.session.take_outputs().iter().any(|output| matches!(output, Output::Show(_))));
+}
+
+#[test]
+fn groups_of_a_link_are_not_trusted() {
+    use sim_tools::steps::Group;
+    let text = "cluster etcd nodes=3 seed=1 tick=20ms\n2s put a 1\n3s crash n1\n4s restart n1\n";
+    let second = |count: u64| count * sim::scenario::SECOND_NS;
+    for (begins_ns, times, node) in [
+        (u64::MAX, vec![second(2), second(3), second(9)], Node(0)),
+        (0, vec![second(4), 0], Node(u32::MAX)),
+        (0, Vec::new(), Node(4)),
+    ] {
+        let task = Some((Task::Replace(node), Some(node)));
+        let mut tab = Tab::of_text(text);
+        let group = Group { begins_ns, times, watched: Some(node), task };
+        tab.session.run_mut().journal.groups_mut(0).insert(group);
+        let last = tab.retold().pop().expect("there are stages");
+        assert!(last.1.starts_with("Ready"), "{last:?}");
+    }
+}

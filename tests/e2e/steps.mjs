@@ -1,0 +1,83 @@
+// Tests that a link explains itself: it opens at its sender's stage, and *Next* retells the run in a fresh profile.
+
+import { Visitor, inWindow, same, until } from "./harness.mjs";
+import { accessible, illegible, picture } from "./looks.mjs";
+import { press } from "./play.mjs";
+import { visit } from "./session.mjs";
+
+const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
+const ROWS = [
+  ["Write pet=cat", "OK, revision 2"],
+  ["Write pet=dog", "no reply"],
+  ["Crash n2", "entry 10 not synced"],
+  ["Restart n2", "serving"],
+];
+
+/** Returns the step, the stage, the server and the sentence on the screen. */
+const shown = (page) =>
+  page.evaluate(() =>
+    [".run-steps [aria-current] .step-text", ".play-stages [aria-current]", ".node[aria-selected=true]", ".sentence"]
+      .map((selector) => document.querySelector(selector))
+      .map((element) => element?.id || element?.textContent),
+  );
+
+const over = (page) => page.locator(".play-stages[data-over=true]").waitFor();
+
+/** Crashes the leader inside its second write, and shares a stage of its recovery. */
+async function share(visitor) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  await press(visitor, "Write");
+  await press(visitor, "Write");
+  await visitor.stage("Written");
+  await press(visitor, "Crash");
+  await press(visitor, "Restart n2");
+  await over(page);
+  await visitor.stage("Replay WAL");
+  const seen = await shown(page);
+  await visitor.press("Share");
+  return { seen, link: await page.locator(".link-box input").inputValue() };
+}
+
+/** Moves by stages as far as possible, and returns what was shown. */
+async function walk(page, name, move) {
+  const [button, all] = [page.getByRole("button", { name, exact: true }), [await shown(page)]];
+  while ((await button.getAttribute("aria-disabled")) === "false") {
+    await move(button);
+    await until("another stage", async () => (await shown(page))[3] !== all.at(-1)[3] && (await shown(page))[1]);
+    all.push(await shown(page));
+  }
+  return all.map(([step, stage]) => `${step}: ${stage}`);
+}
+
+async function read(reader, screen, seen) {
+  const { page } = reader;
+  await until("the sender's stage", async () => `${await shown(page)}` === `${seen}`, 20_000).catch(() => {});
+  same(await shown(page), seen, "what the link opens at");
+  await picture(reader, screen, "steps");
+  same(await page.evaluate(illegible, ".play-stages, .run-steps"), [], "cut or covered text");
+  const back = await walk(page, "Previous", () => page.keyboard.press("ArrowLeft"));
+  const all = await walk(page, "Next", (button) => button.click());
+  same(all.slice(0, back.length), back.reverse(), "both ways");
+  const crash = all.indexOf("Crash n2: Power cut");
+  same([all[0], all[crash - 1]], ["Write pet=cat: Sent", "Write pet=dog: Written"], "the writes");
+  same(all.at(-1), "Restart n2: Ready", "the end");
+  if (screen === "phone") await reader.press("Show all");
+  await page.getByRole("list", { name: "Steps" }).getByRole("button", { name: "Crash n2" }).click();
+  await reader.says("lost entry 10");
+  await picture(reader, screen, "steps-crash");
+  const rows = (await reader.call("steps")).filter(({ outcome }) => outcome !== null);
+  same(rows.map(({ text, outcome }) => [text, outcome]), ROWS, "quorarium.steps()");
+  await accessible(reader, "the list of steps");
+  same(reader.noise, [], "errors in the browser's console");
+}
+
+export const steps = Object.entries(SCREENS).map(([screen, viewport]) => ({
+  claim: `steps: a link opens at its sender's stage, and retells every step (${screen})`,
+  journey: screen === "laptop",
+  test: ({ address }) =>
+    visit({ address: `${address}#workbench` }, async (sender) => {
+      const { seen, link } = await share(sender);
+      await inWindow(async (context) => read(await Visitor.arrive(context, link), screen, seen), { viewport });
+    }),
+}));
