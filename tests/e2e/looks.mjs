@@ -241,7 +241,10 @@ export function illegible(selector) {
       range.selectNode(walker.currentNode);
       if (root.matches(".inside") && parseFloat(getComputedStyle(parent).fontSize) < 13) found.push(`${data} is small`);
       const box = (parent.closest(".place, .band") ?? root).getBoundingClientRect();
+      const list = parent.closest(".step-rows")?.getBoundingClientRect();
       for (const one of range.getClientRects()) {
+        // The list of steps scrolls, so a row beyond its edge is not drawn.
+        if (list && (one.top < list.top || one.bottom > list.bottom)) continue;
         if (one.left < box.left || one.right > box.right || one.bottom > box.bottom) found.push(`${data} is cut`);
         const overlaps = ([other]) => one.left + 1 < other.right && other.left + 1 < one.right && one.top + 3 < other.bottom && other.top + 3 < one.bottom;
         found.push(...drawn.filter(overlaps).map(([, text]) => `${data} covers ${text}`));

@@ -135,15 +135,15 @@ impl Activity {
             TraceEvent::Booted(node, _) => {
                 self.take_role(record.at_ns, *node, Some((Role::Follower, 0)));
             }
-            TraceEvent::PowerCut { node, .. } => self.take_role(record.at_ns, *node, None),
-            TraceEvent::Died(node, _) => {
+            TraceEvent::PowerCut { node, .. } | TraceEvent::Died(node, _) => {
                 self.take_role(record.at_ns, *node, None);
-                self.outcomes.exited(*node);
+                let has_exited = matches!(record.what, TraceEvent::Died(..));
+                self.outcomes.stopped(*node, record.event, has_exited);
             }
             TraceEvent::Skipped(_)
             | TraceEvent::Flipped { ok: false, .. }
             | TraceEvent::DiskTouched { ok: false, .. } => {
-                self.outcomes.set_at(record.event, LineResult::Skipped);
+                self.outcomes.skip(record.event);
             }
             TraceEvent::HostRefused(why) => {
                 self.outcomes.set_at(record.event, LineResult::Refused(why.clone()));

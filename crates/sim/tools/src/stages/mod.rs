@@ -34,6 +34,8 @@ pub use self::faults::remedies;
 
 /// How far the copy runs after the last step. It blocks its caller meanwhile.
 const EVENTS_MAX: u64 = 20_000;
+/// How far it runs up to the last step. No task's plan is that long.
+const PLAN_EVENTS_MAX: u64 = 100_000;
 /// No stage comes later than this after the last step.
 pub const AHEAD_NS_MAX: u64 = 30 * SECOND_NS;
 
@@ -90,18 +92,7 @@ impl Preview {
     ) -> Preview {
         let selected = selected.filter(|node| node.index() < start.machines().len());
         let mut observer = Observer::new(start.clone(), selected);
-        let count = steps.len();
-        for (at, step) in steps.iter_mut().enumerate() {
-            let at_ns = step.at_ns;
-            let is_early = |observer: &Observer| observer.world().next_event_ns() < Some(at_ns);
-            while is_early(&observer) && observer.is_busy() && observer.step() {}
-            if let Some(reason) = &step.reason {
-                observer.prepare(reason);
-            }
-            while is_early(&observer) && observer.step() {}
-            step.event = observer.world().event();
-            observer.enter(step, at + 1 < count);
-        }
+        enter_all(&mut observer, &mut steps);
         observer.run_action();
         let acted = (observer.world().event(), observer.world().now_ns());
         let limit_ns = until_ns.unwrap_or(u64::MAX);
@@ -160,6 +151,25 @@ impl Preview {
         }
         world.run_to_event(event);
         world
+    }
+}
+
+/// Runs up to each line, enters it, and notes its event. A link can claim that lines days apart are one action.
+fn enter_all(observer: &mut Observer, steps: &mut [Step]) {
+    let (count, last_event) = (steps.len(), observer.world().event() + PLAN_EVENTS_MAX);
+    for (at, step) in steps.iter_mut().enumerate() {
+        let at_ns = step.at_ns;
+        let is_early = |world: &World| world.next_event_ns().is_some_and(|next_ns| next_ns < at_ns);
+        let goes_on = |world: &World| is_early(world) && world.event() < last_event;
+        while goes_on(observer.world()) && observer.is_busy() && observer.step() {}
+        if let Some(reason) = &step.reason {
+            observer.prepare(reason);
+        }
+        while goes_on(observer.world()) && observer.step() {}
+        step.event = observer.world().event();
+        if !is_early(observer.world()) {
+            observer.enter(step, at + 1 < count);
+        }
     }
 }
 

@@ -59,7 +59,8 @@ fn start_of(step: &Step, timeline: &Timeline) -> World {
     };
     // Several lines can have the same time.
     let is_early = |world: &World| {
-        world.recorded_count() < step.lines.start || world.next_event_ns() < Some(step.begins_ns)
+        world.recorded_count() < step.lines.start
+            || world.next_event_ns().is_some_and(|next_ns| next_ns < step.begins_ns)
     };
     while is_early(&world) && world.step_again(timeline.newest()).is_some() {}
     world.cancel_actions();

@@ -10,7 +10,7 @@ use sim::view::RunRow;
 
 use super::outcome::{Said, describe};
 use super::title::Title;
-use super::{Step, Steps};
+use super::{Step, Steps, timed};
 use crate::timeline::{Mark, MarkKind, Timeline};
 
 /// The most rows for one kind of consequence after a step. The last of them counts the rest.
@@ -99,21 +99,22 @@ impl Steps {
         marks.filter(|mark| mark.node.is_some() || mark.kind == MarkKind::Violation).collect()
     }
 
-    /// Whether a mark only repeats what a line of the step says.
+    /// Whether a mark only repeats what a line says.
     fn is_asked_for(&self, timeline: &Timeline, step: &Step, mark: &Mark) -> bool {
-        if matches!(self.line(step.lines.start).1, Action::External(_)) {
-            return false;
+        if mark.kind == MarkKind::Snapshot {
+            let asks = |action: &Action| {
+                matches!(action, Action::Fault(Fault::Snapshot(_)))
+                    || matches!(action, Action::Client(it) if it.command.is_simulator_only())
+            };
+            let actions = step.lines.clone().map(|position| self.line(position).1);
+            return actions.take_while(|it| !matches!(it, Action::External(_))).any(asks);
         }
-        let is_cause = |position| {
-            let action = self.line(position).1;
-            let outcome = self.outcome(timeline, position);
-            if mark.kind == MarkKind::Snapshot {
-                return matches!(action, Action::Fault(Fault::Snapshot(_)))
-                    || matches!(action, Action::Client(it) if it.command.is_simulator_only());
-            }
-            mark.kind == MarkKind::Crash && outcome.is_some_and(|it| it.event == mark.event)
-        };
-        step.lines.clone().any(is_cause)
+        // The line may belong to an earlier step with the same time.
+        let first = self.lines.partition_point(|line| timed(line).0 < mark.at_ns);
+        let at_once = self.lines[first..].iter().take_while(|line| timed(line).0 == mark.at_ns);
+        let is_cause = |line| self.outcome(timeline, line).is_some_and(|it| it.event == mark.event);
+        mark.kind == MarkKind::Crash
+            && (self.first_line + first as u64..).zip(at_once).any(|(line, _)| is_cause(line))
     }
 }
 

@@ -32,6 +32,9 @@ impl Title {
         }
         let purpose = lines.iter().rposition(|action| !is_routine(action)).unwrap_or(0);
         let title = match lines[purpose] {
+            _ if lines.len() > 1 && lines.iter().all(|action| is_defragmentation(action)) => {
+                Some(Title::plain(say!("step" => "Defragment each running server")))
+            }
             Action::Client(request) => of_request(request),
             Action::Fault(fault) => of_fault(fault).map(Title::plain),
             Action::Load(load) => Some(Title::plain(of_load(load))),
@@ -65,14 +68,23 @@ pub(super) fn shortened(action: &Action) -> String {
 
 /// Whether a line of a task only stops or starts a server, or ends a session.
 fn is_routine(action: &Action) -> bool {
-    use Fault::{Crash, Kill, Restart, Stop};
-    matches!(action, Action::Fault(Crash(_) | Kill(_) | Stop(_) | Restart(_)))
+    use Fault::{Kill, Restart, Stop};
+    matches!(action, Action::Fault(Kill(_) | Stop(_) | Restart(_)))
+        || matches!(action, Action::Fault(Fault::Crash(crash)) if is_plain(*crash))
         || matches!(action, Action::Client(request) if request.command.verb() == "close")
+}
+
+fn is_plain(crash: Crash) -> bool {
+    crash.survivors == Survivors::Nothing && crash.at_disk_operation.is_none()
+}
+
+fn is_defragmentation(action: &Action) -> bool {
+    matches!(action, Action::Client(request) if request.command.to_string() == "defrag")
 }
 
 /// Finds the server that several lines erase and start again, unless it joins as a further member.
 fn replacement(lines: &[&Action]) -> Option<(usize, Node)> {
-    let is_change = |action: &&&Action| matches!(action, Action::Client(request) if request.command.is_about_members());
+    let is_change = |action: &&&Action| matches!(action, Action::Client(request) if request.command.is_about_members() || request.command.verb() == "reconfig");
     let [.., Action::Fault(Fault::Restart(restart))] = lines else { return None };
     let Target::Node(node) = restart.target else { return None };
     let is_wiped = lines.iter().any(|action| matches!(action, Action::Fault(Fault::Wipe(_))));
@@ -136,9 +148,7 @@ fn of_fault(fault: &Fault) -> Option<Phrase> {
         Some(Target::All) | None => say!("step" => "all servers"),
     };
     Some(match fault {
-        Fault::Crash(Crash { survivors: Survivors::Nothing, at_disk_operation: None, .. }) => {
-            say!("step" => "Crash {who}")
-        }
+        Fault::Crash(crash) if is_plain(*crash) => say!("step" => "Crash {who}"),
         Fault::Restart(_) => say!("step" => "Restart {who}"),
         Fault::Kill(_) => say!("step" => "Kill {who}"),
         Fault::Stop(_) => say!("step" => "Stop {who}"),

@@ -180,6 +180,8 @@ impl Timeline {
     pub fn recall(&mut self) -> bool {
         let branch = self.branches.iter_mut().find(|branch| branch.id == 0);
         let (Some(world), Some(Branch { history, .. })) = (&mut self.recalled, branch) else {
+            // The user may have deleted that branch.
+            self.recalled = None;
             return false;
         };
         let is_over = world.event() >= history.resumed() || world.step().is_none();

@@ -17,6 +17,8 @@ pub struct LineOutcome {
     /// The result so far.
     pub result: LineResult,
     pub(crate) action: u64,
+    /// The number of its servers that have not skipped it.
+    pub(crate) targets: usize,
 }
 
 /// The result of a line.
@@ -45,7 +47,7 @@ pub enum LineResult {
     Load(u32),
     /// It has cut the power. The entry is the user's last write, if a server had logged it and not synced it.
     PowerCut(Option<u64>),
-    /// It starts servers, and not all of them serve before the next fault.
+    /// It starts servers, and not all of them have served since.
     Starting,
     /// All servers that it starts serve clients.
     Serving,
@@ -69,8 +71,8 @@ pub struct LoadTally {
 pub struct Outcomes {
     /// One for each line. Checkpoints share them.
     pub(crate) lines: Vec<Arc<LineOutcome>>,
-    /// The position of the line that is [`LineResult::Starting`], and its servers.
-    pub(crate) starting: Option<(usize, Vec<Node>)>,
+    /// The positions of the lines whose servers may still come to serve, with those servers.
+    pub(crate) starting: Vec<(usize, Vec<Node>)>,
     loads: Map<u32, LoadTally>,
 }
 
@@ -108,9 +110,26 @@ impl Outcomes {
         }
     }
 
-    pub(crate) fn exited(&mut self, node: Node) {
-        if let Some((line, _)) = self.starting.take_if(|(_, nodes)| nodes.contains(&node)) {
-            self.set(line, LineResult::Exited(node));
+    /// Notes that the line of this event could not act on one of its servers.
+    pub(crate) fn skip(&mut self, event: u64) {
+        if let Some(line) = self.lines.last_mut().filter(|line| line.event == event) {
+            let line = Arc::make_mut(line);
+            line.targets = line.targets.saturating_sub(1);
+            if line.targets == 0 {
+                line.result = LineResult::Skipped;
+            }
+        }
+    }
+
+    /// Ends the starts of a server that has stopped. A reload stops its servers before it starts them.
+    pub(crate) fn stopped(&mut self, node: Node, event: u64, has_exited: bool) {
+        let is_fault = self.lines.last().is_some_and(|line| line.event == event);
+        for (line, nodes) in std::mem::take(&mut self.starting) {
+            if !nodes.contains(&node) || self.lines[line].event == event {
+                self.starting.push((line, nodes));
+            } else if has_exited && !is_fault {
+                self.set(line, LineResult::Exited(node));
+            }
         }
     }
 }

@@ -36,13 +36,15 @@ impl World {
             return;
         }
         let (result, starting) = self.first_result(action);
-        let line = LineOutcome { event: self.event, leader: self.leader(), result, action: id };
+        let targets = if let Action::Fault(fault) = action { self.named(fault).len() } else { 0 };
+        let (event, leader) = (self.event, self.leader());
+        let line = LineOutcome { event, leader, result, action: id, targets };
         let Some(outcomes) = self.outcomes_mut() else { return };
-        if let Action::Fault(fault) = action {
-            outcomes.starting = (!starting.is_empty()).then_some((outcomes.lines.len(), starting));
-            if matches!(fault, Fault::Reload(_)) {
-                outcomes.drop_requests();
-            }
+        if !starting.is_empty() {
+            outcomes.starting.push((outcomes.lines.len(), starting));
+        }
+        if matches!(action, Action::Fault(Fault::Reload(_))) {
+            outcomes.drop_requests();
         }
         outcomes.lines.push(Arc::new(line));
     }
@@ -59,9 +61,6 @@ impl World {
     /// Returns what is known before a line acts, and the servers that it starts.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others get a result as they act")]
     fn first_result(&self, action: &Action) -> (LineResult, Vec<Node>) {
-        let targets = |fault: &Fault| -> Vec<Node> {
-            fault.targets().into_iter().flat_map(|target| self.targets(target)).collect()
-        };
         let starting = |nodes: Vec<Node>| {
             (if nodes.is_empty() { LineResult::Skipped } else { LineResult::Starting }, nodes)
         };
@@ -70,15 +69,15 @@ impl World {
             Action::Fault(
                 fault @ (Fault::Restart(_) | Fault::RestartExisting(_) | Fault::RestartAlone(_)),
             ) => {
-                let mut nodes = targets(fault);
+                let mut nodes = self.named(fault);
                 nodes.retain(|node| !self.machine(*node).is_up());
                 return starting(nodes);
             }
-            Action::Fault(fault) if !fault.targets().is_empty() && targets(fault).is_empty() => {
+            Action::Fault(fault) if !fault.targets().is_empty() && self.named(fault).is_empty() => {
                 LineResult::Skipped
             }
             Action::Fault(fault @ Fault::Crash(Crash { at_disk_operation: None, .. })) => {
-                LineResult::PowerCut(self.unsynced_write(&targets(fault)))
+                LineResult::PowerCut(self.unsynced_write(&self.named(fault)))
             }
             Action::Load(LoadCommand::Stop) => LineResult::Done,
             // A load that finds room gets its result when it starts.
@@ -87,6 +86,10 @@ impl World {
             _ => LineResult::Done,
         };
         (result, Vec::new())
+    }
+
+    fn named(&self, fault: &Fault) -> Vec<Node> {
+        fault.targets().into_iter().flat_map(|target| self.targets(target)).collect()
     }
 
     /// Returns the entry of the user's last write, if one of these servers has logged it and not synced it.
@@ -133,14 +136,17 @@ impl World {
         }
     }
 
-    /// Ends the line that starts servers, once all of them serve.
+    /// Ends the lines that start servers, once all of those serve.
     pub(super) fn follow_starts(&mut self) {
-        let starting = self.outcomes().and_then(|outcomes| outcomes.starting.as_ref());
-        if starting.is_some_and(|(_, nodes)| nodes.iter().all(|node| self.is_serving(*node)))
-            && let Some(outcomes) = self.outcomes_mut()
-            && let Some((line, _)) = outcomes.starting.take()
-        {
+        let all_serve =
+            |(_, nodes): &(usize, Vec<Node>)| nodes.iter().all(|node| self.is_serving(*node));
+        let Some(at) = self.outcomes().and_then(|it| it.starting.iter().position(all_serve)) else {
+            return;
+        };
+        if let Some(outcomes) = self.outcomes_mut() {
+            let (line, _) = outcomes.starting.remove(at);
             outcomes.set(line, LineResult::Serving);
         }
+        self.follow_starts();
     }
 }

@@ -125,7 +125,7 @@ pub(crate) const AT_TRANSACTION: Text = text!("After transaction");
 pub(crate) const BELOW: Text = text!("a path" => "Below");
 pub(crate) const AT_REVISION: Text = text!("At revision");
 pub(crate) const STAGE: Text = text!("Cluster");
-pub(crate) const SERVERS: Text = text!("Servers. Arrow keys or digits select one.");
+pub(crate) const SERVERS: Text = text!("Servers. The up and down arrows or a digit select one.");
 pub(crate) const CONSOLE: Text = text!("Console");
 pub(crate) const LOG: Text = text!("Events");
 pub(crate) const LOG_EMPTY: Text = text!("Nothing has happened yet.");

@@ -180,10 +180,12 @@ impl Run {
     /// user has stopped it.
     pub fn finish_action(&mut self) -> Vec<super::Reply> {
         let mut replies = Vec::new();
-        let has_lines = !self.actions.planned().is_empty();
-        let open = self.open_step().filter(|_| self.is_auto() || has_lines);
+        let has_begun = !self.timeline.is_earlier()
+            || self.actions.plan.first().is_some_and(|first| first.event <= self.shown().event());
+        let planned = if has_begun { self.actions.planned() } else { &[] };
+        let open = self.open_step().filter(|_| self.is_auto() || !planned.is_empty());
         // Another step may begin before a task's last line.
-        let last_line = self.actions.planned().last().map(|line| line.event + 1);
+        let last_line = planned.last().map(|line| line.event + 1);
         let event = open.map(|open| open.preview.end.0).max(last_line);
         let Some(event) = event.filter(|_| self.mode.is_playing()) else { return replies };
         while self.shown().event() < event && self.step_world().is_some() {}

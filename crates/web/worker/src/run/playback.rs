@@ -130,7 +130,7 @@ impl Run {
             beside.follow(&self.timeline, clock_ns, out_of_time);
         }
         self.advance_crash_test(out_of_time);
-        if !self.mode.is_behind() {
+        if !self.mode.is_behind() || !self.step_requests.is_empty() {
             self.recall();
             replies.extend(self.survey(out_of_time));
         }

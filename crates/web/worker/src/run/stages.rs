@@ -109,7 +109,7 @@ impl Run {
     }
 
     /// Whether an event is left before this time.
-    fn is_before(&self, at_ns: u64) -> bool {
+    pub(super) fn is_before(&self, at_ns: u64) -> bool {
         self.timeline.next_event_ns().is_some_and(|next_ns| next_ns < at_ns)
     }
 

@@ -187,8 +187,10 @@ impl Run {
     pub fn open_linked_step(&mut self, place: Option<(usize, usize)>) {
         self.update_steps();
         let begun = self.begun();
-        let place =
-            place.filter(|(index, _)| *index == begun || Some(*index) == begun.checked_sub(1));
+        // The sender may have seen a task's wait begin, but no step beyond the next event.
+        let is_next = self.steps.get(begun).is_some_and(|step| !self.is_before(step.begins_ns));
+        let is_shown = |index| is_next && index == begun || Some(index) == begun.checked_sub(1);
+        let place = place.filter(|(index, _)| is_shown(*index));
         let Some(index) = place.map(|(index, _)| index).or(begun.checked_sub(1)) else { return };
         self.narrate(index, true);
         self.skip_passed_stages();

@@ -12,8 +12,8 @@ impl Session {
     pub(super) fn must_defer(&self, command: &Command) -> bool {
         if self.deferred.is_empty() {
             // A move starts from the stage that the move before it reaches.
-            let waits = command.acts() || matches!(command, Command::Go(_));
-            return waits && self.run.is_travelling();
+            let is_early = matches!(command, Command::Go(_)) && self.run.is_entering_step();
+            return is_early || command.acts() && self.run.is_travelling();
         }
         // Commands keep their order, except those that end the wait. *Play* makes a failed store try again.
         let overtakes = matches!(

@@ -35,14 +35,16 @@ fn printed(mut world: World, action: u64) -> Option<Result<String, String>> {
     Some(answer.error.map_or(Ok(output), |error| Err(error.into_english())))
 }
 
-/// Whether all servers that are down now serve together before the next fault but one.
+/// Whether all servers that are down now come to serve together.
 fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
     let targets = fault.targets().into_iter().flat_map(|target| world.targets(target));
     let down: Vec<_> = targets.filter(|node| !world.machine(*node).is_up()).collect();
     let nodes = if matches!(fault, Fault::Reload(_)) { world.members() } else { down };
     world.step();
-    let until_ns = world.now_ns() + 60 * sim::scenario::SECOND_NS;
-    world.run_while(until_ns, |world| !nodes.iter().all(|node| world.is_serving(*node)));
+    let until_ns = world.scheduled_actions().last().map_or(world.now_ns(), |(at_ns, _)| at_ns);
+    world.run_while(until_ns + 60 * sim::scenario::SECOND_NS, |world| {
+        !nodes.iter().all(|node| world.is_serving(*node))
+    });
     !nodes.is_empty() && nodes.iter().all(|node| world.is_serving(*node))
 }
 

@@ -1,6 +1,7 @@
 //! Steps, stages and outcomes are the same whatever has made the run: buttons, a text, a link or a reload.
 
 use sim::view::{RunRow, Scope};
+use sim_tools::steps::Group;
 use web_protocol::Caption;
 
 use super::stages::make_move;
@@ -292,6 +293,69 @@ fn action_in_the_past_lists_no_consequence_twice() {
 }
 
 #[test]
+fn steps_of_a_stopped_cluster_replay() {
+    let mut tab = Tab::by_hand("etcd");
+    for line in ["crash all", "isolate n1", "heal", "restart n1", "restart n2"] {
+        tab.perform(line);
+        tab.watch();
+        tab.play(400);
+    }
+    assert_eq!(tab.rows()[3..], ["Restart n1: serving", "Restart n2: serving"]);
+    let stages = tab.retold();
+    assert_eq!(tab.played(), stages);
+}
+
+#[test]
+fn rows_name_what_lines_with_several_servers_did() {
+    let rows = |text: &str| -> Vec<String> {
+        let all = Tab::of_text(text).all_rows().into_iter().skip_while(|row| row.step.is_none());
+        all.map(|row| format!("{}: {}", row.text, row.outcome.unwrap_or_default())).collect()
+    };
+    let at_once = rows("cluster etcd nodes=3 seed=1 tick=20ms\n1s crash n1\n1s crash n2\n");
+    assert_eq!(at_once, ["Crash n1: down", "Crash n2: down"]);
+    let ensemble = rows("cluster zookeeper nodes=3 seed=1\n3s kill n1\n4s kill all\n");
+    assert_eq!(ensemble[1], "Kill all servers: down");
+
+    let mut tab = Tab::after_moves("ensemble-3", "RemoveServer n1; AddServer");
+    assert!(tab.rows()[1].starts_with("Add n1"), "{:?}", tab.rows());
+    let mut tab = Tab::by_hand("etcd");
+    tab.start(Task::DefragmentAll);
+    tab.start(Task::Tear(tab.leader()));
+    let rows = tab.rows();
+    assert!(rows[0].starts_with("Defragment each") && rows[1].starts_with("crash n2"), "{rows:?}");
+}
+
+#[test]
+fn action_before_an_unfinished_task_starts_a_branch_there() {
+    let mut tab = Tab::by_hand("etcd");
+    let before_ns = tab.world().now_ns();
+    tab.start(Task::AddServer);
+    tab.command(Command::SeekTime { at_ns: before_ns / 2 });
+    tab.play(1);
+    tab.command(Command::Play { speed: None });
+    tab.write("cat");
+    assert!(tab.world().now_ns() < before_ns);
+    assert_eq!(tab.rows().len(), 1);
+}
+
+#[test]
+fn link_cannot_make_a_step_run_for_days() {
+    let text = "cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n2000000s put a 2\n";
+    let (second, far) = (sim::scenario::SECOND_NS, 2_000_000 * sim::scenario::SECOND_NS);
+    let mut tab = Tab::of_text(text);
+    let id = tab.ask(|id| Command::Seek { id, event: 1_000 });
+    tab.session.run_mut().select(&Selection::default());
+    assert_eq!(tab.answer(id), Ok(Answer::Done));
+    let run = tab.session.run_mut();
+    run.open_linked_step(Some((1, 0)));
+    let group = Group { begins_ns: second, times: vec![second, far], watched: None, task: None };
+    run.journal.groups_mut(0).insert(group);
+    run.open_linked_step(None);
+    assert_eq!(tab.world().event(), 1_000);
+    assert!(!tab.frame().action.names.is_empty());
+}
+
+#[test]
 fn way_to_a_step_shows_no_other_stage() {
     let mut tab = Tab::after_moves("etcd", "Write; Write");
     tab.command(Command::Go(Move::Step(0)));
@@ -303,7 +367,6 @@ fn way_to_a_step_shows_no_other_stage() {
 
 #[test]
 fn groups_of_a_link_are_not_trusted() {
-    use sim_tools::steps::Group;
     let text = "cluster etcd nodes=3 seed=1 tick=20ms\n2s put a 1\n3s crash n1\n4s restart n1\n";
     let second = |count: u64| count * sim::scenario::SECOND_NS;
     for (begins_ns, times, node) in [
