@@ -18,6 +18,21 @@ fn nothing_is_shown_as_acknowledged_before_its_slice_completed() {
     assert_eq!(tab.acknowledged_shown, 1, "and the picture shows it");
 }
 
+#[test]
+fn slice_waits_for_the_one_in_flight() {
+    let mut tab = Tab::fresh(SCENARIO);
+    tab.play(60);
+    let puts = ["put a 1", "put b 2"].map(|line| {
+        let id = tab.console(line);
+        (0..60).for_each(|_| tab.turn());
+        id
+    });
+    assert_eq!(tab.session.run().world().operations().acknowledged, 2);
+    assert_eq!(tab.pending.len(), 1);
+    tab.play(4);
+    assert!(puts.iter().all(|id| tab.replies.contains_key(id)), "both are stored in the end");
+}
+
 /// Repeatedly kills the tab under load, while slices complete at random times.
 fn survive(seed: u64, lose_actions: bool) {
     let mut dice = seed;
