@@ -32,6 +32,10 @@ pub(crate) fn save(actions: &Actions, text: &str) {
         // A reload would prefer the tab's older text.
         remove(tab_storage(), TEXT_KEY);
     }
+    // On a busy page, Yew postpones the effect that notes the open editor.
+    if matches!(actions.page().card, Some(Card::Editor)) {
+        note_editing(true);
+    }
     let saved = if is_saved { Saved::ThisText } else { Saved::Nothing };
     actions.dispatch(PageEvent::Draft(Some(Draft { text: text.into(), is_own: true, saved })));
 }
@@ -68,14 +72,16 @@ pub(crate) fn use_reopened_editor(page: &Page, actions: &Actions) {
             actions.dispatch(PageEvent::Open(Card::Editor));
         }
     });
-    use_effect_with(matches!(page.card, Some(Card::Editor)), |is_editing| {
-        if *is_editing {
-            // If this fails, the user opens the editor from the menu.
-            write(tab_storage(), EDITING_KEY, "true");
-        } else {
-            remove(tab_storage(), EDITING_KEY);
-        }
-    });
+    use_effect_with(matches!(page.card, Some(Card::Editor)), |is_open| note_editing(*is_open));
+}
+
+fn note_editing(is_editing: bool) {
+    if is_editing {
+        // If this fails, the user opens the editor from the menu.
+        write(tab_storage(), EDITING_KEY, "true");
+    } else {
+        remove(tab_storage(), EDITING_KEY);
+    }
 }
 
 fn read(storage: Option<Storage>, key: &str) -> Option<Rc<str>> {
