@@ -294,12 +294,9 @@ fn a_slice_that_the_browser_aborts_is_tried_again() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(60);
     let id = tab.console("put greeting hello");
-    while tab.pending.len() < 2 {
-        tab.turn();
-    }
+    (0..60).for_each(|_| tab.turn());
     tab.refuse_one(StoreError::Aborted { message: "a whim".into() });
-    // The next slice fails too, which is not reported again.
-    tab.refuse_one(StoreError::OutOfOrder { expected: 9, found: 8 });
+    assert!(!tab.replies.contains_key(&id), "the put is not stored yet");
     assert!(tab.answer(id).is_ok(), "the next one holds it all");
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(100);

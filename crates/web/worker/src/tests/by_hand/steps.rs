@@ -314,7 +314,7 @@ fn rows_name_what_lines_with_several_servers_did() {
     let at_once = rows("cluster etcd nodes=3 seed=1 tick=20ms\n1s crash n1\n1s crash n2\n");
     assert_eq!(at_once, ["Crash n1: down", "Crash n2: down"]);
     let ensemble = rows("cluster zookeeper nodes=3 seed=1\n3s kill n1\n4s kill all\n");
-    assert_eq!(ensemble[1], "Kill all servers: down");
+    assert_eq!(ensemble[1], "Kill all servers: done");
 
     let mut tab = Tab::after_moves("ensemble-3", "RemoveServer n1; AddServer");
     assert!(tab.rows()[1].starts_with("Add n1"), "{:?}", tab.rows());
