@@ -17,6 +17,8 @@ async function underWay(visitor) {
     await visitor.call("step", 1);
     return false;
   });
+  // A phone has scrolled to the server's boxes.
+  await visitor.page.evaluate(() => scrollTo(0, 0));
   const message = append.first();
   // What is drawn comes up with the clock a moment later.
   let before;

@@ -378,7 +378,7 @@ pub(crate) const PROMPT_INPUT: Text = text!("Command");
 /// The output of a command that has no other output.
 pub(crate) const DONE: Text = text!("done");
 pub(crate) const WAITING: Text = text!("waiting for the cluster…");
-pub(crate) const WAITING_PAUSED: Text = text!("sent; time is paused: press Step or Play");
+pub(crate) const WAITING_PAUSED: Text = text!("sent; time is paused: press Play");
 
 pub(crate) const STOPPED_TITLE: Text = text!("The engine stopped");
 pub(crate) const STOPPED_TEXT: Text =
