@@ -41,7 +41,7 @@ impl Shell {
                     self.stage(parked.resume(), Opening::Changed { is_linked: true });
                     Ok(())
                 }
-                None => self.visit(run, &link, text).await,
+                None => Box::pin(self.visit(run, &link, text)).await,
             },
             Err(error) => Err(error),
         };
@@ -67,7 +67,7 @@ impl Shell {
             let (run, link) =
                 open_link(text.trim()).map_err(|error| Refusal::Link { message: error.say() })?;
             self.park().await;
-            if let Err(error) = self.visit(run, &link, text).await {
+            if let Err(error) = Box::pin(self.visit(run, &link, text)).await {
                 self.return_next();
                 return Err(Refusal::Link { message: error.say() });
             }
@@ -200,7 +200,7 @@ impl Shell {
     /// Opens the tab's stored session. Without storage, a cluster starts in memory.
     pub(super) async fn open_home(self: &Rc<Self>, ask: Ask) {
         let number = self.find_home().await;
-        match self.stored_session(number, ask).await {
+        match Box::pin(self.stored_session(number, ask)).await {
             Ok(found) => self.open_stored(found),
             Err(StorageStatus::Missing { .. }) => self.begin_in_memory(MemoryReason::NoStorage),
             // No session is open until the user decides how to continue.
@@ -234,7 +234,7 @@ impl Shell {
         ask: Ask,
     ) -> Result<Answer, Refusal> {
         if self.number() != Some(number) {
-            let found = self.stored_session(number, ask).await?;
+            let found = Box::pin(self.stored_session(number, ask)).await?;
             self.close().await;
             self.open_stored(found);
         }
@@ -361,7 +361,7 @@ impl Shell {
         let mut number = place.unwrap_or_else(|| sessions::free(&taken));
         loop {
             // Another tab may have created a session with this number meanwhile.
-            match self.stored_session(number, Ask::IfAvailable).await {
+            match Box::pin(self.stored_session(number, Ask::IfAvailable)).await {
                 Ok(LoadedSession { store, opening: Opening::Fresh, .. }) => return Ok(store),
                 Ok(_) | Err(StorageStatus::HeldByOtherTab | StorageStatus::Damaged { .. }) => {}
                 Err(status) => return Err(status),
