@@ -14,6 +14,7 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser};
+use crate::model::inspected::Panel;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, Worker};
 use crate::words;
@@ -70,8 +71,17 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
         html! { <TopBar key="top" ..topbar::Props::of(page) /> }
     };
     let has_test = page.scene.as_ref().is_some_and(|scene| scene.crash_test.is_some());
-    let class = classes!(has_test.then_some("testing"));
+    let class = classes!(
+        has_test.then_some("testing"),
+        needs_large_cluster(page).then_some("large-cluster")
+    );
     (name, html! { <>{ top }<main key={name} {class} data-task={task}>{ inside }</main></> })
+}
+
+/// Whether votes, or the sides of a large partition, are drawn beside the servers.
+fn needs_large_cluster(page: &Page) -> bool {
+    page.inspected.tab == Panel::Messages
+        || page.scene.as_ref().is_some_and(|scene| scene.groups.len() > 1 && scene.nodes.len() > 3)
 }
 
 /// Takes the place of a layout whose files could not be downloaded.
