@@ -164,7 +164,7 @@ impl Keeper {
         let news = run.world().operations().acknowledged != self.acknowledged_begun;
         let is_time = real_ns.saturating_sub(self.begun_at_ns) >= every_ns || self.is_first;
         let wanted = news || self.is_waited_for() || (is_time && self.backlog.is_due());
-        // If a worker ends with two transactions in flight, WebKit can block the database until the browser restarts.
+        // If a worker ends with two transactions in flight, WebKit can block all later ones, also after a reload.
         // See https://bugs.webkit.org/show_bug.cgi?id=324094.
         if !wanted || self.backlog.in_flight() > 0 {
             return None;

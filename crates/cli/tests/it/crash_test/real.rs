@@ -112,7 +112,7 @@ fn enter(world: &mut World, line: &str) -> Option<String> {
         .map(|answer| answer.output.into_english())
 }
 
-/// Returns the crashed world once its clients have given up. The real server gets only the files, so no request from
+/// Returns the crashed world once its requests have ended. The real server gets only the files, so no request from
 /// before the power cut may reach the simulated one.
 fn without_requests(crashed: &Crashed) -> World {
     let mut world = crashed.world.clone();
