@@ -1,9 +1,11 @@
 //! Tracks the changes that are not yet in IndexedDB, and builds the next write batch ("slice").
 //!
 //! The writer reports changes ([`Backlog::changed`], [`Backlog::recorded`]), requests the next slice
-//! ([`Backlog::begin`]) and reports the result of its transaction ([`Backlog::completed`], [`Backlog::failed`]). Slices
-//! complete in order, because each transaction checks that the previous slice is stored. When a slice fails, all later
-//! slices fail too, and their contents become pending again.
+//! ([`Backlog::begin`]) and reports the result of its transaction ([`Backlog::completed`], [`Backlog::failed`]). When a
+//! slice fails, its contents become pending again.
+//!
+//! One slice is in flight at a time. If a worker ends with two transactions in flight, WebKit can block all later ones,
+//! also after a reload: <https://bugs.webkit.org/show_bug.cgi?id=324094>.
 //!
 //! Invariants:
 //! - a page is pending, in flight, or stored as it was when its slice began;
@@ -12,13 +14,9 @@
 //! - `lists` is exactly the set of keys in `pages`.
 
 use ordered::Set;
-use std::collections::VecDeque;
 
 use super::layout::{Address, Note, RECORD_BYTES_MAX};
 use super::slice::{Head, Kind, PageList, Slice};
-
-/// Maximum number of concurrent transactions.
-pub const IN_FLIGHT_MAX: usize = 2;
 
 /// Maximum number of redo slices between checkpoints.
 pub const SLICES_PER_CHECKPOINT: u32 = 64;
@@ -85,7 +83,7 @@ pub struct Backlog {
     redo_slices: u32,
     due: Changes,
     since_checkpoint: Changes,
-    in_flight: VecDeque<InFlight>,
+    in_flight: Option<InFlight>,
     lists: Vec<PageList>,
     is_fresh: bool,
     actions: Vec<u8>,
@@ -106,7 +104,7 @@ impl Backlog {
             redo_slices: 0,
             due: Changes { metadata: (0..nodes).collect(), ..Changes::default() },
             since_checkpoint: Changes::default(),
-            in_flight: VecDeque::new(),
+            in_flight: None,
             lists: vec![PageList::new(); usize::try_from(nodes).expect("few nodes")],
             is_fresh: true,
             actions: Vec::new(),
@@ -182,12 +180,7 @@ impl Backlog {
 
     /// Whether a slice may begin.
     pub fn has_room(&self) -> bool {
-        self.in_flight.len() < IN_FLIGHT_MAX
-    }
-
-    /// Returns the number of slices in flight.
-    pub fn in_flight(&self) -> u32 {
-        u32::try_from(self.in_flight.len()).expect("at most a few")
+        self.in_flight.is_none()
     }
 
     /// Returns the number of pending pages.
@@ -202,7 +195,7 @@ impl Backlog {
 
     /// Builds the next slice from all pending changes and the current world.
     pub fn begin(&mut self, source: &impl Source) -> Slice {
-        assert!(self.has_room(), "{} slices are in flight", self.in_flight.len());
+        assert!(self.has_room(), "a slice is in flight");
         let kind = self.next_kind();
         let changes = std::mem::take(&mut self.due);
         self.touched = false;
@@ -225,7 +218,7 @@ impl Backlog {
         self.begun = slice.number;
         self.actions_begun = self.actions.len();
         self.notes.iter_mut().for_each(|noted| noted.is_due = false);
-        self.in_flight.push_back(InFlight {
+        self.in_flight = Some(InFlight {
             number: slice.number,
             kind,
             changes,
@@ -237,11 +230,9 @@ impl Backlog {
     }
 
     fn next_kind(&self) -> Kind {
-        if self.in_flight.iter().any(|slice| slice.kind != Kind::Redo) {
-            Kind::Redo
-        } else if self.is_fresh {
+        if self.is_fresh {
             Kind::Fresh
-        } else if self.redo_slices + self.in_flight() >= SLICES_PER_CHECKPOINT
+        } else if self.redo_slices >= SLICES_PER_CHECKPOINT
             || self.since_checkpoint.pages.len() + self.due.pages.len() >= PAGES_PER_CHECKPOINT
         {
             Kind::Checkpoint
@@ -253,9 +244,6 @@ impl Backlog {
     /// Returns a checkpoint's content: all changes since the last checkpoint, and every disk's metadata.
     fn covered(&self, changes: &Changes) -> Changes {
         let mut all = self.since_checkpoint.clone();
-        for slice in &self.in_flight {
-            all.add(slice.changes.clone());
-        }
         all.add(changes.clone());
         all.metadata = (0..u32::try_from(self.lists.len()).expect("few nodes")).collect();
         all
@@ -265,8 +253,7 @@ impl Backlog {
         if kind == Kind::Redo {
             return Vec::new();
         }
-        let newest = self.in_flight.iter().rev().find(|slice| slice.kind != Kind::Redo);
-        let mut lists = newest.map_or(&self.lists, |slice| &slice.lists).clone();
+        let mut lists = self.lists.clone();
         for (Address { node, file, page }, bytes) in pages {
             let list = &mut lists[usize::try_from(*node).expect("few nodes")];
             if bytes.is_some() {
@@ -291,9 +278,9 @@ impl Backlog {
             .collect()
     }
 
-    /// Records that the oldest slice in flight completed.
+    /// Records that the slice in flight completed.
     pub fn completed(&mut self, number: u64) {
-        let slice = self.in_flight.pop_front().expect("a slice that completes was in flight");
+        let slice = self.in_flight.take().expect("a slice that completes was in flight");
         assert_eq!(slice.number, number, "slices complete in order");
         self.completed = number;
         self.actions_completed = slice.actions_bytes;
@@ -308,10 +295,9 @@ impl Backlog {
         }
     }
 
-    /// Records that a slice aborted. It and all later slices become pending again; the later failures need not be
-    /// reported.
+    /// Records that a slice aborted. Its contents become pending again.
     pub fn failed(&mut self) {
-        for slice in std::mem::take(&mut self.in_flight) {
+        if let Some(slice) = self.in_flight.take() {
             self.due.add(slice.changes);
             for note in slice.notes {
                 self.notes[note as usize].is_due = true;

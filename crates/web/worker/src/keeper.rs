@@ -4,8 +4,6 @@
 //! contains those operations. Virtual time normally continues meanwhile. It stops only if the store falls too far
 //! behind ([`Keeper::is_stalled`]).
 
-use std::collections::VecDeque;
-
 use disk::{FileId, PageKey};
 use sim::world::World;
 
@@ -26,7 +24,7 @@ const PAGES_DUE_MAX: usize = 256;
 /// Schedules slices and holds the output that waits for them.
 pub struct Keeper {
     backlog: Backlog,
-    held: VecDeque<HeldOutput>,
+    held: Option<HeldOutput>,
     waiting: Waiting,
     lines_noted: usize,
     /// The number of disks in the backlog.
@@ -76,7 +74,7 @@ impl Keeper {
     pub fn new(backlog: Backlog, world: &World) -> Self {
         Self {
             backlog,
-            held: VecDeque::new(),
+            held: None,
             waiting: Waiting::default(),
             lines_noted: world.recorded_lines().len(),
             disks: disk_count(world),
@@ -112,7 +110,7 @@ impl Keeper {
         let slow = |held: &HeldOutput| real_ns.saturating_sub(held.begun_at_ns) > SLICE_NS_MAX;
         self.is_copying
             || self.backlog.pages_due() > PAGES_DUE_MAX
-            || self.held.front().is_some_and(slow)
+            || self.held.as_ref().is_some_and(slow)
     }
 
     /// Whether the first slice after [`Keeper::anew`] has yet to complete.
@@ -127,7 +125,7 @@ impl Keeper {
 
     /// Whether there is anything left to write.
     pub fn is_behind(&self) -> bool {
-        self.backlog.is_due() || !self.held.is_empty() || self.is_waited_for()
+        self.backlog.is_due() || self.held.is_some() || self.is_waited_for()
     }
 
     fn is_waited_for(&self) -> bool {
@@ -164,9 +162,7 @@ impl Keeper {
         let news = run.world().operations().acknowledged != self.acknowledged_begun;
         let is_time = real_ns.saturating_sub(self.begun_at_ns) >= every_ns || self.is_first;
         let wanted = news || self.is_waited_for() || (is_time && self.backlog.is_due());
-        // If a worker ends with two transactions in flight, WebKit can block all later ones, also after a reload.
-        // See https://bugs.webkit.org/show_bug.cgi?id=324094.
-        if !wanted || self.backlog.in_flight() > 0 {
+        if !wanted || !self.backlog.has_room() {
             return None;
         }
         run.world_mut().settle();
@@ -178,7 +174,7 @@ impl Keeper {
         let acknowledged = run.world().operations().acknowledged;
         let shows_more = acknowledged != self.acknowledged_kept;
         let waiting = std::mem::take(&mut self.waiting);
-        self.held.push_back(HeldOutput {
+        self.held = Some(HeldOutput {
             number: slice.number,
             now_ns: run.world().now_ns(),
             acknowledged,
@@ -194,10 +190,10 @@ impl Keeper {
         Some(slice)
     }
 
-    /// Handles the completion of the oldest slice in flight.
+    /// Handles the completion of the slice in flight.
     pub fn completed(&mut self, number: u64) -> Released {
         self.backlog.completed(number);
-        let held = self.held.pop_front().expect("one is held for each slice in flight");
+        let held = self.held.take().expect("one is held for each slice in flight");
         assert_eq!(held.number, number, "slices complete in order");
         self.acknowledged_kept = held.acknowledged;
         self.saved_ns = held.now_ns;
@@ -207,11 +203,11 @@ impl Keeper {
         Released { replies: held.replies.into_iter().chain(flushed).collect(), frame: held.frame }
     }
 
-    /// Handles the failure of the slices in flight. Their output waits for the next slice.
+    /// Handles the failure of the slice in flight. Its output waits for the next slice.
     pub fn failed(&mut self) {
         self.backlog.failed();
         let mut waiting = Waiting::default();
-        for held in self.held.drain(..) {
+        if let Some(held) = self.held.take() {
             waiting.replies.extend(held.replies);
             waiting.flushes.extend(held.flushes);
         }
@@ -254,7 +250,7 @@ impl Keeper {
     pub fn status(&self, real_ns: u64) -> StorageStatus {
         StorageStatus::Persistent {
             slices: self.slices,
-            in_flight: self.backlog.in_flight(),
+            in_flight: self.held.is_some().into(),
             saved_ns: self.saved_ns,
             stalled: self.is_stalled(real_ns),
         }

@@ -98,7 +98,8 @@ async fn two_slices_in_flight_complete_in_order() {
     let (writer, _) = claim(&database).await.expect("claimed");
     let mut backlog = Backlog::fresh(writer.slice, 3);
     let first = next(&mut backlog, 1, 0..3);
-    let second = next(&mut backlog, 2, 0..3);
+    // A switch to another branch starts a new backlog, whose first slice does not wait.
+    let second = next(&mut Backlog::fresh(first.number, 3), 2, 0..3);
     let (first, second) =
         (database.begin(writer.epoch, &first), database.begin(writer.epoch, &second));
     // The later one is awaited first: it cannot have completed before the earlier one.
@@ -117,8 +118,8 @@ async fn an_aborted_slice_leaves_the_one_before_and_takes_those_behind_it_along(
     let before = session(&database).await;
 
     let mut lost = next(&mut backlog, 2, 0..9);
+    let behind = next(&mut Backlog::fresh(lost.number, 3), 3, 0..9);
     lost.number += 5;
-    let behind = next(&mut backlog, 3, 0..9);
     let (lost, behind) =
         (database.begin(writer.epoch, &lost), database.begin(writer.epoch, &behind));
     assert_eq!(lost.await, Err(StoreError::OutOfOrder { expected: 6, found: 1 }));
