@@ -232,6 +232,14 @@ async function findAgain(visitor, _, context) {
   for (const part of [".sentence", ".node .value", ".inside .cache .tile"]) same(await texts(other.page, part), await texts(page, part), `${part} in a link`);
 }
 
+/** Makes each render seem slow to Yew, which then runs its effects from a timer, and makes that timer late. */
+function postponeEffects() {
+  const [now, later] = [Date.now, window.setTimeout];
+  let ahead = 0;
+  Date.now = () => now() + (ahead += 20);
+  window.setTimeout = (run, delay) => later(run, delay || 50);
+}
+
 async function keyboard(visitor) {
   const { page } = visitor;
   await page.getByLabel("Key", { exact: true }).fill("<i>`k`");
@@ -243,6 +251,7 @@ async function keyboard(visitor) {
   await visitor.says("has written <i>`k`='-<img> to its WAL");
   same(await page.locator("main img, .sentence i").count(), 0, "elements from a key or value");
   await accessible(visitor, "a stage");
+  await page.evaluate(postponeEffects);
   await page.getByRole("button", { name: "Crash", exact: true }).press("Enter");
   await visitor.says("it was not synced");
   same(await page.evaluate(() => document.activeElement.textContent), "Restart n2", "the focus");

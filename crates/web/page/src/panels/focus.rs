@@ -8,13 +8,14 @@ use crate::actions::browser;
 
 /// Moves the focus from a removed button of a group to the button `successor`, or else to the group. A mouse user
 /// has no visible focus, and would only see the page scroll.
-#[hook]
-pub(super) fn use_kept_focus(group: &NodeRef, successor: Option<&'static str>) {
+/// Call it while the group renders.
+pub(super) fn keep_focus(group: &NodeRef, successor: Option<&'static str>) {
     let group = group
         .cast::<Element>()
         .filter(|group| has_visible_focus(group) || find(group, ":focus-visible").is_some());
-    use_effect(move || {
-        let Some(group) = group else { return };
+    let Some(group) = group else { return };
+    // After a slow render, Yew postpones effects, and the next render would find the focus gone.
+    wasm_bindgen_futures::spawn_local(async move {
         match successor.and_then(|selector| find(&group, selector)) {
             Some(button) if is_lost() || has_visible_focus(&group) => browser::focus(&button),
             None if is_lost() => browser::focus(&group),
