@@ -79,12 +79,12 @@ async function changedLinks(visitor, context, address) {
   const shared = await visitor.call("link");
   for (const changed of [`${shared}).`, `${shared}。`, shared.replace("=", "%3D"), shared.replace(/(.{40})/, "$1 ")]) {
     const { page } = await Visitor.arrive(context, address + changed);
-    await page.locator(".notice", { hasText: "shared run" }).waitFor();
+    await page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
     await page.close();
   }
   const { page } = visitor;
   await open(page, shared);
-  await visitor.cluster("Unsaved cluster");
+  await visitor.cluster("Shared run");
   await page.goBack();
   await visitor.cluster("My cluster");
   await open(page, "#Figure-8/2.");

@@ -39,6 +39,7 @@ import { steps } from "./steps.mjs";
 import { storage } from "./storage.mjs";
 import { stories } from "./stories.mjs";
 import { usersWork } from "./users-work.mjs";
+import { whatIf } from "./what-if.mjs";
 import { workbench } from "./workbench.mjs";
 import { zookeeper } from "./zookeeper.mjs";
 import { arrival } from "./arrival.mjs";
@@ -49,7 +50,8 @@ import { randomUsers } from "./random-user.mjs";
 const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
-  steps, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session,
+  steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
+  session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

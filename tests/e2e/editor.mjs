@@ -46,7 +46,7 @@ async function fromZooKeeper(visitor) {
 
 async function fromLink(visitor) {
   await visitor.page.evaluate(async () => (location.hash = await window.quorarium.link()));
-  await visitor.cluster("Unsaved cluster");
+  await visitor.cluster("Shared run");
   await edit(visitor);
 }
 

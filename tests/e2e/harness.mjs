@@ -343,11 +343,19 @@ export class Visitor {
     return this.page.locator("[popovertarget=cluster-menu]").getByText(text).waitFor();
   }
 
+  /** Chooses the inside of the selected server, so that no election or partition opens the cluster view. */
+  async stayInside() {
+    await this.choose("internals", "Recovery");
+    await this.page.locator(".server-head .who > button").click();
+    await this.page.locator(".server-body[data-tab=storage]").waitFor();
+  }
+
   /** Shows the selected server's `Storage`, one of its boxes, or one of the internals. */
   async show(name) {
     const head = this.page.locator(".server-head");
     await head.locator("[popovertarget=internals-menu]").waitFor();
     if (await head.locator("#internals-menu").getByText(name, { exact: true }).count()) return this.choose("internals", name);
+    if (await this.page.locator(".whole-cluster").count()) await this.stayInside();
     if (name === "Storage") {
       if (await head.locator(".crumb").count()) await head.locator(".who > button").click();
       return this.page.locator(".server-body[data-tab=storage]").waitFor();
@@ -413,4 +421,13 @@ export function same(found, expected, what) {
     JSON.stringify(value, (_, inner) => (typeof inner === "bigint" ? `${inner}n` : inner)),
   );
   check(one === other, `${what}: found ${one}, expected ${other}`);
+}
+
+/** Clicks *Open a data directory*, which the workbench has in its cluster menu. */
+export async function chooseDirectory(page) {
+  const item = page.locator(".top").getByRole("button", { name: "Open a data directory" });
+  const menu = page.locator("[popovertarget=cluster-menu]");
+  await page.locator(".screen:not([data-layout=starting])").waitFor();
+  if (await menu.count()) await menu.click();
+  await item.click();
 }

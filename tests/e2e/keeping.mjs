@@ -7,7 +7,7 @@ import { visit } from "./session.mjs";
 
 /** Chooses a file as people do. */
 async function open(page, file) {
-  await page.getByRole("button", { name: "Open a data directory" }).click();
+  await chooseDirectory(page);
   await page.locator(".choice input").first().setInputFiles(file);
 }
 

@@ -32,7 +32,7 @@ export const links = [
       visit(place, async (visitor) => {
         const { link, event, fingerprint } = await shared(visitor);
         await opened(place.address, link, async (guest) => {
-          await guest.page.locator(".notice", { hasText: "shared run" }).waitFor();
+          await guest.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
           const state = await guest.state();
           same([state.event, state.playing], [event, false], "paused at the moment");
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint");
@@ -53,7 +53,7 @@ export const links = [
         await visitor.reload();
         const { link, event, fingerprint } = await shared(visitor);
         await opened(place.address, link, async (guest) => {
-          await guest.page.locator(".notice", { hasText: "shared run" }).waitFor();
+          await guest.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
           same((await guest.state()).event, event, "the moment");
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint after a reload");
         });
@@ -68,7 +68,7 @@ export const links = [
         await visitor.call("flushed");
         await visitor.page.close();
         const guest = await Visitor.arrive(context, place.address + link);
-        await guest.page.locator(".notice", { hasText: "shared run" }).waitFor();
+        await guest.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
         await guest.output("put mine changed");
         await guest.page.close();
         const again = await Visitor.arrive(context, place.address);

@@ -126,10 +126,11 @@ export async function picture({ page }, screen, state) {
   await fits(page, `${state} on ${screen}`);
 }
 
-/** Clicks a button of the top bar, which a narrow screen has in the ••• menu. */
+/** Clicks a button of the top bar, which may be in one of its menus. */
 export async function fromTopBar(visitor, name) {
   const button = visitor.page.locator(".top .end > button").getByText(name, { exact: true });
-  await ((await button.isVisible()) ? button.click() : visitor.choose("page", name));
+  const isOfCluster = await visitor.page.locator("#cluster-menu").getByText(name, { exact: true }).count();
+  await ((await button.isVisible()) ? button.click() : visitor.choose(isOfCluster ? "cluster" : "page", name));
 }
 
 /** An election without the wait; then again at the speed at which people watch. */

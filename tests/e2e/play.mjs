@@ -275,6 +275,7 @@ function journey(claim, test, cluster, screen, options = {}) {
     await visitor.hurry();
     await until("the servers to settle", async () => (await visitor.state()).virtual_ns > 700_000_000n);
     await visitor.choose("speed", "Auto: stage by stage");
+    await visitor.stayInside();
     await test(visitor, cluster, context);
   };
   return {

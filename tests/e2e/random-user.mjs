@@ -64,6 +64,11 @@ function act(page, dice, { address, link, isCareful }) {
   const click = (controls = CONTROLS) => page.evaluate(clickAny, { controls, roll, isCareful, DELETED }).then((text) => `click ${text}`);
   // The first item is *Back to my cluster* in an unsaved run.
   const hurryHome = async () => [await click("[popovertarget=cluster-menu]"), await click("#cluster-menu li:first-child button"), await click(".undo, .track")].join(", ");
+  const edit = async () => {
+    const opened = await click(".step-buttons button, .left-out button");
+    await moment(100);
+    return `${opened}, ${await click(".step-form button, .edit-summary button")}`;
+  };
   const go = () => page.evaluate((hash) => (location.hash = hash), place).then(() => `go to ${place.slice(0, 30)}`);
   const travel = (steps) => async () => {
     // The first entry of the history is an empty page.
@@ -73,6 +78,8 @@ function act(page, dice, { address, link, isCareful }) {
   return pick([
     ...Array(9).fill(click),
     ...Array(4).fill(go),
+    edit,
+    edit,
     hurryHome,
     hurryHome,
     travel(-1),

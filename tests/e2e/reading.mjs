@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CLI, check, moment, same, until } from "./harness.mjs";
+import { CLI, check, chooseDirectory, moment, same, until } from "./harness.mjs";
 import { accessible, picture, onEveryScreen } from "./looks.mjs";
 import { referenceData } from "./reference.mjs";
 import { visit } from "./session.mjs";
@@ -40,7 +40,6 @@ export async function saved(page, name) {
 }
 
 /** Shows the screen on which files are chosen. */
-const choose = (page) => page.locator(".top").getByRole("button", { name: "Open a data directory" }).click();
 
 /** Waits for a verdict that contains these words. */
 export const verdict = (page, hasText) => page.locator(".reading h1", { hasText }).waitFor();
@@ -130,7 +129,7 @@ export const reading = [
     {
       engine: "ZooKeeper",
       open: async (page) => {
-        await choose(page);
+        await chooseDirectory(page);
         await page.getByRole("group", { name: "ZooKeeper" }).getByRole("button", { name: "One flipped bit" }).click();
       },
       key: "/greeting",
@@ -208,7 +207,7 @@ export const reading = [
             await mkdir(join(cluster, member));
             execFileSync("tar", ["xzf", FIXTURE.pathname, "-C", join(cluster, member)]);
           }
-          await choose(page);
+          await chooseDirectory(page);
           await page.locator(".choice input").nth(1).setInputFiles(cluster);
           await page.getByRole("heading", { name: "The members agree" }).waitFor();
           await page.getByRole("button", { name: "/b/" }).click();
@@ -250,7 +249,7 @@ export const reading = [
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;
-        await choose(page);
+        await chooseDirectory(page);
         await page.locator(".choice input").first().setInputFiles(FIXTURE.pathname);
         await page.locator(".reading").getByRole("tab", { name: "Records" }).click();
         await page.getByLabel("Go to index").fill("4");
@@ -438,7 +437,7 @@ export const reading = [
         const folder = await mkdtemp(join(tmpdir(), "quorarium-scenarios-"));
         const open = async (name, buffer) => {
           await writeFile(join(folder, name), buffer);
-          await choose(page);
+          await chooseDirectory(page);
           await page.locator(".choice input").first().setInputFiles(join(folder, name));
         };
         try {

@@ -218,7 +218,7 @@ async function linksReplay({ address }, { release, count, exitCode = 0 }) {
   for (const name of Object.keys(links)) {
     await inWindow(async (context) => {
       const visitor = await Visitor.arrive(context, address + links[name]);
-      await visitor.page.locator(".notice", { hasText: "shared run" }).waitFor();
+      await visitor.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
       // The link opens at the start of the run. The CLI knows how many events the run has.
       const report = spawnSync(CLI, ["run", join(FOLDER, release, name), "--json"]);
       same(report.status, exitCode, `the exit code of ${name}`);
@@ -304,7 +304,7 @@ async function screensOpen({ address }, { file }) {
   const shows = (link, find) =>
     inWindow(async (context) => {
       const { page, noise } = await Visitor.arrive(context, address + link);
-      await page.locator(".notice", { hasText: "shared run" }).waitFor();
+      await page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
       await (await find(page)).waitFor({ timeout: 120_000 });
       same(noise, [], "errors in the browser's console");
     });
@@ -318,7 +318,7 @@ async function screensOpen({ address }, { file }) {
 
 async function detailOpens(context, address, { name, server, path, offset, form, link }) {
   const { page, noise } = await Visitor.arrive(context, address + link);
-  await page.locator(".notice[data-kind=plain]", { hasText: "shared run" }).waitFor();
+  await page.locator(".run-title", { hasText: "shared run" }).waitFor();
   const steps = page.locator(".server-head :is(.who, .crumb)");
   await steps.nth(path.length).waitFor();
   same(await steps.allTextContents(), [`Inside ${server}`, ...path], name);

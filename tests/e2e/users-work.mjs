@@ -27,7 +27,7 @@ async function writeBoth(visitor) {
 async function openLink(visitor) {
   const { link } = await writeBoth(visitor);
   await open(visitor.page, link);
-  await notice(visitor.page, "shared run").waitFor();
+  await visitor.cluster("Shared run");
   await visitor.page.locator(".undo:enabled").waitFor();
 }
 
@@ -137,6 +137,31 @@ async function change(visitor) {
 
 const hasChange = async (visitor, when) => same(await visitor.output("get mine"), "mine\n7", `the change ${when}`);
 
+const savesCopy = (openRun) => async (visitor) => {
+  await openRun(visitor);
+  await change(visitor);
+  await isSaved(visitor.page);
+  same(await notice(visitor.page, "not saved").count(), 0, "warnings");
+  await until("no question", async () => !(await asks(visitor.page)));
+  await visitor.reload();
+  await hasChange(visitor, "after a reload");
+};
+
+async function ownClusterStays(visitor) {
+  await openLink(visitor);
+  await change(visitor);
+  await byMenu(visitor);
+  await visitor.cluster("My cluster");
+  await visitor.hurry();
+  same(await visitor.output("get a z"), BOTH, "the keys of the user's own cluster");
+}
+
+async function bootSample({ page }) {
+  await open(page, "#sample/etcd-healthy");
+  await button(page, "Boot as a cluster").first().click();
+  await page.locator(".node.leader").waitFor();
+}
+
 const offersToSave = (openRun) => async (visitor) => {
   const { page } = visitor;
   await openRun(visitor);
@@ -156,7 +181,7 @@ const offersToSave = (openRun) => async (visitor) => {
   await hasChange(visitor, "after a reload");
 };
 
-async function courseAndBack(visitor) {
+const courseAndBack = (isStored) => async (visitor) => {
   const { page } = visitor;
   await openLink(visitor);
   await change(visitor);
@@ -165,15 +190,16 @@ async function courseAndBack(visitor) {
     await page.locator(content).first().waitFor();
     const hasAsked = await asks(page);
     await page.goBack();
-    await visitor.cluster("Unsaved cluster");
+    await visitor.cluster(isStored ? "Cluster 2" : "Shared run");
     await hasChange(visitor, `after ${hash}`);
-    check(hasAsked, `the page would close without a question at ${hash}`);
+    same(hasAsked, !isStored, `a question before the page closes at ${hash}`);
   }
-}
+};
 
 async function leftRun(visitor) {
   const { page } = visitor;
-  await openFile(visitor);
+  await writeBoth(visitor);
+  await bootSample(visitor);
   await change(visitor);
   await byMenu(visitor);
   await notice(page, "put mine 7").waitFor();
@@ -191,22 +217,30 @@ async function leftRun(visitor) {
   await until("no question", async () => !(await asks(page)));
 }
 
-async function backFromRecovery(visitor) {
+const backFromRecovery = (isStored) => async (visitor) => {
   const { page } = visitor;
   await openLink(visitor);
   await change(visitor);
   await page.locator(".undo").click();
   await visitor.says("the previous one is kept");
   for (const name of ["Write", "Test every crash point", "Watch this recovery", "Back to the crash test", "Close"]) await button(page, name).click();
-  await notice(page, "A reload discards them").waitFor();
+  await (isStored ? isSaved(page) : notice(page, "A reload discards them").waitFor());
   await page.locator(".timeline .branch").waitFor();
   same(await notice(page, "You left").count(), 0, "other runs with changes");
-}
+};
 
-async function withoutStorage(context, address) {
-  await patchWorkers(context, () => 'Object.defineProperty(self, "indexedDB", { value: undefined });');
-  const visitor = await Visitor.arrive(context, `${address}#workbench`);
-  await notice(visitor.page, "no storage").waitFor();
+const withoutStorage = (claim, test) => ({
+  claim: `user's work: without storage, ${claim}`,
+  test: ({ address }) =>
+    inWindow(async (context) => {
+      await patchWorkers(context, () => 'Object.defineProperty(self, "indexedDB", { value: undefined });');
+      const visitor = await Visitor.arrive(context, `${address}#workbench`);
+      await notice(visitor.page, "no storage").waitFor();
+      await test(visitor);
+    }),
+});
+
+async function newCluster(visitor) {
   await change(visitor);
   await openLink(visitor);
   await visitor.choose("cluster", "ZooKeeper, 1 server");
@@ -244,7 +278,7 @@ async function longUndo(visitor) {
   await button(page, "Cancel").click();
   await page.getByRole("progressbar").waitFor({ state: "detached" });
   await open(page, link);
-  await visitor.cluster("Unsaved cluster");
+  await visitor.cluster("Shared run");
   await button(page, "Cancel").click();
   await notice(page, "the replay was cancelled").waitFor();
   await isSaved(page);
@@ -319,13 +353,17 @@ export const usersWork = [
   inWorkbench("a line does not reach a cluster that opens from the list", onTheWayBack(byList, (page) => enter(page, "del b"))),
   inWorkbench("a line stays at the prompt until the cluster is shown", onTheWayBack(byHistory, earlyLine)),
   { claim: "user's work: a branch of a cluster from files survives a reload", test: at("#sample/etcd-healthy", bootedBranch) },
-  inWorkbench("a changed link asks before a reload, and can be saved", offersToSave(openLink)),
-  inWorkbench("a changed recovery asks before a reload, and can be saved", offersToSave(watchRecovery)),
-  inWorkbench("a changed file asks before a reload, and can be saved", offersToSave(openFile)),
-  inWorkbench("Back returns to a link's run with its changes", courseAndBack),
-  inWorkbench("a changed run waits until it is discarded", leftRun),
-  inWorkbench("a recovery leads back to the changed run, with its branches", backFromRecovery),
-  { claim: "user's work: without storage, a new cluster does not end the changed one", test: ({ address }) => inWindow((context) => withoutStorage(context, address)) },
+  inWorkbench("a changed link is saved at once", savesCopy(openLink)),
+  inWorkbench("a changed recovery is saved at once", savesCopy(watchRecovery)),
+  inWorkbench("a changed file is saved at once", savesCopy(openFile)),
+  inWorkbench("a copy leads back to the user's own cluster", ownClusterStays),
+  inWorkbench("a changed data directory asks before a reload, and can be saved", offersToSave(bootSample)),
+  inWorkbench("Back returns to a link's run with its changes", courseAndBack(true)),
+  withoutStorage("Back returns to a link's run with its changes", courseAndBack(false)),
+  inWorkbench("a changed data directory waits until it is discarded", leftRun),
+  inWorkbench("a recovery leads back to the changed run, with its branches", backFromRecovery(true)),
+  withoutStorage("a recovery leads back to the changed run, with its branches", backFromRecovery(false)),
+  withoutStorage("a new cluster does not end the changed one", newCluster),
   inWorkbench("a read in the past starts no branch", readInPast),
   inWorkbench("a write in the past offers the way back", writeInPast),
   inWorkbench("a long Undo or link shows progress and can be cancelled", longUndo),

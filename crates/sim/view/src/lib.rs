@@ -33,6 +33,7 @@ mod story;
 mod task;
 mod trail;
 mod turns;
+mod what_if;
 mod writes;
 mod znodes;
 
@@ -82,6 +83,7 @@ pub use story::{GuessView, HighlightView, NarrationView, Staging, TryView};
 pub use task::{Task, TaskOptions};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
+pub use what_if::{Anchor, Comparison, StepChange, StepForm, StepsForm};
 pub use writes::{Color, ITEM, Label, WriteView};
 pub use znodes::{
     QueueView, SessionClient, SessionView, SessionsView, SnapshotView, SnapshotsView,

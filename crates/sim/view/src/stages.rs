@@ -25,6 +25,8 @@ pub struct StageView {
     pub picture: Picture,
     /// Where the stage is told.
     pub scope: Scope,
+    /// Whether it belongs to an election or a partition, which the large cluster picture shows best.
+    pub needs_cluster: bool,
 }
 
 /// Where a stage is told. The opened database has finer stages.
@@ -87,6 +89,7 @@ impl StageView {
             node,
             picture,
             scope: Scope::Everywhere,
+            needs_cluster: false,
         }
     }
 

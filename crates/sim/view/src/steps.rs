@@ -4,11 +4,12 @@ use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Tone;
+use crate::{Comparison, StepsForm};
 
 /// A step, or something that the cluster does unasked after one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunRow {
-    /// The step's position from 0. A consequence has none.
+    /// The step's position from 0. A consequence has none, nor has a step that is left out.
     pub step: Option<usize>,
     /// What happens, in plain words.
     pub text: Phrase,
@@ -20,6 +21,21 @@ pub struct RunRow {
     pub tone: Tone,
     /// The event of the consequence or of the step's first line, if that is known.
     pub event: Option<u64>,
+    /// What the user or a link's author has written about the step.
+    pub note: Option<String>,
+    /// The outcome in the original run, if it differs.
+    pub was: Option<Phrase>,
+    /// Says that the step was edited or added.
+    pub mark: Option<Phrase>,
+    /// Says that the stage of a fault is gone.
+    pub warning: Option<Phrase>,
+    /// Identifies a step that is left out.
+    pub left_out: Option<usize>,
+}
+
+impl RunRow {
+    /// The most characters in a note.
+    pub const NOTE_MAX: usize = 280;
 }
 
 /// The rows around the current step. A frame has only these, however long the run is.
@@ -37,6 +53,20 @@ pub struct StepsView {
     pub has_previous: bool,
     /// Whether there is a stage after it.
     pub has_next: bool,
+    /// The branch that has these steps. Each change starts another.
+    pub branch: u32,
+    /// The title that a link's author has given the run.
+    pub title: String,
+    /// That author's note about the whole run.
+    pub summary: String,
+    /// Whether the run can replay from its start, as a change requires.
+    pub can_change: bool,
+    /// Set if the run is an edit of another run.
+    pub comparison: Option<Comparison>,
+    /// The branch with that original, or else with the newest edit of this run.
+    pub counterpart: Option<u32>,
+    /// The open form.
+    pub form: Option<StepsForm>,
 }
 
 impl StepsView {

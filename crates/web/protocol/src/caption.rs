@@ -21,7 +21,7 @@ pub struct Caption {
     pub crash_test: Option<CrashTestLink>,
     /// The step that the sender saw, and the stage's position among those of every picture.
     pub stage: Option<(usize, usize)>,
-    /// Which lines form one step, as one word that only the worker reads.
+    /// Which lines form one step, and the notes of the steps, as one word that only the worker reads.
     pub groups: String,
 }
 

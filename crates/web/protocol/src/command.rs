@@ -22,8 +22,8 @@ pub enum Command {
     Hello,
     /// Opens Welcome's cluster, in memory.
     Welcome,
-    /// Opens a link, paused and in memory. If it is invalid, [`Command::Enter`] follows. If the user has
-    /// changed this link's run in this tab, the changed run opens.
+    /// Opens a link, paused and in memory. If it is invalid, [`Command::Enter`] follows. If this tab has
+    /// changes to the link's run that could not be saved, the changed run opens.
     Visit {
         /// `location.hash` (`#s1=…`).
         link: String,
@@ -88,6 +88,15 @@ pub enum Command {
     Steps {
         /// Identifies the reply.
         id: RequestId,
+    },
+    /// Edits the list of steps. The reply to a change comes when the run has replayed.
+    EditSteps {
+        /// Identifies the reply.
+        id: RequestId,
+        /// The branch whose steps the user saw.
+        branch: u32,
+        /// The edit.
+        act: StepsAct,
     },
     /// Opens, changes or closes the crash test of the last action. Frames have its grid, or say why there is none.
     CrashTest(crate::CrashTestAct),
@@ -388,6 +397,25 @@ pub enum Move {
     Previous,
     /// Forward by one stage, also into the next step.
     Next,
+}
+
+/// An operation on the list of steps. Steps count from 0.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StepsAct {
+    /// Pauses, and opens the form of a step.
+    OpenStep(usize),
+    /// Pauses, and opens the form for a new step after this step.
+    OpenInsert(usize),
+    /// Pauses, and opens the form of the cluster's settings.
+    OpenSettings,
+    /// Closes the form.
+    Close,
+    /// Sets the note of a step.
+    Note(usize, String),
+    /// Replays the run with a change, as another branch.
+    Change(sim_view::StepChange),
+    /// Shows the current step in the run's [counterpart](sim_view::StepsView::counterpart).
+    Switch,
 }
 
 /// A change to the attempt at an exercise.

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, RequestId};
+use crate::{Command, RequestId, StepsAct};
 
 /// Identifies one opening of a run. A run that is left and opened again gets a new ID.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,7 +73,7 @@ impl Command {
         )
     }
 
-    /// Whether the command adds or removes an action at the displayed time.
+    /// Whether the command adds, changes or removes an action.
     pub fn acts(&self) -> bool {
         matches!(
             self,
@@ -82,6 +82,7 @@ impl Command {
                 | Command::Perform { .. }
                 | Command::Task { .. }
                 | Command::Undo
+                | Command::EditSteps { act: StepsAct::Change(_), .. }
         )
     }
 
@@ -121,6 +122,7 @@ impl Command {
             | Command::Branch { id, .. }
             | Command::Marks { id }
             | Command::Steps { id }
+            | Command::EditSteps { id, .. }
             | Command::Requests { id, .. }
             | Command::Link { id }
             | Command::Share { id, .. }

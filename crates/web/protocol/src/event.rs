@@ -32,6 +32,10 @@ pub enum Event {
         /// The same for the programs of the terminal.
         programs: Vec<Usage>,
     },
+    /// The simulated release from now on, because the open branch has other settings.
+    Version(Option<String>),
+    /// The user's first change has saved the open run as a copy. This stored session was the user's cluster before.
+    Copied(Option<u32>),
     /// A session has opened. Its frames follow.
     Opened(Opening),
     /// The answer to [`crate::Command::Leave`]. No run is open until the next [`Event::Opened`].

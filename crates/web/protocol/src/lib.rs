@@ -36,7 +36,7 @@ mod wire;
 pub use caption::Caption;
 pub use command::{
     BranchAct, Command, ExerciseAct, Move, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
-    SessionAct,
+    SessionAct, StepsAct,
 };
 pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use envelope::{Envelope, RunId, Target};

@@ -4,17 +4,19 @@
 //! the lines and responses up to that point, and a new branch starts with them. A response is stored as soon as it is
 //! known, but the UI sees it only when its reply is sent.
 //!
-//! The journal also has each branch's [groups](Group), which say which lines came from one button.
+//! The journal also has each branch's [groups](Group), which say which lines came from one button, and its
+//! [`Commentary`].
 //!
 //! The stored form is a format byte followed by each branch's postcard-encoded lines, with the current branch first.
-//! If any branch has groups, those of each branch follow in the same order.
+//! If any branch has groups, those of each branch follow in the same order. If any has a commentary, the groups
+//! and then the commentaries follow.
 
 use std::ops::Range;
 
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim::world::World;
-use sim_tools::steps::{Group, Groups};
+use sim_tools::steps::{Commentary, Group, Groups};
 
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
 
@@ -40,6 +42,8 @@ pub struct Journal {
     /// Each branch's lines, in time order.
     branches: Map<u32, Vec<ConsoleLine>>,
     groups: Map<u32, Groups>,
+    commentaries: Map<u32, Commentary>,
+    no_commentary: Commentary,
     /// Lines whose answer is known and must not be shown yet.
     held: Set<RequestId>,
     /// Counts the changes.
@@ -96,6 +100,8 @@ impl Journal {
     pub fn branched(&mut self, from: u32, (branch, world): (u32, &World), at_ns: u64) {
         *self.groups_mut(branch) = self.groups(from).clone();
         self.groups_mut(branch).keep_lines_of(world);
+        *self.commentary_mut(branch) = self.commentary(from).clone();
+        self.commentary_mut(branch).keep_lines_of(world);
         let mut lines = self.branches.get(&from).cloned().unwrap_or_default();
         lines.retain(|line| line.at_ns <= at_ns);
         for line in lines.iter_mut().filter(|line| !is_answered(line, at_ns)) {
@@ -138,6 +144,24 @@ impl Journal {
         self.groups.get_or_default(branch)
     }
 
+    /// Returns a branch's commentary.
+    pub fn commentary(&self, branch: u32) -> &Commentary {
+        self.commentaries.get(&branch).unwrap_or(&self.no_commentary)
+    }
+
+    /// Returns a branch's commentary, to change it.
+    pub fn commentary_mut(&mut self, branch: u32) -> &mut Commentary {
+        self.changes += 1;
+        self.commentaries.get_or_default(branch)
+    }
+
+    /// Forgets a branch.
+    pub fn remove(&mut self, branch: u32) {
+        self.branches.remove(&branch);
+        self.groups.remove(&branch);
+        self.commentaries.remove(&branch);
+    }
+
     /// Makes the next news complete.
     pub fn forget_what_was_told(&mut self) {
         self.told = None;
@@ -150,7 +174,7 @@ impl Journal {
 
     /// Encodes these branches for the store, keeping the newest lines and truncating long outputs.
     pub fn encode(&self, branches: &[u32]) -> Vec<u8> {
-        let groups: Vec<&[Group]> = branches.iter().map(|id| self.groups(*id).as_slice()).collect();
+        let trailer = self.encode_trailer(branches);
         let mut bytes = 0;
         let mut newest = |branch: &u32| {
             let lines = self.branches.get(branch).map_or(&[][..], Vec::as_slice);
@@ -166,16 +190,31 @@ impl Journal {
             kept
         };
         let branches: Vec<Vec<ConsoleLine>> = branches.iter().map(&mut newest).collect();
-        let has_groups = groups.iter().any(|groups| !groups.is_empty());
-        if branches.iter().all(Vec::is_empty) && !has_groups {
+        if branches.iter().all(Vec::is_empty) && trailer.is_empty() {
             return Vec::new();
         }
-        let bytes = postcard::to_extend(&branches, vec![FORMAT]).expect("plain data encodes");
-        if has_groups {
-            postcard::to_extend(&groups, bytes).expect("plain data encodes")
+        [postcard::to_extend(&branches, vec![FORMAT]).expect("plain data encodes"), trailer]
+            .concat()
+    }
+
+    fn encode_trailer(&self, branches: &[u32]) -> Vec<u8> {
+        let groups: Vec<&[Group]> = branches.iter().map(|id| self.groups(*id).as_slice()).collect();
+        // A restored branch has its position as its ID.
+        let renumbered = |id: &u32| {
+            let mut commentary = self.commentary(*id).clone();
+            let original =
+                (0..).zip(branches).find(|(_, id)| Some(**id) == commentary.original_branch);
+            commentary.original_branch = original.map(|(position, _)| position);
+            commentary
+        };
+        let encoded = if branches.iter().any(|id| *self.commentary(*id) != self.no_commentary) {
+            postcard::to_allocvec(&(groups, branches.iter().map(renumbered).collect::<Vec<_>>()))
+        } else if groups.iter().any(|groups| !groups.is_empty()) {
+            postcard::to_allocvec(&groups)
         } else {
-            bytes
-        }
+            Ok(Vec::new())
+        };
+        encoded.expect("plain data encodes")
     }
 
     /// Decodes a stored transcript, or returns `None` for another format. Lines without a response will never get one.
@@ -183,11 +222,14 @@ impl Journal {
         let Some((format, bytes)) = bytes.split_first() else { return Some(Journal::default()) };
         let read = postcard::take_from_bytes::<Vec<Vec<ConsoleLine>>>(bytes);
         let (mut branches, trailer) = read.ok().filter(|_| *format == FORMAT)?;
-        let groups: Vec<Vec<Group>> = if trailer.is_empty() {
-            branches.iter().map(|lines| groups_of_continued(lines)).collect()
+        let (groups, trailer): (Vec<Vec<Group>>, _) = if trailer.is_empty() {
+            (branches.iter().map(|lines| groups_of_continued(lines)).collect(), trailer)
         } else {
-            postcard::from_bytes(trailer).ok()?
+            postcard::take_from_bytes(trailer).ok()?
         };
+        let commentaries: Vec<Commentary> =
+            if trailer.is_empty() { Vec::new() } else { postcard::from_bytes(trailer).ok()? };
+        let commentaries = (0..).zip(commentaries).collect();
         let groups = (0..).zip(groups.into_iter().map(Groups::from)).collect();
         // Count down, since the IDs of new lines count up.
         for (line, count) in branches.iter_mut().flatten().zip(1..) {
@@ -195,7 +237,12 @@ impl Journal {
             let lost = || failed(say!("The page was closed before this was answered."));
             line.answer.get_or_insert_with(lost);
         }
-        Some(Journal { branches: (0..).zip(branches).collect(), groups, ..Journal::default() })
+        Some(Journal {
+            branches: (0..).zip(branches).collect(),
+            groups,
+            commentaries,
+            ..Journal::default()
+        })
     }
 }
 

@@ -20,7 +20,7 @@ use super::journal::OWN_LINES;
 use super::run::{Reply, Run, captioned, programs, story_step, usages};
 use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
-    RequestId, RunId, StorageStatus,
+    RequestId, RunId, StepsAct, StorageStatus,
 };
 use web_store::{Note, Slice};
 
@@ -64,6 +64,8 @@ pub struct Session {
     said_stalled: bool,
     /// The branch that is being persisted.
     branch: u32,
+    /// The simulated release that the page knows.
+    version: Option<String>,
     /// The transcript's change counter when it was last persisted.
     lines_kept: u64,
     timeline_at_ns: u64,
@@ -74,6 +76,7 @@ pub struct Session {
     /// The commands that wait for the end of a seek.
     deferred: VecDeque<Command>,
     at_risk: unsaved::AtRisk,
+    saving: unsaved::Saving,
     /// The link that stands for the run in the browser's history.
     pub link: Option<String>,
     outputs: Vec<Output>,
@@ -93,6 +96,7 @@ impl Session {
     fn new(run: Run, keeping: Persistence) -> Self {
         Self {
             branch: run.branch(),
+            version: run.world().spec().engine.version(),
             lines_kept: run.journal.changes(),
             timeline_at_ns: 0,
             run: Box::new(run),
@@ -107,6 +111,7 @@ impl Session {
             cadence: Cadence::default(),
             deferred: VecDeque::new(),
             at_risk: unsaved::AtRisk::Nothing,
+            saving: unsaved::Saving::AtFirstChange,
             link: None,
             outputs: Vec::new(),
         }
@@ -254,6 +259,7 @@ impl Session {
             Command::Go(to) => self.run.go(to),
             Command::ListSteps(first) => self.run.list_steps(first),
             Command::Steps { id } => self.run.ask_for_steps(id),
+            Command::EditSteps { id, branch, act } => self.edit_steps(id, branch, act),
             Command::CrashTest(act) => self.run.change_crash_test(act),
             Command::Recovery { id, screen } => {
                 self.reply((id, self.run.link_to_recovery(screen).map(Answer::Link)));
@@ -332,6 +338,12 @@ impl Session {
         let interrupts = self.run.task_interrupts(task, options.server);
         let (result, _) = self.act(interrupts, |run| run.start(task, options));
         self.reply((id, result));
+    }
+
+    fn edit_steps(&mut self, id: RequestId, branch: u32, act: StepsAct) {
+        let reply = self.run.edit_steps(id, branch, act);
+        self.follow_branch();
+        self.answer(Vec::from_iter(reply));
     }
 
     fn perform(&mut self, id: RequestId, line: &str, seen: Option<(u32, usize)>) {
@@ -459,6 +471,11 @@ impl Session {
             self.attempt += 1;
         }
         self.keep_branches();
+        let version = self.run.world().spec().engine.version();
+        if self.version != version {
+            self.version.clone_from(&version);
+            self.say(Event::Version(version));
+        }
         true
     }
 

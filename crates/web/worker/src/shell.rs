@@ -1,7 +1,7 @@
 //! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
 //! A tab has at most one session open. `opening` opens sessions, `home` keeps the user's own while the user is
-//! elsewhere, `unsaved` keeps the other runs that the user has changed, and `stored` manages the list. While a session is
+//! elsewhere, `unsaved` saves the other runs that the user has changed, and `stored` manages the list. While a session is
 //! opening or closing, commands are queued in order. A command for a run that has closed meanwhile is dropped.
 //! [`Session`] makes all decisions, and this module only performs its outputs.
 
@@ -152,6 +152,11 @@ impl Shell {
 
     fn take_commands(self: &Rc<Self>) {
         while !self.is_changing.get() {
+            if self.needs_copy() {
+                let shell = Rc::clone(self);
+                self.hold_commands(Box::pin(async move { shell.save_copy().await }));
+                break;
+            }
             let Some(envelope) = self.commands.borrow_mut().pop_front() else { break };
             if let Some(command) = self.admit(envelope) {
                 self.obey(command);
@@ -203,14 +208,20 @@ impl Shell {
             None => Some(command),
         };
         if let Some(command) = left {
-            self.is_changing.set(true);
             let shell = Rc::clone(self);
-            spawn_local(async move {
-                shell.change(command).await;
-                shell.is_changing.set(false);
-                shell.take_commands();
-            });
+            self.hold_commands(Box::pin(async move { shell.change(command).await }));
         }
+    }
+
+    /// Queues the commands until some work has ended.
+    fn hold_commands(self: &Rc<Self>, work: Pin<Box<dyn Future<Output = ()>>>) {
+        self.is_changing.set(true);
+        let shell = Rc::clone(self);
+        spawn_local(async move {
+            work.await;
+            shell.is_changing.set(false);
+            shell.take_commands();
+        });
     }
 
     /// Handles commands that open another session or operate on a session that is not open.
@@ -259,6 +270,10 @@ impl Shell {
         self.set_timer(self.session.borrow().as_ref().map_or(TURN_MS, Session::turn_ms));
         if !self.is_changing.get() {
             self.turn();
+        }
+        // A change that needs a replay ends in a turn.
+        if self.needs_copy() {
+            self.take_commands();
         }
         // The turn may have given a resting session work.
         self.set_timer(TURN_MS);

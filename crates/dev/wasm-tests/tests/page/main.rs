@@ -9,6 +9,8 @@ mod screen;
 mod server_actions;
 mod stages;
 mod steps;
+mod views;
+mod what_if;
 mod worker;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);

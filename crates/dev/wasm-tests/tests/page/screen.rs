@@ -7,7 +7,7 @@ use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
 use gloo::utils::{body, document, head, window};
-use js_sys::{Array, Promise, encode_uri_component};
+use js_sys::{Array, Function, Promise, encode_uri_component};
 use wasm_bindgen::JsCast as _;
 use wasm_bindgen_futures::JsFuture;
 use web_page::testing::fixtures::Fixture;
@@ -63,6 +63,24 @@ impl Screen {
     pub(crate) fn field(&self, label: &str) -> HtmlInputElement {
         let field = self.all(&format!("input[aria-label='{label}']")).next();
         field.unwrap_or_else(|| panic!("no field {label:?} in {}", self.html())).unchecked_into()
+    }
+
+    /// Types into a field, or chooses an option by its value.
+    pub(crate) async fn enter(&mut self, label: &str, value: &str) {
+        let field = self.all(&format!("[aria-label='{label}']")).next().expect(label);
+        let script = "this.value = value;
+            for (const name of ['input', 'change']) this.dispatchEvent(new InputEvent(name, { bubbles: true }));";
+        Function::new_with_args("value", script)
+            .call1(&field, &value.into())
+            .expect("the script runs");
+        self.settle().await;
+    }
+
+    /// Gives the run the words of a link's author.
+    pub(crate) async fn caption(&mut self, caption: &web_protocol::Caption) {
+        self.worker.session.run_mut().restore_caption(caption);
+        self.worker.turn();
+        self.settle().await;
     }
 
     /// Returns the text of each element that matches a CSS selector.

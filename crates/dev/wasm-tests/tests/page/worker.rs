@@ -18,7 +18,7 @@ const CONNECT: &str = "
     return (data) => worker.onmessage({ data });";
 
 pub(crate) struct Worker {
-    session: Session,
+    pub(crate) session: Session,
     run: RunId,
     real_ns: u64,
     /// The page's commands since the last turn.

@@ -40,7 +40,7 @@ pub struct Engine {
     /// The real server's name for the setting `tick`, which also takes a number of milliseconds.
     pub(crate) tick_key: Option<&'static str>,
     /// All keys of the `cluster` line, in print order.
-    pub(crate) keys: &'static [&'static str],
+    pub keys: &'static [&'static str],
     /// Returns the engine's default settings.
     pub(crate) usual: fn() -> Settings,
     /// The client commands by family, in the order in which `help` lists them.

@@ -119,8 +119,12 @@ impl Preview {
 
     /// Chooses the stages for a picture.
     pub fn set_scope(&mut self, scope: Scope) {
-        self.stages = self.all.iter().filter(|stage| stage.is_in(scope)).cloned().collect();
+        self.stages = self.stages_in(scope).cloned().collect();
         show_whole_events(&mut self.stages);
+    }
+
+    pub(crate) fn stages_in(&self, scope: Scope) -> impl Iterator<Item = &Stage> {
+        self.all.iter().filter(move |stage| stage.is_in(scope))
     }
 
     /// Returns a stage of any scope.

@@ -100,7 +100,9 @@ impl Steps {
     /// Returns how far to look ahead. The user's own actions get their outcomes as they play.
     fn horizon_ns(&self, timeline: &Timeline, end_ns: u64) -> Option<u64> {
         let (world, last_ns) = (timeline.newest(), timed(self.lines.last()?).0);
-        let is_replay = world.is_scripted() && timeline.branch().resumed() == 0;
+        // Only the first branch comes back from a reload as the user's running cluster.
+        let is_reloaded = timeline.branch().id == 0 && timeline.branch().resumed() > 0;
+        let is_replay = self.looks_past_end || world.is_scripted() && !is_reloaded;
         let until_ns = if end_ns > last_ns { end_ns } else { last_ns + AFTERMATH_NS };
         let is_ahead = world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns);
         let has_lines = || world.scheduled_actions().any(|(at_ns, _)| at_ns > world.now_ns() + 1);

@@ -81,9 +81,7 @@ impl Groups {
 
     /// Forgets the lines that a world has neither run nor scheduled.
     pub fn keep_lines_of(&mut self, world: &World) {
-        let run = world.recorded_lines().iter().map(|line| timed(line));
-        let times: Set<u64> =
-            run.chain(world.scheduled_actions()).map(|(at_ns, _)| at_ns).collect();
+        let times = line_times(world);
         for group in &mut self.groups {
             group.times.retain(|at_ns| times.contains(at_ns));
         }
@@ -96,4 +94,10 @@ impl Groups {
         let earlier = self.groups.partition_point(|group| group.times.first() < Some(&at_ns));
         self.groups[..earlier].last().is_some_and(|group| group.times.contains(&at_ns))
     }
+}
+
+/// Returns the times of the lines that a world has run or scheduled.
+pub(super) fn line_times(world: &World) -> Set<u64> {
+    let run = world.recorded_lines().iter().map(|line| timed(line));
+    run.chain(world.scheduled_actions()).map(|(at_ns, _)| at_ns).collect()
 }

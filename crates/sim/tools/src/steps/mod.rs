@@ -6,13 +6,17 @@
 //!
 //! Stages are found for one step at a time. Outcomes are noted by the world as it runs, and those of lines that have not
 //! run yet come from a copy that runs ahead.
+//!
+//! A [`Commentary`] adds notes to the steps. A [`WhatIf`] changes one step, and replays the run.
 
+mod commentary;
 mod forecast;
 mod group;
 mod narration;
 mod outcome;
 mod rows;
 mod title;
+mod what_if;
 
 use std::cell::OnceCell;
 use std::ops::Range;
@@ -21,9 +25,13 @@ use std::sync::Arc;
 use sim::scenario::{Action, Line, Statement};
 use sim::world::World;
 
+pub use self::commentary::Commentary;
+use self::commentary::StepKey;
 use self::forecast::Forecast;
 pub use self::group::{Group, Groups};
 use self::title::Title;
+pub use self::title::is_routine;
+pub use self::what_if::{WhatIf, is_fault, settings};
 use crate::tasks;
 use crate::timeline::Timeline;
 
@@ -50,6 +58,10 @@ pub struct Steps {
     /// What the steps were listed from: the branch, and the numbers of actions, planned lines and changes of the groups.
     source: Option<(u32, usize, usize, u64)>,
     forecast: Option<Forecast>,
+    /// Whether the forecast goes past the last line, although a user or an edit has entered that line.
+    looks_past_end: bool,
+    /// The number of outcomes that differ from the original run.
+    changed_outcomes: OnceCell<usize>,
 }
 
 impl Steps {
@@ -64,6 +76,7 @@ impl Steps {
         let first_line = world.recorded_count() - world.recorded_lines().len() as u64;
         self.lines = all_lines(world, planned);
         (self.first_line, self.source) = (first_line, Some(source));
+        self.changed_outcomes.take();
         let steps = split(&self.lines, first_line, groups.as_slice());
         self.list = steps.into_iter().map(|step| (step, OnceCell::new())).collect();
     }
@@ -89,6 +102,17 @@ impl Steps {
     /// Returns the position of the step that has a line at this time, and the last one of several.
     pub fn with_line_at(&self, at_ns: u64) -> Option<usize> {
         self.list.partition_point(|(step, _)| self.line(step.lines.start).0 <= at_ns).checked_sub(1)
+    }
+
+    fn key(&self, index: usize) -> Option<StepKey> {
+        let position = self.get(index)?.lines.start;
+        let at_ns = self.line(position).0;
+        let earlier = self.lines.partition_point(|line| timed(line).0 < at_ns) as u64;
+        Some(StepKey { at_ns, rank: position - self.first_line - earlier })
+    }
+
+    fn lines_of<'a>(&'a self, step: &Step) -> impl Iterator<Item = (u64, &'a Action)> + use<'a> {
+        step.lines.clone().map(|position| self.line(position))
     }
 
     fn line(&self, position: u64) -> (u64, &Action) {

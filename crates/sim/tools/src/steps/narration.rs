@@ -7,7 +7,7 @@ use sim::view::StageView;
 use sim::world::World;
 
 use super::title::shortened;
-use super::{Step, Steps};
+use super::{Group, Step, Steps};
 use crate::stages::Preview;
 use crate::tasks;
 use crate::timeline::Timeline;
@@ -28,23 +28,37 @@ impl Steps {
         plan: Option<&[tasks::Step]>,
     ) -> Option<Preview> {
         let step = self.get(index).filter(|_| self.can_show(timeline, index))?;
-        let (start, first) = (start_of(step, timeline), self.line(step.lines.start).1);
-        let count = step.lines.end - step.lines.start;
-        let mut lines = step.lines.clone().map(|position| self.line(position));
-        let (own, until_ns, sentence) = if matches!(first, Action::External(_)) {
-            let own = Vec::from_iter(lines.next());
-            let until_ns = lines.next().map(|(at_ns, _)| at_ns).or(step.until_ns);
-            (own, until_ns, say!("External clients act. Their commands in this step: {count}."))
-        } else {
-            (lines.collect(), step.until_ns, say!("The simulator runs: {}", shortened(first)))
-        };
-        let planned = plan.map_or_else(|| plan_again(step, &start), <[_]>::to_vec);
-        let watched = step.group.as_ref().map_or_else(|| addressee(first), |group| group.watched);
-        let watched = watched.filter(|node| is_machine(&start, *node));
-        let command = StageView::of_cluster(None, text!("stage" => "Command"), sentence);
-        let lines = with_reasons(&own, planned);
-        Some(Preview::until(&start, lines, watched, until_ns, Some(command)))
+        let lines: Vec<_> = self.lines_of(step).collect();
+        Some(preview(&start_of(step, timeline), &lines, step.group.as_ref(), step.until_ns, plan))
     }
+
+    /// Finds the stages that a step would have if no step followed it.
+    pub(super) fn uninterrupted(&self, timeline: &Timeline, step: &Step) -> Preview {
+        let lines: Vec<_> = self.lines_of(step).collect();
+        preview(&start_of(step, timeline), &lines, step.group.as_ref(), None, Some(&[]))
+    }
+}
+
+/// Finds the stages of a step's lines, from the world just before the step.
+pub(super) fn preview(
+    start: &World,
+    lines: &[(u64, &Action)],
+    group: Option<&Group>,
+    until_ns: Option<u64>,
+    plan: Option<&[tasks::Step]>,
+) -> Preview {
+    let (first, count) = (lines[0].1, lines.len());
+    let (own, until_ns, sentence) = if matches!(first, Action::External(_)) {
+        let until_ns = lines.get(1).map(|(at_ns, _)| *at_ns).or(until_ns);
+        (&lines[..1], until_ns, say!("External clients act. Their commands in this step: {count}."))
+    } else {
+        (lines, until_ns, say!("The simulator runs: {}", shortened(first)))
+    };
+    let planned = plan.map_or_else(|| plan_again(group, start), <[_]>::to_vec);
+    let watched = group.map_or_else(|| addressee(first), |group| group.watched);
+    let watched = watched.filter(|node| is_machine(start, *node));
+    let command = StageView::of_cluster(None, text!("stage" => "Command"), sentence);
+    Preview::until(start, with_reasons(own, planned), watched, until_ns, Some(command))
 }
 
 /// Returns the world just before a step, without scheduled actions.
@@ -79,8 +93,8 @@ fn addressee(action: &Action) -> Option<Node> {
     Some(*node)
 }
 
-fn plan_again(step: &Step, start: &World) -> Vec<tasks::Step> {
-    let task = step.group.as_ref().and_then(|group| group.task.as_ref());
+fn plan_again(group: Option<&Group>, start: &World) -> Vec<tasks::Step> {
+    let task = group.and_then(|group| group.task.as_ref());
     let task = task.filter(|(task, server)| {
         task.node().iter().chain(server).all(|node| is_machine(start, *node))
     });

@@ -89,11 +89,24 @@ fn of_key(
     }
 }
 
-fn of_load(client: u32, LoadTally { acknowledged, ended }: LoadTally, world: &World) -> Said {
+/// Whether a result is still open, so that it depends on how long the run goes on.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the others have ended")]
+pub(super) fn is_open(result: &LineResult, world: &World) -> bool {
+    match result {
+        LineResult::Waiting => true,
+        LineResult::Load(client) => is_running(*client, world),
+        LineResult::Expectation(at) => world.judgements().get(*at).is_none_or(|it| it.ok.is_none()),
+        _ => false,
+    }
+}
+
+fn is_running(load: u32, world: &World) -> bool {
     let clients = world.clients();
-    let is_running = clients.workloads.first_of(client).is_some()
-        || clients.under_way(ClientId::Simulated(client)) > 0;
-    if is_running {
+    clients.workloads.first_of(load).is_some() || clients.under_way(ClientId::Simulated(load)) > 0
+}
+
+fn of_load(client: u32, LoadTally { acknowledged, ended }: LoadTally, world: &World) -> Said {
+    if is_running(client, world) {
         (say!("outcome" => "running, {acknowledged} OK"), Tone::Plain)
     } else if acknowledged == ended {
         (say!("outcome" => "{acknowledged} OK"), Tone::Agreed)

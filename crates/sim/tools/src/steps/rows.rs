@@ -8,7 +8,7 @@ use sim::base::Tone;
 use sim::scenario::{Action, ClientAction, Fault, Target};
 use sim::view::RunRow;
 
-use super::outcome::{Said, describe};
+use super::outcome::{Said, describe, is_open};
 use super::title::Title;
 use super::{Step, Steps, timed};
 use crate::timeline::{Mark, MarkKind, Timeline};
@@ -27,10 +27,8 @@ impl Steps {
             marks.retain(|mark| mark.kind != MarkKind::Snapshot);
             rows.extend(consequences(&marks, is_ensemble));
         }
-        for (index, (step, title)) in listed.clone().zip(&self.list[listed]) {
-            let lines = || step.lines.clone().map(|position| self.line(position).1);
-            let title = title.get_or_init(|| Title::of(&lines().collect::<Vec<_>>()));
-            rows.push(RunRow { step: Some(index), ..self.row(timeline, step, title) });
+        for (index, (step, _)) in listed.clone().zip(&self.list[listed]) {
+            rows.push(self.row(timeline, index));
             let mut marks = self.marks(timeline, step.begins_ns, step.until_ns);
             marks.retain(|mark| !self.is_asked_for(timeline, step, mark));
             rows.extend(consequences(&marks, is_ensemble));
@@ -38,7 +36,23 @@ impl Steps {
         rows
     }
 
-    fn row(&self, timeline: &Timeline, step: &Step, title: &Title) -> RunRow {
+    fn titled(&self, index: usize) -> (&Step, &Title) {
+        let (step, title) = &self.list[index];
+        let actions = || self.lines_of(step).map(|(_, action)| action).collect::<Vec<_>>();
+        (step, title.get_or_init(|| Title::of(&actions())))
+    }
+
+    /// Returns a step's outcome, unless it is still open.
+    pub(super) fn final_outcome(&self, timeline: &Timeline, index: usize) -> Option<Phrase> {
+        let (step, title) = self.titled(index);
+        let line = self.outcome(timeline, step.lines.start + title.purpose as u64)?;
+        self.row(timeline, index)
+            .outcome
+            .filter(|_| !is_open(&line.result, self.furthest(timeline)))
+    }
+
+    fn row(&self, timeline: &Timeline, index: usize) -> RunRow {
+        let (step, title) = self.titled(index);
         let purpose = step.lines.start + title.purpose as u64;
         let (action, own) = (self.line(purpose).1, self.outcome(timeline, purpose));
         let said =
@@ -54,18 +68,21 @@ impl Steps {
         };
         let (outcome, tone) = said.unzip();
         RunRow {
-            step: None,
+            step: Some(index),
             text: with_server(title, action, own),
             subject: title.subject.clone(),
             outcome,
             tone: tone.unwrap_or_default(),
             event: self.outcome(timeline, step.lines.start).map(|first| first.event),
+            ..RunRow::default()
         }
     }
 
     fn outcome<'a>(&'a self, timeline: &'a Timeline, line: u64) -> Option<&'a LineOutcome> {
         let recalled = || timeline.recalled_outcomes()?.lines().get(usize::try_from(line).ok()?);
-        self.furthest(timeline).outcome(line).or_else(|| recalled().map(|outcome| &**outcome))
+        // The recalled run may be another branch, with other lines to come.
+        let world = Some(self.furthest(timeline)).filter(|world| line < world.recorded_count())?;
+        world.outcome(line).or_else(|| recalled().map(|outcome| &**outcome))
     }
 
     fn said(&self, timeline: &Timeline, line: u64, has_one_key: bool) -> Option<Said> {
@@ -157,7 +174,7 @@ fn consequences(marks: &[&Mark], is_ensemble: bool) -> Vec<RunRow> {
                 text = say!("step" => "{text} (and {} more)", own.len() - most);
             }
             let event = Some(mark.event);
-            rows.push(RunRow { step: None, text, subject: None, outcome: None, tone, event });
+            rows.push(RunRow { text, tone, event, ..RunRow::default() });
         }
     }
     ordered::sort_by_key(&mut rows, |row| row.event);

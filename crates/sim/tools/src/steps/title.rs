@@ -67,7 +67,7 @@ pub(super) fn shortened(action: &Action) -> String {
 }
 
 /// Whether a line of a task only stops or starts a server, or ends a session.
-fn is_routine(action: &Action) -> bool {
+pub fn is_routine(action: &Action) -> bool {
     use Fault::{Kill, Restart, Stop};
     matches!(action, Action::Fault(Kill(_) | Stop(_) | Restart(_)))
         || matches!(action, Action::Fault(Fault::Crash(crash)) if is_plain(*crash))
@@ -153,6 +153,11 @@ fn of_fault(fault: &Fault) -> Option<Phrase> {
         Fault::Kill(_) => say!("step" => "Kill {who}"),
         Fault::Stop(_) => say!("step" => "Stop {who}"),
         Fault::Isolate(_) => say!("step" => "Isolate {who}"),
+        Fault::Partition(split) => {
+            let sides =
+                split.groups.iter().map(|side| Phrase::list(side.iter().map(Node::to_string)));
+            say!("step" => "Split the network: {}", Phrase::join(sides, phrase::Text::of(" | ")))
+        }
         Fault::Heal(_) => say!("step" => "Heal the network"),
         Fault::Reload(_) => say!("step" => "Reload: all servers lose power"),
         Fault::Campaign(_) => say!("step" => "Start an election on {who}"),

@@ -19,15 +19,7 @@ pub struct Beside {
 impl Beside {
     /// Copies the branch with this ID, if it exists.
     pub fn branch(of: &Timeline, id: u32) -> Option<Beside> {
-        let branches = vec![of.find_branch(id)?.clone()];
-        let timeline = Timeline {
-            branches,
-            on: 0,
-            next_id: id + 1,
-            earlier: None,
-            recalled: None,
-            recalled_outcomes: None,
-        };
+        let timeline = Timeline::of_branch(of.find_branch(id)?);
         Some(Beside { timeline, viewer: Viewer::new(), made_from: None })
     }
 

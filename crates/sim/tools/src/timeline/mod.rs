@@ -77,6 +77,18 @@ impl Timeline {
         timeline
     }
 
+    /// Creates a timeline with a copy of one branch.
+    pub(crate) fn of_branch(branch: &Branch) -> Timeline {
+        Timeline {
+            branches: vec![branch.clone()],
+            on: 0,
+            next_id: branch.id + 1,
+            earlier: None,
+            recalled: None,
+            recalled_outcomes: None,
+        }
+    }
+
     // ---- accessors ----
 
     /// Returns the branch's latest world, which is the world that gets saved.
@@ -259,6 +271,13 @@ impl Timeline {
         history.cut(&world);
         self.add(format!("branch {}", self.next_id), began, world, history);
         self.on = self.branches.len() - 1;
+    }
+
+    /// Adds the current branch of another timeline, and switches to it.
+    pub fn adopt(&mut self, mut other: Timeline) {
+        let Branch { newest, history, .. } = other.branches.swap_remove(other.on);
+        self.add(format!("branch {}", self.next_id), Some(0), newest, history);
+        (self.on, self.earlier) = (self.branches.len() - 1, None);
     }
 
     fn add(&mut self, name: String, began: Option<u64>, newest: World, history: History) {

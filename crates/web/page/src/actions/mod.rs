@@ -185,7 +185,7 @@ impl Actions {
     /// Returns a click handler that selects a server, and plays a command on it.
     pub(crate) fn playing_on(&self, verb: &'static str, node: Node) -> Callback<MouseEvent> {
         self.clicking(move |actions| {
-            actions.dispatch(PageEvent::Select(node));
+            actions.dispatch(PageEvent::Follow(node));
             actions.perform(format!("{verb} {node}"));
             actions.send(Command::Play { speed: None });
         })

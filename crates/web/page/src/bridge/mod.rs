@@ -306,6 +306,8 @@ impl Inner {
             Event::Home(session) => tab::remember(session),
             Event::Panicked { .. } => self.stop(WorkerMessage::Event(event)),
             Event::Engine { .. }
+            | Event::Version(_)
+            | Event::Copied(_)
             | Event::Opened(_)
             | Event::Timeline { .. }
             | Event::Console(_)

@@ -12,6 +12,7 @@ use web_protocol::Opening;
 
 use super::address::{Address, Place};
 use super::directory::Directory;
+use super::following::View;
 use super::page::Page;
 use super::story::Story;
 
@@ -242,7 +243,8 @@ impl Page {
         if self.navigation.layout == Layout::Story {
             return format!("story {}", self.story.step);
         }
-        self.workbench_screen(self.drawer)
+        let view = self.linked_view().map(|view| format!(" {}", view.id()));
+        self.workbench_screen(self.drawer) + &view.unwrap_or_default()
     }
 
     /// Describes the selected server, its panel and a drawer.
@@ -266,6 +268,7 @@ impl Page {
         let mut word = || words.next().unwrap_or_default();
         let (server, tab, drawer) = (word(), word(), word());
         self.navigation.may_be_story = false;
+        self.chosen.view = View::ALL.into_iter().find(|view| screen.ends_with(view.id()));
         self.selected = server.strip_prefix('n').and_then(|number| number.parse().ok()).map(Node);
         if let Some(tab) = self.engine.inside.iter().find(|one| one.id() == tab) {
             self.inspected.show(*tab);

@@ -11,6 +11,7 @@ pub(crate) mod directory;
 pub(crate) mod draft;
 pub(crate) mod engine;
 pub(crate) mod fields;
+pub(crate) mod following;
 pub(crate) mod inspected;
 pub(crate) mod invariants;
 pub(crate) mod layout;

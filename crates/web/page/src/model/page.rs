@@ -24,6 +24,7 @@ use super::course::Finished;
 use super::directory::Reading;
 use super::draft::Draft;
 use super::engine::{ENGINES, Engine};
+use super::following::Chosen;
 use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, Navigation, Origin};
 use super::scenarios::Scenario;
@@ -32,7 +33,7 @@ use super::sessions::Sessions;
 use super::sources::Source;
 use super::story::Story;
 use super::timeline::Timeline;
-use super::unsaved::Reminder;
+use super::unsaved::{Reminder, SavedCopy};
 use super::view_model::{Depth, ViewModel};
 
 /// The status of the simulation worker.
@@ -81,6 +82,9 @@ pub(crate) struct Page {
     pub(super) missing: Option<Phrase>,
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
+    pub(super) chosen: Chosen,
+    /// Set once a change has saved the open run as a copy.
+    pub(crate) copy: Option<SavedCopy>,
     /// The server to select when the saved cluster has opened.
     pub(crate) selected_before_reload: Option<Node>,
     /// The server to select when the crash test closes.
@@ -148,6 +152,8 @@ impl Default for Page {
             refusal: None,
             missing: None,
             selected: None,
+            chosen: Chosen::default(),
+            copy: None,
             selected_before_reload: None,
             selected_before_test: None,
             marked: Set::new(),
@@ -212,19 +218,20 @@ impl Page {
     /// Returns the page after an event.
     #[must_use]
     pub(crate) fn after(mut self, event: PageEvent) -> Page {
+        self.note_choice(&event);
         match event {
             PageEvent::Worker(event) => self.hear(event),
             PageEvent::Frame(picture) => self.drawn(*picture),
             PageEvent::Failed(message) => self.worker = Worker::Stopped { message, link: None },
             PageEvent::WorkerMissing(why) => self.worker = Worker::Missing(why),
             PageEvent::Missing(why) => self.missing = Some(why),
-            PageEvent::Select(node) => self.select(node),
+            PageEvent::Select(node) | PageEvent::Follow(node) => self.select(node),
             PageEvent::Pick(message) => self.picked = message,
             PageEvent::Mark(node) => toggle(&mut self.marked, node),
             PageEvent::Show(panel) if self.engine.inside.contains(&panel) => {
                 self.inspected.show(panel);
             }
-            PageEvent::Show(_) => {}
+            PageEvent::Show(_) | PageEvent::View(_) => {}
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
             PageEvent::ShowAs(form) => self.inspected.form = form,
             PageEvent::PickRecord(place) => self.pick(|it| it.record = Some(place)),
@@ -396,6 +403,11 @@ impl Page {
     /// Returns whether the current run was opened from a link or a scenario and has not been saved.
     pub(crate) fn visiting(&self) -> bool {
         matches!(self.storage, Some(StorageStatus::InMemory { why: MemoryReason::Visiting }))
+    }
+
+    /// Returns whether the current run is a link's, and has not been saved.
+    pub(crate) fn is_shared(&self) -> bool {
+        self.visiting() && self.navigation.origin == Origin::Link && !self.navigation.is_recovery()
     }
 
     /// Returns whether the current run is unsaved, and so is lost when the tab closes.

@@ -21,7 +21,7 @@ pub(crate) enum Situation {
     /// A leader, and a member that is not running.
     Incomplete(Node, Node),
     Led(Node),
-    /// A leader, while a lesson has given the user a task.
+    /// A leader, while the user has a lesson's task or steps to follow.
     Tasked(Node),
 }
 

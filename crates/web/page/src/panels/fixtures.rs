@@ -3,9 +3,12 @@
 use yew::prelude::*;
 
 use super::play::client::{self, Client};
+use super::play::run_title::{self, RunTitle};
+use super::play::server_list::{self, ServerList};
 use super::play::servers::{self, ServerActions};
 use super::play::stages::{self, Stages};
 use super::play::steps::{self, StepList};
+use super::server::{self, Server};
 use crate::model::page::Page;
 
 /// Draws one component from the page's state.
@@ -28,4 +31,14 @@ pub const STEPS: Fixture = Fixture(|page| {
 /// The stages of the open step.
 pub const STAGES: Fixture = Fixture(|page| {
     html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
+});
+
+/// The words of a link's author.
+pub const RUN_TITLE: Fixture = Fixture(|page| {
+    html! { if let Some(props) = run_title::Props::of(page) { <RunTitle ..props /> } }
+});
+
+/// The server panel, and the list that leads into each server.
+pub const SERVERS: Fixture = Fixture(|page| {
+    html! { <><ServerList ..server_list::Props::of(page) /><Server ..server::Props::of(page) /></> }
 });

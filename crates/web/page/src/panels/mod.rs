@@ -8,6 +8,7 @@ pub(crate) mod directory;
 mod drawers;
 mod entry_marks;
 mod events;
+mod field;
 pub mod fixtures;
 mod focus;
 mod glyph;

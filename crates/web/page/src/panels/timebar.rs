@@ -23,9 +23,10 @@ pub(crate) fn time_bar(actions: &Actions, page: &Page) -> Html {
     let (Playback { playing, speed, span, .. }, possible) = (playback, Possible::on(page));
     let curve = page.search.as_deref().map_or(&[][..], RunSearch::moments);
     let branch = page.timeline.branch().filter(|_| page.timeline.branches.len() > 1);
+    let has_undo = super::play::steps::Props::of(page).is_none();
     html! {
         <section class="timeline" aria-label={words::TIME.spoken()} data-earlier={span.is_earlier.to_string()}>
-            <Controls {playing} speed={(!playback.is_auto).then_some(speed)} {possible} />
+            <Controls {playing} speed={(!playback.is_auto).then_some(speed)} {possible} {has_undo} />
             { track(actions, &Shown { timeline: &page.timeline, curve, span, now_ns, event }) }
             if span.is_earlier { { action_button(actions, possible, Action::Newest, "newest", words::NEWEST) } }
             if let Some(branch) = branch {
@@ -54,10 +55,12 @@ struct Props {
     /// `None` is *Auto*.
     speed: Option<Speed>,
     possible: Possible,
+    /// The list of steps has that button, if there is a list.
+    has_undo: bool,
 }
 
 #[component]
-fn Controls(&Props { playing, speed, possible }: &Props) -> Html {
+fn Controls(&Props { playing, speed, possible, has_undo }: &Props) -> Html {
     let actions = use_actions();
     let rung = |rung: Speed| {
         let choose = actions.clicking(move |actions| set_speed(actions, rung, playing));
@@ -81,7 +84,7 @@ fn Controls(&Props { playing, speed, possible }: &Props) -> Html {
     html! {
         <>
             { if playing { button(Action::Play, "play", words::PAUSE) } else { button(Action::Play, "play strong", words::PLAY) } }
-            { button(Action::Undo, "undo", words::play::UNDO) }
+            if has_undo { { button(Action::Undo, "undo", words::play::UNDO) } }
             if !playing { { button(Action::Back, "stepper", words::BACK) }{ button(Action::Step, "stepper", words::STEP) } }
             { menu("speed-menu", "plain speed", None, dropping(label), items.collect()) }
         </>

@@ -33,6 +33,7 @@ pub(crate) struct Props {
     name: Option<String>,
     storage: Option<StorageStatus>,
     unsaved: Rc<Unsaved>,
+    is_shared: bool,
     title: String,
     /// The list that the open story belongs to, and its number in the course.
     place: (Address, Option<String>),
@@ -73,6 +74,7 @@ impl Props {
                 .map(words::name),
             storage: page.storage.clone(),
             unsaved: page.unsaved.clone(),
+            is_shared: page.is_shared(),
             title: scene.and_then(ViewModel::title).map(words::story_title).unwrap_or_default(),
             place: (story::list(page), lesson_number(page)),
             kind: StoryKind {
@@ -91,10 +93,6 @@ impl Props {
 #[component]
 pub(crate) fn TopBar(props: &Props) -> Html {
     let (actions, engine) = (use_actions(), use_engine());
-    let directory = (
-        words::OPEN,
-        actions.clicking(|actions| navigation::open(actions, Address::Directory(None))),
-    );
     let (start, wide) = match props.layout {
         Some(Layout::Story) => of_story(&actions, engine, props),
         Some(Layout::Workbench) => (
@@ -104,7 +102,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
                 link("", &Address::Course, words::COURSE),
                 badge(engine, &props.bugs),
             ],
-            vec![directory, (words::SHARE, actions.running(Action::Share))],
+            vec![(words::SHARE, actions.running(Action::Share))],
         ),
         layout => {
             let class = |is_current| if is_current { "current" } else { "" };
@@ -120,7 +118,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
                     // One child, or Yew would reuse the links above for other addresses when these appear.
                     manual("wide").filter(|_| layout.is_some()).collect(),
                 ],
-                vec![directory],
+                vec![(words::OPEN, opening_directory(&actions))],
             )
         }
     };
@@ -136,6 +134,10 @@ pub(crate) fn TopBar(props: &Props) -> Html {
         "top",
         [brand].into_iter().chain(start).chain([around("div", "end", end)]).collect(),
     )
+}
+
+fn opening_directory(actions: &Actions) -> Callback<MouseEvent> {
+    actions.clicking(|actions| navigation::open(actions, Address::Directory(None)))
 }
 
 /// Returns the start of a story's bar, and its buttons.
@@ -195,6 +197,7 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     let is_saved = !matches!(props.storage, Some(StorageStatus::InMemory { .. }));
     let (state, why, class) = props.storage.as_ref().map(words::storage).unwrap_or_default();
     let name = match &props.name {
+        _ if props.is_shared => words::steps::SHARED_RUN.spoken(),
         _ if !is_saved => words::UNSAVED.spoken(),
         Some(name) => name,
         None => words::MINE.spoken(),
@@ -216,6 +219,7 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
         items.push(item("", words::KEEP_IT, Some(actions.clicking(sessions::keep))));
     }
     items.push(item("", words::MANAGE, Some(actions.clicking(sessions::show))));
+    items.push(item("", words::OPEN, Some(opening_directory(actions))));
     items.extend(super::unsaved::menu_items(actions, &props.unsaved.left));
     items.push(heading(words::NEW_CLUSTER));
     items.extend(WELCOMES.iter().map(|one| {

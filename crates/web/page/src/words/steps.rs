@@ -1,6 +1,7 @@
 //! UI text for the list of steps. The rows bring their own words.
 
-use phrase::{Text, text};
+use phrase::{Phrase, Text, text};
+use sim_view::{Comparison, Node};
 
 pub(crate) const STEPS: Text = text!("of a run" => "Steps");
 pub(crate) const HINT: Text = text!("Each thing that you do becomes a step.");
@@ -8,6 +9,67 @@ pub(crate) const PREVIOUS: Text = text!("stage" => "Previous");
 pub(crate) const MOVE_HELP: Text = text!("go to the previous or next stage");
 pub(crate) const UNFOLD: Text = text!("steps" => "Show all");
 pub(crate) const FOLD: Text = text!("steps" => "Show one");
+pub(crate) const FROM_START: Text = text!("steps" => "From the start");
+pub(crate) const EDIT: Text = text!("step" => "Edit");
+pub(crate) const LEAVE_OUT: Text = text!("step" => "Leave out");
+pub(crate) const PUT_BACK: Text = text!("step" => "Put back");
+pub(crate) const INSERT: Text = text!("Add a step");
+pub(crate) const SETTINGS: Text = text!("Change a setting");
+pub(crate) const TO_ORIGINAL: Text = text!("Back to the original");
+pub(crate) const ORIGINAL: Text = text!("This is the original.");
+pub(crate) const TO_EDITS: Text = text!("Show my edits");
+pub(crate) const DONE: Text = text!("form" => "Done");
+pub(crate) const COMMAND: Text = text!("Command of the step");
+pub(crate) const SERVER: Text = text!("Server of the step");
+pub(crate) const MOMENT: Text = text!("Stage of the previous step");
+pub(crate) const AT: Text = text!("a stage" => "at");
+pub(crate) const EARLIER: Text = text!("stage" => "Earlier");
+pub(crate) const LATER: Text = text!("stage" => "Later");
+pub(crate) const ADD_NOTE: Text = text!("Add a note");
+pub(crate) const NOTE: Text = text!("step" => "Note");
+pub(crate) const AUTHORS_NOTE: Text = text!("Author’s note");
+pub(crate) const SETTING: Text = text!("cluster" => "Setting");
+pub(crate) const NEW_VALUE: Text = text!("New value");
+pub(crate) const DEFAULT: Text = text!("setting" => "default");
+pub(crate) const SETTINGS_HINT: Text = text!("The same steps run again with this setting.");
+pub(crate) const SHARED_RUN: Text = text!("Shared run");
+pub(crate) const SHARED: Text = text!("This is a shared run. Changes go into your own copy.");
+pub(crate) const COPY: Text = text!("Your copy, saved.");
+pub(crate) const CLUSTER: Text = text!("view" => "Cluster");
+
+pub(crate) fn follow(node: Node) -> String {
+    said!("Follow this stage to {node}")
+}
+
+pub(crate) fn changed(was: &Phrase, now: &Phrase) -> String {
+    said!("outcome" => "was “{was}”, now “{now}”")
+}
+
+pub(crate) fn comparison(Comparison { edits, outcomes }: Comparison) -> String {
+    let edits = match edits {
+        0 => return said!("No edit is left."),
+        1 => said!("1 edit"),
+        _ => said!("{edits} edits"),
+    };
+    match outcomes {
+        None => said!("{edits}. Comparing the outcomes…"),
+        Some(0) => said!("{edits} changed no outcome."),
+        Some(1) => said!("{edits} changed 1 outcome."),
+        Some(count) => said!("{edits} changed {count} outcomes."),
+    }
+}
+
+/// `previous` counts from 1.
+pub(crate) fn moment(previous: usize, was: Option<&Phrase>) -> String {
+    match was {
+        Some(was) => said!("A moment of step {previous}. It was “{was}”."),
+        None => said!("A moment of step {previous}."),
+    }
+}
+
+pub(crate) fn insert_hint(previous: usize) -> String {
+    said!("Type a command as at the prompt. It runs when step {previous} has ended.")
+}
 
 pub(crate) fn position(current: Option<usize>, count: usize) -> String {
     said!("steps" => "{} of {count}", current.map_or(0, |index| index + 1))

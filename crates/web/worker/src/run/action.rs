@@ -156,7 +156,7 @@ impl Run {
         }
     }
 
-    fn add_group(&mut self, group: Group) {
+    pub(super) fn add_group(&mut self, group: Group) {
         self.journal.groups_mut(self.timeline.branch().id).insert(group);
     }
 
@@ -173,6 +173,8 @@ impl Run {
             let (branch, at_ns) = (self.timeline.branch().id, self.actions.plan[0].at_ns);
             self.journal.groups_mut(branch).end_before(at_ns, first.at_ns);
         }
+        // A new action can renumber the steps.
+        self.form = None;
         self.actions.forget_last();
     }
 

@@ -8,6 +8,7 @@ use sim_tools::timeline::{Beside, Mark, Timeline, Wanted};
 
 use super::Run;
 use super::mode::Goal;
+use super::steps::Entrance;
 use super::undo::user_actions;
 use web_protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};
 
@@ -28,7 +29,7 @@ impl Run {
     /// Applies an operation to a branch.
     pub fn branch_out(&mut self, branch: u32, act: BranchAct) -> Result<Answer, Refusal> {
         let is_done = match act {
-            BranchAct::Open => self.open_branch(branch),
+            BranchAct::Open => self.open_branch(branch, None),
             BranchAct::Rename(name) => {
                 let name: String = name.trim().chars().take(BRANCH_NAME_MAX).collect();
                 self.told = None;
@@ -43,11 +44,12 @@ impl Run {
 
     /// A branch from the store is replayed first. The current branch stays open meanwhile, so that neither an action nor
     /// the store gets a branch that is half replayed.
-    fn open_branch(&mut self, id: u32) -> bool {
+    pub(super) fn open_branch(&mut self, id: u32, step: Option<usize>) -> bool {
         let Some(branch) = self.timeline.find_branch(id) else { return false };
         let (event, _) = branch.reached();
         self.note_departure();
-        self.set_out(Goal { opens: Some(id), ..Goal::at(Wanted::Event(event)) });
+        let step = step.map(|index| (index, Entrance::First));
+        self.set_out(Goal { opens: Some(id), step, ..Goal::at(Wanted::Event(event)) });
         self.catch_up_branch(id);
         true
     }
@@ -62,13 +64,16 @@ impl Run {
         if self.timeline.catch_up(id) {
             return false;
         }
+        let step = self.mode.goal().and_then(|goal| goal.step);
         self.mode.end_seek();
         // The user may have deleted the branch meanwhile.
         if self.timeline.switch(id) {
             self.leave_branch();
             self.playhead.move_to(self.shown().now_ns());
-            // A branch that was stored as disks has no running server yet.
-            if self.world().event() == self.timeline.branch().first().event() {
+            if let Some((index, _)) = step {
+                self.go_to_nearest_step(index);
+            } else if self.world().event() == self.timeline.branch().first().event() {
+                // A branch that was stored as disks has no running server yet.
                 self.play(None);
             }
         }
@@ -111,8 +116,8 @@ impl Run {
         given.filter(|action| !action.is_query())
     }
 
-    fn leave_branch(&mut self) {
-        self.left_branch = None;
+    pub(super) fn leave_branch(&mut self) {
+        (self.left_branch, self.form) = (None, None);
         self.actions.forget_last();
         if let Some(script) = &mut self.script {
             script.skip_to(self.timeline.newest());

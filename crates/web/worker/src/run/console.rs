@@ -196,7 +196,7 @@ impl Run {
 
     /// Fails the pending console lines, because their world is being closed.
     pub fn abandon(&mut self, why: Text) -> Vec<Reply> {
-        self.workbench.waiting = None;
+        (self.workbench.waiting, self.rerun) = (None, None);
         let gone = || Refusal::NotPossible { message: why.say() };
         let ids = self.asks.drain(..).map(|ask| ask.id).chain(self.mode.end_seek());
         let ids = ids.chain(self.step_requests.drain(..));

@@ -6,6 +6,7 @@
 
 use sim::scenario::{Action, Fault, Node, read_command};
 use sim::view::Task;
+use sim_tools::steps::is_fault;
 
 use super::Run;
 
@@ -68,18 +69,4 @@ impl Run {
             self.play(None);
         }
     }
-}
-
-/// The scenario language also counts an operator's commands as faults.
-fn is_fault(action: &Action) -> bool {
-    let Action::Fault(fault) = action else { return false };
-    !matches!(
-        fault,
-        Fault::Restart(_)
-            | Fault::RestartExisting(_)
-            | Fault::RestartAlone(_)
-            | Fault::Snapshot(_)
-            | Fault::Purge(_)
-            | Fault::RepairFiles(_)
-    )
 }

@@ -1,11 +1,12 @@
-//! Makes links to the displayed point in time. A link has the run's scenario, its groups, and what the sender saw.
+//! Makes links to the displayed point in time. A link has the run's scenario, its groups and notes, and what the
+//! sender saw.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use phrase::{Say as _, say};
 use sim::link::Link;
 use sim::scenario::{Line, Scenario, Statement};
-use sim_tools::steps::{Group, Groups};
+use sim_tools::steps::{Commentary, Group, Groups};
 use web_protocol::{Answer, Caption, Refusal};
 
 use super::Run;
@@ -14,23 +15,33 @@ use super::Run;
 pub const MOMENT_MAX: u64 = 20_000_000;
 
 impl Run {
-    /// Takes the groups of a link. If they cannot be read, each line is a step.
-    pub fn restore_groups(&mut self, encoded: &str) {
-        let bytes = STANDARD_NO_PAD.decode(encoded).unwrap_or_default();
-        if let Ok(groups) = postcard::from_bytes::<Vec<Group>>(&bytes) {
-            *self.journal.groups_mut(self.branch()) = Groups::from(groups);
-        }
+    /// Takes the groups and the commentary of a link. If they cannot be read, each line is a step.
+    pub fn restore_caption(&mut self, caption: &Caption) {
+        let (bytes, branch) =
+            (STANDARD_NO_PAD.decode(&caption.groups).unwrap_or_default(), self.branch());
+        let (groups, rest) = postcard::take_from_bytes::<Vec<Group>>(&bytes).unwrap_or_default();
+        *self.journal.groups_mut(branch) = Groups::from(groups);
+        let commentary = self.journal.commentary_mut(branch);
+        *commentary = postcard::from_bytes::<Commentary>(rest).unwrap_or_default().for_link();
+        commentary.title.clone_from(&caption.title);
+        commentary.summary.clone_from(&caption.sentence);
     }
 
     fn encode_groups(&self) -> String {
-        match self.journal.groups(self.branch()).as_slice() {
-            [] => String::new(),
-            all => STANDARD_NO_PAD.encode(postcard::to_allocvec(all).expect("plain data encodes")),
-        }
+        let (groups, commentary) =
+            (self.journal.groups(self.branch()).as_slice(), self.commentary().for_link());
+        let bytes = match groups {
+            _ if commentary != Commentary::default() => {
+                postcard::to_allocvec(&(groups, commentary))
+            }
+            [] => return String::new(),
+            _ => postcard::to_allocvec(groups),
+        };
+        STANDARD_NO_PAD.encode(bytes.expect("plain data encodes"))
     }
 
     /// Returns the scenario with the lines that a task has yet to enter, so that a link has the whole step.
-    fn whole_scenario(&self) -> Scenario {
+    pub(super) fn whole_scenario(&self) -> Scenario {
         let mut scenario = self.scenario();
         for step in self.actions.planned() {
             let is_earlier = |line: &Line| match line.statement {
@@ -53,7 +64,13 @@ impl Run {
     pub fn share(&self, screen: String) -> Result<String, Refusal> {
         self.share_crash_test(&screen).unwrap_or_else(|| {
             let (stage, groups) = (self.shown_place(), self.encode_groups());
-            self.link_with(Caption { screen, stage, groups, ..Caption::default() }.encode())
+            let mut caption = Caption { screen, stage, groups, ..Caption::default() };
+            // The page shows these words only above the list.
+            if self.has_list() {
+                caption.title.clone_from(&self.commentary().title);
+                caption.sentence.clone_from(&self.commentary().summary);
+            }
+            self.link_with(caption.encode())
         })
     }
 

@@ -10,6 +10,8 @@
 //! | `story` | going to a story step, immediately or animated |
 //! | `action` | adding the lines of a button or the prompt |
 //! | `steps` | the list of steps, and the open step |
+//! | `what_if` | notes, and changes to the steps |
+//! | `reload` | playing the stages of a reload |
 //! | `stages` | the speed *Auto*, and going to a stage of the open step |
 //! | `crash_test` | the crash test of the last action |
 //! | `undo` | taking back the last action |
@@ -43,6 +45,7 @@ mod pace;
 mod past_read;
 mod playback;
 mod prompt;
+mod reload;
 mod replay;
 mod script;
 mod seek;
@@ -54,6 +57,7 @@ mod story;
 #[cfg(test)]
 mod story_tests;
 mod undo;
+mod what_if;
 
 use sim::engine::Engine;
 use sim::scenario::{Scenario, Statement};
@@ -94,7 +98,7 @@ pub struct Run {
     left_branch: Option<u32>,
     /// The branches that did not fit into the store.
     omitted_branches: Vec<u32>,
-    /// Whether there was a change that the recorded actions may not show: a task that still waits, or a branch's name.
+    /// Whether there was a change that the recorded actions may not show: a waiting task, a note or a branch's name.
     is_edited: bool,
     /// The run that is shown beside this one.
     beside: Option<Box<Beside>>,
@@ -113,6 +117,12 @@ pub struct Run {
     listed: Option<(u32, usize)>,
     /// The requests for all rows, which wait for their outcomes.
     step_requests: Vec<RequestId>,
+    /// The open form of the list.
+    form: Option<sim::view::StepsForm>,
+    /// The change that the current seek replays.
+    rerun: Option<Box<what_if::Rerun>>,
+    /// The real time for which the clock still waits at a reload.
+    reload_wait_ns: u64,
     crash_test: Option<Box<OpenTest>>,
     playhead: Playhead,
     mode: Mode,
@@ -164,6 +174,9 @@ impl Run {
             steps: Steps::default(),
             listed: None,
             step_requests: Vec::new(),
+            form: None,
+            rerun: None,
+            reload_wait_ns: 0,
             crash_test: None,
             mode: Mode::of(playing.then_some(Until::Question)),
             departure: None,

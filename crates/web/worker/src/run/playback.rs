@@ -102,6 +102,7 @@ impl Run {
         let mut replies = std::mem::take(&mut self.unanswered);
         // Saving finishes the current nanosecond, and may so have reached the event of a task's next line.
         self.enter_due_steps();
+        let elapsed_ns = if self.waits_at_reload(elapsed_ns) { 0 } else { elapsed_ns };
         self.follow_step();
         let stops = self.stops();
         let pause_ns = self.pause_ns();
@@ -214,6 +215,10 @@ impl Run {
 
     /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
+        if self.rerun.is_some() {
+            replies.extend(self.advance_rerun());
+            return false;
+        }
         if let Some(branch) = self.opening_branch() {
             return (0..EVENTS_PER_LOOK).any(|_| self.catch_up_branch(branch));
         }

@@ -18,16 +18,24 @@ pub(super) struct Script {
     /// The user's first action. The scenario's actions have lower numbers.
     first_performed: Option<u64>,
     lines: RequestId,
+    /// Whether the lines that were entered one by one count as the scenario's.
+    has_entered_lines: bool,
 }
 
 impl Script {
+    /// Follows the replay of an edited run.
+    pub(super) fn of_edit() -> Script {
+        Script { has_entered_lines: true, ..Script::default() }
+    }
+
     /// Notes an action of the user, whose line the console has already.
     pub(super) fn leave_out(&mut self, performed: Performed) {
-        self.first_performed.get_or_insert(performed.action);
+        // An edited run can have fewer actions than its original.
+        self.first_performed = Some(self.first_performed.unwrap_or(u64::MAX).min(performed.action));
     }
 
     /// Returns the faults and loads that ran, and the client commands that ended, since the last call.
-    fn news(&mut self, world: &World) -> Vec<ConsoleLine> {
+    pub(super) fn news(&mut self, world: &World) -> Vec<ConsoleLine> {
         let mut lines = Vec::new();
         let mut add = |at, line: String, at_ns, answer| {
             // Count down, since the UI's request IDs count up from 1.
@@ -36,7 +44,12 @@ impl Script {
             lines.push(ConsoleLine { id, at, line, at_ns, answer: Some(answer) });
         };
         // Only lines of a scenario have a number.
-        for line in world.recorded_lines().iter().skip(self.recorded).filter(|one| one.number > 0) {
+        for line in world
+            .recorded_lines()
+            .iter()
+            .skip(self.recorded)
+            .filter(|one| one.number > 0 || self.has_entered_lines)
+        {
             if let Statement::At(at_ns, action @ (Action::Fault(_) | Action::Load(_))) =
                 &line.statement
             {

@@ -34,6 +34,7 @@ impl Run {
     pub(super) fn update_steps(&mut self) {
         let groups = self.journal.groups(self.timeline.branch().id);
         self.steps.update(&self.timeline, groups, self.actions.planned());
+        self.steps.follow_edits(self.journal.commentary(self.timeline.branch().id));
         let is_changed = |open: &mut Box<OpenStep>| self.steps.get(open.index) != Some(&open.step);
         self.actions.open.take_if(is_changed);
     }
@@ -44,7 +45,7 @@ impl Run {
     }
 
     /// Returns the number of steps that have begun at the displayed time.
-    fn begun(&self) -> usize {
+    pub(super) fn begun(&self) -> usize {
         self.steps.begun(self.shown(), self.clock_ns())
     }
 
@@ -121,8 +122,7 @@ impl Run {
     /// Goes to another step or stage, and pauses there.
     pub fn go(&mut self, to: Move) {
         self.follow_step();
-        let stages = self.open_step().map_or(0, |open| open.preview.stages.len());
-        let next_stage = self.shown_stage().map_or(0, |at| at + 1);
+        let (next_stage, stages) = self.stage_counts();
         match to {
             Move::Stage(at) => self.go_to_stage(at),
             Move::Step(index) => self.go_to_entrance(index, Entrance::First),
@@ -135,6 +135,18 @@ impl Run {
                 }
             }
         }
+    }
+
+    /// Returns how many stages of the open step have been reached, and how many it has.
+    fn stage_counts(&self) -> (usize, usize) {
+        let all = self.open_step().map_or(0, |open| open.preview.stages.len());
+        (self.shown_stage().map_or(0, |at| at + 1), all)
+    }
+
+    /// Goes to a step of a branch that has just opened, or else to its last step.
+    pub(super) fn go_to_nearest_step(&mut self, index: usize) {
+        self.update_steps();
+        self.go_to_entrance(index.min(self.steps.count().saturating_sub(1)), Entrance::First);
     }
 
     /// Returns the step whose last stage comes before the displayed step's first.
@@ -150,6 +162,7 @@ impl Run {
         if self.open_step().is_some_and(|open| open.index == index) {
             return self.enter_open_step(entrance);
         }
+        self.form = None;
         let wanted = begins_ns.checked_sub(1).map_or(Wanted::Event(0), Wanted::Time);
         self.look_for(None, wanted);
         if let Mode::Seeking(goal) = &mut self.mode {
@@ -159,7 +172,9 @@ impl Run {
 
     /// Whether a short seek to a step is under way. Its frames would flash the stages that it passes.
     pub fn is_entering_step(&self) -> bool {
-        self.mode.goal().is_some_and(|goal| goal.step.is_some()) && self.replay_percent().is_none()
+        let is_under_way =
+            self.rerun.is_some() || self.mode.goal().is_some_and(|goal| goal.step.is_some());
+        is_under_way && self.replay_percent().is_none()
     }
 
     /// Opens a step, once a seek has reached its beginning.
@@ -215,15 +230,23 @@ impl Run {
         let first = chosen.map_or((next / third).saturating_sub(1) * third, |(_, first)| first);
         let first = first.min(count.saturating_sub(StepsView::LISTED_MAX));
         let listed = first..count.min(first + StepsView::LISTED_MAX);
-        let stages = self.open_step().map_or(0, |open| open.preview.stages.len());
-        let next_stage = self.shown_stage().map_or(0, |at| at + 1);
+        let (next_stage, stages) = self.stage_counts();
+        let commentary = self.commentary();
+        let is_known = commentary.is_edit() && !self.is_surveying();
         Some(StepsView {
             count,
             current: next.checked_sub(1),
-            rows: self.steps.rows(&self.timeline, listed.clone()),
+            rows: self.steps.commented_rows(&self.timeline, commentary, listed.clone()),
             listed,
             has_previous: next_stage > 1 || self.previous_step().is_some(),
             has_next: next_stage < stages || next < count,
+            branch: self.branch(),
+            title: commentary.title.clone(),
+            summary: commentary.summary.clone(),
+            can_change: self.world().remembers_all(),
+            comparison: self.steps.comparison(&self.timeline, commentary, is_known),
+            counterpart: self.counterpart(),
+            form: self.form.clone(),
         })
     }
 
@@ -257,7 +280,11 @@ impl Run {
             return Vec::new();
         }
         self.update_steps();
-        let rows = Answer::Steps(self.steps.rows(&self.timeline, 0..self.steps.count()));
+        let rows = Answer::Steps(self.steps.commented_rows(
+            &self.timeline,
+            self.commentary(),
+            0..self.steps.count(),
+        ));
         self.step_requests.drain(..).map(|id| (id, Ok(rows.clone()))).collect()
     }
 }

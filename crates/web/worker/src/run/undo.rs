@@ -3,6 +3,7 @@
 
 use sim::scenario::{Action, Fault, Node, Statement, Target};
 use sim::world::World;
+use sim_tools::steps::is_routine;
 use sim_tools::timeline::{Timeline, Wanted};
 
 use super::Run;
@@ -44,7 +45,7 @@ impl Run {
         let mut later = user_actions(self.timeline.newest()).filter(|(at_ns, _)| *at_ns > now_ns);
         let first = later.next();
         let rest = later.take_while(|(at_ns, _)| self.continues(*at_ns));
-        let main = rest.filter(|(_, action)| !is_routine(&action.to_string())).last().or(first);
+        let main = rest.filter(|(_, action)| !is_routine(action)).last().or(first);
         let line = main.map(|(_, action)| (action.to_string(), named_server(action)));
         self.branch_off(Timeline::branch_without_future);
         // *Undo* has its own sentence about the branch that is left.
@@ -69,13 +70,6 @@ impl Run {
 /// of data.
 pub(super) fn pictured<'a>(timeline: &'a Timeline, mode: &Mode) -> &'a World {
     if mode.is_undoing() { timeline.newest() } else { timeline.shown() }
-}
-
-/// Whether a line only stops or starts a server, or ends a session. The last other line of a task is its purpose.
-fn is_routine(line: &str) -> bool {
-    ["crash ", "kill ", "stop ", "restart ", "as admin close"]
-        .iter()
-        .any(|start| line.starts_with(start))
 }
 
 /// Lists the recorded actions with their times. A reload of the page is not an action of the user.

@@ -3,8 +3,10 @@
 //!
 //! A user does not notice a short wait. During a long replay, the user's actions are refused, so that none piles up unseen.
 
+use std::collections::VecDeque;
+
 use phrase::{Say as _, Text};
-use web_protocol::{Command, Refusal};
+use web_protocol::{Command, Refusal, StepsAct};
 
 use super::Session;
 
@@ -13,7 +15,10 @@ impl Session {
         if self.deferred.is_empty() {
             // A move starts from the stage that the move before it reaches.
             let is_early = matches!(command, Command::Go(_)) && self.run.is_entering_step();
-            return is_early || command.acts() && self.run.is_travelling();
+            // A note must reach the branch that a change is about to open.
+            let follows_change =
+                matches!(command, Command::EditSteps { .. }) && self.run.is_rerunning();
+            return is_early || follows_change || command.acts() && self.run.is_travelling();
         }
         // Commands keep their order, except those that end the wait. *Play* makes a failed store try again.
         let overtakes = matches!(
@@ -44,10 +49,16 @@ impl Session {
         }
     }
 
-    /// Cancels a seek, and refuses the commands that were meant for its target.
+    /// Cancels a seek, and refuses the commands that were meant for its target. The user's notes stay.
     pub(super) fn cancel_replay(&mut self, why: Text) {
         let mut replies = Vec::from_iter(self.run.cancel_replay(why));
-        let ids = self.deferred.drain(..).filter_map(|command| command.id());
+        let is_note = |command: &Command| {
+            matches!(command, Command::EditSteps { act: StepsAct::Note(..), .. })
+        };
+        let (notes, others): (_, VecDeque<_>) = self.deferred.drain(..).partition(is_note);
+        self.deferred = notes;
+        self.execute_deferred();
+        let ids = others.iter().filter_map(Command::id);
         replies.extend(ids.map(|id| (id, Err(Refusal::NotPossible { message: why.say() }))));
         self.reply_all(replies);
     }

@@ -1,4 +1,4 @@
-//! Decides whether a session has work of the user that a reload would end.
+//! Decides whether a session has work of the user that a reload would end, and when to save it as a copy.
 //!
 //! Reads and seeks are not work, and neither is Welcome's demonstration. A script can repeat its own actions, and a
 //! question before the page closes would block it.
@@ -18,16 +18,41 @@ pub(super) enum AtRisk {
     Everything,
 }
 
+/// When the run of a link, a scenario or a file becomes a saved cluster.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Saving {
+    AtFirstChange,
+    OnRequest,
+}
+
 impl Session {
+    /// Stops the session from saving itself.
+    pub fn save_only_on_request(&mut self) {
+        self.saving = Saving::OnRequest;
+    }
+
+    /// Whether the user has changed a visited run, which is now to be saved as a copy.
+    pub fn needs_copy(&self) -> bool {
+        self.saving == Saving::AtFirstChange
+            && self.memory_reason() == Some(MemoryReason::Visiting)
+            && self.has_unsaved_changes()
+    }
+
+    /// Whether the run has unsaved changes that are not on their way to a store.
+    pub fn needs_warning(&self) -> bool {
+        self.has_unsaved_changes() && !self.needs_copy() && !self.is_stored()
+    }
+
     /// Notes a command that comes from the user.
     pub fn note_user_command(&mut self, command: &Command) {
-        if command.acts() || matches!(command, Command::Branch { .. }) {
+        if command.acts() || matches!(command, Command::Branch { .. } | Command::EditSteps { .. }) {
             self.at_risk = self.at_risk.max(AtRisk::Changes);
         }
     }
 
     /// The tab that takes a cluster over has the user's changes so far.
     pub(super) fn note_lost_store(&mut self, why: MemoryReason) {
+        self.save_only_on_request();
         if why == MemoryReason::TakenOver {
             self.at_risk = AtRisk::Nothing;
         } else if why == MemoryReason::Deleted {

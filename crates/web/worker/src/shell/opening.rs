@@ -108,7 +108,9 @@ impl Shell {
             let run = &mut revived.run;
             run.pause();
             run.travel(None, run.world().event() + u64::from(revived.recovery.servers));
-            let session = Session::in_memory(revived.run, MemoryReason::Visiting);
+            let mut session = Session::in_memory(revived.run, MemoryReason::Visiting);
+            // Real data can hold secrets, which must not stay in the browser unasked.
+            session.save_only_on_request();
             self.stage(session, Opening::Directories(booted));
             return Ok(Answer::Done);
         }
@@ -125,11 +127,16 @@ impl Shell {
         text: String,
     ) -> Result<(), LinkRefusal> {
         let mut caption = Caption::decode(&link.view);
-        run.restore_groups(&std::mem::take(&mut caption.groups));
+        let is_told = run.is_told();
+        if !Caption::is_in(&link.view) && !is_told {
+            // `quorarium link` adds no caption. A story shows its title anyway.
+            caption.title = Caption::titled(link.scenario.title().unwrap_or_default()).title;
+        }
+        run.restore_caption(&caption);
+        caption.groups.clear();
         if link.scenario.challenge.is_none() {
             run.travel(None, link.moment);
         }
-        let is_told = run.is_told();
         let mut session = Session::in_memory(run, MemoryReason::Visiting);
         session.link = Some(text);
         self.put(session);
@@ -138,10 +145,6 @@ impl Shell {
             self.session.borrow().as_ref().map(|session| session.run().world().fingerprint());
         let differs =
             !self.is_travelling() && link.fingerprint.is_some_and(|shared| Some(shared) != found);
-        if !Caption::is_in(&link.view) && !is_told {
-            // `quorarium link` adds no caption. A story shows its title anyway.
-            caption = Caption::titled(link.scenario.title().unwrap_or_default());
-        }
         if let Some(session) = self
             .session
             .borrow_mut()
@@ -212,7 +215,7 @@ impl Shell {
     }
 
     /// Finds the stored session that this tab last had open, or else the most recently used session.
-    async fn find_home(&self) -> u32 {
+    pub(super) async fn find_home(&self) -> u32 {
         let had = self.home.get();
         let home = match registry::list().await {
             Ok(list) => {
@@ -264,7 +267,8 @@ impl Shell {
         let (session, opening) = match (parked.filter(|_| is_parked), revived) {
             (Some((parked, _)), _) => (parked.resume(), Opening::Resumed),
             (None, None) => (fresh_session(FIRST_VISIT), Opening::Fresh),
-            (None, Some(revived)) => {
+            (None, Some(mut revived)) => {
+                revived.run.await_reload_stages();
                 let session = Session::kept(revived.run, revived.keeper);
                 (session, Opening::Recovered(revived.recovery))
             }
@@ -296,7 +300,10 @@ impl Shell {
         let mut title = String::new();
         if let Some(session) = self.session.borrow_mut().as_mut() {
             let world = session.run().world();
-            if !matches!(why, Some(MemoryReason::Welcome | MemoryReason::NoStorage)) {
+            title.clone_from(&session.run().commentary().title);
+            if title.is_empty()
+                && !matches!(why, Some(MemoryReason::Welcome | MemoryReason::NoStorage))
+            {
                 title = world.recorded().heading.first().cloned().unwrap_or_default();
             }
             let keeper = Keeper::anew(0, world);

@@ -1,9 +1,12 @@
-//! Keeps the unsaved runs that the user has changed and then left, until the user discards them or the page closes. The
-//! page lists them, and asks before it closes.
+//! Saves a visited run as a copy at the user's first change.
+//!
+//! A changed run that is not stored waits in memory after the user has left it, until the user discards it or the page
+//! closes. The page lists those runs, and asks before it closes.
 
 use std::rc::Rc;
 
 use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, Unsaved, UnsavedRun};
+use web_store::registry;
 
 use super::Shell;
 use super::home::Parked;
@@ -43,6 +46,20 @@ impl ChangedRuns {
 }
 
 impl Shell {
+    pub(super) fn needs_copy(&self) -> bool {
+        self.session.borrow().as_ref().is_some_and(Session::needs_copy)
+    }
+
+    /// If this fails, the page warns of unsaved changes, and *Save a copy* reports the reason.
+    pub(super) async fn save_copy(self: &Rc<Self>) {
+        let has_cluster = registry::list().await.is_ok_and(|list| !list.is_empty());
+        let previous = if has_cluster { Some(self.find_home().await) } else { None };
+        if self.keep().await.is_ok() {
+            self.say(&Event::Copied(previous));
+        }
+        self.session.borrow_mut().iter_mut().for_each(Session::save_only_on_request);
+    }
+
     /// Opens a changed run. After a double click, it is open already.
     pub(super) async fn reopen_changed(self: &Rc<Self>, run: RunId) -> Result<Answer, Refusal> {
         if self.parking.borrow().changed.0.iter().any(|(parked, _)| parked.id == run) {
@@ -62,7 +79,7 @@ impl Shell {
         let unsaved = Unsaved {
             exists: !left.is_empty()
                 || open.iter().chain(parking.sessions()).any(Session::has_unsaved_work),
-            is_open: open.as_ref().is_some_and(Session::has_unsaved_changes),
+            is_open: open.as_ref().is_some_and(Session::needs_warning),
             left,
         };
         if *self.unsaved.borrow() != unsaved {

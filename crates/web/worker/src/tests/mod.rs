@@ -145,7 +145,7 @@ impl Tab {
                     assert_eq!(before, None, "one reply a command");
                 }
                 Output::Say(Event::Storage(status)) => self.statuses.push(status),
-                Output::Say(Event::Timeline { .. }) => {}
+                Output::Say(Event::Timeline { .. } | Event::Version(_)) => {}
                 Output::Say(Event::Console(lines)) => self.lines = lines,
                 Output::Say(other) => panic!("a session does not say {other:?}"),
                 Output::Show(bytes) => {

@@ -12,6 +12,7 @@ use crate::model::card::Card;
 use crate::model::course::Finished;
 use crate::model::directory::ReadingEvent;
 use crate::model::draft::Draft;
+use crate::model::following::View;
 use crate::model::inspected::{Detail, Form, Panel, RecordPick};
 use crate::model::layout::{Drawer, Layout, Origin};
 use crate::model::scenarios::Scenario;
@@ -37,8 +38,12 @@ pub(crate) enum PageEvent {
     WorkerMissing(Phrase),
     /// A file that the layout needs could not be downloaded, for this reason.
     Missing(Phrase),
-    /// A server was chosen.
+    /// A server was chosen, and stays selected.
     Select(Node),
+    /// A server is selected until a stage is about another one.
+    Follow(Node),
+    /// A view was chosen.
+    View(View),
     /// A server was marked or unmarked for the next partition.
     Mark(Node),
     /// A tab was chosen.

@@ -8,9 +8,11 @@ use web_protocol::{Answer, Event, Opening, Refusal, RequestId, StorageStatus, Us
 use super::{Page, Worker};
 use crate::model::card::{Card, Share, SharedRun};
 use crate::model::engine::Engine;
+use crate::model::following::Chosen;
 use crate::model::inspected::Inspected;
 use crate::model::layout::{Drawer, Layout, Origin, Recovery};
 use crate::model::timeline::Timeline;
+use crate::model::unsaved::SavedCopy;
 use crate::model::view_model::{ViewFrame, ViewModel};
 
 impl Page {
@@ -23,6 +25,8 @@ impl Page {
                 self.version = version.map(Rc::from);
                 self.run_engine(Engine::of(&name, is_ensemble), verbs);
             }
+            Event::Version(version) => self.version = version.map(Rc::from),
+            Event::Copied(previous) => self.copy = Some(SavedCopy { previous }),
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
             Event::Timeline { branches, on, left, is_full, marks, planned } => {
@@ -41,7 +45,7 @@ impl Page {
         self.show_halt();
     }
 
-    /// After *Save a copy*, the address must open the copy, and no longer the link or file that it came from.
+    /// Once a copy is saved, the address must open it, and no longer the link or file that it came from.
     fn stored(&mut self, status: StorageStatus) {
         let is_copy = self.visiting() && matches!(status, StorageStatus::Persistent { .. });
         if is_copy && self.navigation.layout == Layout::Workbench {
@@ -82,6 +86,7 @@ impl Page {
         if matches!(opening, Opening::LinkRefused { .. }) {
             self.navigation.origin = Origin::User;
         } else {
+            (self.chosen, self.copy) = (Chosen::default(), None);
             self.marked.clear();
             self.dismissed.clear();
             (self.selected, self.picked) = (None, None);
@@ -143,7 +148,7 @@ impl Page {
         self.show_halt();
     }
 
-    /// Selects the server that a new stage is about. While an action plays on one server, the user may look at another.
+    /// Selects the server that a new stage is about, unless the user has chosen a server.
     fn follow_stage(&mut self, scene: &ViewModel) {
         let (Some(before), Some((_, stage))) = (&self.scene, &scene.action.stage) else { return };
         let earlier =
@@ -156,7 +161,8 @@ impl Page {
             // A link opens with its sender's server, and a new run counts its visits from 0.
             scene.action.visits > before.action.visits
         };
-        if let Some(node) = stage.node.filter(|_| is_new && stage.picture != Picture::Cluster) {
+        let follows = is_new && stage.picture != Picture::Cluster && !self.chosen.has_server;
+        if let Some(node) = stage.node.filter(|_| follows) {
             self.select(node);
         }
     }

@@ -13,6 +13,7 @@ use crate::actions::{Actions, browser, use_actions};
 use crate::model::address::Address;
 use crate::model::card::Share;
 use crate::model::page::PageEvent;
+use crate::panels::field::Field;
 use crate::panels::glyph::drawn;
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, RunReport};
@@ -149,6 +150,8 @@ fn Shared(props: &Props) -> Html {
 
 /// Draws the fields for the sender's words. `link` has the link and its title, and follows what is typed.
 fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
+    let steps =
+        actions.page().scene.as_ref().and_then(|scene| scene.steps.clone()).unwrap_or_default();
     let (actions, made) = (actions.clone(), link.clone());
     let oninput = Callback::from(move |event: InputEvent| {
         let Some(caption) = typed(&event.target_unchecked_into()) else { return };
@@ -163,11 +166,13 @@ fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
             }
         });
     });
-    let field = |label, most| drawn(format!("<label>{label} <input maxlength=\"{most}\"></label>"));
+    let field = |label: Text, text: &String, prose_max: usize| {
+        html! { <label>{ label.html() }<Field label={label.spoken()} text={text.clone()} {prose_max} /></label> }
+    };
     html! {
         <div class="caption" {oninput}>
-            { field(words::CAPTION_TITLE, Caption::TITLE_MAX) }
-            { field(words::CAPTION_SENTENCE, Caption::SENTENCE_MAX) }
+            { field(words::CAPTION_TITLE, &steps.title, Caption::TITLE_MAX) }
+            { field(words::CAPTION_SENTENCE, &steps.summary, Caption::SENTENCE_MAX) }
             { drawn(format!("<label><input type=\"checkbox\"> {}</label>", words::FROM_BEGINNING)) }
         </div>
     }

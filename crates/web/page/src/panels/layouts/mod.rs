@@ -14,12 +14,14 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser};
+use crate::model::following::View;
 use crate::model::inspected::Panel;
 use crate::model::layout::Layout;
 use crate::model::page::{Page, Worker};
 use crate::words;
 
 use super::cluster_view::motion::SharedMotion;
+use super::play::steps::MoveProps;
 use super::text::ToHtml as _;
 use super::topbar::{self, TopBar};
 
@@ -68,20 +70,32 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
     let top = if page.is_embedded {
         topbar::of_frame(page)
     } else {
-        html! { <TopBar key="top" ..topbar::Props::of(page) /> }
+        let has_room = page.scene.as_ref().is_none_or(|scene| scene.bugs.is_empty());
+        html! {
+            <div key="top" class={has_room.then_some("one-line")}>
+                <TopBar ..topbar::Props::of(page) />
+                if name == "workbench" { { super::timebar::time_bar(actions, page) } }
+            </div>
+        }
     };
     let has_test = page.scene.as_ref().is_some_and(|scene| scene.crash_test.is_some());
     let class = classes!(
         has_test.then_some("testing"),
+        MoveProps::of(page).is_some_and(|moves| moves.is_main).then_some("stepping"),
+        page.scene
+            .as_ref()
+            .and_then(|scene| scene.steps.as_ref()?.form.as_ref())
+            .map(|_| "editing"),
         needs_large_cluster(page).then_some("large-cluster")
     );
     (name, html! { <>{ top }<main key={name} {class} data-task={task}>{ inside }</main></> })
 }
 
-/// Whether votes, or the sides of a large partition, are drawn beside the servers.
+/// Whether votes, or the sides of a large partition, are drawn in the small cluster picture.
 fn needs_large_cluster(page: &Page) -> bool {
-    page.inspected.tab == Panel::Messages
-        || page.scene.as_ref().is_some_and(|scene| scene.groups.len() > 1 && scene.nodes.len() > 3)
+    let is_split =
+        page.scene.as_ref().is_some_and(|scene| scene.groups.len() > 1 && scene.nodes.len() > 3);
+    page.view() != Some(View::Cluster) && (page.inspected.tab == Panel::Messages || is_split)
 }
 
 /// Takes the place of a layout whose files could not be downloaded.

@@ -1,10 +1,11 @@
-//! The workbench layout (time bar, stages, client, cluster view, steps, one panel, prompt and drawers), and its reduced
+//! The workbench layout (stages, client, cluster view, steps, one panel, prompt and drawers), and its reduced
 //! form for a frame whose run is no story.
 
 use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::actions::table::Possible;
+use crate::model::following::View;
 use crate::model::page::Page;
 use crate::panels::beside;
 use crate::panels::cluster_view::motion::SharedMotion;
@@ -13,6 +14,8 @@ use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
 use crate::panels::play::client::{self, Client};
 use crate::panels::play::crash_test::{self, Finding, Grid};
+use crate::panels::play::run_title::{self, RunTitle};
+use crate::panels::play::server_list::{self, ServerList};
 use crate::panels::play::servers::{self, ServerActions};
 use crate::panels::play::stages::{self, Stages};
 use crate::panels::play::steps::{self, StepList};
@@ -21,9 +24,11 @@ use crate::panels::timebar::time_bar;
 use crate::words::EngineText;
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    let one_run = || html! { <>{ stage(page, motion) }<Server ..server::Props::of(page) /></> };
+    let one_run = || {
+        let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
+        html! { <>{ stage(page, motion) }<Server {cluster} ..server::Props::of(page) /></> }
+    };
     let parts = [
-        time_bar(actions, page),
         notices(actions, page),
         stages(page),
         two_runs(page, motion).unwrap_or_else(one_run),
@@ -59,23 +64,35 @@ fn two_runs(page: &Page, motion: &SharedMotion) -> Option<Html> {
 }
 
 fn stage(page: &Page, motion: &SharedMotion) -> Html {
-    let Some(scene) = page.scene.clone() else { return super::starting(page) };
+    if page.scene.is_none() {
+        return super::starting(page);
+    }
     if let Some(props) = crash_test::Props::of(page) {
         return html! { <Grid ..props /> };
     }
-    let controls = Controls {
-        marked: page.marked.clone(),
-        possible: Possible::on(page),
-        picked: page.picked_message().cloned(),
-    };
-    let selected = page.looked_at().map(|node| node.node);
     html! {
         <div class="play-cluster">
+            { run_title::Props::of(page).map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
             if !page.is_embedded { <Client ..client::Props::of(page) /> }
-            <ClusterDiagram scene={scene.clone()} card={page.picked_card().cloned()} motion={motion.clone()} {selected} purpose={Purpose::Work(Box::new(controls))} />
+            if page.view() == Some(View::Cluster) {
+                <ServerList ..server_list::Props::of(page) />
+            } else {
+                { diagram(page, motion) }
+            }
             if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> }
             // Yew matches children by position. With one child less, the client's fields would lose their text.
             { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
         </div>
     }
+}
+
+fn diagram(page: &Page, motion: &SharedMotion) -> Html {
+    let Some(scene) = page.scene.clone() else { return Html::default() };
+    let purpose = Purpose::Work(Box::new(Controls {
+        marked: page.marked.clone(),
+        possible: Possible::on(page),
+        picked: page.picked_message().cloned(),
+    }));
+    let (selected, card) = (page.looked_at().map(|node| node.node), page.picked_card().cloned());
+    html! { <ClusterDiagram {scene} {card} motion={motion.clone()} {selected} {purpose} /> }
 }

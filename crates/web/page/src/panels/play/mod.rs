@@ -3,6 +3,10 @@
 pub(super) mod client;
 pub(crate) mod crash;
 pub(super) mod crash_test;
+pub(super) mod run_title;
+pub(super) mod server_list;
 pub(super) mod servers;
 pub(super) mod stages;
+mod step_form;
+mod step_row;
 pub(super) mod steps;

@@ -36,11 +36,12 @@ impl Props {
             .scene
             .as_ref()
             .filter(|scene| scene.narration.is_none() && scene.sides.is_empty())?;
+        let has_steps = scene.steps.as_ref().is_some_and(|steps| steps.count > 0);
         let remedies = &scene.action.remedies;
         let selected = remedies.iter().find(|(node, _)| Some(*node) == page.selected);
         Some(Props {
             action: scene.action.clone(),
-            situation: Situation::of(scene).with_task(page.story.trial.is_some()),
+            situation: Situation::of(scene).with_task(page.story.trial.is_some() || has_steps),
             crash: crash::Props::of(page),
             moves: MoveProps::of(page),
             stopped: selected.or(remedies.first()).copied(),

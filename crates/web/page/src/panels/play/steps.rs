@@ -2,67 +2,79 @@
 
 use std::rc::Rc;
 
-use sim_view::{RunRow, StepsView, Tone};
-use web_protocol::{Command, Move};
+use sim_view::{StepsForm, StepsView};
+use web_protocol::{Command, Move, StepsAct};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
+use super::step_form::editing;
+use super::step_row::{Open, Row};
 use crate::actions::table::{Action, Possible};
-use crate::actions::use_actions;
+use crate::actions::{Actions, use_actions};
 use crate::model::page::Page;
-use crate::panels::text::ToHtml as _;
+use crate::panels::focus::keep_focus;
+use crate::panels::menu::action_button;
+use crate::panels::text::{ToHtml as _, button};
 use crate::words::{self, steps};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     steps: Rc<StepsView>,
+    is_shared: bool,
+    possible: Possible,
 }
 
 impl Props {
-    /// Returns `None` for a story, which has its own steps.
+    /// Returns `None` for a story, which has its own steps, and while another picture has the list's place.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        Some(Props { steps: page.scene.as_ref()?.steps.clone()? })
+        let scene = page
+            .scene
+            .as_ref()
+            .filter(|scene| scene.crash_test.is_none() && scene.sides.is_empty())?;
+        Some(Props {
+            steps: scene.steps.clone()?,
+            is_shared: page.is_shared(),
+            possible: Possible::on(page),
+        })
     }
 }
 
 #[component]
-pub(crate) fn StepList(Props { steps }: &Props) -> Html {
+pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
     let (actions, list) = (use_actions(), use_node_ref());
     // A phone shows only the current step, until the user unfolds the list.
     let is_unfolded = use_state(|| false);
-    let StepsView { count, current, listed, rows, .. } = &**steps;
-    use_effect_with((list.clone(), *current, *is_unfolded), |(list, ..)| _ = reveal_current(list));
+    let StepsView { count, current, listed, rows, form, branch, .. } = &**steps;
+    keep_focus(&list, Some(".step-fields :is(select, input), .edit"));
+    let place = (*current, *branch, form.is_some(), rows.len(), *is_unfolded);
+    use_effect_with((list.clone(), place), |(list, _)| _ = reveal_current(list));
     let toggle = {
         let is_unfolded = is_unfolded.clone();
         move |_| is_unfolded.set(!*is_unfolded)
     };
     let list_from = |first| actions.sending(Command::ListSteps(first));
     let earlier = listed.start.saturating_sub(StepsView::LISTED_MAX);
-    let mut step = None;
-    let rows = rows.iter().enumerate().map(|(at, row)| {
-        step = row.step.or(step);
-        let key = row.step.map_or_else(|| format!("{step:?} {at}"), |step| step.to_string());
-        let (is_current, is_later) = (row.step.is_some() && row.step == *current, step > *current);
-        html! { <Row {key} row={row.clone()} {is_current} {is_later} /> }
-    });
     html! {
         <section class={classes!("run-steps", is_unfolded.then_some("unfolded"))}>
             <header>
                 <h2>{ steps::STEPS.html() }</h2>
                 if *count > 0 {
                     <small>{ steps::position(*current, *count) }</small>
+                    if *count > 1 { { button("plain", steps::FROM_START, actions.sending(Command::Go(Move::Step(0)))) } }
                     <button class="plain unfold" aria-expanded={is_unfolded.to_string()} onclick={toggle}>
                         { if *is_unfolded { steps::FOLD } else { steps::UNFOLD }.html() }
                     </button>
                 }
+                { action_button(&actions, *possible, Action::Undo, "plain undo", words::play::UNDO) }
             </header>
-            <div class="step-rows" ref={list}>
+            { comparison(&actions, steps) }
+            <div class="step-rows" ref={list} tabindex="-1">
                 if listed.start > 0 {
                     <button class="plain step-fold" onclick={list_from(earlier)}>
                         { steps::earlier(listed.start) }
                     </button>
                 }
-                <ol aria-label={steps::STEPS.spoken()}>{ for rows }</ol>
+                <ol aria-label={steps::STEPS.spoken()}>{ draw_rows(steps, *is_shared) }</ol>
                 if listed.end < *count {
                     <button class="plain step-fold" onclick={list_from(listed.end)}>
                         { steps::later(count - listed.end) }
@@ -74,54 +86,46 @@ pub(crate) fn StepList(Props { steps }: &Props) -> Html {
     }
 }
 
+fn draw_rows(steps: &StepsView, is_shared: bool) -> Html {
+    // The form keeps its row and its text while a change replays.
+    let current = match &steps.form {
+        Some(StepsForm::Step(form)) => Some(form.step),
+        Some(StepsForm::Insert(step)) => Some(*step),
+        Some(StepsForm::Settings(_)) | None => steps.current,
+    };
+    let mut step = None;
+    let rows = steps.rows.iter().enumerate().map(|(at, row)| {
+        step = row.step.or(step);
+        let key = row.step.map_or_else(|| format!("{step:?} {at}"), |step| step.to_string());
+        let is_open = row.step.is_some() && row.step == current;
+        let open = is_open.then(|| Open { form: steps.form.clone(), can_change: steps.can_change, is_shared });
+        html! { <Row {key} row={row.clone()} branch={steps.branch} is_later={step > current} {open} /> }
+    });
+    rows.collect()
+}
+
+/// Sums up the edits, and leads to the original and back.
+fn comparison(actions: &Actions, steps: &StepsView) -> Html {
+    let (said, word) = match steps.comparison {
+        Some(comparison) => (steps::comparison(comparison), steps::TO_ORIGINAL),
+        None if steps.counterpart.is_some() => (steps::ORIGINAL.to_string(), steps::TO_EDITS),
+        None => return Html::default(),
+    };
+    html! {
+        <div class="edit-summary">
+            <b role="status">{ said }</b>
+            if steps.counterpart.is_some() { { button("", word, editing(actions, steps.branch, StepsAct::Switch)) } }
+        </div>
+    }
+}
+
 /// Scrolls the list to the current step. `scrollIntoView` would also scroll the page.
 fn reveal_current(list: &NodeRef) -> Option<()> {
     let list = list.cast::<HtmlElement>()?;
-    let row = list.query_selector("[aria-current]").ok()??;
+    let row = list.query_selector(".open").ok()??;
     let row: HtmlElement = wasm_bindgen::JsCast::unchecked_into(row);
-    list.set_scroll_top(row.offset_top() - (list.client_height() - row.offset_height()) / 2);
+    list.set_scroll_top(row.offset_top() - (list.client_height() - row.offset_height()).max(0) / 2);
     Some(())
-}
-
-#[derive(Properties, PartialEq)]
-struct RowProps {
-    row: RunRow,
-    is_current: bool,
-    is_later: bool,
-}
-
-#[component]
-fn Row(RowProps { row, is_current, is_later }: &RowProps) -> Html {
-    let actions = use_actions();
-    let tone = match row.tone {
-        Tone::Plain => None,
-        Tone::Agreed => Some("agreed"),
-        Tone::Undecided => Some("undecided"),
-        Tone::Broken => Some("broken"),
-    };
-    let (text, later) = (row.text.spoken(), is_later.then_some("ahead"));
-    let Some(step) = row.step else {
-        return html! { <li class={classes!("then", tone, later)}>{ text }</li> };
-    };
-    let split =
-        row.subject.as_ref().and_then(|subject| Some((subject, text.rsplit_once(subject)?)));
-    let outcome = row.outcome.as_ref().map(phrase::Phrase::spoken);
-    let onclick = actions.sending(Command::Go(Move::Step(step)));
-    html! {
-        <li class={classes!(later)}>
-            <button aria-current={is_current.then_some("step")} {onclick}>
-                <span class="step-number">{ step + 1 }</span>
-                <span class="step-text">
-                    if let Some((subject, (before, after))) = split {
-                        { before }<code><bdi>{ subject }</bdi></code>{ after }
-                    } else {
-                        { &text }
-                    }
-                </span>
-                <span class={classes!("step-outcome", tone)}>{ outcome }</span>
-            </button>
-        </li>
-    }
 }
 
 #[derive(Properties, Clone, PartialEq)]
@@ -129,7 +133,7 @@ pub(crate) struct MoveProps {
     has_previous: bool,
     has_next: bool,
     /// Whether *Next* is what the user most likely wants.
-    is_main: bool,
+    pub(crate) is_main: bool,
 }
 
 impl MoveProps {

@@ -18,6 +18,7 @@ use yew::prelude::*;
 use crate::actions::{Actions, use_actions, use_engine};
 use crate::model::engine::Consensus;
 use crate::model::engine::inside::Inside;
+use crate::model::following::View;
 use crate::model::inspected::{Inspected, Panel};
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent};
@@ -54,6 +55,12 @@ pub(crate) struct Props {
     pub(crate) writes: Rc<Vec<sim_view::WriteView>>,
     /// A story chooses the tab.
     pub(crate) is_story: bool,
+    /// The view, if the user can choose one.
+    pub(crate) view: Option<View>,
+    /// The large cluster picture, which takes the server's place.
+    pub(crate) cluster: Option<Html>,
+    /// The server of the stage, if the user has chosen another one.
+    pub(crate) unseen: Option<sim_view::Node>,
 }
 
 impl Props {
@@ -71,6 +78,9 @@ impl Props {
             messages: messages::Props::of(page),
             storage: storage::Props::of(page),
             is_story: page.navigation.layout == Layout::Story,
+            view: page.view(),
+            cluster: None,
+            unseen: page.unseen_server(),
         }
     }
 }
@@ -95,6 +105,9 @@ pub(crate) fn Server(props: &Props) -> Html {
         true => around("div", "server-head", vec![who(node), within("h3", "", engine.panel(tab))]),
         false => path::draw(&actions, engine, props, node.node),
     };
+    if let Some(cluster) = props.cluster.clone() {
+        return html! { <section class="server whole-cluster">{ head }{ cluster }</section> };
+    }
     html! {
         <section class="server" aria-label={node.name.clone()}>
             { head }

@@ -5,6 +5,7 @@ use yew::prelude::*;
 
 use crate::actions::Actions;
 use crate::model::engine::Consensus;
+use crate::model::following::View;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::page::PageEvent;
 use crate::panels::menu::{dropping, item, menu};
@@ -27,12 +28,36 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
     let choice = |&panel: &Panel| {
         item("", engine.panel(panel), Some(actions.changing(move || PageEvent::Show(panel))))
     };
+    let path = || {
+        html! {
+            <>
+                <h2 class="who">{ step(Panel::Storage, words::inside_of(node).into(), shown == Panel::Storage) }</h2>
+                if shown != Panel::Storage { <p class="crumb">{ step(shown, engine.panel(shown).html(), !has_detail) }</p> }
+                if let Some(name) = view.filter(|_| has_detail).and_then(|view| detail(engine, view)) { <p class="crumb">{ name }</p> }
+                if shown != Panel::Storage { { small_boxes(actions, engine, shown, view.and_then(|view| view.transfer)) } }
+                if let Some(other) = props.unseen {
+                    <button class="plain follow" onclick={actions.changing(move || PageEvent::Follow(other))}>
+                        { words::steps::follow(other) }
+                    </button>
+                }
+            </>
+        }
+    };
+    let (title, other, word) = if props.view == Some(View::Cluster) {
+        (
+            html! { <h2 class="who">{ words::steps::CLUSTER.html() }</h2> },
+            View::Inside,
+            words::inside_of(node),
+        )
+    } else {
+        (path(), View::Cluster, words::steps::CLUSTER.to_string())
+    };
     html! {
         <div class="server-head">
-            <h2 class="who">{ step(Panel::Storage, words::inside_of(node).into(), shown == Panel::Storage) }</h2>
-            if shown != Panel::Storage { <p class="crumb">{ step(shown, engine.panel(shown).html(), !has_detail) }</p> }
-            if let Some(name) = view.filter(|_| has_detail).and_then(|view| detail(engine, view)) { <p class="crumb">{ name }</p> }
-            if shown != Panel::Storage { { small_boxes(actions, engine, shown, view.and_then(|view| view.transfer)) } }
+            { title }
+            if props.view.is_some() {
+                <button class="plain view" onclick={actions.changing(move || PageEvent::View(other))}>{ word }</button>
+            }
             { menu("internals-menu", "internals", None, dropping(words::INTERNALS), internals.map(choice).collect()) }
         </div>
     }

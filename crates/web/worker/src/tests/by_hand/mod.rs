@@ -6,6 +6,7 @@ mod interrupt;
 mod offers;
 mod stages;
 mod steps;
+mod what_if;
 mod work;
 
 use sim::view::{Node, Picture, StageView, Task, TaskOptions};

@@ -8,7 +8,7 @@ use super::stages::make_move;
 use super::*;
 
 /// Moves with overlapping actions, and with tasks that have several lines and reasons.
-const RUNS: [(&str, &str); 6] = [
+pub(super) const RUNS: [(&str, &str); 6] = [
     ("etcd", "Write; Write; Cut Written; restart all; Read"),
     ("etcd", "CompactLog n1; Snapshot n2; FlipBit n3; Repair n3; isolate n1; heal"),
     ("etcd", "AddServer; At Voter added; crash n1; Write; expect leader; watch pet"),
@@ -18,7 +18,7 @@ const RUNS: [(&str, &str); 6] = [
 ];
 
 impl Tab {
-    fn after_moves(preset: &str, moves: &str) -> Tab {
+    pub(super) fn after_moves(preset: &str, moves: &str) -> Tab {
         let mut tab = Tab::by_hand(preset);
         for line in moves.split("; ") {
             match line.strip_prefix("Stage ").and_then(|at| at.parse().ok()) {
@@ -47,45 +47,45 @@ impl Tab {
         tab
     }
 
-    fn of_text(text: &str) -> Tab {
+    pub(super) fn of_text(text: &str) -> Tab {
         Tab::visiting(Run::of_scenario(&Scenario::parse(text).expect("well-formed")))
     }
 
-    fn shared(&mut self) -> Link {
+    pub(super) fn shared(&mut self) -> Link {
         let id = self.ask(|id| Command::Share { id, screen: String::new() });
         let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there should be a link") };
         Link::decode(&link).expect("our own link")
     }
 
     /// Opens a link as the worker's shell does.
-    fn of_link(link: &Link) -> Tab {
+    pub(super) fn of_link(link: &Link) -> Tab {
         let (mut tab, caption) =
             (Tab::visiting(Run::of_scenario(&link.scenario)), Caption::decode(&link.view));
-        tab.session.run_mut().restore_groups(&caption.groups);
+        tab.session.run_mut().restore_caption(&caption);
         let id = tab.ask(|id| Command::Seek { id, event: link.moment });
         assert_eq!(tab.answer(id), Ok(Answer::Done));
         tab.session.run_mut().open_linked_step(caption.stage);
         tab
     }
 
-    fn go(&mut self, to: Move) {
+    pub(super) fn go(&mut self, to: Move) {
         self.command(Command::Go(to));
         self.play(1);
     }
 
-    fn all_rows(&mut self) -> Vec<RunRow> {
+    pub(super) fn all_rows(&mut self) -> Vec<RunRow> {
         let id = self.ask(|id| Command::Steps { id });
         let Ok(Answer::Steps(rows)) = self.answer(id) else { panic!("there should be rows") };
         rows
     }
 
     /// Returns each step with its outcome.
-    fn rows(&mut self) -> Vec<String> {
+    pub(super) fn rows(&mut self) -> Vec<String> {
         let steps = self.all_rows().into_iter().filter(|row| row.step.is_some());
         steps.map(|row| format!("{}: {}", row.text, row.outcome.unwrap_or_default())).collect()
     }
 
-    fn shown_stage(&mut self) -> (usize, String) {
+    pub(super) fn shown_stage(&mut self) -> (usize, String) {
         let Frame { action, steps, .. } = self.frame();
         let Some((_, stage)) = &action.stage else { panic!("no stage: {action:?} {steps:#?}") };
         let step = steps.and_then(|steps| steps.current).expect("a step is shown");
@@ -106,7 +106,7 @@ impl Tab {
         stages
     }
 
-    fn retold(&mut self) -> Vec<(usize, String)> {
+    pub(super) fn retold(&mut self) -> Vec<(usize, String)> {
         self.go(Move::Step(0));
         self.walk(Move::Next)
     }
@@ -380,5 +380,24 @@ fn groups_of_a_link_are_not_trusted() {
         tab.session.run_mut().journal.groups_mut(0).insert(group);
         let last = tab.retold().pop().expect("there are stages");
         assert!(last.1.starts_with("Ready"), "{last:?}");
+    }
+}
+
+#[test]
+fn reload_plays_the_stages_that_its_link_has() {
+    for preset in PRESETS {
+        let mut tab = Tab::after_moves(preset, "Write");
+        let id = tab.ask(|id| Command::Flushed { id });
+        assert_eq!(tab.answer(id), Ok(Answer::Done));
+        let mut revived = revive(tab.shelf.read()).expect("the session goes on");
+        revived.run.await_reload_stages();
+        let mut tab = Tab::of(Session::kept(revived.run, revived.keeper), tab.shelf);
+        tab.command(Command::AutoSpeed);
+        tab.play(20);
+        tab.look_at(Node(1));
+        let played = tab.watch().into_iter().map(|it| (1, format!("{}: {}", it.name, it.sentence)));
+        let mut linked = Tab::of_link(&tab.shared()).retold();
+        linked.retain(|(step, _)| *step == 1);
+        assert_eq!(played.collect::<Vec<_>>(), linked, "{preset}");
     }
 }

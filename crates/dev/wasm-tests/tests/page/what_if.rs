@@ -1,0 +1,70 @@
+//! The forms of the list of steps, and the rows of an edited run.
+
+use wasm_bindgen_test::wasm_bindgen_test;
+use web_page::testing::fixtures::{RUN_TITLE, STEPS};
+use web_protocol::Caption;
+
+use crate::ETCD;
+use crate::screen::Screen;
+
+const CHANGED: &str = ".differs .step-outcome";
+
+async fn at_first_step(lines: &str) -> Screen {
+    let mut screen = Screen::mount(&format!("{ETCD}\n{lines}"), &[RUN_TITLE, STEPS]).await;
+    screen.click("From the start").await;
+    screen
+}
+
+#[wasm_bindgen_test]
+async fn a_step_is_left_out_and_put_back() {
+    let mut screen = at_first_step("3s put pet cat\n4s get pet").await;
+    screen.click("Leave out").await;
+    assert_eq!(screen.texts(".left-out s"), ["Write pet=cat"], "it keeps its row");
+    assert_eq!(screen.texts(CHANGED), ["was “gets cat”, now “no such key”"], "both outcomes");
+    assert_eq!(screen.texts(".edit-summary b"), ["1 edit changed 1 outcome."], "the summary");
+    screen.click("Back to the original").await;
+    assert_eq!(screen.texts(".step-outcome"), ["OK, revision 2", "gets cat"], "the original");
+    screen.click("Show my edits").await;
+    screen.click("Put back").await;
+    assert_eq!(screen.texts(".step-outcome"), ["OK, revision 2", "gets cat"], "no difference");
+}
+
+#[wasm_bindgen_test]
+async fn a_refused_command_stays_in_its_form() {
+    for button in ["Edit", "Add a step"] {
+        let mut screen = at_first_step("3s put pet cat\n4s get pet").await;
+        screen.click(button).await;
+        screen.enter("Command of the step", "pot pet dog").await;
+        screen.click("Done").await;
+        assert!(screen.texts("[role=alert]")[0].contains("did you mean `put`"), "the reason");
+        assert_eq!(screen.field("Command of the step").value(), "pot pet dog", "the text");
+        screen.enter("Command of the step", "put pet dog").await;
+        screen.click("Done").await;
+        assert_eq!(screen.texts(CHANGED), ["was “gets cat”, now “gets dog”"], "{button}");
+        assert!(screen.texts("form").is_empty(), "the form closes");
+    }
+}
+
+#[wasm_bindgen_test]
+async fn a_server_and_a_setting_are_chosen_from_lists() {
+    let mut screen = at_first_step("3s crash n2\n3s crash n3\n6s put pet cat").await;
+    screen.click("Edit").await;
+    screen.enter("Server of the step", "n3").await;
+    assert!(screen.texts(CHANGED)[0].ends_with("now “OK, revision 2”"), "two of three run");
+    screen.click("Back to the original").await;
+    screen.click("Change a setting").await;
+    screen.enter("Setting", "nodes").await;
+    screen.enter("New value", "5").await;
+    screen.click("Done").await;
+    assert!(screen.texts(CHANGED)[0].ends_with("now “OK, revision 2”"), "three of five run");
+}
+
+#[wasm_bindgen_test]
+async fn a_title_and_a_note_stay_text() {
+    let mut screen = at_first_step("3s put pet cat\n4s get pet").await;
+    screen.caption(&Caption::titled("<i>选举")).await;
+    screen.click("Edit").await;
+    screen.enter("Add a note", "<i>Look & see").await;
+    screen.click("Done").await;
+    assert_eq!(screen.texts(".sender b, .step-note bdi"), ["<i>选举", "<i>Look & see"], "as typed");
+}

@@ -1,0 +1,78 @@
+//! What people add to a run: a title, notes on steps, and the edits that have made it from another run.
+//!
+//! None of it affects the run or its fingerprint. Saved clusters and links store it with postcard, so the fields must
+//! stay. A link has no outcomes of the original run, because its reader could not check them.
+
+use ordered::Map;
+use serde::{Deserialize, Serialize};
+use sim::view::RunRow;
+use sim::world::World;
+
+use super::Steps;
+use super::group::line_times;
+use super::what_if::Draft;
+
+/// Identifies a step by its first line, also after other lines have been added before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct StepKey {
+    pub(super) at_ns: u64,
+    /// The number of earlier lines with the same time.
+    pub(super) rank: u64,
+}
+
+/// The commentary of one branch.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Commentary {
+    /// The title that a link's author has given the run.
+    pub title: String,
+    /// That author's note about the whole run.
+    pub summary: String,
+    pub(super) notes: Map<StepKey, String>,
+    /// The steps as the last edit has left them, in order.
+    pub(super) drafts: Vec<Draft>,
+    /// The `cluster` line of the original, if this run is an edit.
+    pub(super) original_cluster: Option<String>,
+    /// The branch with that original.
+    pub original_branch: Option<u32>,
+}
+
+impl Commentary {
+    /// Whether this run is an edit of another run.
+    pub fn is_edit(&self) -> bool {
+        self.original_cluster.is_some()
+    }
+
+    /// Sets the note of a step. An empty text removes it.
+    pub fn set_note(&mut self, steps: &Steps, index: usize, text: &str) {
+        let Some(key) = steps.key(index) else { return };
+        match as_note(text) {
+            Some(note) => self.notes.insert(key, note),
+            None => self.notes.remove(&key),
+        };
+    }
+
+    /// Returns the part that a link may have: the notes, and the steps that are left out.
+    #[must_use]
+    pub fn for_link(&self) -> Commentary {
+        let notes = self.notes.iter().filter_map(|(key, text)| Some((*key, as_note(text)?)));
+        let mut drafts: Vec<Draft> = self.drafts.iter().filter_map(Draft::for_link).collect();
+        // Only a forged link has them out of order.
+        drafts.dedup_by(|later, earlier| later.key < earlier.key);
+        Commentary { notes: notes.collect(), drafts, ..Commentary::default() }
+    }
+
+    /// Forgets the steps that a world has neither run nor scheduled.
+    pub fn keep_lines_of(&mut self, world: &World) {
+        let times = line_times(world);
+        self.notes.retain(|key, _| times.contains(&key.at_ns));
+        self.drafts.retain(|draft| draft.key.is_none_or(|key| times.contains(&key.at_ns)));
+    }
+}
+
+/// Makes a text one line within the limit, unless it is blank.
+pub(super) fn as_note(text: &str) -> Option<String> {
+    let letters = text.trim().chars().take(RunRow::NOTE_MAX);
+    let note: String =
+        letters.map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
+    (!note.is_empty()).then_some(note)
+}

@@ -1,0 +1,166 @@
+//! A step in a form that can be changed, and the changes.
+
+use phrase::{Phrase, say};
+use serde::{Deserialize, Serialize};
+use sim::scenario::{Action, Context, Fault, Scenario, parse_command, read_command};
+use sim::view::{Anchor, StepChange};
+
+use crate::steps::commentary::as_note;
+use crate::steps::{Commentary, Group, StepKey, Steps};
+
+/// One step of an edited run. It is stored in a [`Commentary`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::steps) struct Draft {
+    /// The step in the edited run. A step that is left out has the key of the last step before it.
+    pub(in crate::steps) key: Option<StepKey>,
+    pub(super) now: Version,
+    /// An added step has none.
+    pub(super) original: Option<Version>,
+    /// The original time since the first line of the step before it.
+    pub(super) gap_ns: u64,
+    /// The original group.
+    pub(super) group: Option<Group>,
+    /// The original outcome.
+    pub(super) was: Option<Phrase>,
+    /// Whether the last replay did not have the stage of its anchor.
+    pub(super) is_stage_gone: bool,
+    /// The note, while the step is not part of a run.
+    pub(super) note: Option<String>,
+}
+
+/// What a change can affect.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Version {
+    /// At least one command, each with its time since the start of the step.
+    pub(super) commands: Vec<(u64, String)>,
+    pub(super) anchor: Option<Anchor>,
+    pub(super) is_left_out: bool,
+}
+
+impl Draft {
+    pub(super) fn runs(&self) -> bool {
+        !self.now.is_left_out
+    }
+
+    pub(super) fn is_changed(&self) -> bool {
+        self.original.as_ref().map_or(self.runs(), |original| *original != self.now)
+    }
+
+    /// Returns a step that is left out, without anything that the app would present as its own words.
+    pub(in crate::steps) fn for_link(&self) -> Option<Draft> {
+        (!self.runs() && !self.now.commands.is_empty()).then(|| {
+            let now = Version { anchor: None, ..self.now.clone() };
+            let original = self.original.as_ref().map(|_| now.clone());
+            let note = self.note.as_deref().and_then(as_note);
+            Draft { now, original, note, was: None, is_stage_gone: false, ..self.clone() }
+        })
+    }
+
+    /// Parses the commands. A command that adds a machine lets the later ones name it.
+    pub(super) fn actions(&self, context: &mut Context) -> Result<Vec<Action>, Phrase> {
+        let mut actions = Vec::new();
+        for (_, command) in &self.now.commands {
+            let action = parse_command(command, *context).map_err(|error| error.message())?;
+            // Its faults would become steps that no draft describes.
+            if matches!(&action, Action::Fault(Fault::Chaos(plan)) if !plan.is_drawn) {
+                return Err(say!("`chaos` makes many steps; enter it at the prompt"));
+            }
+            context.nodes = context.nodes.max(action.machines_needed());
+            actions.push(action);
+        }
+        Ok(actions)
+    }
+}
+
+impl Steps {
+    /// Returns the draft of a step, unless the step is newer than the last edit or has lost lines since.
+    pub(super) fn draft<'a>(&self, commentary: &'a Commentary, index: usize) -> Option<&'a Draft> {
+        let (lines, key) = (&self.get(index)?.lines, self.key(index));
+        let draft =
+            commentary.drafts.get(commentary.drafts.partition_point(|draft| draft.key < key))?;
+        let is_whole = draft.now.commands.len() as u64 == lines.end - lines.start;
+        (draft.key == key && draft.runs() && is_whole).then_some(draft)
+    }
+
+    /// Lists the steps that are left out just before a step, or after the last one.
+    pub(super) fn left_out_before<'a>(
+        &self,
+        commentary: &'a Commentary,
+        index: usize,
+    ) -> impl Iterator<Item = &'a Draft> + use<'a> {
+        let (previous, own) =
+            (index.checked_sub(1).and_then(|index| self.key(index)), self.key(index));
+        let later =
+            &commentary.drafts[commentary.drafts.partition_point(|draft| draft.key < previous)..];
+        later
+            .iter()
+            .take_while(move |draft| own.is_none() || draft.key < own)
+            .filter(|draft| !draft.runs())
+    }
+}
+
+pub(super) fn no_such_step() -> Phrase {
+    say!("The run no longer has this step.")
+}
+
+/// Applies a change, and returns the position of its draft.
+pub(super) fn apply(
+    drafts: &mut Vec<Draft>,
+    frame: &mut Scenario,
+    change: &StepChange,
+    target: Option<StepKey>,
+) -> Result<Option<usize>, Phrase> {
+    let found = match change {
+        StepChange::Setting(setting) => return set(frame, setting).map(|()| None),
+        StepChange::PutBack(nth) => (0..drafts.len()).filter(|at| !drafts[*at].runs()).nth(*nth),
+        StepChange::Commands(..)
+        | StepChange::Stage(..)
+        | StepChange::LeaveOut(_)
+        | StepChange::Insert(..) => {
+            drafts.iter().position(|draft| draft.runs() && draft.key == target)
+        }
+    };
+    let (mut at, context) = (found.ok_or_else(no_such_step)?, frame.cluster.context());
+    let now = &mut drafts[at].now;
+    match change {
+        StepChange::Commands(_, texts) => {
+            let times = now.commands.iter().map(|(after_ns, _)| *after_ns);
+            now.commands = commands(times.zip(texts), context)?;
+        }
+        StepChange::Stage(_, anchor) => now.anchor.clone_from(anchor),
+        StepChange::LeaveOut(_) | StepChange::PutBack(_) => now.is_left_out = !now.is_left_out,
+        StepChange::Insert(_, text) => {
+            let now = Version { commands: commands([(0, text)], context)?, ..Version::default() };
+            let interrupts = |draft: &&Draft| draft.now.anchor.is_some() || !draft.runs();
+            at += 1 + drafts[at + 1..].iter().take_while(interrupts).count();
+            drafts.insert(at, Draft { now, ..Draft::default() });
+        }
+        StepChange::Setting(_) => unreachable!("a setting has no draft"),
+    }
+    Ok(Some(at))
+}
+
+/// Brings typed commands into the form that a run records. The replay reports those that do not parse.
+fn commands<'a>(
+    typed: impl IntoIterator<Item = (u64, &'a String)>,
+    context: Context,
+) -> Result<Vec<(u64, String)>, Phrase> {
+    let recorded = |text: &str| {
+        read_command(text, context).map_or_else(|_| text.to_owned(), |it| it.to_string())
+    };
+    let typed = typed.into_iter().filter(|(_, text)| !text.trim().is_empty());
+    let all: Vec<_> = typed.map(|(after_ns, text)| (after_ns, recorded(text.trim()))).collect();
+    if all.is_empty() { Err(say!("A step needs a command.")) } else { Ok(all) }
+}
+
+fn set(frame: &mut Scenario, setting: &str) -> Result<(), Phrase> {
+    let was_ensemble = frame.cluster.context().has_connections();
+    frame.cluster = frame.cluster.with(setting.trim())?;
+    if frame.cluster.context().has_connections() == was_ensemble {
+        Ok(())
+    } else {
+        Err(say!(
+            "A run cannot change between one ZooKeeper server and an ensemble. Create a new cluster."
+        ))
+    }
+}

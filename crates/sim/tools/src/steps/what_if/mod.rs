@@ -1,0 +1,113 @@
+//! Changes one step or setting of a run, and replays the run on a new timeline.
+//!
+//! 1. `survey` makes a [`Draft`] of each step: its commands, its timing and its outcome. An edited run keeps its drafts,
+//!    so the next change starts from the same original, and taking every change back gives the original run.
+//! 2. `draft` applies the change.
+//! 3. `replay` gives each step a time, and runs it. The result has plain lines, like any other run.
+//!
+//! A step keeps its distance from the step before it. A fault that was made at a stage keeps that stage instead
+//! (`anchor`). Commands replay as they are: the task of a button is not planned again.
+
+mod anchor;
+mod comparison;
+mod draft;
+mod form;
+mod replay;
+mod survey;
+
+use phrase::{Phrase, say};
+use sim::scenario::{Scenario, Statement};
+use sim::view::StepChange;
+use sim::world::World;
+
+pub use self::anchor::is_fault;
+pub(super) use self::draft::Draft;
+pub use self::form::settings;
+use self::replay::Replay;
+use self::survey::Survey;
+use super::{Commentary, Groups, StepKey, Steps};
+use crate::timeline::Timeline;
+
+/// The most events in one call of [`WhatIf::advance`], apart from those that find stages.
+const EVENTS_PER_CALL: u32 = 64;
+
+/// A change that is being replayed. The run that it changes stays as it is.
+pub struct WhatIf {
+    change: StepChange,
+    /// The step that the change names. A `chaos` line can add steps before it during the survey.
+    target: Option<StepKey>,
+    /// The scenario without its timed lines.
+    frame: Scenario,
+    commentary: Commentary,
+    survey: Survey,
+    replay: Option<Replay>,
+}
+
+impl WhatIf {
+    /// Starts a change of a timeline's current branch. `scenario` has all its lines, and `end_ns` is its end or 0.
+    pub fn new(
+        (timeline, steps): (&Timeline, &Steps),
+        (mut scenario, end_ns): (Scenario, u64),
+        groups: &Groups,
+        commentary: &Commentary,
+        change: StepChange,
+    ) -> Result<WhatIf, Phrase> {
+        if !timeline.newest().remembers_all() {
+            return Err(say!(
+                "This run cannot be replayed from its start, so its steps cannot be changed."
+            ));
+        }
+        let target = match change {
+            StepChange::Commands(step, _)
+            | StepChange::Stage(step, _)
+            | StepChange::LeaveOut(step)
+            | StepChange::Insert(step, _) => Some(steps.key(step).ok_or_else(draft::no_such_step)?),
+            StepChange::PutBack(_) | StepChange::Setting(_) => None,
+        };
+        let mut commentary = commentary.clone();
+        if !commentary.is_edit() {
+            commentary.original_cluster = Some(scenario.cluster.to_string());
+            commentary.original_branch = Some(timeline.branch().id);
+        }
+        let survey = Survey::new(timeline, steps, &scenario, groups.clone(), end_ns);
+        scenario.lines.retain(|line| matches!(line.statement, Statement::AtEnd(_)));
+        Ok(WhatIf { change, target, frame: scenario, commentary, survey, replay: None })
+    }
+
+    /// Does a small part of the work, and returns whether all is done. After an error, the change is over.
+    pub fn advance(&mut self) -> Result<bool, Phrase> {
+        if let Some(replay) = &mut self.replay {
+            return replay.advance();
+        }
+        if let Some(mut drafts) = self.survey.advance(&self.commentary) {
+            let changed = draft::apply(&mut drafts, &mut self.frame, &self.change, self.target)?;
+            self.replay = Some(Replay::new(&self.frame, drafts, changed)?);
+        }
+        Ok(false)
+    }
+
+    /// Returns how much of the work is done.
+    pub fn percent(&self) -> u64 {
+        self.replay.as_ref().map_or_else(|| self.survey.percent(), |replay| 100 + replay.percent())
+            / 2
+    }
+
+    /// Returns the changed run, as far as it has replayed.
+    pub fn world(&self) -> Option<&World> {
+        self.replay.as_ref().map(|replay| replay.timeline.newest())
+    }
+
+    /// Returns the changed run, once all is done, and the position of the changed step.
+    pub fn finish(self) -> (Timeline, Groups, Commentary, Option<usize>) {
+        let Replay { timeline, groups, mut drafts, changed, .. } =
+            self.replay.expect("all is done");
+        let step = changed.map(|at| drafts[..at].iter().filter(|draft| draft.runs()).count());
+        let running = drafts.iter_mut().filter(|draft| draft.runs());
+        let notes = running.filter_map(|draft| draft.key.zip(draft.note.take())).collect();
+        (timeline, groups, Commentary { notes, drafts, ..self.commentary }, step)
+    }
+}
+
+fn percent(done: u64, whole: u64) -> u64 {
+    (done / (whole / 100 + 1)).min(100)
+}

@@ -1,0 +1,164 @@
+//! Runs drafts from the start of a cluster. Each step gets its time once the step before it has begun.
+
+use std::collections::VecDeque;
+
+use phrase::{Phrase, say};
+use sim::scenario::{Action, Scenario, TIME_MAX_NS};
+use sim::world::World;
+
+use super::draft::Draft;
+use super::{EVENTS_PER_CALL, anchor, percent};
+use crate::stages::Preview;
+use crate::steps::narration::preview;
+use crate::steps::{Group, Groups, StepKey, timed};
+use crate::timeline::Timeline;
+
+pub(super) struct Replay {
+    pub(super) timeline: Timeline,
+    pub(super) groups: Groups,
+    pub(super) drafts: Vec<Draft>,
+    /// The position of the changed draft.
+    pub(super) changed: Option<usize>,
+    /// The actions of the drafts that have no time yet.
+    actions: VecDeque<Vec<Action>>,
+    /// The lines of the last step that have yet to run.
+    lines: VecDeque<(u64, Action)>,
+    /// The position of that step's draft.
+    last: Option<usize>,
+    /// Whether the next step's time depends on that step's stages, and they are not known yet.
+    needs_stages: bool,
+    stages: Option<Preview>,
+    /// The time from which the next gap counts.
+    base_ns: u64,
+    /// The sum of all gaps.
+    length_ns: u64,
+}
+
+impl Replay {
+    /// Fails if a command is not valid in its place.
+    pub(super) fn new(
+        frame: &Scenario,
+        drafts: Vec<Draft>,
+        changed: Option<usize>,
+    ) -> Result<Replay, Phrase> {
+        let (mut context, mut actions) = (frame.cluster.context(), VecDeque::new());
+        for (at, draft) in drafts.iter().enumerate() {
+            let own = if draft.runs() { draft.actions(&mut context) } else { Ok(Vec::new()) };
+            actions.push_back(own.map_err(|why| {
+                let command = files::report::excerpt(draft.now.commands[0].1.as_bytes());
+                if changed == Some(at) {
+                    why
+                } else {
+                    say!("The step `{command}` would be invalid: {why}")
+                }
+            })?);
+        }
+        Ok(Replay {
+            timeline: Timeline::new(World::of_scenario(frame)),
+            groups: Groups::default(),
+            length_ns: drafts.iter().map(|draft| draft.gap_ns).fold(0, u64::saturating_add),
+            drafts,
+            changed,
+            actions,
+            lines: VecDeque::new(),
+            last: None,
+            needs_stages: false,
+            stages: None,
+            base_ns: 0,
+        })
+    }
+
+    pub(super) fn percent(&self) -> u64 {
+        percent(self.timeline.newest().now_ns(), self.length_ns)
+    }
+
+    /// Does a small part of the work, and returns whether the stages of the last step have passed.
+    pub(super) fn advance(&mut self) -> Result<bool, Phrase> {
+        if let Some((at_ns, _)) = self.lines.front() {
+            if self.run_before(*at_ns) {
+                self.enter_line();
+            }
+        } else if let Some(actions) = self.actions.pop_front() {
+            self.place(self.drafts.len() - self.actions.len() - 1, actions)?;
+        } else if self.run_before(self.after_stages_ns().max(self.base_ns.min(TIME_MAX_NS))) {
+            // Links and the store need a valid scenario. An `expect` may name a server that is gone.
+            let text = self.timeline.newest().recorded().to_string();
+            return Scenario::parse(&text).map(|_| true).map_err(|error| error.message());
+        }
+        Ok(false)
+    }
+
+    /// Runs some of the events before a time, and returns whether none is left.
+    fn run_before(&mut self, at_ns: u64) -> bool {
+        (0..EVENTS_PER_CALL).any(|_| {
+            self.timeline.next_event_ns().is_none_or(|next_ns| next_ns >= at_ns)
+                || self.timeline.step().is_none()
+        })
+    }
+
+    fn enter_line(&mut self) {
+        if std::mem::take(&mut self.needs_stages) {
+            let lines: Vec<_> = self.lines.iter().map(|(at_ns, action)| (*at_ns, action)).collect();
+            let group = self.last.and_then(|last| self.drafts[last].group.as_ref());
+            self.stages = Some(preview(self.timeline.newest(), &lines, group, None, Some(&[])));
+        }
+        let (at_ns, action) = self.lines.pop_front().expect("a line is due");
+        self.timeline.newest_mut().perform_at(at_ns, action);
+        while self.timeline.newest().has_action_due(at_ns) {
+            self.timeline.step();
+        }
+    }
+
+    fn after_stages_ns(&self) -> u64 {
+        self.stages.as_ref().map_or(0, |stages| stages.end.1 + 1)
+    }
+
+    /// Gives the lines of a draft their times.
+    fn place(&mut self, at: usize, actions: Vec<Action>) -> Result<(), Phrase> {
+        self.base_ns = self.base_ns.saturating_add(self.drafts[at].gap_ns);
+        if !self.drafts[at].runs() {
+            self.drafts[at].key = self.last.and_then(|last| self.drafts[last].key);
+            return Ok(());
+        }
+        self.base_ns = self.start_ns(at);
+        let draft = &mut self.drafts[at];
+        let offsets = draft.now.commands.iter().map(|(after_ns, _)| *after_ns);
+        let times: Vec<u64> =
+            offsets.map(|after_ns| self.base_ns.saturating_add(after_ns)).collect();
+        if !times.is_sorted() || times.last() > Some(&TIME_MAX_NS) {
+            return Err(say!("A step would come too late for a scenario."));
+        }
+        let recorded = self.timeline.newest().recorded_lines();
+        let rank = recorded.len() - recorded.partition_point(|line| timed(line).0 < times[0]);
+        draft.key = Some(StepKey { at_ns: times[0], rank: rank as u64 });
+        if let Some(group) = &draft.group {
+            let wait_ns =
+                group.times.first().map_or(0, |at_ns| at_ns.saturating_sub(group.begins_ns));
+            let begins_ns = times[0].saturating_sub(wait_ns);
+            self.groups.insert(Group { begins_ns, times: times.clone(), ..group.clone() });
+        }
+        let is_added = draft.original.is_none();
+        let next = self.drafts[at + 1..].iter().find(|draft| draft.runs());
+        self.needs_stages = is_added
+            || next.is_none_or(|next| next.original.is_none() || next.now.anchor.is_some());
+        (self.last, self.stages) = (Some(at), None);
+        self.lines = times.into_iter().zip(actions).collect();
+        Ok(())
+    }
+
+    /// Returns the time of a draft, and notes whether its stage is gone.
+    fn start_ns(&mut self, at: usize) -> u64 {
+        let draft = &self.drafts[at];
+        let skips = self.last.map(|last| at - last - 1);
+        let anchor = draft.now.anchor.as_ref().filter(|anchor| Some(anchor.skips) == skips);
+        let at_stage_ns = anchor
+            .zip(self.stages.as_ref())
+            .and_then(|(anchor, stages)| anchor::resolve(anchor, stages));
+        // An added step neither interrupts a step, nor is it interrupted.
+        let waits =
+            self.last.into_iter().chain([at]).any(|own| self.drafts[own].original.is_none());
+        let usual_ns = self.base_ns.max(if waits { self.after_stages_ns() } else { 0 });
+        self.drafts[at].is_stage_gone = draft.now.anchor.is_some() && at_stage_ns.is_none();
+        at_stage_ns.unwrap_or(usual_ns).max(self.timeline.newest().now_ns())
+    }
+}

@@ -1,0 +1,81 @@
+//! Decides which view and which server the workbench shows. Both follow the stages until the user chooses.
+
+use sim_view::{Node, Picture};
+
+use super::inspected::Panel;
+use super::layout::Layout;
+use super::page::{Page, PageEvent};
+
+/// What the large panel shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum View {
+    /// The selected server.
+    Inside,
+    /// All servers, and the messages between them.
+    Cluster,
+}
+
+impl View {
+    pub(super) const ALL: [View; 2] = [View::Inside, View::Cluster];
+
+    /// Returns its name in links.
+    pub(super) fn id(self) -> &'static str {
+        ["inside", "cluster"][self as usize]
+    }
+}
+
+/// What the user has chosen since the run opened.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Chosen {
+    pub(super) view: Option<View>,
+    pub(super) has_server: bool,
+}
+
+impl Page {
+    /// A choice in a story or a crash test ends with it.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others choose neither")]
+    pub(super) fn note_choice(&mut self, event: &PageEvent) {
+        match event {
+            _ if self.view().is_none() => {}
+            PageEvent::Select(_) => self.chosen.has_server = true,
+            PageEvent::Follow(node) => self.chosen.has_server &= self.selected == Some(*node),
+            PageEvent::View(view) => self.chosen.view = Some(*view),
+            PageEvent::Show(_) | PageEvent::OpenDetail(_) => self.chosen.view = Some(View::Inside),
+            _ => {}
+        }
+    }
+
+    /// Returns the view, if the layout has both.
+    pub(crate) fn view(&self) -> Option<View> {
+        self.scene.as_ref().filter(|scene| scene.crash_test.is_none())?;
+        let has_both = self.navigation.layout == Layout::Workbench && !self.is_embedded;
+        has_both.then(|| self.chosen.view.unwrap_or_else(|| self.view_of_stage()))
+    }
+
+    /// Returns the view for a link, unless the link's stage opens it anyway.
+    pub(super) fn linked_view(&self) -> Option<View> {
+        self.view().filter(|view| *view != self.view_of_stage())
+    }
+
+    /// An election ends with its step. A partition lasts, so its picture stays until the next step.
+    fn view_of_stage(&self) -> View {
+        let needs_cluster = self.scene.as_ref().is_some_and(|scene| {
+            scene.action.stage.as_ref().is_some_and(|(_, stage)| stage.needs_cluster)
+                && (!scene.action.is_over || scene.groups.len() > 1)
+                && (scene.playback.is_auto || !scene.playback.playing)
+        });
+        if needs_cluster && self.inspected.tab == Panel::Storage {
+            View::Cluster
+        } else {
+            View::Inside
+        }
+    }
+
+    /// Returns the server in which the stage happens, if the user has chosen another one.
+    pub(crate) fn unseen_server(&self) -> Option<Node> {
+        let action = &self.scene.as_ref().filter(|scene| scene.crash_test.is_none())?.action;
+        let (_, stage) =
+            action.stage.as_ref().filter(|_| self.chosen.has_server && !action.is_over)?;
+        stage.node.filter(|node| stage.picture != Picture::Cluster && Some(*node) != self.selected)
+    }
+}

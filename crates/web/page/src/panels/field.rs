@@ -1,0 +1,36 @@
+//! A text field that owns its text, so that a frame never overwrites what the user types.
+
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) label: &'static str,
+    /// The text at first. Give the field another key to replace it.
+    #[prop_or_default]
+    pub(super) text: String,
+    #[prop_or_default]
+    pub(super) placeholder: Option<AttrValue>,
+    /// The most characters of a text in prose. Without it, the text is a command, which the browser must not correct.
+    #[prop_or_default]
+    pub(super) prose_max: Option<usize>,
+    #[prop_or_default]
+    pub(super) on_input: Callback<String>,
+}
+
+#[component]
+pub(super) fn Field(Props { label, text, placeholder, prose_max, on_input }: &Props) -> Html {
+    let (field, text) = (use_node_ref(), text.clone());
+    // Unlike the value, the default leaves alone what the user has typed before a late effect.
+    use_effect_with(field.clone(), move |field| {
+        field.cast::<HtmlInputElement>().iter().for_each(|field| field.set_default_value(&text));
+    });
+    let oninput = on_input
+        .reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
+    let off = prose_max.is_none().then_some("off");
+    html! {
+        <input ref={field} class={off.map(|_| "mono")} aria-label={*label} placeholder={placeholder.clone()}
+            maxlength={prose_max.map(|most| most.to_string())} autocomplete="off" autocapitalize={off}
+            autocorrect={off} spellcheck={off.map(|_| "false")} {oninput} />
+    }
+}

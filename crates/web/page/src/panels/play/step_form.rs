@@ -1,0 +1,223 @@
+//! The forms that change a step, add a step, or change a setting of the cluster.
+//!
+//! A choice and a note take effect at once, and a command on *Done*. A form that is refused stays open with its text.
+
+use phrase::{Phrase, Say as _};
+use sim_view::{RunRow, StepChange, StepForm, StepsForm};
+use wasm_bindgen::JsCast as _;
+use web_protocol::{Command, StepsAct};
+use web_sys::{Element, HtmlInputElement, HtmlSelectElement};
+use yew::prelude::*;
+
+use crate::actions::language::use_language;
+use crate::actions::{Actions, browser, use_actions};
+use crate::panels::field::Field;
+use crate::panels::text::{ToHtml as _, option};
+use crate::words::{self, steps};
+
+/// Returns a click handler that edits the steps of a branch.
+pub(super) fn editing(actions: &Actions, branch: u32, act: StepsAct) -> Callback<MouseEvent> {
+    let actions = actions.clone();
+    Callback::from(move |event: MouseEvent| {
+        // By the second click of a double click, the button may belong to the next step.
+        if event.detail() < 2 {
+            browser::ask_to_keep();
+            actions.try_to(|id| Command::EditSteps { id, branch, act: act.clone() });
+        }
+    })
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) form: StepsForm,
+    pub(super) branch: u32,
+    pub(super) note: Option<String>,
+}
+
+#[component]
+pub(super) fn Form(Props { form, branch, note }: &Props) -> Html {
+    let (actions, error) = (use_actions(), use_state_eq(|| None));
+    let send = sender(&actions, *branch, error.setter());
+    let own = form.clone();
+    let onsubmit = send.reform(move |event: SubmitEvent| {
+        event.prevent_default();
+        let change = typed_change(&own, typed(&event.target_unchecked_into()));
+        change.map(StepsAct::Change).into_iter().chain([StepsAct::Close]).collect()
+    });
+    let on_act = send.reform(|act| vec![act]);
+    let onkeydown = filtered(&on_act, |event: KeyboardEvent| {
+        (event.key() == "Escape").then_some(StepsAct::Close)
+    });
+    let fields = match form.clone() {
+        StepsForm::Step(form) => {
+            html! { <StepFields {form} note={note.clone()} on_act={on_act.clone()} /> }
+        }
+        StepsForm::Insert(step) => html! {
+            <>
+                <Field label={steps::COMMAND.spoken()} placeholder="crash n1" />
+                <p>{ steps::insert_hint(step + 1) }</p>
+            </>
+        },
+        StepsForm::Settings(settings) => html! { <SettingFields {settings} /> },
+    };
+    html! {
+        <form class="step-form" {onsubmit} {onkeydown}>
+            <div class="step-fields">{ fields }</div>
+            if let Some(why) = &*error { <p class="step-warning broken" role="alert">{ why.html() }</p> }
+            <div class="step-buttons">
+                <button>{ steps::DONE.html() }</button>
+                if error.is_some() || !matches!(form, StepsForm::Step(_)) {
+                    <button type="button" onclick={on_act.reform(|_| StepsAct::Close)}>{ words::CANCEL.html() }</button>
+                }
+            </div>
+        </form>
+    }
+}
+
+/// Returns a callback that sends edits one by one, up to the first that is refused.
+fn sender(
+    actions: &Actions,
+    branch: u32,
+    error: UseStateSetter<Option<Phrase>>,
+) -> Callback<Vec<StepsAct>> {
+    let actions = actions.clone();
+    Callback::from(move |acts: Vec<StepsAct>| {
+        let (sender, error) = (actions.clone(), error.clone());
+        error.set(None);
+        actions.spawn(async move {
+            for act in acts {
+                if let Err(refusal) =
+                    sender.request(|id| Command::EditSteps { id, branch, act }).await
+                {
+                    return error.set(Some(refusal.say()));
+                }
+            }
+        });
+    })
+}
+
+/// Returns the values of a form's commands, or of its setting and value.
+fn typed(form: &Element) -> Vec<String> {
+    let fields = form.query_selector_all(".mono").expect("a valid selector");
+    let value = |field: web_sys::Node| match field.dyn_into::<HtmlSelectElement>() {
+        Ok(select) => select.value(),
+        Err(input) => input.unchecked_into::<HtmlInputElement>().value(),
+    };
+    (0..fields.length()).filter_map(|at| fields.get(at)).map(value).collect()
+}
+
+fn typed_change(form: &StepsForm, texts: Vec<String>) -> Option<StepChange> {
+    match (form, &texts[..]) {
+        (StepsForm::Step(form), [_, ..]) if texts != form.commands => {
+            Some(StepChange::Commands(form.step, texts))
+        }
+        (StepsForm::Insert(step), [text]) => Some(StepChange::Insert(*step, text.clone())),
+        (StepsForm::Settings(all), [key, value])
+            if !all.contains(&(key.clone(), value.clone())) =>
+        {
+            Some(StepChange::Setting(format!("{key}={}", value.trim())))
+        }
+        _ => None,
+    }
+}
+
+/// Like `Callback::filter_reform`, whose result cannot handle an event.
+fn filtered<T: 'static, U: 'static>(
+    next: &Callback<U>,
+    map: impl Fn(T) -> Option<U> + 'static,
+) -> Callback<T> {
+    let next = next.filter_reform(map);
+    Callback::from(move |input| _ = next.emit(input))
+}
+
+fn chosen(event: &Event) -> usize {
+    event.target_unchecked_into::<HtmlSelectElement>().selected_index().try_into().unwrap_or(0)
+}
+
+#[derive(Properties, PartialEq)]
+struct StepProps {
+    form: StepForm,
+    note: Option<String>,
+    on_act: Callback<StepsAct>,
+}
+
+#[component]
+fn StepFields(StepProps { form, note, on_act }: &StepProps) -> Html {
+    use_language();
+    let (step, on_change) = (form.step, on_act.reform(StepsAct::Change));
+    let command = |(at, text): (usize, &String)| {
+        html! { <Field key={format!("{at} {text}")} label={steps::COMMAND.spoken()} text={text.clone()} /> }
+    };
+    html! {
+        <>
+            { server(form, &on_change).unwrap_or_else(|| form.commands.iter().enumerate().map(command).collect()) }
+            if !form.moments.is_empty() { { moment(form, &on_change) } }
+            <Field label={steps::ADD_NOTE.spoken()} placeholder={steps::ADD_NOTE.spoken()}
+                text={note.clone().unwrap_or_default()} prose_max={RunRow::NOTE_MAX}
+                on_input={on_act.reform(move |text| StepsAct::Note(step, text))} />
+        </>
+    }
+}
+
+/// Draws a command that only names a server as a choice of servers.
+fn server(form: &StepForm, on_change: &Callback<StepChange>) -> Option<Html> {
+    let (verb, own) =
+        form.commands.first().filter(|_| !form.servers.is_empty())?.split_once(' ')?;
+    let change = |server| StepChange::Commands(form.step, vec![format!("{verb} {server}")]);
+    let changes: Vec<_> = form.servers.iter().map(change).collect();
+    let onchange = filtered(on_change, move |event| changes.get(chosen(&event)).cloned());
+    Some(html! {
+        <>
+            <code>{ verb }</code>
+            <select aria-label={steps::SERVER.spoken()} {onchange}>
+                { for form.servers.iter().map(|server| option(server, server, server == own)) }
+            </select>
+        </>
+    })
+}
+
+fn moment(form: &StepForm, on_change: &Callback<StepChange>) -> Html {
+    let (step, moments) = (form.step, form.moments.clone());
+    let choose = filtered(on_change, move |at: usize| {
+        Some(StepChange::Stage(step, moments.get(at)?.1.clone()))
+    });
+    let choice = |(at, (name, _)): (usize, &(Phrase, _))| {
+        option(&at.to_string(), &name.spoken(), at == form.moment)
+    };
+    let nudge = |word: phrase::Text, to: Option<usize>| {
+        let (is_disabled, onclick) = (to.is_none().to_string(), filtered(&choose, move |_| to));
+        html! { <button type="button" aria-disabled={is_disabled} {onclick}>{ word.html() }</button> }
+    };
+    html! {
+        <>
+            { steps::AT.html() }
+            <select class="grows" aria-label={steps::MOMENT.spoken()} onchange={choose.reform(|event| chosen(&event))}>
+                { for form.moments.iter().enumerate().map(choice) }
+            </select>
+            <p>{ steps::moment(step, form.was.as_ref()) }</p>
+            { nudge(steps::EARLIER, form.moment.checked_sub(1)) }
+            { nudge(steps::LATER, Some(form.moment + 1).filter(|at| *at < form.moments.len())) }
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct SettingProps {
+    settings: Vec<(String, String)>,
+}
+
+#[component]
+fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
+    use_language();
+    let at = use_state(|| 0);
+    let (key, text) = settings.get(*at).cloned().unwrap_or_default();
+    html! {
+        <>
+            <select class="mono grows" aria-label={steps::SETTING.spoken()} onchange={move |it| at.set(chosen(&it))}>
+                { for settings.iter().map(|(own, _)| option(own, own, *own == key)) }
+            </select>
+            <Field key={key.clone()} label={steps::NEW_VALUE.spoken()} placeholder={steps::DEFAULT.spoken()} {text} />
+            <p>{ steps::SETTINGS_HINT.html() }</p>
+        </>
+    }
+}

@@ -1,0 +1,113 @@
+//! One row of the list of steps. The open step also has its note, and its buttons or a form.
+
+use phrase::Phrase;
+use sim_view::{RunRow, StepChange, StepsForm, Tone};
+use web_protocol::{Command, Move, StepsAct};
+use yew::prelude::*;
+
+use super::step_form::{Form, editing};
+use crate::actions::use_actions;
+use crate::panels::text::{ToHtml as _, button};
+use crate::words::steps;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) row: RunRow,
+    pub(super) branch: u32,
+    pub(super) is_later: bool,
+    pub(super) open: Option<Open>,
+}
+
+/// What only the open step needs.
+#[derive(Clone, PartialEq)]
+pub(super) struct Open {
+    pub(super) form: Option<StepsForm>,
+    pub(super) can_change: bool,
+    /// Whether a link's author has written the note.
+    pub(super) is_shared: bool,
+}
+
+#[component]
+pub(super) fn Row(Props { row, branch, is_later, open }: &Props) -> Html {
+    let (actions, later) = (use_actions(), is_later.then_some("ahead"));
+    if let Some(nth) = row.left_out {
+        let put_back = editing(&actions, *branch, StepsAct::Change(StepChange::PutBack(nth)));
+        return html! {
+            <li class="left-out"><s>{ words(row) }</s>{ outcome(row) }{ button("", steps::PUT_BACK, put_back) }</li>
+        };
+    }
+    let Some(step) = row.step else {
+        return html! { <li class={classes!("then", tone(row), later)}>{ row.text.spoken() }</li> };
+    };
+    let onclick = actions.sending(Command::Go(Move::Step(step)));
+    let noted = row.note.is_some().then_some("noted");
+    html! {
+        <li class={classes!(later, noted, open.is_some().then_some("open"), row.was.is_some().then_some("differs"))}>
+            <button aria-current={open.is_some().then_some("step")} {onclick}>
+                <span class="step-number">{ step + 1 }</span>
+                <span class="step-text">{ words(row) }</span>
+                if let Some(mark) = &row.mark { <span class="step-mark">{ mark.spoken() }</span> }
+                { outcome(row) }
+            </button>
+            if let Some(warning) = &row.warning { <p class="step-warning">{ warning.spoken() }</p> }
+            if let Some(open) = open.clone() { <Details {step} branch={*branch} note={row.note.clone()} {open} /> }
+        </li>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct DetailsProps {
+    step: usize,
+    branch: u32,
+    note: Option<String>,
+    open: Open,
+}
+
+#[component]
+fn Details(&DetailsProps { step, branch, ref note, ref open }: &DetailsProps) -> Html {
+    let actions = use_actions();
+    if let Some(form) = open.form.clone() {
+        return html! { <Form {form} {branch} note={note.clone()} /> };
+    }
+    let button = |class, word, act| button(class, word, editing(&actions, branch, act));
+    let writer = if open.is_shared { steps::AUTHORS_NOTE } else { steps::NOTE };
+    html! {
+        <>
+            if let Some(note) = note { <p class="step-note"><small>{ writer.html() }</small><bdi>{ note }</bdi></p> }
+            <div class="step-buttons">
+                { button("edit", steps::EDIT, StepsAct::OpenStep(step)) }
+                if open.can_change {
+                    { button("", steps::LEAVE_OUT, StepsAct::Change(StepChange::LeaveOut(step))) }
+                    { button("plain", steps::INSERT, StepsAct::OpenInsert(step)) }
+                    { button("plain", steps::SETTINGS, StepsAct::OpenSettings) }
+                }
+            </div>
+        </>
+    }
+}
+
+fn words(row: &RunRow) -> Html {
+    let text = row.text.spoken();
+    match row.subject.as_ref().and_then(|subject| Some((subject, text.rsplit_once(subject)?))) {
+        Some((subject, (before, after))) => {
+            html! { <>{ before }<code><bdi>{ subject }</bdi></code>{ after }</> }
+        }
+        None => text.as_str().into(),
+    }
+}
+
+fn outcome(row: &RunRow) -> Html {
+    let both =
+        row.was.as_ref().zip(row.outcome.as_ref()).map(|(was, now)| steps::changed(was, now));
+    let text = both.or_else(|| row.outcome.as_ref().map(Phrase::spoken));
+    html! { <span class={classes!("step-outcome", tone(row))}>{ text }</span> }
+}
+
+fn tone(row: &RunRow) -> Option<&'static str> {
+    match row.tone {
+        Tone::Plain => None,
+        Tone::Agreed => Some("agreed"),
+        Tone::Undecided => Some("undecided"),
+        Tone::Broken => Some("broken"),
+    }
+}

@@ -1,0 +1,178 @@
+//! Edits the list of steps. A [change](WhatIf) replays as a seek, so it shows its progress and can be cancelled.
+//!
+//! The open branch stays as it is until the replay has ended. The result is a new branch, which replaces the result of
+//! the change before it, unless the user has acted there since.
+
+use phrase::{Phrase, say};
+use sim::view::{StepChange, StepsForm};
+use sim_tools::steps::{Commentary, WhatIf, settings};
+use sim_tools::timeline::Wanted;
+use web_protocol::{Answer, ConsoleLine, Refusal, RequestId, StepsAct};
+
+use super::mode::Goal;
+use super::script::Script;
+use super::{Reply, Run};
+
+/// A change that is being replayed, and the console of its run.
+pub(super) struct Rerun {
+    what_if: WhatIf,
+    script: Script,
+    lines: Vec<ConsoleLine>,
+    /// Whether the form of the changed step stays open.
+    keeps_form: bool,
+}
+
+impl Rerun {
+    pub(super) fn percent(&self) -> u64 {
+        self.what_if.percent()
+    }
+}
+
+impl Run {
+    /// Returns the commentary of the current branch.
+    pub fn commentary(&self) -> &Commentary {
+        self.journal.commentary(self.branch())
+    }
+
+    /// Whether a change is being replayed.
+    pub fn is_rerunning(&self) -> bool {
+        self.rerun.is_some()
+    }
+
+    /// Edits the steps that the user has seen in a branch. Returns the reply, unless it waits for a replay.
+    pub fn edit_steps(&mut self, id: RequestId, branch: u32, act: StepsAct) -> Option<Reply> {
+        self.update_steps();
+        // After a change, the same number can be another step, unless the open form names it.
+        let is_current = match (&act, &self.form) {
+            (StepsAct::Close, _) => true,
+            (
+                StepsAct::Note(step, _)
+                | StepsAct::Change(StepChange::Stage(step, _) | StepChange::Commands(step, _)),
+                Some(StepsForm::Step(form)),
+            ) => form.step == *step,
+            _ => branch == self.branch() && self.has_list(),
+        };
+        match act {
+            _ if !is_current => {
+                return Some(refusal(id, say!("The steps have changed meanwhile. Try again.")));
+            }
+            StepsAct::Change(change) => {
+                return self.start_rerun(id, change).err().map(|why| refusal(id, why));
+            }
+            StepsAct::OpenStep(step) => self.open_step_form(step),
+            StepsAct::OpenInsert(step) => self.open_form(Some(StepsForm::Insert(step))),
+            StepsAct::OpenSettings => {
+                self.open_form(Some(StepsForm::Settings(settings(&self.world().spec().initial()))))
+            }
+            StepsAct::Close => self.form = None,
+            StepsAct::Note(step, text) => {
+                self.is_edited = true;
+                self.journal.commentary_mut(self.branch()).set_note(&self.steps, step, &text);
+            }
+            StepsAct::Switch => self.open_counterpart(),
+        }
+        Some((id, Ok(Answer::Done)))
+    }
+
+    fn open_form(&mut self, form: Option<StepsForm>) {
+        self.pause();
+        self.form = form;
+    }
+
+    fn open_step_form(&mut self, step: usize) {
+        self.open_form(
+            self.steps.form(&self.timeline, self.commentary(), step).map(StepsForm::Step),
+        );
+    }
+
+    fn start_rerun(&mut self, id: RequestId, change: StepChange) -> Result<(), Phrase> {
+        let keeps_form = self.form.is_some()
+            && matches!(change, StepChange::Commands(..) | StepChange::Stage(..));
+        let what_if = WhatIf::new(
+            (&self.timeline, &self.steps),
+            (self.whole_scenario(), self.end_ns),
+            self.journal.groups(self.branch()),
+            self.commentary(),
+            change,
+        )?;
+        let clock_ns = self.clock_ns();
+        self.note_departure();
+        self.set_out(Goal { id: Some(id), ..Goal::at(Wanted::Event(self.shown().event())) });
+        self.playhead.move_to(clock_ns);
+        self.rerun = Some(Box::new(Rerun {
+            what_if,
+            script: Script::of_edit(),
+            lines: Vec::new(),
+            keeps_form,
+        }));
+        Ok(())
+    }
+
+    /// Replays a small part of the change, and returns the reply at its end.
+    pub(super) fn advance_rerun(&mut self) -> Option<Reply> {
+        let mut rerun = self.rerun.take()?;
+        let is_done = rerun.what_if.advance();
+        if let Some(world) = rerun.what_if.world() {
+            rerun.lines.extend(rerun.script.news(world));
+        }
+        if is_done == Ok(false) {
+            self.rerun = Some(rerun);
+            return None;
+        }
+        let id = self.mode.end_seek()?;
+        if let Err(why) = is_done {
+            return Some(refusal(id, why));
+        }
+        self.open_rerun(*rerun);
+        Some((id, Ok(Answer::Done)))
+    }
+
+    fn open_rerun(&mut self, Rerun { what_if, lines, keeps_form, .. }: Rerun) {
+        let (timeline, groups, commentary, step) = what_if.finish();
+        let step = step.unwrap_or(self.next_step().saturating_sub(1));
+        let (left, name) = (self.branch(), self.timeline.branch().name.clone());
+        let is_replaced = self.steps.are_all_drafted(self.commentary());
+        // The original keeps the whole of a task that the user has paused.
+        for line in self.actions.planned() {
+            self.timeline.newest_mut().perform_at(line.at_ns, line.action.clone());
+        }
+        self.timeline.adopt(timeline);
+        let branch = self.branch();
+        if is_replaced {
+            self.timeline.delete(left);
+            self.timeline.rename(branch, name);
+            self.journal.remove(left);
+        }
+        *self.journal.groups_mut(branch) = groups;
+        *self.journal.commentary_mut(branch) = commentary;
+        for line in lines {
+            self.journal.typed(branch, line);
+        }
+        self.is_edited = true;
+        self.leave_branch();
+        self.playhead.move_to(self.shown().now_ns());
+        self.go_to_nearest_step(step);
+        if keeps_form {
+            self.open_step_form(step);
+        }
+    }
+
+    /// Returns the branch with the original of this run, or else with its newest edit.
+    pub(super) fn counterpart(&self) -> Option<u32> {
+        let original = |id: u32| self.journal.commentary(id).original_branch;
+        let mut all = self.timeline.branches().iter().map(|branch| branch.id);
+        all.rfind(|id| original(self.branch()) == Some(*id) || original(*id) == Some(self.branch()))
+    }
+
+    fn open_counterpart(&mut self) {
+        let Some(other) = self.counterpart() else { return };
+        let is_original = !self.commentary().is_edit();
+        let edits = self.journal.commentary(if is_original { other } else { self.branch() });
+        let step = edits.counterpart(self.next_step().saturating_sub(1), is_original);
+        self.open_branch(other, Some(step));
+    }
+}
+
+fn refusal(id: RequestId, message: Phrase) -> Reply {
+    (id, Err(Refusal::NotPossible { message }))
+}

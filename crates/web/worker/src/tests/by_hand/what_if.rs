@@ -1,0 +1,365 @@
+//! Changes to the steps of a run, and notes. An edited run must equal the run that a user would have made by hand.
+
+use sim::view::{Comparison, RunRow, StepChange, StepForm, StepsForm, StepsView};
+use web_protocol::StepsAct;
+
+use super::steps::RUNS;
+use super::*;
+
+const CRASH_IN_WRITE: &str = "Write; Write; Cut Written; restart all; Read";
+const TYPED: &str = "cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n2s put a 2\n2001ms crash all\n\
+    3s restart all\n5s get a\n";
+
+impl Tab {
+    fn list(&mut self) -> StepsView {
+        self.play(2);
+        self.frame().steps.expect("the run has a list")
+    }
+
+    fn send_edit(&mut self, act: StepsAct) -> RequestId {
+        let branch = self.session.run().branch();
+        self.ask(|id| Command::EditSteps { id, branch, act })
+    }
+
+    fn try_edit(&mut self, act: StepsAct) -> Result<(), String> {
+        let id = self.send_edit(act);
+        let result = self.answer(id);
+        self.play(2);
+        result.map(drop).map_err(|refusal| refusal.to_string())
+    }
+
+    fn edit(&mut self, act: StepsAct) {
+        self.try_edit(act).expect("the edit is possible");
+    }
+
+    fn change(&mut self, change: StepChange) {
+        self.edit(StepsAct::Change(change));
+    }
+
+    fn form(&mut self, step: usize) -> StepForm {
+        self.go(Move::Step(step));
+        self.edit(StepsAct::OpenStep(step));
+        let Some(StepsForm::Step(form)) = self.list().form else { panic!("no form") };
+        form
+    }
+
+    fn move_by(&mut self, step: usize, stages: isize) {
+        let form = self.form(step);
+        let (_, anchor) = &form.moments[form.moment.saturating_add_signed(stages)];
+        self.change(StepChange::Stage(step, anchor.clone()));
+    }
+
+    fn row(&mut self, step: usize) -> RunRow {
+        self.all_rows().into_iter().find(|row| row.step == Some(step)).expect("the step exists")
+    }
+
+    fn text(&self) -> String {
+        self.session.run().scenario().to_string()
+    }
+
+    /// Returns the steps whose outcomes differ from the original, with both outcomes.
+    fn differences(&mut self) -> Vec<String> {
+        let both = |row: RunRow| Some(format!("{}: {} → {}", row.text, row.was?, row.outcome?));
+        self.all_rows().into_iter().filter_map(both).collect()
+    }
+
+    /// Returns the last stage that a step reaches.
+    fn last_stage(&mut self, step: usize) -> String {
+        self.go(Move::Step(step));
+        self.frame().action.names.pop().expect("a step has a stage").into_english()
+    }
+}
+
+#[test]
+fn crash_at_another_stage_equals_the_crash_by_hand() {
+    for preset in PRESETS {
+        let original = Tab::after_moves(preset, "Write; Write; CutAll Written").shared();
+        for (stages, name) in [(-1, "Sent"), (1, "Synced")] {
+            let mut reader = Tab::of_link(&original);
+            reader.move_by(2, stages);
+            let by_hand = Tab::after_moves(preset, &format!("Write; Write; CutAll {name}"));
+            assert_eq!(reader.text(), by_hand.text(), "{preset}: {name}");
+            assert_eq!(reader.form(2).was.as_deref(), Some("Written"));
+        }
+    }
+}
+
+#[test]
+fn fault_keeps_its_stage_when_the_stage_moves() {
+    for preset in PRESETS {
+        let mut tab = Tab::after_moves(preset, CRASH_IN_WRITE);
+        for change in [
+            StepChange::Setting("latency=15ms..25ms".into()),
+            StepChange::Insert(0, "delay 20ms".into()),
+            StepChange::LeaveOut(1),
+        ] {
+            tab.change(change.clone());
+            let write = tab.list().count - 4;
+            assert_eq!(tab.last_stage(write), "Written", "{preset}: {change:?}");
+            tab.assert_replays();
+        }
+    }
+}
+
+#[test]
+fn row_says_that_its_stage_is_gone() {
+    for change in [StepChange::LeaveOut(1), StepChange::Commands(1, vec!["get pet".into()])] {
+        let mut tab = Tab::after_moves("etcd", CRASH_IN_WRITE);
+        tab.change(change);
+        let crash = tab.list().count - 3;
+        assert!(
+            tab.row(crash).warning.is_some_and(|it| it.starts_with("Its stage “Written” is gone"))
+        );
+        assert_eq!(
+            tab.differences()
+                .iter()
+                .filter(|it| *it == "Crash n2: entry 10 not synced → down")
+                .count(),
+            1
+        );
+    }
+}
+
+#[test]
+fn changed_outcomes_have_both_values_and_the_original_stays() {
+    let mut tab = Tab::of_text(TYPED);
+    let (rows, text) = (tab.rows(), tab.text());
+    let form = tab.form(2);
+    assert_eq!(form.moments[form.moment], ("1ms after its start".into(), None));
+    tab.change(StepChange::Stage(2, form.moments.last().expect("a stage").1.clone()));
+    let differences = tab.differences();
+    assert!(
+        differences[0].ends_with("failed: connection refused → OK, revision 3"),
+        "{differences:?}"
+    );
+    assert_eq!(differences[1..], ["Read a: gets 1 → gets 2"]);
+    assert_eq!(tab.list().comparison, Some(Comparison { edits: 1, outcomes: Some(2) }));
+    tab.change(StepChange::LeaveOut(0));
+    tab.go(Move::Step(3));
+    tab.edit(StepsAct::Switch);
+    assert_eq!((tab.rows(), tab.text(), tab.list().current), (rows, text, Some(4)));
+    tab.edit(StepsAct::Switch);
+    assert_eq!((tab.list().current, tab.list().comparison.map(|it| it.edits)), (Some(3), Some(2)));
+}
+
+#[test]
+fn step_that_is_put_back_restores_the_run() {
+    for (preset, moves) in &RUNS[..reference::by_tier(1, RUNS.len())] {
+        let mut tab = Tab::after_moves(preset, moves);
+        let (text, rows, stages) = (tab.text(), tab.rows(), tab.retold());
+        for step in 0..rows.len() {
+            tab.change(StepChange::LeaveOut(step));
+            assert_eq!(tab.rows().len(), rows.len() - 1);
+            tab.change(StepChange::PutBack(0));
+            assert_eq!(tab.text(), text, "{moves}: {step}");
+            assert_eq!(
+                tab.list().comparison,
+                Some(Comparison { edits: 0, outcomes: Some(0) }),
+                "{moves}"
+            );
+        }
+        assert_eq!((tab.rows(), tab.retold()), (rows, stages), "{moves}");
+    }
+}
+
+#[test]
+fn added_step_interrupts_nothing() {
+    let mut tab = Tab::after_moves("etcd", CRASH_IN_WRITE);
+    tab.change(StepChange::Insert(0, "put pet “big owl”".into()));
+    tab.change(StepChange::Insert(2, "on n1 get pet".into()));
+    let rows = tab.rows();
+    assert_eq!(rows[1], "Write pet=big owl: OK, revision 3");
+    assert_eq!(rows[3], "Crash n2: entry 11 not synced");
+    assert!(rows[4].ends_with("gets cat"), "{rows:?}");
+    assert_eq!(tab.last_stage(1), "In the database");
+}
+
+#[test]
+fn impossible_change_says_why_and_changes_nothing() {
+    let mut tab = Tab::after_moves("etcd", "AddServer; crash n4");
+    let text = tab.text();
+    for (change, why) in [
+        (StepChange::LeaveOut(0), "The step `crash n4` would be invalid"),
+        (StepChange::LeaveOut(9), "no longer has this step"),
+        (StepChange::PutBack(0), "no longer has this step"),
+        (StepChange::Insert(0, "crsh n1".into()), "did you mean `crash`"),
+        (StepChange::Insert(0, "chaos for=5s".into()), "makes many steps"),
+        (StepChange::Commands(1, vec![" ".into()]), "needs a command"),
+        (StepChange::Setting("nodes=0".into()), "expected"),
+    ] {
+        let refusal = tab.try_edit(StepsAct::Change(change)).expect_err(why);
+        assert!(refusal.contains(why), "{refusal}");
+        assert_eq!((tab.text(), tab.session.run().branch()), (text.clone(), 0));
+    }
+}
+
+#[test]
+fn second_click_leaves_out_no_second_step() {
+    let mut tab = Tab::of_text(TYPED);
+    let [first, second] =
+        [0, 0].map(|step| tab.send_edit(StepsAct::Change(StepChange::LeaveOut(step))));
+    assert!(tab.answer(first).is_ok() && tab.answer(second).is_err());
+    assert_eq!(tab.rows().len(), 4);
+}
+
+#[test]
+fn long_change_shows_progress_and_can_be_cancelled() {
+    let mut tab = Tab::of_text("cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n60s get a\n");
+    let (text, id) = (tab.text(), tab.send_edit(StepsAct::Change(StepChange::LeaveOut(0))));
+    tab.send_edit(StepsAct::Note(1, "typed meanwhile".into()));
+    while tab.session.run().replay_percent() < Some(60) {
+        assert!(tab.session.run().is_rerunning(), "it has ended without progress");
+        let mut is_over = false;
+        tab.session.turn(tab.real_ns, &mut || std::mem::replace(&mut is_over, true));
+    }
+    tab.command(Command::CancelReplay);
+    assert!(tab.answer(id).is_err());
+    assert_eq!((tab.text(), tab.list().comparison), (text, None));
+    assert_eq!(tab.row(1).note.as_deref(), Some("typed meanwhile"));
+}
+
+#[test]
+fn notes_and_edits_survive_a_reload() {
+    let mut tab = Tab::after_moves("etcd", CRASH_IN_WRITE);
+    let original = tab.rows();
+    tab.edit(StepsAct::Note(0, "first".into()));
+    tab.edit(StepsAct::Note(2, format!("<b>断电\n{}", "é".repeat(999))));
+    let note = Some(format!("<b>断电 {}", "é".repeat(RunRow::NOTE_MAX - 6)));
+    tab.change(StepChange::LeaveOut(0));
+    let differences = tab.differences();
+    let mut tab = tab.reloaded();
+    assert_eq!((tab.differences(), tab.row(1).note), (differences, note.clone()));
+    let mut reader = Tab::of_link(&tab.shared());
+    for tab in [&mut tab, &mut reader] {
+        tab.change(StepChange::PutBack(0));
+        assert_eq!((tab.row(0).note, tab.row(2).note), (Some("first".into()), note.clone()));
+        assert_eq!(tab.rows()[..original.len()], original);
+    }
+    tab.edit(StepsAct::Switch);
+    assert_eq!(tab.rows(), original);
+}
+
+#[test]
+fn only_the_users_change_asks_for_a_copy() {
+    for (act, needs_copy) in [
+        (StepsAct::OpenStep(0), false),
+        (StepsAct::Change(StepChange::Insert(0, "nonsense".into())), false),
+        (StepsAct::Note(0, "mine".into()), true),
+        (StepsAct::Change(StepChange::LeaveOut(0)), true),
+    ] {
+        let mut tab = Tab::of_text(TYPED);
+        tab.session.note_user_command(&Command::EditSteps { id: 0, branch: 0, act: act.clone() });
+        _ = tab.try_edit(act.clone());
+        assert_eq!(
+            (tab.session.needs_copy(), tab.session.needs_warning()),
+            (needs_copy, false),
+            "{act:?}"
+        );
+    }
+}
+
+#[test]
+fn edit_keeps_the_faults_of_a_plan() {
+    let mut tab =
+        Tab::of_text("cluster etcd nodes=3 seed=1 tick=20ms\n1s chaos for=4s\n9s put a 1\n");
+    let mut rows = tab.rows();
+    rows.pop();
+    tab.change(StepChange::LeaveOut(rows.len()));
+    assert!(rows.len() > 1);
+    assert_eq!(tab.rows(), rows);
+}
+
+/// Makes a move or an edit. A change may be refused, for example if a later step needs the server that it leaves out.
+fn act_at_random(mut tab: Tab, pick: &mut impl FnMut(usize) -> usize) -> Tab {
+    let moves = [
+        "Write",
+        "Read",
+        "WriteMany",
+        "Snapshot n1",
+        "FlipBit n1",
+        "RestartAll",
+        "Replace n1",
+        "AddServer",
+    ];
+    let faults = ["crash n1", "crash all", "kill leader", "restart all"];
+    let (count, fault) = (tab.list().count, faults[pick(faults.len())]);
+    let step = pick(count.max(1));
+    let change = match pick(if count == 0 { 2 } else { 10 }) {
+        kind @ 0..=2 => {
+            tab.command(Command::Newest);
+            super::stages::make_move(&mut tab, moves[pick(moves.len())]);
+            if kind > 0 {
+                tab.command(Command::Go(Move::Stage(pick(5))));
+                tab.perform(fault);
+            }
+            tab.session.run_mut().finish_action();
+            return tab;
+        }
+        3 => {
+            let id = tab.ask(|id| Command::Flushed { id });
+            assert_eq!(tab.answer(id), Ok(Answer::Done));
+            let mut tab = Tab::reopened(tab.shelf);
+            tab.look_at(Node(1));
+            tab.command(Command::AutoSpeed);
+            return tab;
+        }
+        4 => StepChange::LeaveOut(step),
+        5 => StepChange::PutBack(0),
+        6 => StepChange::Insert(step, fault.into()),
+        7 => StepChange::Setting(["seed=3", "sync=30ms", "nodes=5", "nodes=2"][pick(4)].into()),
+        _ => {
+            let moments = tab.form(step).moments;
+            tab.edit(StepsAct::Note(step, fault.into()));
+            StepChange::Stage(
+                step,
+                moments.get(pick(moments.len().max(1))).and_then(|(_, it)| it.clone()),
+            )
+        }
+    };
+    _ = tab.try_edit(StepsAct::Change(change));
+    tab.edit(StepsAct::Close);
+    tab
+}
+
+#[test]
+fn link_retells_random_edits() {
+    for seed in reference::range("SEEDS", reference::by_tier(0..1, 0..12)) {
+        let mut random = sim::rng::Stream::at(seed, sim::rng::Consumer::Session(0), 0);
+        let mut pick =
+            |count: usize| usize::try_from(random.below(count as u64)).expect("it is small");
+        let first =
+            Tab::after_moves(PRESETS[pick(PRESETS.len())], "Write; Cut Written; restart all");
+        let mut sender = (0..8).fold(first, |tab, _| act_at_random(tab, &mut pick));
+        sender.change(StepChange::Setting("seed=5".into()));
+        let mut reader = Tab::of_link(&sender.shared());
+        let told = |tab: &mut Tab| {
+            let plain = |row| RunRow { was: None, mark: None, warning: None, ..row };
+            let rows = tab.all_rows().into_iter().filter(|row| row.outcome.is_some());
+            (rows.map(plain).collect::<Vec<_>>(), tab.retold())
+        };
+        assert_eq!(told(&mut reader), told(&mut sender), "seed {seed}: {}", sender.text());
+        assert_eq!(
+            reader.session.run().fingerprint(),
+            sender.session.run().fingerprint(),
+            "seed {seed}"
+        );
+    }
+}
+
+#[test]
+fn damaged_commentary_of_a_link_causes_no_panic() {
+    let mut sender =
+        Tab::of_text("cluster etcd nodes=1 seed=1\n1s put a 1\n2s put a 2\n3s get a\n");
+    sender.edit(StepsAct::Note(2, "a".into()));
+    sender.change(StepChange::LeaveOut(1));
+    let link = sender.shared();
+    let start = link.view.find("groups ").expect("the link has notes") + "groups ".len();
+    for at in (start..link.view.len()).step_by(reference::by_tier(7, 1)) {
+        let mut link = link.clone();
+        link.view.replace_range(at..=at, "B");
+        let mut reader = Tab::of_link(&link);
+        assert_eq!(reader.rows(), sender.rows());
+        _ = reader.try_edit(StepsAct::Change(StepChange::PutBack(0)));
+        reader.assert_replays();
+    }
+}

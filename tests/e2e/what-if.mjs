@@ -1,0 +1,109 @@
+// Tests that a reader can change a shared run, keeps the change, and can return to the original.
+
+import { Visitor, inWindow, same, until } from "./harness.mjs";
+import { accessible, fromTopBar, illegible, picture } from "./looks.mjs";
+import { press } from "./play.mjs";
+import { visit } from "./session.mjs";
+import { asks } from "./users-work.mjs";
+
+const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, height: 844 } };
+const NOTE = "The client got no OK for <b>dog</b>, and this disk never had it. Who has it?";
+const TITLE = "A write outlives its leader";
+
+const row = (page, name) => page.getByRole("list", { name: "Steps" }).getByRole("button", { name });
+const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+
+async function share(visitor) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  await press(visitor, "Write");
+  await press(visitor, "Write");
+  await visitor.stage("Written");
+  for (const name of ["Crash", "Restart n2", "Read"]) await press(visitor, name);
+  await row(page, "Restart n2").click();
+  await visitor.stage("Replay WAL");
+  await visitor.press("Edit");
+  await page.getByLabel("Add a note").fill(NOTE);
+  await visitor.press("Done");
+  await shows(page, ".step-note", NOTE);
+  await fromTopBar(visitor, "Share");
+  const link = page.locator(".link-box input");
+  const untitled = await link.inputValue();
+  await page.locator(".caption input").first().fill(TITLE);
+  await until("a link with the title", async () => (await link.inputValue()) !== untitled);
+  return link.inputValue();
+}
+
+async function crashEarlier(reader, screen) {
+  const { page } = reader;
+  await shows(page, ".step-note", NOTE);
+  await shows(page, ".run-title", TITLE);
+  await picture(reader, screen, "what-if-shared");
+  if (screen === "phone") await reader.press("Show all");
+  await row(page, "Crash n2").click();
+  await reader.says("lost entry 10");
+  await reader.press("Edit");
+  await reader.press("Earlier");
+  await shows(page, ".step-outcome", "was “gets dog”, now “gets cat”");
+  await shows(page, ".run-title", "Your copy, saved.");
+  await picture(reader, screen, "what-if-edited");
+  same(await page.evaluate(illegible, ".play-cluster"), [], "cut or covered text");
+  await until("no question", async () => !(await asks(page)));
+  await accessible(reader, "an edited run");
+
+  await page.reload();
+  await shows(page, ".play-stages [aria-current]", "Replay WAL");
+  await shows(page, ".step-outcome", "was “gets dog”, now “gets cat”");
+  await picture(reader, screen, "what-if-reloaded");
+  await reader.press("Back to the original");
+  await shows(page, ".step-outcome", /^gets dog$/);
+  same(reader.noise, [], "errors in the browser's console");
+}
+
+async function largeCluster(visitor, screen) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  await press(visitor, "Crash");
+  await visitor.stage("Election");
+  await page.locator(".whole-cluster .node.candidate").waitFor();
+  await picture(visitor, screen, "cluster-election");
+  await visitor.stage("Power cut");
+  await shows(page, ".who", "Inside n2");
+  await visitor.press("Cluster");
+  await page.locator(".whole-cluster #server-n3").click();
+  await fromTopBar(visitor, "Share");
+  const reader = await Visitor.arrive(page.context(), await page.locator(".link-box input").inputValue());
+  await reader.page.locator(".whole-cluster #server-n3[aria-selected=true]").waitFor();
+  await accessible(reader, "the large cluster");
+}
+
+async function byKeyboard(visitor) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  await press(visitor, "Write");
+  await row(page, "Edit").press("Enter");
+  await page.locator(".step-fields input:focus").fill("put pet owl");
+  await page.keyboard.press("Enter");
+  await page.locator(".run-steps .edit:focus").waitFor();
+  await shows(page, ".step-text", "Write pet=owl");
+}
+
+const inWorkbench = (test, options) => ({ address }) => visit({ address: `${address}#workbench` }, test, options);
+
+export const whatIf = [
+  ...Object.entries(SCREENS).flatMap(([screen, viewport]) => [
+    {
+      claim: `what if: a reader moves a crash in four clicks, and keeps the copy (${screen})`,
+      journey: screen === "laptop",
+      test: inWorkbench(async (sender) => {
+        const link = await share(sender);
+        await inWindow(async (context) => crashEarlier(await Visitor.arrive(context, link), screen), { viewport });
+      }),
+    },
+    {
+      claim: `cluster view: it opens for an election, and a link keeps a chosen view (${screen})`,
+      test: inWorkbench((visitor) => largeCluster(visitor, screen), { viewport }),
+    },
+  ]),
+  { claim: "what if: the keyboard keeps its place in a step's form", test: inWorkbench(byKeyboard) },
+];
