@@ -40,10 +40,14 @@ async function handOver(first, context, address) {
 async function unsavedRun(visitor) {
   const { page } = visitor;
   await page.locator(".node.leader").waitFor();
+  const looksAtCourse = async (state) => {
+    await link(page, "Course").click();
+    await link(page, "Workbench").click();
+    await page.locator(`.storage[data-state=${state}]`).waitFor({ state: "attached" });
+  };
+  await looksAtCourse("memory");
   same(await visitor.type("put mine kept"), "OK", "a write");
-  await link(page, "Course").click();
-  await link(page, "Workbench").click();
-  await visitor.cluster("Unsaved cluster");
+  await looksAtCourse("saved");
   same(await visitor.type("get mine"), "mine\nkept", "the write, after a look at the course");
 }
 

@@ -1,7 +1,7 @@
 // Tests a session that is saved to a file and reopened, deleted while open, or stored by a newer release.
 
 import { readFile } from "node:fs/promises";
-import { Visitor, bystander, inWindow, moment, same, until } from "./harness.mjs";
+import { Visitor, bystander, chooseDirectory, inWindow, moment, same, until } from "./harness.mjs";
 import { accessible, fits, picture, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 

@@ -17,7 +17,8 @@ async function underWay(visitor) {
     await visitor.call("step", 1);
     return false;
   });
-  // A phone has scrolled to the server's boxes.
+  // A phone scrolls to the server's boxes. An append from the startup can be in flight before that.
+  await visitor.page.waitForFunction(() => innerWidth > 960 || scrollY > 0);
   await visitor.page.evaluate(() => scrollTo(0, 0));
   const message = append.first();
   // What is drawn comes up with the clock a moment later.

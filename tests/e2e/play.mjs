@@ -233,7 +233,7 @@ async function findAgain(visitor, _, context) {
 }
 
 /** Makes each render seem slow to Yew, which then runs its effects from a timer, and makes that timer late. */
-function postponeEffects() {
+export function postponeEffects() {
   const [now, later] = [Date.now, window.setTimeout];
   let ahead = 0;
   Date.now = () => now() + (ahead += 20);

@@ -2,7 +2,7 @@
 
 import { Visitor, inWindow, same, until } from "./harness.mjs";
 import { accessible, fromTopBar, illegible, picture } from "./looks.mjs";
-import { press } from "./play.mjs";
+import { postponeEffects, press } from "./play.mjs";
 import { visit } from "./session.mjs";
 import { asks } from "./users-work.mjs";
 
@@ -83,6 +83,7 @@ async function byKeyboard(visitor) {
   await press(visitor, "Write");
   await row(page, "Edit").press("Enter");
   await page.locator(".step-fields input:focus").fill("put pet owl");
+  await page.evaluate(postponeEffects);
   await page.keyboard.press("Enter");
   await page.locator(".run-steps .edit:focus").waitFor();
   await shows(page, ".step-text", "Write pet=owl");

@@ -16,7 +16,7 @@ pub enum StepChange {
     PutBack(usize),
     /// Adds a command after a step, and after the faults that interrupt that step.
     Insert(usize, String),
-    /// Sets one `KEY=VALUE` of the `cluster` line.
+    /// Sets one `KEY=VALUE` of the `cluster` line. An empty value restores the default.
     Setting(String),
 }
 

@@ -4,7 +4,7 @@
 //! ([`Backlog::begin`]) and reports the result of its transaction ([`Backlog::completed`], [`Backlog::failed`]). When a
 //! slice fails, its contents become pending again.
 //!
-//! One slice is in flight at a time. If a worker ends with two transactions in flight, WebKit can block all later ones,
+//! One slice is in flight at a time. If a worker ends with two transactions in flight, Safari can block all later ones,
 //! also after a reload: <https://bugs.webkit.org/show_bug.cgi?id=324094>.
 //!
 //! Invariants:

@@ -18,7 +18,7 @@ use super::journal::Journal;
 use super::keeper::Keeper;
 use super::run::Run;
 use web_protocol::{Recovery, StorageStatus};
-use web_store::{Backlog, Stored, StoredDisk};
+use web_store::{Backlog, Note, Stored, StoredDisk};
 
 /// Why a stored session cannot be resumed.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
@@ -100,12 +100,19 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let actions = actions.into_bytes();
     let backlog = Backlog::resumed(stored.slice, stored.loose, stored.lists, actions, notes);
     // Create the keeper first, so that it stores the reload action.
-    let keeper = Keeper::new(backlog, &world);
+    let mut keeper = Keeper::new(backlog, &world);
+    let is_unfinished = world.remembers_all() && world.planned_actions().next().is_some();
+    let unfinished = is_unfinished.then(|| world.recorded());
     reload(&mut world);
     let mut run = Run::new(world, true);
     run.journal = journal;
     let is_read = run.restore_branches(&branches.0);
     note_lost(&mut recovery, text!("the branches beside the run"), branches.1, is_read);
+    if let Some(scenario) = unfinished.filter(|_| is_read && !run.commentary().is_edit()) {
+        run.keep_uninterrupted(&scenario, (recovery.event, recovery.now_ns));
+        keeper.note(Note::Branches, run.encode_branches());
+        keeper.note(Note::Console, run.encode_lines());
+    }
     Ok(Revived { run, keeper, recovery })
 }
 

@@ -283,9 +283,7 @@ impl Session {
             Command::NextTurn(node) => self.run.next_turn(node),
             Command::Newest => self.run.return_to_newest(),
             Command::CancelReplay => self.cancel_replay(text!("the replay was cancelled")),
-            Command::Text { id } => {
-                self.reply((id, Ok(Answer::Text(self.run.scenario().to_string()))));
-            }
+            Command::Text { id } => self.reply((id, Ok(Answer::Text(self.run.text())))),
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
             Command::Requests { id, text, only_hit } => {
                 self.reply((id, Ok(self.run.requests(&text, only_hit))));
@@ -433,6 +431,7 @@ impl Session {
 
     fn follow(&mut self, id: RequestId, piece: &str, begins: bool) {
         if begins {
+            self.save_only_on_request();
             self.say(Event::Opened(Opening::Live));
         }
         let followed = self.run.follow(piece, begins);

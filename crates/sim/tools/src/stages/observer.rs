@@ -243,6 +243,9 @@ impl Observer {
         if let Action::Fault(fault) = action {
             self.named =
                 fault.targets().into_iter().flat_map(|target| self.world.targets(target)).collect();
+            if matches!(fault, Fault::Reload(_)) {
+                self.named = self.world.members();
+            }
             self.add_new(faults::injected(&self.world, fault, self.named.first().copied()));
             let shown = self.named.iter().min_by_key(|node| Some(**node) != self.selected);
             self.last_write = shown

@@ -5,6 +5,7 @@
 
 use ordered::Map;
 use serde::{Deserialize, Serialize};
+use sim::scenario::ClusterSpec;
 use sim::view::RunRow;
 use sim::world::World;
 
@@ -40,6 +41,11 @@ impl Commentary {
     /// Whether this run is an edit of another run.
     pub fn is_edit(&self) -> bool {
         self.original_cluster.is_some()
+    }
+
+    /// Makes this run an edit of a branch.
+    pub fn set_original(&mut self, branch: u32, cluster: &ClusterSpec) {
+        (self.original_branch, self.original_cluster) = (Some(branch), Some(cluster.to_string()));
     }
 
     /// Sets the note of a step. An empty text removes it.

@@ -23,6 +23,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use sim::scenario::{Action, Line, Statement};
+use sim::view::Comparison;
 use sim::world::World;
 
 pub use self::commentary::Commentary;
@@ -60,8 +61,8 @@ pub struct Steps {
     forecast: Option<Forecast>,
     /// Whether the forecast goes past the last line, although a user or an edit has entered that line.
     looks_past_end: bool,
-    /// The number of outcomes that differ from the original run.
-    changed_outcomes: OnceCell<usize>,
+    /// The differences from the original run, once all outcomes are known.
+    comparison: OnceCell<Comparison>,
 }
 
 impl Steps {
@@ -76,7 +77,7 @@ impl Steps {
         let first_line = world.recorded_count() - world.recorded_lines().len() as u64;
         self.lines = all_lines(world, planned);
         (self.first_line, self.source) = (first_line, Some(source));
-        self.changed_outcomes.take();
+        self.comparison.take();
         let steps = split(&self.lines, first_line, groups.as_slice());
         self.list = steps.into_iter().map(|step| (step, OnceCell::new())).collect();
     }

@@ -163,9 +163,12 @@ fn consequences(marks: &[&Mark], is_ensemble: bool) -> Vec<RunRow> {
         let own: Vec<&&Mark> = marks.iter().filter(|mark| mark.kind == kind).collect();
         for (at, mark) in own.iter().enumerate().take(most) {
             let mut text = match mark.node {
-                // The mark quotes ZooKeeper's log.
+                // These marks quote ZooKeeper's log.
                 Some(node) if is_ensemble && kind == MarkKind::Leader => {
                     say!("step" => "{node} is elected leader")
+                }
+                Some(node) if is_ensemble && kind == MarkKind::Snapshot => {
+                    say!("step" => "{node} has a new snapshot")
                 }
                 Some(node) => say!("step" => "{node} {}", mark.text),
                 None => mark.text.clone(),

@@ -31,8 +31,8 @@ pub(crate) fn keep(actions: &Actions) {
 
 /// Applies an operation to a stored session. The dialog closes if another session opens.
 pub(crate) fn do_with(actions: &Actions, session: u32, act: SessionAct) {
-    if act == SessionAct::Delete && actions.page().before_copy() == Some(session) {
-        actions.dispatch(PageEvent::Worker(web_protocol::Event::Copied(None)));
+    if act == SessionAct::Delete {
+        actions.dispatch(PageEvent::Deleting(session));
     }
     let opens = matches!(act, SessionAct::Open | SessionAct::TakeOver);
     carry_out(actions, opens, |id| Command::Stored { id, session, act });

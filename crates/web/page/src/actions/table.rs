@@ -387,8 +387,8 @@ static TABLE: [Row; 28] = [
     Row {
         action: Action::Home,
         word: words::BACK_TO_MINE,
-        is_possible: |page| page.visiting() || page.before_copy().is_some(),
-        run: |now| match now.page.before_copy() {
+        is_possible: |page| page.visiting() || page.copies.own_cluster.is_some(),
+        run: |now| match now.page.copies.own_cluster {
             Some(own) => super::sessions::do_with(now.actions, own, web_protocol::SessionAct::Open),
             None => _ = now.actions.ask(|id| Command::Return { id }),
         },

@@ -33,7 +33,7 @@ use super::sessions::Sessions;
 use super::sources::Source;
 use super::story::Story;
 use super::timeline::Timeline;
-use super::unsaved::{Reminder, SavedCopy};
+use super::unsaved::{Copies, Reminder};
 use super::view_model::{Depth, ViewModel};
 
 /// The status of the simulation worker.
@@ -83,8 +83,7 @@ pub(crate) struct Page {
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
     pub(super) chosen: Chosen,
-    /// Set once a change has saved the open run as a copy.
-    pub(crate) copy: Option<SavedCopy>,
+    pub(crate) copies: Copies,
     /// The server to select when the saved cluster has opened.
     pub(crate) selected_before_reload: Option<Node>,
     /// The server to select when the crash test closes.
@@ -153,7 +152,7 @@ impl Default for Page {
             missing: None,
             selected: None,
             chosen: Chosen::default(),
-            copy: None,
+            copies: Copies::default(),
             selected_before_reload: None,
             selected_before_test: None,
             marked: Set::new(),
@@ -261,6 +260,9 @@ impl Page {
                 }
             }
             PageEvent::Copied(done) => self.copied(done),
+            PageEvent::Deleting(session) => {
+                self.copies.own_cluster.take_if(|own| *own == session);
+            }
             PageEvent::Doom(session) => self.doom(session),
             PageEvent::Scenarios(scenarios) => self.scenarios = Some(scenarios),
             PageEvent::Draft(draft) => self.set_draft(draft),

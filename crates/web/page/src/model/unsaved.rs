@@ -18,19 +18,16 @@ pub(crate) enum Reminder {
     Full,
 }
 
-/// A visited run that the user's first change has saved.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct SavedCopy {
-    /// The saved cluster that the user had before.
-    pub(super) previous: Option<u32>,
+/// What the page knows about the copies that the user's changes have saved.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Copies {
+    /// Whether the open run has just become one.
+    pub(crate) is_open: bool,
+    /// The saved cluster that the user had before them, until it opens again.
+    pub(crate) own_cluster: Option<u32>,
 }
 
 impl Page {
-    /// Returns the cluster that *Back to my cluster* opens from a copy.
-    pub(crate) fn before_copy(&self) -> Option<u32> {
-        self.copy?.previous
-    }
-
     pub(crate) fn has_unsaved_work(&self) -> bool {
         self.unsaved.exists || self.has_unsaved_attempt() || self.has_unsaved_draft()
     }

@@ -8,20 +8,25 @@ use crate::actions::browser;
 
 /// Moves the focus from a removed button of a group to the button `successor`, or else to the group. A mouse user
 /// has no visible focus, and would only see the page scroll.
-/// Call it while the group renders.
-pub(super) fn keep_focus(group: &NodeRef, successor: Option<&'static str>) {
-    let group = group
-        .cast::<Element>()
-        .filter(|group| has_visible_focus(group) || find(group, ":focus-visible").is_some());
-    let Some(group) = group else { return };
-    // After a slow render, Yew postpones effects, and the next render would find the focus gone.
-    wasm_bindgen_futures::spawn_local(async move {
-        match successor.and_then(|selector| find(&group, selector)) {
-            Some(button) if is_lost() || has_visible_focus(&group) => browser::focus(&button),
-            None if is_lost() => browser::focus(&group),
-            Some(_) | None => {}
-        }
-    });
+#[hook]
+pub(super) fn use_kept_focus(group: &NodeRef, successor: Option<&'static str>) {
+    // After 16 ms, Yew postpones effects and the renders of children. The next render may find the focus gone.
+    let focused = use_mut_ref(|| None);
+    let has_focus =
+        |group: &Element| has_visible_focus(group) || find(group, ":focus-visible").is_some();
+    if let Some(group) = group.cast::<Element>().filter(has_focus) {
+        focused.replace(Some(group.clone()));
+        wasm_bindgen_futures::spawn_local(async move { pass_on(&group, successor) });
+    }
+    use_effect(move || focused.take().iter().for_each(|group| pass_on(group, successor)));
+}
+
+fn pass_on(group: &Element, successor: Option<&str>) {
+    match successor.and_then(|selector| find(group, selector)) {
+        Some(button) if is_lost() || has_visible_focus(group) => browser::focus(&button),
+        None if is_lost() => browser::focus(group),
+        Some(_) | None => {}
+    }
 }
 
 /// Focuses an element after the current render, unless another element has the focus.

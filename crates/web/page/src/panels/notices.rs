@@ -13,7 +13,7 @@ use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
 use super::beside;
 use super::cards::invariants::first_violation;
-use super::focus::keep_focus;
+use super::focus::use_kept_focus;
 use super::glyph::Icon;
 use super::narration::{narration, trial};
 
@@ -67,7 +67,7 @@ struct ListProps {
 fn List(props: &ListProps) -> Html {
     use_language();
     let list = use_node_ref();
-    keep_focus(&list, None);
+    use_kept_focus(&list, None);
     html! { <div class="notices" ref={list} tabindex="-1">{ props.notices.clone() }</div> }
 }
 

@@ -47,13 +47,13 @@ pub(crate) fn changed(was: &Phrase, now: &Phrase) -> String {
 
 pub(crate) fn comparison(Comparison { edits, outcomes }: Comparison) -> String {
     let edits = match edits {
-        0 => return said!("No edit is left."),
+        0 => return said!("No step is edited."),
         1 => said!("1 edit"),
         _ => said!("{edits} edits"),
     };
     match outcomes {
         None => said!("{edits}. Comparing the outcomes…"),
-        Some(0) => said!("{edits} changed no outcome."),
+        Some(0) => said!("{edits} changed no final outcome."),
         Some(1) => said!("{edits} changed 1 outcome."),
         Some(count) => said!("{edits} changed {count} outcomes."),
     }
@@ -68,7 +68,7 @@ pub(crate) fn moment(previous: usize, was: Option<&Phrase>) -> String {
 }
 
 pub(crate) fn insert_hint(previous: usize) -> String {
-    said!("Type a command as at the prompt. It runs when step {previous} has ended.")
+    said!("Type a command as at the prompt. It runs after step {previous} and any fault inside it.")
 }
 
 pub(crate) fn position(current: Option<usize>, count: usize) -> String {

@@ -185,6 +185,11 @@ impl Run {
         self.journal.forget_what_was_told();
     }
 
+    /// Returns the run as the text of a scenario.
+    pub fn text(&self) -> String {
+        self.scenario().to_string()
+    }
+
     /// Returns the fingerprint as 16 hexadecimal digits.
     pub fn fingerprint(&self) -> String {
         format!("{:016x}", self.shown().fingerprint())

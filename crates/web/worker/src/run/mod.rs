@@ -119,6 +119,8 @@ pub struct Run {
     step_requests: Vec<RequestId>,
     /// The open form of the list.
     form: Option<sim::view::StepsForm>,
+    /// The branch that the user has left last for its counterpart.
+    switched_from: Option<u32>,
     /// The change that the current seek replays.
     rerun: Option<Box<what_if::Rerun>>,
     /// The real time for which the clock still waits at a reload.
@@ -175,6 +177,7 @@ impl Run {
             listed: None,
             step_requests: Vec::new(),
             form: None,
+            switched_from: None,
             rerun: None,
             reload_wait_ns: 0,
             crash_test: None,

@@ -62,7 +62,7 @@ impl Run {
             StepsAct::OpenStep(step) => self.open_step_form(step),
             StepsAct::OpenInsert(step) => self.open_form(Some(StepsForm::Insert(step))),
             StepsAct::OpenSettings => {
-                self.open_form(Some(StepsForm::Settings(settings(&self.world().spec().initial()))))
+                self.open_form(Some(StepsForm::Settings(settings(&self.world().spec().initial()))));
             }
             StepsAct::Close => self.form = None,
             StepsAct::Note(step, text) => {
@@ -157,10 +157,11 @@ impl Run {
         }
     }
 
-    /// Returns the branch with the original of this run, or else with its newest edit.
+    /// Returns the branch with the original of this run, or else with the edit that was open last.
     pub(super) fn counterpart(&self) -> Option<u32> {
         let original = |id: u32| self.journal.commentary(id).original_branch;
-        let mut all = self.timeline.branches().iter().map(|branch| branch.id);
+        let last = self.switched_from.and_then(|id| self.timeline.find_branch(id));
+        let mut all = self.timeline.branches().iter().chain(last).map(|branch| branch.id);
         all.rfind(|id| original(self.branch()) == Some(*id) || original(*id) == Some(self.branch()))
     }
 
@@ -169,6 +170,7 @@ impl Run {
         let is_original = !self.commentary().is_edit();
         let edits = self.journal.commentary(if is_original { other } else { self.branch() });
         let step = edits.counterpart(self.next_step().saturating_sub(1), is_original);
+        self.switched_from = Some(self.branch());
         self.open_branch(other, Some(step));
     }
 }

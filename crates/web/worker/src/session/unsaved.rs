@@ -26,7 +26,7 @@ pub(super) enum Saving {
 }
 
 impl Session {
-    /// Stops the session from saving itself.
+    /// Stops the session from saving itself. Real data can hold secrets, which must not stay in the browser unasked.
     pub fn save_only_on_request(&mut self) {
         self.saving = Saving::OnRequest;
     }

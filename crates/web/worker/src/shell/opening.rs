@@ -88,10 +88,9 @@ impl Shell {
         let attempt = terminal::exercise::Attempt::rehearsal(backup.files, backup.minor_version)
             .map_err(|message| Refusal::NotPossible { message })?;
         self.park().await;
-        self.stage(
-            Session::in_memory(Run::of_exercise(attempt), MemoryReason::Visiting),
-            Opening::Scenario,
-        );
+        let mut session = Session::in_memory(Run::of_exercise(attempt), MemoryReason::Visiting);
+        session.save_only_on_request();
+        self.stage(session, Opening::Scenario);
         Ok(Answer::Done)
     }
 
@@ -109,7 +108,6 @@ impl Shell {
             run.pause();
             run.travel(None, run.world().event() + u64::from(revived.recovery.servers));
             let mut session = Session::in_memory(revived.run, MemoryReason::Visiting);
-            // Real data can hold secrets, which must not stay in the browser unasked.
             session.save_only_on_request();
             self.stage(session, Opening::Directories(booted));
             return Ok(Answer::Done);

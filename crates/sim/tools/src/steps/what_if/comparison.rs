@@ -56,16 +56,14 @@ impl Steps {
         is_known: bool,
     ) -> Option<Comparison> {
         let cluster = commentary.original_cluster.as_ref()?;
-        let settings = changed_settings(cluster, &timeline.newest().spec().initial().to_string());
-        let count = || {
-            (0..self.count())
-                .filter_map(|index| self.changed_outcome(timeline, commentary, index))
-                .count()
+        let changed =
+            (0..self.count()).filter_map(|index| self.changed_outcome(timeline, commentary, index));
+        let compare = || Comparison {
+            edits: changed_settings(cluster, &timeline.newest().spec().initial().to_string())
+                + commentary.drafts.iter().filter(|draft| draft.is_changed()).count(),
+            outcomes: is_known.then(|| changed.count()),
         };
-        Some(Comparison {
-            edits: settings + commentary.drafts.iter().filter(|draft| draft.is_changed()).count(),
-            outcomes: is_known.then(|| *self.changed_outcomes.get_or_init(count)),
-        })
+        Some(if is_known { *self.comparison.get_or_init(compare) } else { compare() })
     }
 
     /// Returns a step's original outcome, if it differs.
@@ -120,7 +118,7 @@ impl Commentary {
             own += usize::from(is_own);
             other += usize::from(is_other);
         }
-        other
+        other + index - own
     }
 }
 

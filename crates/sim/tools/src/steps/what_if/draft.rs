@@ -2,7 +2,7 @@
 
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
-use sim::scenario::{Action, Context, Fault, Scenario, parse_command, read_command};
+use sim::scenario::{Action, ClusterSpec, Context, Fault, Scenario, parse_command, read_command};
 use sim::view::{Anchor, StepChange};
 
 use crate::steps::commentary::as_note;
@@ -155,7 +155,12 @@ fn commands<'a>(
 
 fn set(frame: &mut Scenario, setting: &str) -> Result<(), Phrase> {
     let was_ensemble = frame.cluster.context().has_connections();
-    frame.cluster = frame.cluster.with(setting.trim())?;
+    frame.cluster = match setting.split_once('=') {
+        Some((_, "")) => without(&frame.cluster, setting)?,
+        _ => frame.cluster.with(setting)?,
+    };
+    // An initial log may belong to a server that is gone.
+    Scenario::parse(&frame.cluster.to_string()).map_err(|error| error.message())?;
     if frame.cluster.context().has_connections() == was_ensemble {
         Ok(())
     } else {
@@ -163,4 +168,12 @@ fn set(frame: &mut Scenario, setting: &str) -> Result<(), Phrase> {
             "A run cannot change between one ZooKeeper server and an ensemble. Create a new cluster."
         ))
     }
+}
+
+/// Returns a cluster with the default of the setting that starts with `KEY=`.
+fn without(cluster: &ClusterSpec, start: &str) -> Result<ClusterSpec, Phrase> {
+    let line = ClusterSpec { logs: Vec::new(), ..cluster.clone() }.to_string();
+    let words: Vec<&str> = line.split(' ').filter(|word| !word.starts_with(start)).collect();
+    let parsed = Scenario::parse(&words.join(" ")).map_err(|error| error.message())?;
+    Ok(ClusterSpec { logs: cluster.logs.clone(), ..parsed.cluster })
 }

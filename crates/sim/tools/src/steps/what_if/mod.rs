@@ -66,8 +66,7 @@ impl WhatIf {
         };
         let mut commentary = commentary.clone();
         if !commentary.is_edit() {
-            commentary.original_cluster = Some(scenario.cluster.to_string());
-            commentary.original_branch = Some(timeline.branch().id);
+            commentary.set_original(timeline.branch().id, &scenario.cluster);
         }
         let survey = Survey::new(timeline, steps, &scenario, groups.clone(), end_ns);
         scenario.lines.retain(|line| matches!(line.statement, Statement::AtEnd(_)));

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use phrase::{Phrase, say};
-use sim::scenario::{Action, Scenario, TIME_MAX_NS};
+use sim::scenario::{AFTERMATH_NS, Action, Scenario, TIME_MAX_NS};
 use sim::world::World;
 
 use super::draft::Draft;
@@ -80,7 +80,7 @@ impl Replay {
             }
         } else if let Some(actions) = self.actions.pop_front() {
             self.place(self.drafts.len() - self.actions.len() - 1, actions)?;
-        } else if self.run_before(self.after_stages_ns().max(self.base_ns.min(TIME_MAX_NS))) {
+        } else if self.run_before(self.after_stages_ns().max(self.base_ns.min(AFTERMATH_NS))) {
             // Links and the store need a valid scenario. An `expect` may name a server that is gone.
             let text = self.timeline.newest().recorded().to_string();
             return Scenario::parse(&text).map(|_| true).map_err(|error| error.message());
@@ -121,6 +121,7 @@ impl Replay {
             return Ok(());
         }
         self.base_ns = self.start_ns(at);
+        let precedes_left_out = self.drafts.get(at + 1).is_some_and(|next| !next.runs());
         let draft = &mut self.drafts[at];
         let offsets = draft.now.commands.iter().map(|(after_ns, _)| *after_ns);
         let times: Vec<u64> =
@@ -136,6 +137,14 @@ impl Replay {
                 group.times.first().map_or(0, |at_ns| at_ns.saturating_sub(group.begins_ns));
             let begins_ns = times[0].saturating_sub(wait_ns);
             self.groups.insert(Group { begins_ns, times: times.clone(), ..group.clone() });
+        } else if precedes_left_out && matches!(actions[0], Action::External(_)) {
+            // Without a group, these lines would join the next lines of external clients.
+            self.groups.insert(Group {
+                begins_ns: times[0],
+                times: times.clone(),
+                watched: None,
+                task: None,
+            });
         }
         let is_added = draft.original.is_none();
         let next = self.drafts[at + 1..].iter().find(|draft| draft.runs());

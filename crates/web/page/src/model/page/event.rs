@@ -92,6 +92,8 @@ pub(crate) enum PageEvent {
     Copied(bool),
     /// A session deletion awaits confirmation, or was canceled.
     Doom(Option<u32>),
+    /// A session's deletion was confirmed.
+    Deleting(u32),
     /// The scenarios were loaded.
     Scenarios(Rc<Vec<Scenario>>),
     /// The editor's text changed. `None` resets it to the current run.

@@ -12,7 +12,7 @@ use crate::model::following::Chosen;
 use crate::model::inspected::Inspected;
 use crate::model::layout::{Drawer, Layout, Origin, Recovery};
 use crate::model::timeline::Timeline;
-use crate::model::unsaved::SavedCopy;
+use crate::model::unsaved::Copies;
 use crate::model::view_model::{ViewFrame, ViewModel};
 
 impl Page {
@@ -26,14 +26,20 @@ impl Page {
                 self.run_engine(Engine::of(&name, is_ensemble), verbs);
             }
             Event::Version(version) => self.version = version.map(Rc::from),
-            Event::Copied(previous) => self.copy = Some(SavedCopy { previous }),
+            Event::Copied(previous) => {
+                self.copies =
+                    Copies { is_open: true, own_cluster: self.copies.own_cluster.or(previous) };
+            }
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
             Event::Timeline { branches, on, left, is_full, marks, planned } => {
                 self.timeline = Rc::new(Timeline { branches, on, left, is_full, marks, planned });
             }
             Event::Console(lines) => self.console_mut().heard(lines),
-            Event::Named(entry) => self.entry = Some(entry),
+            Event::Named(entry) => {
+                self.copies.own_cluster.take_if(|own| *own == entry.number);
+                self.entry = Some(entry);
+            }
             Event::Storage(status) => self.stored(status),
             Event::Unsaved(unsaved) => self.note_unsaved(unsaved),
             Event::Panicked { message, link } => {
@@ -86,7 +92,8 @@ impl Page {
         if matches!(opening, Opening::LinkRefused { .. }) {
             self.navigation.origin = Origin::User;
         } else {
-            (self.chosen, self.copy) = (Chosen::default(), None);
+            (self.chosen, self.copies.is_open) = (Chosen::default(), false);
+            self.copies.own_cluster.take_if(|_| opening == Opening::Fresh);
             self.marked.clear();
             self.dismissed.clear();
             (self.selected, self.picked) = (None, None);
@@ -132,7 +139,7 @@ impl Page {
         self.say(&scene);
         self.learn_names(&scene);
         self.follow_story(&scene);
-        // During an action by hand, the drawer would take the picture's room. Its button turns red instead.
+        // During an action by hand or after a reload, the drawer would take the picture's room. Its button turns red.
         let was_sound = self.scene.as_ref().is_some_and(|before| before.violations.is_empty());
         if was_sound
             && !scene.violations.is_empty()
@@ -140,6 +147,7 @@ impl Page {
             && scene.exercise.is_none()
             && scene.crash_test.is_none()
             && !scene.is_following_step()
+            && !matches!(self.opening, Some(Opening::Recovered(_)))
             && !self.navigation.is_recovery()
         {
             self.drawer = Some(Drawer::Invariants);

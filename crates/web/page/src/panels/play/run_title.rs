@@ -26,7 +26,7 @@ impl Props {
             .as_ref()?;
         let has_words = !steps.title.is_empty() || !steps.summary.is_empty();
         let state = match page.storage {
-            Some(StorageStatus::Persistent { .. }) if has_words || page.copy.is_some() => {
+            Some(StorageStatus::Persistent { .. }) if has_words || page.copies.is_open => {
                 Some(steps::COPY)
             }
             // A replay that differs has its own notice.

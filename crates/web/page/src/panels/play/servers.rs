@@ -9,7 +9,7 @@ use crate::actions::table::{Action, Possible};
 use crate::actions::{use_actions, use_engine};
 use crate::model::engine::Consensus;
 use crate::model::page::{Page, PageEvent};
-use crate::panels::focus::keep_focus;
+use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::{action_button, action_item, item, menu};
 use crate::panels::text::button;
 use crate::words::{self, play};
@@ -47,7 +47,7 @@ pub(crate) fn ServerActions(
     let (actions, has_peers) =
         (use_actions(), use_engine().facts.consensus != Consensus::Standalone);
     let group = use_node_ref();
-    keep_focus(&group, Some(".restart"));
+    use_kept_focus(&group, Some(".restart"));
     let is_up = possible.has(Action::Crash);
     let mut more = vec![item(
         "",

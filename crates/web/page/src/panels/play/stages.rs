@@ -13,7 +13,7 @@ use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, crash_test, use_actions, use_engine};
 use crate::model::page::Page;
 use crate::model::situation::Situation;
-use crate::panels::focus::keep_focus;
+use crate::panels::focus::use_kept_focus;
 use crate::panels::source::use_declarations;
 use crate::panels::text::ToHtml as _;
 use crate::panels::tile::halves;
@@ -52,7 +52,7 @@ impl Props {
 #[component]
 pub(crate) fn Stages(Props { action, situation, crash, moves, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
-    keep_focus(&next, Some(".strong"));
+    use_kept_focus(&next, Some(".strong"));
     // On a phone, an action on the disk would play below the screen.
     use_effect_with((action.can_test && !action.is_replayed).then_some(action.number), |number| {
         if number.is_some() {

@@ -165,11 +165,11 @@ fn server(form: &StepForm, on_change: &Callback<StepChange>) -> Option<Html> {
         form.commands.first().filter(|_| !form.servers.is_empty())?.split_once(' ')?;
     let change = |server| StepChange::Commands(form.step, vec![format!("{verb} {server}")]);
     let changes: Vec<_> = form.servers.iter().map(change).collect();
-    let onchange = filtered(on_change, move |event| changes.get(chosen(&event)).cloned());
+    let choose = filtered(on_change, move |event| changes.get(chosen(&event)).cloned());
     Some(html! {
         <>
             <code>{ verb }</code>
-            <select aria-label={steps::SERVER.spoken()} {onchange}>
+            <select aria-label={steps::SERVER.spoken()} onchange={choose}>
                 { for form.servers.iter().map(|server| option(server, server, server == own)) }
             </select>
         </>

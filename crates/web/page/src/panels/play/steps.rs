@@ -12,7 +12,7 @@ use super::step_row::{Open, Row};
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions};
 use crate::model::page::Page;
-use crate::panels::focus::keep_focus;
+use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::action_button;
 use crate::panels::text::{ToHtml as _, button};
 use crate::words::{self, steps};
@@ -45,7 +45,7 @@ pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
     // A phone shows only the current step, until the user unfolds the list.
     let is_unfolded = use_state(|| false);
     let StepsView { count, current, listed, rows, form, branch, .. } = &**steps;
-    keep_focus(&list, Some(".step-fields :is(select, input), .edit"));
+    use_kept_focus(&list, Some(".step-fields :is(select, input), .edit"));
     let place = (*current, *branch, form.is_some(), rows.len(), *is_unfolded);
     use_effect_with((list.clone(), place), |(list, _)| _ = reveal_current(list));
     let toggle = {

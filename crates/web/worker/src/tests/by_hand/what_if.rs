@@ -54,7 +54,7 @@ impl Tab {
     }
 
     fn text(&self) -> String {
-        self.session.run().scenario().to_string()
+        self.session.run().text()
     }
 
     /// Returns the steps whose outcomes differ from the original, with both outcomes.
@@ -362,4 +362,57 @@ fn damaged_commentary_of_a_link_causes_no_panic() {
         _ = reader.try_edit(StepsAct::Change(StepChange::PutBack(0)));
         reader.assert_replays();
     }
+}
+
+#[test]
+fn reload_inside_a_scenario_keeps_the_original() {
+    let mut tab = Tab::fresh(TYPED);
+    tab.look_at(Node(1));
+    tab.go(Move::Step(0));
+    tab.edit(StepsAct::Note(4, "gets 1".into()));
+    let (rows, text) = (tab.rows(), tab.text());
+    let id = tab.ask(|id| Command::Flushed { id });
+    assert_eq!(tab.answer(id), Ok(Answer::Done));
+    let mut tab = Tab::reopened(tab.shelf);
+    tab.play(200);
+    let mut tab = tab.reloaded();
+    assert_ne!(tab.rows()[0], rows[0], "the reload has interrupted the write");
+    tab.edit(StepsAct::Switch);
+    assert_eq!((tab.rows(), tab.text(), tab.row(4).note), (rows, text, Some("gets 1".into())));
+}
+
+#[test]
+fn fault_of_a_recording_is_put_back_between_its_requests() {
+    let mut tab =
+        Tab::of_text(include_str!("../../../../../../tests/releases/20486b24/etcd-recording.scn"));
+    let (text, count) = (tab.text(), tab.rows().len());
+    for step in 0..count {
+        tab.change(StepChange::LeaveOut(step));
+        assert_eq!(tab.rows().len(), count - 1);
+        tab.change(StepChange::PutBack(0));
+        assert_eq!(tab.text(), text, "step {step}");
+    }
+}
+
+#[test]
+fn empty_setting_restores_the_default() {
+    let mut tab = Tab::of_text(TYPED);
+    let text = tab.text();
+    tab.change(StepChange::Setting("latency=5ms".into()));
+    assert_eq!(tab.list().comparison.map(|it| it.edits), Some(1));
+    tab.change(StepChange::Setting("latency=".into()));
+    assert_eq!((tab.text(), tab.list().comparison.map(|it| it.edits)), (text, Some(0)));
+}
+
+#[test]
+fn original_leads_back_to_the_edit_that_was_open() {
+    let mut tab = Tab::after_moves("etcd", "Write; Read");
+    tab.change(StepChange::LeaveOut(0));
+    tab.edit(StepsAct::Switch);
+    tab.change(StepChange::LeaveOut(1));
+    let mut tab = tab.reloaded();
+    let text = tab.text();
+    tab.edit(StepsAct::Switch);
+    tab.edit(StepsAct::Switch);
+    assert_eq!(tab.text(), text);
 }
