@@ -45,6 +45,7 @@ async function crashEarlier(reader, screen) {
   await reader.press("Edit");
   await reader.press("Earlier");
   await shows(page, ".step-outcome", "was “gets dog”, now “gets cat”");
+  await shows(page, ".edit-summary", "Step 5, Read pet: was “gets dog”, now “gets cat”");
   await shows(page, ".run-title", "Your copy, saved.");
   await picture(reader, screen, "what-if-edited");
   same(await page.evaluate(illegible, ".play-cluster"), [], "cut or covered text");

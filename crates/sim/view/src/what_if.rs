@@ -62,10 +62,14 @@ pub struct StepForm {
 }
 
 /// How an edited run differs from its original.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Comparison {
     /// The number of steps and settings that differ.
     pub edits: usize,
     /// The number of outcomes that differ, once all are known.
     pub outcomes: Option<usize>,
+    /// Whether actions have added or removed steps, apart from those edits.
+    pub has_other_steps: bool,
+    /// The last request of the client, whose outcome is most likely the answer to the user's question.
+    pub last_request: Option<crate::RunRow>,
 }

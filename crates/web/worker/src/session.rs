@@ -450,8 +450,10 @@ impl Session {
             self.answer(finished);
         }
         let recorded = self.run.shown().recorded_count();
-        let done = self.run.noting_dropped(act);
-        self.follow_branch();
+        let (done, has_new_branch) = self.run.keeping_original(|run| run.noting_dropped(act));
+        if !self.follow_branch() && has_new_branch {
+            self.keep_branches();
+        }
         // During playback, an action takes effect one nanosecond later.
         let waits =
             self.run.playback(false).playing && self.run.shown().recorded_count() == recorded;

@@ -45,6 +45,14 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
                 say!("{} loses power when it reaches that point. Give it something to do.", node?),
             )
         }
+        Fault::Restart(restart)
+            if restart.target != Target::All && world.machine(node?).is_up() =>
+        {
+            of_cluster(
+                text!("stage" => "Skipped"),
+                say!("{} is already running, so nothing happens.", node?),
+            )
+        }
         Fault::Crash(_)
         | Fault::Kill(_)
         | Fault::Stop(_)

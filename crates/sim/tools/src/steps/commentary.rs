@@ -11,7 +11,7 @@ use sim::world::World;
 
 use super::Steps;
 use super::group::line_times;
-use super::what_if::Draft;
+use super::what_if::Template;
 
 /// Identifies a step by its first line, also after other lines have been added before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -30,7 +30,7 @@ pub struct Commentary {
     pub summary: String,
     pub(super) notes: Map<StepKey, String>,
     /// The steps as the last edit has left them, in order.
-    pub(super) drafts: Vec<Draft>,
+    pub(super) templates: Vec<Template>,
     /// The `cluster` line of the original, if this run is an edit.
     pub(super) original_cluster: Option<String>,
     /// The branch with that original.
@@ -61,17 +61,18 @@ impl Commentary {
     #[must_use]
     pub fn for_link(&self) -> Commentary {
         let notes = self.notes.iter().filter_map(|(key, text)| Some((*key, as_note(text)?)));
-        let mut drafts: Vec<Draft> = self.drafts.iter().filter_map(Draft::for_link).collect();
+        let mut templates: Vec<Template> =
+            self.templates.iter().filter_map(Template::for_link).collect();
         // Only a forged link has them out of order.
-        drafts.dedup_by(|later, earlier| later.key < earlier.key);
-        Commentary { notes: notes.collect(), drafts, ..Commentary::default() }
+        templates.dedup_by(|later, earlier| later.key < earlier.key);
+        Commentary { notes: notes.collect(), templates, ..Commentary::default() }
     }
 
     /// Forgets the steps that a world has neither run nor scheduled.
     pub fn keep_lines_of(&mut self, world: &World) {
         let times = line_times(world);
         self.notes.retain(|key, _| times.contains(&key.at_ns));
-        self.drafts.retain(|draft| draft.key.is_none_or(|key| times.contains(&key.at_ns)));
+        self.templates.retain(|template| template.key.is_none_or(|key| times.contains(&key.at_ns)));
     }
 }
 

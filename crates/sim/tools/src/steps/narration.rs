@@ -2,7 +2,7 @@
 
 use phrase::{say, text};
 use sim::base::Node;
-use sim::scenario::{Action, ClientAction, Target};
+use sim::scenario::{Action, ClientAction, Fault, Target};
 use sim::view::StageView;
 use sim::world::World;
 
@@ -55,7 +55,7 @@ pub(super) fn preview(
         (lines, until_ns, say!("The simulator runs: {}", shortened(first)))
     };
     let planned = plan.map_or_else(|| plan_again(group, start), <[_]>::to_vec);
-    let watched = group.map_or_else(|| addressee(first), |group| group.watched);
+    let watched = group.map_or_else(|| usual_server(start, first), |group| group.watched);
     let watched = watched.filter(|node| is_machine(start, *node));
     let command = StageView::of_cluster(None, text!("stage" => "Command"), sentence);
     Preview::until(start, with_reasons(own, planned), watched, until_ns, Some(command))
@@ -86,7 +86,11 @@ fn is_machine(world: &World, node: Node) -> bool {
     (1..=world.spec().nodes).contains(&node.0)
 }
 
-fn addressee(action: &Action) -> Option<Node> {
+/// Chooses the server for a line without a group. If all servers crash, the leader has the most to lose.
+fn usual_server(start: &World, action: &Action) -> Option<Node> {
+    if matches!(action, Action::Fault(Fault::Crash(crash)) if crash.target == Target::All) {
+        return start.leader();
+    }
     let Action::Client(ClientAction { on: Some(Target::Node(node)), .. }) = action else {
         return None;
     };

@@ -51,7 +51,7 @@ impl Steps {
             .filter(|_| !is_open(&line.result, self.furthest(timeline)))
     }
 
-    fn row(&self, timeline: &Timeline, index: usize) -> RunRow {
+    pub(super) fn row(&self, timeline: &Timeline, index: usize) -> RunRow {
         let (step, title) = self.titled(index);
         let purpose = step.lines.start + title.purpose as u64;
         let (action, own) = (self.line(purpose).1, self.outcome(timeline, purpose));

@@ -121,6 +121,11 @@ impl Timeline {
         &self.branches[self.on]
     }
 
+    /// Returns the lowest ID that a new branch may have.
+    pub fn next_id(&self) -> u32 {
+        self.next_id
+    }
+
     /// Returns the branch with this ID.
     pub fn find_branch(&self, id: u32) -> Option<&Branch> {
         self.branches.iter().find(|branch| branch.id == id)

@@ -3,9 +3,11 @@
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
+use crate::actions::language::use_language;
+
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    pub(super) label: &'static str,
+    pub(super) label: phrase::Text,
     /// The text at first. Give the field another key to replace it.
     #[prop_or_default]
     pub(super) text: String,
@@ -20,6 +22,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Field(Props { label, text, placeholder, prose_max, on_input }: &Props) -> Html {
+    use_language();
     let (field, text) = (use_node_ref(), text.clone());
     // Unlike the value, the default leaves alone what the user has typed before a late effect.
     use_effect_with(field.clone(), move |field| {
@@ -29,7 +32,7 @@ pub(super) fn Field(Props { label, text, placeholder, prose_max, on_input }: &Pr
         .reform(|event: InputEvent| event.target_unchecked_into::<HtmlInputElement>().value());
     let off = prose_max.is_none().then_some("off");
     html! {
-        <input ref={field} class={off.map(|_| "mono")} aria-label={*label} placeholder={placeholder.clone()}
+        <input ref={field} class={off.map(|_| "mono")} aria-label={label.spoken()} placeholder={placeholder.clone()}
             maxlength={prose_max.map(|most| most.to_string())} autocomplete="off" autocapitalize={off}
             autocorrect={off} spellcheck={off.map(|_| "false")} {oninput} />
     }

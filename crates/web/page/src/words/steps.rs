@@ -1,7 +1,7 @@
 //! UI text for the list of steps. The rows bring their own words.
 
 use phrase::{Phrase, Text, text};
-use sim_view::{Comparison, Node};
+use sim_view::{Comparison, Node, RunRow};
 
 pub(crate) const STEPS: Text = text!("of a run" => "Steps");
 pub(crate) const HINT: Text = text!("Each thing that you do becomes a step.");
@@ -9,6 +9,8 @@ pub(crate) const PREVIOUS: Text = text!("stage" => "Previous");
 pub(crate) const MOVE_HELP: Text = text!("go to the previous or next stage");
 pub(crate) const UNFOLD: Text = text!("steps" => "Show all");
 pub(crate) const FOLD: Text = text!("steps" => "Show one");
+pub(crate) const BEFORE_FIRST: Text =
+    text!("The servers have not started. Press Next for the first step.");
 pub(crate) const FROM_START: Text = text!("steps" => "From the start");
 pub(crate) const EDIT: Text = text!("step" => "Edit");
 pub(crate) const LEAVE_OUT: Text = text!("step" => "Leave out");
@@ -20,6 +22,7 @@ pub(crate) const ORIGINAL: Text = text!("This is the original.");
 pub(crate) const TO_EDITS: Text = text!("Show my edits");
 pub(crate) const DONE: Text = text!("form" => "Done");
 pub(crate) const COMMAND: Text = text!("Command of the step");
+pub(crate) const EXAMPLE: &str = "crash n1";
 pub(crate) const SERVER: Text = text!("Server of the step");
 pub(crate) const MOMENT: Text = text!("Stage of the previous step");
 pub(crate) const AT: Text = text!("a stage" => "at");
@@ -45,8 +48,11 @@ pub(crate) fn changed(was: &Phrase, now: &Phrase) -> String {
     said!("outcome" => "was “{was}”, now “{now}”")
 }
 
-pub(crate) fn comparison(Comparison { edits, outcomes }: Comparison) -> String {
+pub(crate) fn comparison(
+    &Comparison { edits, outcomes, has_other_steps, .. }: &Comparison,
+) -> String {
     let edits = match edits {
+        0 if has_other_steps => return said!("The steps differ from the original."),
         0 => return said!("No step is edited."),
         1 => said!("1 edit"),
         _ => said!("{edits} edits"),
@@ -59,6 +65,15 @@ pub(crate) fn comparison(Comparison { edits, outcomes }: Comparison) -> String {
     }
 }
 
+pub(crate) fn last_request(row: &RunRow) -> Option<String> {
+    let (step, text, now) = (row.step? + 1, &row.text, row.outcome.as_ref()?);
+    let outcome = row
+        .was
+        .as_ref()
+        .map_or_else(|| said!("outcome" => "still “{now}”"), |was| changed(was, now));
+    Some(said!("Step {step}, {text}: {outcome}"))
+}
+
 /// `previous` counts from 1.
 pub(crate) fn moment(previous: usize, was: Option<&Phrase>) -> String {
     match was {
@@ -68,7 +83,9 @@ pub(crate) fn moment(previous: usize, was: Option<&Phrase>) -> String {
 }
 
 pub(crate) fn insert_hint(previous: usize) -> String {
-    said!("Type a command as at the prompt. It runs after step {previous} and any fault inside it.")
+    said!(
+        "Type a command; “help” at the prompt lists them. It runs after step {previous} and any fault inside it."
+    )
 }
 
 pub(crate) fn position(current: Option<usize>, count: usize) -> String {

@@ -83,11 +83,16 @@ impl Run {
     /// Changes the timeline. If that starts a branch, the branch gets the console's lines so far.
     pub(super) fn branch_off<T>(&mut self, change: impl FnOnce(&mut Timeline) -> T) -> T {
         let (left, left_ns) = (self.branch(), self.shown().now_ns());
+        let is_original = self.is_original();
         let result = change(&mut self.timeline);
         if self.branch() != left {
             self.leave_branch();
             self.journal.branched(left, (self.branch(), self.timeline.newest()), left_ns);
             self.left_branch = self.has_later_actions(left, left_ns).then_some(left);
+            if is_original {
+                let cluster = self.world().spec().initial();
+                self.journal.commentary_mut(self.branch()).set_original(left, &cluster);
+            }
         }
         result
     }

@@ -11,6 +11,7 @@
 //! | `action` | adding the lines of a button or the prompt |
 //! | `steps` | the list of steps, and the open step |
 //! | `what_if` | notes, and changes to the steps |
+//! | `original` | the original of a changed run |
 //! | `reload` | playing the stages of a reload |
 //! | `stages` | the speed *Auto*, and going to a stage of the open step |
 //! | `crash_test` | the crash test of the last action |
@@ -41,6 +42,7 @@ mod frame;
 mod interrupt;
 mod link;
 mod mode;
+mod original;
 mod pace;
 mod past_read;
 mod playback;

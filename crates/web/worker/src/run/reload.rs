@@ -1,9 +1,7 @@
-//! Plays the stages of a reload as the servers recover from it, and keeps a scenario that it interrupts.
+//! Plays the stages of a reload as the servers recover from it.
 //!
 //! The first stages pass within a nanosecond, before the page has said whether it shows stages. So the clock waits.
 
-use sim::scenario::Scenario;
-use sim::world::World;
 use sim_tools::steps::Group;
 
 use super::Run;
@@ -14,21 +12,6 @@ const WAIT_NS: u64 = 2_000_000_000;
 const EVENTS_MAX: u64 = 50_000;
 
 impl Run {
-    /// Keeps a scenario as the original of this run, because a reload in its middle can change its later outcomes.
-    pub(crate) fn keep_uninterrupted(&mut self, scenario: &Scenario, left_at: (u64, u64)) {
-        let all: Vec<u32> = self.timeline.branches().iter().map(|branch| branch.id).collect();
-        let (own, id, world) =
-            (self.branch(), all[all.len() - 1] + 1, World::of_scenario(scenario));
-        self.journal.branched(own, (id, &world), left_at.1);
-        self.timeline.restore(id, format!("branch {id}"), Some(left_at.0), world, left_at);
-        for branch in all {
-            let commentary = self.journal.commentary_mut(branch);
-            if branch == own || commentary.original_branch == Some(own) {
-                commentary.set_original(id, &scenario.cluster);
-            }
-        }
-    }
-
     /// Holds a run that has just been reloaded, until the page selects a server.
     pub fn await_reload_stages(&mut self) {
         if self.world().remembers_all() && self.world().event() <= EVENTS_MAX {

@@ -131,7 +131,7 @@ impl Run {
         let (timeline, groups, commentary, step) = what_if.finish();
         let step = step.unwrap_or(self.next_step().saturating_sub(1));
         let (left, name) = (self.branch(), self.timeline.branch().name.clone());
-        let is_replaced = self.steps.are_all_drafted(self.commentary());
+        let is_replaced = self.steps.all_have_templates(self.commentary());
         // The original keeps the whole of a task that the user has paused.
         for line in self.actions.planned() {
             self.timeline.newest_mut().perform_at(line.at_ns, line.action.clone());
@@ -155,23 +155,6 @@ impl Run {
         if keeps_form {
             self.open_step_form(step);
         }
-    }
-
-    /// Returns the branch with the original of this run, or else with the edit that was open last.
-    pub(super) fn counterpart(&self) -> Option<u32> {
-        let original = |id: u32| self.journal.commentary(id).original_branch;
-        let last = self.switched_from.and_then(|id| self.timeline.find_branch(id));
-        let mut all = self.timeline.branches().iter().chain(last).map(|branch| branch.id);
-        all.rfind(|id| original(self.branch()) == Some(*id) || original(*id) == Some(self.branch()))
-    }
-
-    fn open_counterpart(&mut self) {
-        let Some(other) = self.counterpart() else { return };
-        let is_original = !self.commentary().is_edit();
-        let edits = self.journal.commentary(if is_original { other } else { self.branch() });
-        let step = edits.counterpart(self.next_step().saturating_sub(1), is_original);
-        self.switched_from = Some(self.branch());
-        self.open_branch(other, Some(step));
     }
 }
 

@@ -44,7 +44,7 @@ impl Moment {
     }
 }
 
-/// Whether an action happens at the moment on screen. The scenario language also counts an operator's commands as faults.
+/// Whether an action happens at the moment on screen. The language also counts an operator's commands as faults.
 pub fn is_fault(action: &Action) -> bool {
     let Action::Fault(fault) = action else { return false };
     !matches!(

@@ -3,25 +3,26 @@
 use std::ops::Range;
 
 use phrase::{Phrase, say};
-use sim::scenario::{Context, NODES_MAX};
+use sim::scenario::{Action, Context, NODES_MAX};
 use sim::view::{Comparison, RunRow, StepsView};
 
-use super::draft::Draft;
+use super::template::Template;
 use crate::steps::title::Title;
 use crate::steps::{Commentary, Steps};
 use crate::timeline::Timeline;
 
 impl Steps {
-    /// Makes the outcomes of an edited run come from as far ahead as those of its original.
+    /// Makes the forecast of an edited run go as far as the survey of its original.
     pub fn follow_edits(&mut self, commentary: &Commentary) {
         let last = self.count().checked_sub(1);
-        self.looks_past_end = last.is_some_and(|last| self.draft(commentary, last).is_some());
+        self.looks_past_end = last.is_some_and(|last| self.template(commentary, last).is_some());
     }
 
     /// Whether the last edit has made every step, so that the next edit loses nothing of this run.
-    pub fn are_all_drafted(&self, commentary: &Commentary) -> bool {
+    pub fn all_have_templates(&self, commentary: &Commentary) -> bool {
         commentary.is_edit()
-            && (0..self.count()).all(|index| self.draft(commentary, index).is_some())
+            && !commentary.templates.is_empty()
+            && (0..self.count()).all(|index| self.template(commentary, index).is_some())
     }
 
     /// Like [`Steps::rows`], with the commentary.
@@ -37,8 +38,8 @@ impl Steps {
                 rows.extend(self.left_out_rows(timeline, commentary, index));
                 row.note = self.key(index).and_then(|key| commentary.notes.get(&key)).cloned();
                 row.was = self.changed_outcome(timeline, commentary, index).cloned();
-                let draft = self.draft(commentary, index);
-                (row.mark, row.warning) = (draft.and_then(mark), draft.and_then(warning));
+                let template = self.template(commentary, index);
+                (row.mark, row.warning) = (template.and_then(mark), template.and_then(warning));
             }
             rows.push(row);
         }
@@ -60,10 +61,24 @@ impl Steps {
             (0..self.count()).filter_map(|index| self.changed_outcome(timeline, commentary, index));
         let compare = || Comparison {
             edits: changed_settings(cluster, &timeline.newest().spec().initial().to_string())
-                + commentary.drafts.iter().filter(|draft| draft.is_changed()).count(),
+                + commentary.templates.iter().filter(|template| template.is_changed()).count(),
             outcomes: is_known.then(|| changed.count()),
+            has_other_steps: is_known && !self.all_have_templates(commentary),
+            last_request: is_known.then(|| self.last_request(timeline, commentary)).flatten(),
         };
-        Some(if is_known { *self.comparison.get_or_init(compare) } else { compare() })
+        Some(if is_known { self.comparison.get_or_init(compare).clone() } else { compare() })
+    }
+
+    fn last_request(&self, timeline: &Timeline, commentary: &Commentary) -> Option<RunRow> {
+        let index = (0..self.count()).rfind(|index| {
+            matches!(self.line(self.list[*index].0.lines.start).1, Action::Client(_))
+                && self.template(commentary, *index).is_some_and(|template| template.was.is_some())
+                && self.final_outcome(timeline, *index).is_some()
+        })?;
+        Some(RunRow {
+            was: self.changed_outcome(timeline, commentary, index).cloned(),
+            ..self.row(timeline, index)
+        })
     }
 
     /// Returns a step's original outcome, if it differs.
@@ -73,7 +88,7 @@ impl Steps {
         commentary: &'a Commentary,
         index: usize,
     ) -> Option<&'a Phrase> {
-        let was = self.draft(commentary, index)?.was.as_ref()?;
+        let was = self.template(commentary, index)?.was.as_ref()?;
         (self.final_outcome(timeline, index)?.english() != was.english()).then_some(was)
     }
 
@@ -83,24 +98,24 @@ impl Steps {
         commentary: &Commentary,
         index: usize,
     ) -> Vec<RunRow> {
-        let mut drafts =
+        let mut templates =
             self.left_out_before(commentary, index).take(StepsView::LISTED_MAX).peekable();
-        let Some(key) = drafts.peek().map(|first| first.key) else { return Vec::new() };
+        let Some(key) = templates.peek().map(|first| first.key) else { return Vec::new() };
         let earlier = commentary
-            .drafts
+            .templates
             .iter()
-            .take_while(|draft| draft.key < key)
-            .filter(|draft| !draft.runs());
+            .take_while(|template| template.key < key)
+            .filter(|template| !template.runs());
         let mut context = Context { nodes: NODES_MAX, ..timeline.newest().spec().context() };
-        let row = |(nth, draft): (usize, &Draft)| {
+        let row = |(nth, template): (usize, &Template)| {
             let title =
-                draft.actions(&mut context).map(|actions| Title::of(&Vec::from_iter(&actions)));
+                template.actions(&mut context).map(|actions| Title::of(&Vec::from_iter(&actions)));
             let (text, subject) =
                 title.map_or_else(|why| (why, None), |title| (title.text, title.subject));
             let outcome = Some(say!("outcome" => "left out"));
             RunRow { text, subject, outcome, left_out: Some(nth), ..RunRow::default() }
         };
-        (earlier.count()..).zip(drafts).map(row).collect()
+        (earlier.count()..).zip(templates).map(row).collect()
     }
 }
 
@@ -108,10 +123,10 @@ impl Commentary {
     /// Returns the position that a step of this edited run has in its original, or the other way around.
     pub fn counterpart(&self, index: usize, is_of_original: bool) -> usize {
         let (mut own, mut other) = (0, 0);
-        for draft in &self.drafts {
-            let ran = draft.original.as_ref().is_some_and(|original| !original.is_left_out);
+        for template in &self.templates {
+            let ran = template.original.as_ref().is_some_and(|original| !original.is_left_out);
             let (is_own, is_other) =
-                if is_of_original { (ran, draft.runs()) } else { (draft.runs(), ran) };
+                if is_of_original { (ran, template.runs()) } else { (template.runs(), ran) };
             if is_own && own == index {
                 break;
             }
@@ -122,15 +137,15 @@ impl Commentary {
     }
 }
 
-fn mark(draft: &Draft) -> Option<Phrase> {
+fn mark(template: &Template) -> Option<Phrase> {
     let word = || {
-        if draft.original.is_some() { say!("step" => "edited") } else { say!("step" => "added") }
+        if template.original.is_some() { say!("step" => "edited") } else { say!("step" => "added") }
     };
-    draft.is_changed().then(word)
+    template.is_changed().then(word)
 }
 
-fn warning(draft: &Draft) -> Option<Phrase> {
-    let stage = &draft.now.anchor.as_ref().filter(|_| draft.is_stage_gone)?.stage;
+fn warning(template: &Template) -> Option<Phrase> {
+    let stage = &template.now.anchor.as_ref().filter(|_| template.is_stage_gone)?.stage;
     Some(say!("Its stage “{stage}” is gone, so it comes after its original delay."))
 }
 

@@ -46,11 +46,11 @@ impl Steps {
         previous: &Step,
     ) {
         let (index, stages) = (form.step, self.uninterrupted(timeline, previous));
-        let (draft, skips) =
-            (self.draft(commentary, index), self.left_out_before(commentary, index).count());
-        let (original, now) = if let Some(draft) = draft {
-            let original = draft.original.as_ref().and_then(|original| original.anchor.clone());
-            (original, draft.now.anchor.clone().filter(|_| !draft.is_stage_gone))
+        let (template, skips) =
+            (self.template(commentary, index), self.left_out_before(commentary, index).count());
+        let (original, now) = if let Some(template) = template {
+            let original = template.original.as_ref().and_then(|original| original.anchor.clone());
+            (original, template.now.anchor.clone().filter(|_| !template.is_stage_gone))
         } else {
             let anchor = self.anchor(index, &stages, skips);
             (anchor.clone(), anchor)
@@ -63,9 +63,14 @@ impl Steps {
             (moment.name(), Some(known.unwrap_or_else(|| moment.anchor(1, skips))))
         };
         form.moments = moments.iter().map(choice).collect();
-        let (own_ns, own_name) = self.own_time(commentary, index, previous);
+        let (own_ns, mut own_name) = self.own_time(commentary, index, previous);
         if original.is_none() || now.is_none() {
-            let place = moments.partition_point(|moment| moment.at_ns < own_ns);
+            let mut place = moments.partition_point(|moment| moment.at_ns < own_ns);
+            // Between two stages, the fault is at the first already, so one choice earlier must be another stage.
+            if (1..moments.len()).contains(&place) && form.moments[place - 1].1 != now {
+                place -= 1;
+                (own_name, _) = form.moments.remove(place);
+            }
             form.moments.insert(place, (own_name.clone(), None));
         }
         form.moment = form.moments.iter().position(|(_, anchor)| *anchor == now).unwrap_or(0);
@@ -77,13 +82,13 @@ impl Steps {
     /// Returns the time that a step has without an anchor, and its name.
     fn own_time(&self, commentary: &Commentary, index: usize, previous: &Step) -> (u64, Phrase) {
         let previous_ns = self.line(previous.lines.start).0;
-        let gap_ns = match self.draft(commentary, index) {
-            Some(draft) if draft.original.is_none() => {
+        let gap_ns = match self.template(commentary, index) {
+            Some(template) if template.original.is_none() => {
                 return (u64::MAX, say!("moment" => "its end"));
             }
-            Some(draft) if draft.now.anchor.is_some() && !draft.is_stage_gone => {
-                let gaps = self.left_out_before(commentary, index).map(|draft| draft.gap_ns);
-                gaps.fold(draft.gap_ns, u64::saturating_add)
+            Some(template) if template.now.anchor.is_some() && !template.is_stage_gone => {
+                let gaps = self.left_out_before(commentary, index).map(|template| template.gap_ns);
+                gaps.fold(template.gap_ns, u64::saturating_add)
             }
             _ => self.line(self.list[index].0.lines.start).0 - previous_ns,
         };

@@ -1,8 +1,8 @@
 //! Changes one step or setting of a run, and replays the run on a new timeline.
 //!
-//! 1. `survey` makes a [`Draft`] of each step: its commands, its timing and its outcome. An edited run keeps its drafts,
-//!    so the next change starts from the same original, and taking every change back gives the original run.
-//! 2. `draft` applies the change.
+//! 1. `survey` makes a [`Template`] of each step: its commands, its timing and its outcome. An edited run keeps its
+//!    templates, so taking every change back gives the original run.
+//! 2. `template` applies the change.
 //! 3. `replay` gives each step a time, and runs it. The result has plain lines, like any other run.
 //!
 //! A step keeps its distance from the step before it. A fault that was made at a stage keeps that stage instead
@@ -10,10 +10,10 @@
 
 mod anchor;
 mod comparison;
-mod draft;
 mod form;
 mod replay;
 mod survey;
+mod template;
 
 use phrase::{Phrase, say};
 use sim::scenario::{Scenario, Statement};
@@ -21,10 +21,10 @@ use sim::view::StepChange;
 use sim::world::World;
 
 pub use self::anchor::is_fault;
-pub(super) use self::draft::Draft;
 pub use self::form::settings;
 use self::replay::Replay;
 use self::survey::Survey;
+pub(super) use self::template::Template;
 use super::{Commentary, Groups, StepKey, Steps};
 use crate::timeline::Timeline;
 
@@ -61,7 +61,9 @@ impl WhatIf {
             StepChange::Commands(step, _)
             | StepChange::Stage(step, _)
             | StepChange::LeaveOut(step)
-            | StepChange::Insert(step, _) => Some(steps.key(step).ok_or_else(draft::no_such_step)?),
+            | StepChange::Insert(step, _) => {
+                Some(steps.key(step).ok_or_else(template::no_such_step)?)
+            }
             StepChange::PutBack(_) | StepChange::Setting(_) => None,
         };
         let mut commentary = commentary.clone();
@@ -78,9 +80,10 @@ impl WhatIf {
         if let Some(replay) = &mut self.replay {
             return replay.advance();
         }
-        if let Some(mut drafts) = self.survey.advance(&self.commentary) {
-            let changed = draft::apply(&mut drafts, &mut self.frame, &self.change, self.target)?;
-            self.replay = Some(Replay::new(&self.frame, drafts, changed)?);
+        if let Some(mut templates) = self.survey.advance(&self.commentary) {
+            let changed =
+                template::apply(&mut templates, &mut self.frame, &self.change, self.target)?;
+            self.replay = Some(Replay::new(&self.frame, templates, changed)?);
         }
         Ok(false)
     }
@@ -98,12 +101,13 @@ impl WhatIf {
 
     /// Returns the changed run, once all is done, and the position of the changed step.
     pub fn finish(self) -> (Timeline, Groups, Commentary, Option<usize>) {
-        let Replay { timeline, groups, mut drafts, changed, .. } =
+        let Replay { timeline, groups, mut templates, changed, .. } =
             self.replay.expect("all is done");
-        let step = changed.map(|at| drafts[..at].iter().filter(|draft| draft.runs()).count());
-        let running = drafts.iter_mut().filter(|draft| draft.runs());
-        let notes = running.filter_map(|draft| draft.key.zip(draft.note.take())).collect();
-        (timeline, groups, Commentary { notes, drafts, ..self.commentary }, step)
+        let step =
+            changed.map(|at| templates[..at].iter().filter(|template| template.runs()).count());
+        let running = templates.iter_mut().filter(|template| template.runs());
+        let notes = running.filter_map(|template| template.key.zip(template.note.take())).collect();
+        (timeline, groups, Commentary { notes, templates, ..self.commentary }, step)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Runs drafts from the start of a cluster. Each step gets its time once the step before it has begun.
+//! Runs templates from the start of a cluster. Each step gets its time once the step before it has begun.
 
 use std::collections::VecDeque;
 
@@ -6,7 +6,7 @@ use phrase::{Phrase, say};
 use sim::scenario::{AFTERMATH_NS, Action, Scenario, TIME_MAX_NS};
 use sim::world::World;
 
-use super::draft::Draft;
+use super::template::Template;
 use super::{EVENTS_PER_CALL, anchor, percent};
 use crate::stages::Preview;
 use crate::steps::narration::preview;
@@ -16,14 +16,14 @@ use crate::timeline::Timeline;
 pub(super) struct Replay {
     pub(super) timeline: Timeline,
     pub(super) groups: Groups,
-    pub(super) drafts: Vec<Draft>,
-    /// The position of the changed draft.
+    pub(super) templates: Vec<Template>,
+    /// The position of the changed template.
     pub(super) changed: Option<usize>,
-    /// The actions of the drafts that have no time yet.
+    /// The actions of the templates that have no time yet.
     actions: VecDeque<Vec<Action>>,
     /// The lines of the last step that have yet to run.
     lines: VecDeque<(u64, Action)>,
-    /// The position of that step's draft.
+    /// The position of that step's template.
     last: Option<usize>,
     /// Whether the next step's time depends on that step's stages, and they are not known yet.
     needs_stages: bool,
@@ -38,14 +38,14 @@ impl Replay {
     /// Fails if a command is not valid in its place.
     pub(super) fn new(
         frame: &Scenario,
-        drafts: Vec<Draft>,
+        templates: Vec<Template>,
         changed: Option<usize>,
     ) -> Result<Replay, Phrase> {
         let (mut context, mut actions) = (frame.cluster.context(), VecDeque::new());
-        for (at, draft) in drafts.iter().enumerate() {
-            let own = if draft.runs() { draft.actions(&mut context) } else { Ok(Vec::new()) };
+        for (at, template) in templates.iter().enumerate() {
+            let own = if template.runs() { template.actions(&mut context) } else { Ok(Vec::new()) };
             actions.push_back(own.map_err(|why| {
-                let command = files::report::excerpt(draft.now.commands[0].1.as_bytes());
+                let command = files::report::excerpt(template.now.commands[0].1.as_bytes());
                 if changed == Some(at) {
                     why
                 } else {
@@ -56,8 +56,11 @@ impl Replay {
         Ok(Replay {
             timeline: Timeline::new(World::of_scenario(frame)),
             groups: Groups::default(),
-            length_ns: drafts.iter().map(|draft| draft.gap_ns).fold(0, u64::saturating_add),
-            drafts,
+            length_ns: templates
+                .iter()
+                .map(|template| template.gap_ns)
+                .fold(0, u64::saturating_add),
+            templates,
             changed,
             actions,
             lines: VecDeque::new(),
@@ -79,7 +82,7 @@ impl Replay {
                 self.enter_line();
             }
         } else if let Some(actions) = self.actions.pop_front() {
-            self.place(self.drafts.len() - self.actions.len() - 1, actions)?;
+            self.place(self.templates.len() - self.actions.len() - 1, actions)?;
         } else if self.run_before(self.after_stages_ns().max(self.base_ns.min(AFTERMATH_NS))) {
             // Links and the store need a valid scenario. An `expect` may name a server that is gone.
             let text = self.timeline.newest().recorded().to_string();
@@ -99,7 +102,7 @@ impl Replay {
     fn enter_line(&mut self) {
         if std::mem::take(&mut self.needs_stages) {
             let lines: Vec<_> = self.lines.iter().map(|(at_ns, action)| (*at_ns, action)).collect();
-            let group = self.last.and_then(|last| self.drafts[last].group.as_ref());
+            let group = self.last.and_then(|last| self.templates[last].group.as_ref());
             self.stages = Some(preview(self.timeline.newest(), &lines, group, None, Some(&[])));
         }
         let (at_ns, action) = self.lines.pop_front().expect("a line is due");
@@ -113,17 +116,17 @@ impl Replay {
         self.stages.as_ref().map_or(0, |stages| stages.end.1 + 1)
     }
 
-    /// Gives the lines of a draft their times.
+    /// Gives the lines of a template their times.
     fn place(&mut self, at: usize, actions: Vec<Action>) -> Result<(), Phrase> {
-        self.base_ns = self.base_ns.saturating_add(self.drafts[at].gap_ns);
-        if !self.drafts[at].runs() {
-            self.drafts[at].key = self.last.and_then(|last| self.drafts[last].key);
+        self.base_ns = self.base_ns.saturating_add(self.templates[at].gap_ns);
+        if !self.templates[at].runs() {
+            self.templates[at].key = self.last.and_then(|last| self.templates[last].key);
             return Ok(());
         }
         self.base_ns = self.start_ns(at);
-        let precedes_left_out = self.drafts.get(at + 1).is_some_and(|next| !next.runs());
-        let draft = &mut self.drafts[at];
-        let offsets = draft.now.commands.iter().map(|(after_ns, _)| *after_ns);
+        let precedes_left_out = self.templates.get(at + 1).is_some_and(|next| !next.runs());
+        let template = &mut self.templates[at];
+        let offsets = template.now.commands.iter().map(|(after_ns, _)| *after_ns);
         let times: Vec<u64> =
             offsets.map(|after_ns| self.base_ns.saturating_add(after_ns)).collect();
         if !times.is_sorted() || times.last() > Some(&TIME_MAX_NS) {
@@ -131,8 +134,8 @@ impl Replay {
         }
         let recorded = self.timeline.newest().recorded_lines();
         let rank = recorded.len() - recorded.partition_point(|line| timed(line).0 < times[0]);
-        draft.key = Some(StepKey { at_ns: times[0], rank: rank as u64 });
-        if let Some(group) = &draft.group {
+        template.key = Some(StepKey { at_ns: times[0], rank: rank as u64 });
+        if let Some(group) = &template.group {
             let wait_ns =
                 group.times.first().map_or(0, |at_ns| at_ns.saturating_sub(group.begins_ns));
             let begins_ns = times[0].saturating_sub(wait_ns);
@@ -146,8 +149,8 @@ impl Replay {
                 task: None,
             });
         }
-        let is_added = draft.original.is_none();
-        let next = self.drafts[at + 1..].iter().find(|draft| draft.runs());
+        let is_added = template.original.is_none();
+        let next = self.templates[at + 1..].iter().find(|template| template.runs());
         self.needs_stages = is_added
             || next.is_none_or(|next| next.original.is_none() || next.now.anchor.is_some());
         (self.last, self.stages) = (Some(at), None);
@@ -155,19 +158,19 @@ impl Replay {
         Ok(())
     }
 
-    /// Returns the time of a draft, and notes whether its stage is gone.
+    /// Returns the time of a template, and notes whether its stage is gone.
     fn start_ns(&mut self, at: usize) -> u64 {
-        let draft = &self.drafts[at];
+        let template = &self.templates[at];
         let skips = self.last.map(|last| at - last - 1);
-        let anchor = draft.now.anchor.as_ref().filter(|anchor| Some(anchor.skips) == skips);
+        let anchor = template.now.anchor.as_ref().filter(|anchor| Some(anchor.skips) == skips);
         let at_stage_ns = anchor
             .zip(self.stages.as_ref())
             .and_then(|(anchor, stages)| anchor::resolve(anchor, stages));
         // An added step neither interrupts a step, nor is it interrupted.
         let waits =
-            self.last.into_iter().chain([at]).any(|own| self.drafts[own].original.is_none());
+            self.last.into_iter().chain([at]).any(|own| self.templates[own].original.is_none());
         let usual_ns = self.base_ns.max(if waits { self.after_stages_ns() } else { 0 });
-        self.drafts[at].is_stage_gone = draft.now.anchor.is_some() && at_stage_ns.is_none();
+        self.templates[at].is_stage_gone = template.now.anchor.is_some() && at_stage_ns.is_none();
         at_stage_ns.unwrap_or(usual_ns).max(self.timeline.newest().now_ns())
     }
 }

@@ -1,9 +1,9 @@
-//! Runs a copy of a run to its end, and makes a draft of each step that has none yet.
+//! Runs a copy of a run to its end, and makes a template of each step that has none yet.
 
 use sim::scenario::Scenario;
 use sim::world::World;
 
-use super::draft::{Draft, Version};
+use super::template::{Template, Version};
 use super::{EVENTS_PER_CALL, percent};
 use crate::steps::{Commentary, Groups, Steps, timed};
 use crate::timeline::Timeline;
@@ -15,8 +15,8 @@ pub(super) struct Survey {
     /// The time of the last line.
     last_ns: u64,
     end_ns: u64,
-    drafts: Vec<Draft>,
-    /// The number of steps that have their drafts.
+    templates: Vec<Template>,
+    /// The number of steps that have their templates.
     done: usize,
 }
 
@@ -38,15 +38,15 @@ impl Survey {
         };
         let last_ns = steps.lines.last().map_or(0, |line| timed(line).0);
         let steps = Steps { looks_past_end: true, ..Steps::default() };
-        Survey { timeline, groups, steps, last_ns, end_ns, drafts: Vec::new(), done: 0 }
+        Survey { timeline, groups, steps, last_ns, end_ns, templates: Vec::new(), done: 0 }
     }
 
     pub(super) fn percent(&self) -> u64 {
         percent(self.timeline.newest().now_ns(), self.last_ns)
     }
 
-    /// Does a small part of the work, and returns the drafts at its end.
-    pub(super) fn advance(&mut self, commentary: &Commentary) -> Option<Vec<Draft>> {
+    /// Does a small part of the work, and returns the templates at its end.
+    pub(super) fn advance(&mut self, commentary: &Commentary) -> Option<Vec<Template>> {
         if self.timeline.newest().has_action_due(u64::MAX) {
             (0..EVENTS_PER_CALL).for_each(|_| _ = self.timeline.step());
             return None;
@@ -56,38 +56,41 @@ impl Survey {
             self.steps.look_ahead(&self.timeline, self.end_ns, &mut || true);
             return None;
         }
-        let mut left_out: Vec<Draft> =
+        let mut left_out: Vec<Template> =
             self.steps.left_out_before(commentary, self.done).cloned().collect();
         let own =
-            (self.done < self.steps.count()).then(|| self.next_draft(commentary, &mut left_out));
-        self.drafts.extend(left_out.into_iter().chain(own));
+            (self.done < self.steps.count()).then(|| self.next_template(commentary, &mut left_out));
+        self.templates.extend(left_out.into_iter().chain(own));
         self.done += 1;
-        (self.done > self.steps.count()).then(|| std::mem::take(&mut self.drafts))
+        (self.done > self.steps.count()).then(|| std::mem::take(&mut self.templates))
     }
 
     /// Whether the next step needs an outcome that the time after the last line may still change.
     fn lacks_outcome(&self, commentary: &Commentary) -> bool {
         self.done < self.steps.count()
-            && self.steps.draft(commentary, self.done).is_none()
+            && self.steps.template(commentary, self.done).is_none()
             && self.steps.is_looking_ahead(&self.timeline, self.end_ns)
     }
 
-    fn next_draft(&self, commentary: &Commentary, left_out: &mut [Draft]) -> Draft {
-        let known = self.steps.draft(commentary, self.done).cloned();
-        let draft = known.unwrap_or_else(|| self.new_draft(left_out));
-        Draft { note: draft.key.and_then(|key| commentary.notes.get(&key)).cloned(), ..draft }
+    fn next_template(&self, commentary: &Commentary, left_out: &mut [Template]) -> Template {
+        let known = self.steps.template(commentary, self.done).cloned();
+        let template = known.unwrap_or_else(|| self.new_template(left_out));
+        Template {
+            note: template.key.and_then(|key| commentary.notes.get(&key)).cloned(),
+            ..template
+        }
     }
 
     /// Describes the next step. The steps that are left out before it share its distance from the previous step.
-    fn new_draft(&self, left_out: &mut [Draft]) -> Draft {
+    fn new_template(&self, left_out: &mut [Template]) -> Template {
         let Survey { steps, timeline, done: index, .. } = self;
         let (step, previous) =
             (&steps.list[*index].0, index.checked_sub(1).and_then(|index| steps.get(index)));
         let at_ns = steps.line(step.lines.start).0;
         let mut gap_ns = at_ns - previous.map_or(0, |step| steps.line(step.lines.start).0);
-        for draft in &mut *left_out {
-            draft.gap_ns = draft.gap_ns.min(gap_ns);
-            gap_ns -= draft.gap_ns;
+        for template in &mut *left_out {
+            template.gap_ns = template.gap_ns.min(gap_ns);
+            gap_ns -= template.gap_ns;
         }
         let stages = previous
             .filter(|_| steps.may_have_anchor(*index))
@@ -100,14 +103,14 @@ impl Survey {
             anchor: stages.and_then(|stages| steps.anchor(*index, &stages, left_out.len())),
             is_left_out: false,
         };
-        Draft {
+        Template {
             key: steps.key(*index),
             original: Some(now.clone()),
             now,
             gap_ns,
             group: step.group.clone(),
             was: steps.final_outcome(timeline, *index),
-            ..Draft::default()
+            ..Template::default()
         }
     }
 }

@@ -167,7 +167,7 @@ fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
         });
     });
     let field = |label: Text, text: &String, prose_max: usize| {
-        html! { <label>{ label.html() }<Field label={label.spoken()} text={text.clone()} {prose_max} /></label> }
+        html! { <label>{ label.html() }<Field {label} text={text.clone()} {prose_max} /></label> }
     };
     html! {
         <div class="caption" {oninput}>

@@ -81,6 +81,9 @@ pub(crate) fn Stages(Props { action, situation, crash, moves, stopped }: &Props)
         }
         ActionView { stage: Some((_, stage)), .. } => sentence(stage),
         ActionView { undone: Some((line, _)), .. } => play::undone(line).into(),
+        _ if *situation == Situation::NotStarted && moves.is_some() => {
+            words::steps::BEFORE_FIRST.html()
+        }
         ActionView { .. } => play::situation(*situation).into(),
     };
     let restartable = action.remedies.iter().filter(|(_, remedy)| *remedy == Remedy::Restart);

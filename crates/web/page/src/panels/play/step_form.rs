@@ -11,6 +11,7 @@ use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, use_actions};
+use crate::model::page::PageEvent;
 use crate::panels::field::Field;
 use crate::panels::text::{ToHtml as _, option};
 use crate::words::{self, steps};
@@ -22,6 +23,9 @@ pub(super) fn editing(actions: &Actions, branch: u32, act: StepsAct) -> Callback
         // By the second click of a double click, the button may belong to the next step.
         if event.detail() < 2 {
             browser::ask_to_keep();
+            if matches!(act, StepsAct::Change(_) | StepsAct::Switch) {
+                actions.dispatch(PageEvent::Acted);
+            }
             actions.try_to(|id| Command::EditSteps { id, branch, act: act.clone() });
         }
     })
@@ -54,7 +58,7 @@ pub(super) fn Form(Props { form, branch, note }: &Props) -> Html {
         }
         StepsForm::Insert(step) => html! {
             <>
-                <Field label={steps::COMMAND.spoken()} placeholder="crash n1" />
+                <Field label={steps::COMMAND} placeholder={steps::EXAMPLE} />
                 <p>{ steps::insert_hint(step + 1) }</p>
             </>
         },
@@ -146,13 +150,13 @@ fn StepFields(StepProps { form, note, on_act }: &StepProps) -> Html {
     use_language();
     let (step, on_change) = (form.step, on_act.reform(StepsAct::Change));
     let command = |(at, text): (usize, &String)| {
-        html! { <Field key={format!("{at} {text}")} label={steps::COMMAND.spoken()} text={text.clone()} /> }
+        html! { <Field key={format!("{at} {text}")} label={steps::COMMAND} text={text.clone()} /> }
     };
     html! {
         <>
             { server(form, &on_change).unwrap_or_else(|| form.commands.iter().enumerate().map(command).collect()) }
             if !form.moments.is_empty() { { moment(form, &on_change) } }
-            <Field label={steps::ADD_NOTE.spoken()} placeholder={steps::ADD_NOTE.spoken()}
+            <Field label={steps::ADD_NOTE} placeholder={steps::ADD_NOTE.spoken()}
                 text={note.clone().unwrap_or_default()} prose_max={RunRow::NOTE_MAX}
                 on_input={on_act.reform(move |text| StepsAct::Note(step, text))} />
         </>
@@ -216,7 +220,7 @@ fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
             <select class="mono grows" aria-label={steps::SETTING.spoken()} onchange={move |it| at.set(chosen(&it))}>
                 { for settings.iter().map(|(own, _)| option(own, own, *own == key)) }
             </select>
-            <Field key={key.clone()} label={steps::NEW_VALUE.spoken()} placeholder={steps::DEFAULT.spoken()} {text} />
+            <Field key={key.clone()} label={steps::NEW_VALUE} placeholder={steps::DEFAULT.spoken()} {text} />
             <p>{ steps::SETTINGS_HINT.html() }</p>
         </>
     }

@@ -52,6 +52,7 @@ pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
         let is_unfolded = is_unfolded.clone();
         move |_| is_unfolded.set(!*is_unfolded)
     };
+    let to_start = actions.sending(Command::Go(Move::Step(0)));
     let list_from = |first| actions.sending(Command::ListSteps(first));
     let earlier = listed.start.saturating_sub(StepsView::LISTED_MAX);
     html! {
@@ -60,7 +61,7 @@ pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
                 <h2>{ steps::STEPS.html() }</h2>
                 if *count > 0 {
                     <small>{ steps::position(*current, *count) }</small>
-                    if *count > 1 { { button("plain", steps::FROM_START, actions.sending(Command::Go(Move::Step(0)))) } }
+                    if *count > 1 { { button("plain", steps::FROM_START, to_start) } }
                     <button class="plain unfold" aria-expanded={is_unfolded.to_string()} onclick={toggle}>
                         { if *is_unfolded { steps::FOLD } else { steps::UNFOLD }.html() }
                     </button>
@@ -106,15 +107,18 @@ fn draw_rows(steps: &StepsView, is_shared: bool) -> Html {
 
 /// Sums up the edits, and leads to the original and back.
 fn comparison(actions: &Actions, steps: &StepsView) -> Html {
-    let (said, word) = match steps.comparison {
+    let (said, word) = match &steps.comparison {
         Some(comparison) => (steps::comparison(comparison), steps::TO_ORIGINAL),
         None if steps.counterpart.is_some() => (steps::ORIGINAL.to_string(), steps::TO_EDITS),
         None => return Html::default(),
     };
+    let last =
+        steps.comparison.as_ref().filter(|it| it.edits > 0).and_then(|it| it.last_request.as_ref());
     html! {
         <div class="edit-summary">
             <b role="status">{ said }</b>
             if steps.counterpart.is_some() { { button("", word, editing(actions, steps.branch, StepsAct::Switch)) } }
+            if let Some(last) = last.and_then(steps::last_request) { <p>{ last }</p> }
         </div>
     }
 }

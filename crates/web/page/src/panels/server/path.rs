@@ -32,9 +32,13 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
         html! {
             <>
                 <h2 class="who">{ step(Panel::Storage, words::inside_of(node).into(), shown == Panel::Storage) }</h2>
-                if shown != Panel::Storage { <p class="crumb">{ step(shown, engine.panel(shown).html(), !has_detail) }</p> }
-                if let Some(name) = view.filter(|_| has_detail).and_then(|view| detail(engine, view)) { <p class="crumb">{ name }</p> }
-                if shown != Panel::Storage { { small_boxes(actions, engine, shown, view.and_then(|view| view.transfer)) } }
+                if shown != Panel::Storage {
+                    <p class="crumb">{ step(shown, engine.panel(shown).html(), !has_detail) }</p>
+                    if let Some(name) = view.filter(|_| has_detail).and_then(|view| detail(engine, view)) {
+                        <p class="crumb">{ name }</p>
+                    }
+                    { small_boxes(actions, engine, shown, view.and_then(|view| view.transfer)) }
+                }
                 if let Some(other) = props.unseen {
                     <button class="plain follow" onclick={actions.changing(move || PageEvent::Follow(other))}>
                         { words::steps::follow(other) }

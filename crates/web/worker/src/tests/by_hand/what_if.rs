@@ -1,6 +1,6 @@
 //! Changes to the steps of a run, and notes. An edited run must equal the run that a user would have made by hand.
 
-use sim::view::{Comparison, RunRow, StepChange, StepForm, StepsForm, StepsView};
+use sim::view::{RunRow, StepChange, StepForm, StepsForm, StepsView};
 use web_protocol::StepsAct;
 
 use super::steps::RUNS;
@@ -125,7 +125,7 @@ fn changed_outcomes_have_both_values_and_the_original_stays() {
     let mut tab = Tab::of_text(TYPED);
     let (rows, text) = (tab.rows(), tab.text());
     let form = tab.form(2);
-    assert_eq!(form.moments[form.moment], ("1ms after its start".into(), None));
+    assert_eq!(form.moments[form.moment], ("Sent".into(), None));
     tab.change(StepChange::Stage(2, form.moments.last().expect("a stage").1.clone()));
     let differences = tab.differences();
     assert!(
@@ -133,7 +133,7 @@ fn changed_outcomes_have_both_values_and_the_original_stays() {
         "{differences:?}"
     );
     assert_eq!(differences[1..], ["Read a: gets 1 → gets 2"]);
-    assert_eq!(tab.list().comparison, Some(Comparison { edits: 1, outcomes: Some(2) }));
+    assert_eq!(tab.list().comparison.map(|it| (it.edits, it.outcomes)), Some((1, Some(2))));
     tab.change(StepChange::LeaveOut(0));
     tab.go(Move::Step(3));
     tab.edit(StepsAct::Switch);
@@ -153,8 +153,8 @@ fn step_that_is_put_back_restores_the_run() {
             tab.change(StepChange::PutBack(0));
             assert_eq!(tab.text(), text, "{moves}: {step}");
             assert_eq!(
-                tab.list().comparison,
-                Some(Comparison { edits: 0, outcomes: Some(0) }),
+                tab.list().comparison.map(|it| (it.edits, it.outcomes)),
+                Some((0, Some(0))),
                 "{moves}"
             );
         }
@@ -415,4 +415,31 @@ fn original_leads_back_to_the_edit_that_was_open() {
     tab.edit(StepsAct::Switch);
     tab.edit(StepsAct::Switch);
     assert_eq!(tab.text(), text);
+}
+
+#[test]
+fn action_inside_a_link_leaves_the_original_one_click_away() {
+    let acts: [fn(&mut Tab); 3] =
+        [|tab| tab.perform("crash n1"), |tab| tab.write("owl"), |tab| tab.command(Command::Undo)];
+    for (act, furthest) in acts.into_iter().flat_map(|act| [(act, 0), (act, 4)]) {
+        let mut tab = Tab::of_text(TYPED);
+        let (rows, text) = (tab.rows(), tab.text());
+        tab.go(Move::Step(furthest));
+        tab.go(Move::Step(0));
+        act(&mut tab);
+        assert!(tab.list().comparison.is_some_and(|it| it.has_other_steps));
+        assert_ne!(tab.text(), text);
+        tab.edit(StepsAct::Switch);
+        assert_eq!((tab.rows(), tab.text()), (rows, text));
+    }
+}
+
+#[test]
+fn restart_without_its_crash_says_that_nothing_happens() {
+    let mut tab = Tab::after_moves("etcd", "crash n1; restart n1");
+    tab.change(StepChange::LeaveOut(0));
+    assert_eq!(
+        tab.retold(),
+        [(0, "Skipped: n1 is already running, so nothing happens.".to_owned())]
+    );
 }

@@ -10,7 +10,7 @@ use crate::steps::{Commentary, Group, StepKey, Steps};
 
 /// One step of an edited run. It is stored in a [`Commentary`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::steps) struct Draft {
+pub(in crate::steps) struct Template {
     /// The step in the edited run. A step that is left out has the key of the last step before it.
     pub(in crate::steps) key: Option<StepKey>,
     pub(super) now: Version,
@@ -37,7 +37,7 @@ pub(super) struct Version {
     pub(super) is_left_out: bool,
 }
 
-impl Draft {
+impl Template {
     pub(super) fn runs(&self) -> bool {
         !self.now.is_left_out
     }
@@ -47,12 +47,12 @@ impl Draft {
     }
 
     /// Returns a step that is left out, without anything that the app would present as its own words.
-    pub(in crate::steps) fn for_link(&self) -> Option<Draft> {
+    pub(in crate::steps) fn for_link(&self) -> Option<Template> {
         (!self.runs() && !self.now.commands.is_empty()).then(|| {
             let now = Version { anchor: None, ..self.now.clone() };
             let original = self.original.as_ref().map(|_| now.clone());
             let note = self.note.as_deref().and_then(as_note);
-            Draft { now, original, note, was: None, is_stage_gone: false, ..self.clone() }
+            Template { now, original, note, was: None, is_stage_gone: false, ..self.clone() }
         })
     }
 
@@ -61,7 +61,7 @@ impl Draft {
         let mut actions = Vec::new();
         for (_, command) in &self.now.commands {
             let action = parse_command(command, *context).map_err(|error| error.message())?;
-            // Its faults would become steps that no draft describes.
+            // Its faults would become steps that no template describes.
             if matches!(&action, Action::Fault(Fault::Chaos(plan)) if !plan.is_drawn) {
                 return Err(say!("`chaos` makes many steps; enter it at the prompt"));
             }
@@ -73,13 +73,18 @@ impl Draft {
 }
 
 impl Steps {
-    /// Returns the draft of a step, unless the step is newer than the last edit or has lost lines since.
-    pub(super) fn draft<'a>(&self, commentary: &'a Commentary, index: usize) -> Option<&'a Draft> {
+    /// Returns the template of a step, unless the step is newer than the last edit or has lost lines since.
+    pub(super) fn template<'a>(
+        &self,
+        commentary: &'a Commentary,
+        index: usize,
+    ) -> Option<&'a Template> {
         let (lines, key) = (&self.get(index)?.lines, self.key(index));
-        let draft =
-            commentary.drafts.get(commentary.drafts.partition_point(|draft| draft.key < key))?;
-        let is_whole = draft.now.commands.len() as u64 == lines.end - lines.start;
-        (draft.key == key && draft.runs() && is_whole).then_some(draft)
+        let template = commentary
+            .templates
+            .get(commentary.templates.partition_point(|template| template.key < key))?;
+        let is_whole = template.now.commands.len() as u64 == lines.end - lines.start;
+        (template.key == key && template.runs() && is_whole).then_some(template)
     }
 
     /// Lists the steps that are left out just before a step, or after the last one.
@@ -87,15 +92,15 @@ impl Steps {
         &self,
         commentary: &'a Commentary,
         index: usize,
-    ) -> impl Iterator<Item = &'a Draft> + use<'a> {
+    ) -> impl Iterator<Item = &'a Template> + use<'a> {
         let (previous, own) =
             (index.checked_sub(1).and_then(|index| self.key(index)), self.key(index));
-        let later =
-            &commentary.drafts[commentary.drafts.partition_point(|draft| draft.key < previous)..];
+        let later = &commentary.templates
+            [commentary.templates.partition_point(|template| template.key < previous)..];
         later
             .iter()
-            .take_while(move |draft| own.is_none() || draft.key < own)
-            .filter(|draft| !draft.runs())
+            .take_while(move |template| own.is_none() || template.key < own)
+            .filter(|template| !template.runs())
     }
 }
 
@@ -103,25 +108,27 @@ pub(super) fn no_such_step() -> Phrase {
     say!("The run no longer has this step.")
 }
 
-/// Applies a change, and returns the position of its draft.
+/// Applies a change, and returns the position of its template.
 pub(super) fn apply(
-    drafts: &mut Vec<Draft>,
+    templates: &mut Vec<Template>,
     frame: &mut Scenario,
     change: &StepChange,
     target: Option<StepKey>,
 ) -> Result<Option<usize>, Phrase> {
     let found = match change {
         StepChange::Setting(setting) => return set(frame, setting).map(|()| None),
-        StepChange::PutBack(nth) => (0..drafts.len()).filter(|at| !drafts[*at].runs()).nth(*nth),
+        StepChange::PutBack(nth) => {
+            (0..templates.len()).filter(|at| !templates[*at].runs()).nth(*nth)
+        }
         StepChange::Commands(..)
         | StepChange::Stage(..)
         | StepChange::LeaveOut(_)
         | StepChange::Insert(..) => {
-            drafts.iter().position(|draft| draft.runs() && draft.key == target)
+            templates.iter().position(|template| template.runs() && template.key == target)
         }
     };
     let (mut at, context) = (found.ok_or_else(no_such_step)?, frame.cluster.context());
-    let now = &mut drafts[at].now;
+    let now = &mut templates[at].now;
     match change {
         StepChange::Commands(_, texts) => {
             let times = now.commands.iter().map(|(after_ns, _)| *after_ns);
@@ -131,11 +138,12 @@ pub(super) fn apply(
         StepChange::LeaveOut(_) | StepChange::PutBack(_) => now.is_left_out = !now.is_left_out,
         StepChange::Insert(_, text) => {
             let now = Version { commands: commands([(0, text)], context)?, ..Version::default() };
-            let interrupts = |draft: &&Draft| draft.now.anchor.is_some() || !draft.runs();
-            at += 1 + drafts[at + 1..].iter().take_while(interrupts).count();
-            drafts.insert(at, Draft { now, ..Draft::default() });
+            let interrupts =
+                |template: &&Template| template.now.anchor.is_some() || !template.runs();
+            at += 1 + templates[at + 1..].iter().take_while(interrupts).count();
+            templates.insert(at, Template { now, ..Template::default() });
         }
-        StepChange::Setting(_) => unreachable!("a setting has no draft"),
+        StepChange::Setting(_) => unreachable!("a setting has no template"),
     }
     Ok(Some(at))
 }
