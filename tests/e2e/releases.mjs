@@ -104,6 +104,9 @@ const LINKS = [
   { release: "7279a67f", count: 1 },
 ];
 
+/** The commits with an edited run as a file and as a link. They have groups of lines, notes and edits. */
+const EDITS = ["df214dbc"];
+
 /** Links to attempts at challenges and exercises. */
 const ATTEMPTS = [{ file: "7516808a/attempts.json" }];
 
@@ -209,6 +212,29 @@ async function fileOpens({ address }, { file, ...stored }) {
     same(await visitor.output(`get ${since}`), shows(since, "then"), "a new write");
     if (stored.inBranch) await hasBranch(visitor, stored);
     same(visitor.noise, [], "errors in the browser's console");
+  });
+}
+
+async function editsOpen({ address }, commit) {
+  const read = (name) => readFile(join(FOLDER, commit, name));
+  const steps = ["Compact the log of n2", "Write pet=dog", "Crash n2", "Restart n2", "Read pet"];
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, `${address}${await read("edited-link.txt")}`.trim());
+    const { page } = visitor;
+    const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+    const hasEdits = async () => {
+      await page.locator(".step-text", { hasText: "Crash n2" }).click();
+      await shows(".step-note", "Who has dog?");
+      await shows(".left-out", "Write pet=cat");
+      same((await page.locator(".step-text").allTextContents()).slice(0, steps.length), steps, "the steps");
+    };
+    await hasEdits();
+    const bytes = [...(await read("edited-run.bin"))];
+    await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await shows(".edit-summary", "was “gets dog”, now “no such key”");
+    await hasEdits();
+    await visitor.press("Back to the original");
+    await shows(".step-outcome", /^gets dog$/);
   });
 }
 
@@ -334,6 +360,10 @@ async function detailsOpen({ address }, { file, count }) {
 }
 
 export const releases = [
+  ...EDITS.map((commit) => ({
+    claim: `an edited run of ${commit} opens with its notes and its original`,
+    test: (place) => editsOpen(place, commit),
+  })),
   ...DETAILS.map((details) => ({
     claim: `the links of an earlier release open their boxes, records and pages: ${details.file}`,
     test: (place) => detailsOpen(place, details),

@@ -88,6 +88,23 @@ async function byKeyboard(visitor) {
   await page.keyboard.press("Enter");
   await page.locator(".run-steps .edit:focus").waitFor();
   await shows(page, ".step-text", "Write pet=owl");
+  await page.keyboard.press("Enter");
+  await page.getByLabel("Add a note").press("Escape");
+  await page.locator(".run-steps .edit:focus").waitFor();
+}
+
+async function unfinishedNote(visitor) {
+  const { page } = visitor;
+  await page.goto(await share(visitor));
+  await visitor.cluster("Shared run");
+  await visitor.press("Edit");
+  await page.getByLabel("Add a note").fill("mine");
+  await shows(page, ".run-title", "Your copy, saved.");
+  await until("no question", async () => !(await asks(page)));
+  await page.reload();
+  await row(page, "Restart n2").click();
+  await shows(page, ".step-note", "mine");
+  await shows(page, ".step-outcome", /^gets dog$/);
 }
 
 const inWorkbench = (test, options) => ({ address }) => visit({ address: `${address}#workbench` }, test, options);
@@ -108,4 +125,5 @@ export const whatIf = [
     },
   ]),
   { claim: "what if: the keyboard keeps its place in a step's form", test: inWorkbench(byKeyboard) },
+  { claim: "what if: a note survives a reload before Done, and changes no outcome", test: inWorkbench(unfinishedNote) },
 ];

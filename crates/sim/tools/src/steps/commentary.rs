@@ -43,6 +43,15 @@ impl Commentary {
         self.original_cluster.is_some()
     }
 
+    /// Whether the last edit has placed a step at this time.
+    pub fn has_placed(&self, at_ns: u64) -> bool {
+        self.is_edit()
+            && self
+                .templates
+                .binary_search_by_key(&Some(at_ns), |template| Some(template.key?.at_ns))
+                .is_ok()
+    }
+
     /// Makes this run an edit of a branch.
     pub fn set_original(&mut self, branch: u32, cluster: &ClusterSpec) {
         (self.original_branch, self.original_cluster) = (Some(branch), Some(cluster.to_string()));

@@ -35,6 +35,8 @@ pub struct Branch {
     pub left_at: (u64, u64),
     newest: World,
     history: History,
+    /// How many of its first given actions count as a scenario, which goes on after an action in the past.
+    adopted: usize,
 }
 
 /// The branches of a run, and the point in time that is shown.
@@ -251,6 +253,12 @@ impl Timeline {
         if world.event() < self.branch().history.resumed() {
             world.drop_future();
         }
+        for given in self.newest().given()[..self.branch().adopted].iter().skip(world.given().len())
+        {
+            if let Some(action) = given.action() {
+                world.perform_at(given.at_ns(), action.clone());
+            }
+        }
         world
     }
 
@@ -283,12 +291,13 @@ impl Timeline {
         let Branch { newest, history, .. } = other.branches.swap_remove(other.on);
         self.add(format!("branch {}", self.next_id), Some(0), newest, history);
         (self.on, self.earlier) = (self.branches.len() - 1, None);
+        self.branches[self.on].adopted = self.newest().given().len();
     }
 
     fn add(&mut self, name: String, began: Option<u64>, newest: World, history: History) {
         let (id, left_at) = (self.next_id, (newest.event(), newest.now_ns()));
         self.next_id += 1;
-        self.branches.push(Branch { id, name, began, left_at, newest, history });
+        self.branches.push(Branch { id, name, began, left_at, newest, history, adopted: 0 });
     }
 
     /// Adds a saved branch under an ID above all others. Its world may be at its start; see [`Timeline::catch_up`].
@@ -304,7 +313,7 @@ impl Timeline {
         world.begin_timeline();
         let history = History::new(&world, left_at.0);
         self.next_id = id + 1;
-        self.branches.push(Branch { id, name, began, left_at, newest: world, history });
+        self.branches.push(Branch { id, name, began, left_at, newest: world, history, adopted: 0 });
     }
 
     /// Replays one event of a restored branch, without showing it. Returns false once it is where it was left.

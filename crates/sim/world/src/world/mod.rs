@@ -170,6 +170,11 @@ impl GivenAction {
         matches!(&self.action, Some(Action::Client(request)) if request.command.is_query())
     }
 
+    /// Returns when the action runs.
+    pub fn at_ns(&self) -> u64 {
+        self.at_ns
+    }
+
     /// Returns the action, unless it cancels the scheduled actions.
     pub fn action(&self) -> Option<&Action> {
         self.action.as_ref()

@@ -536,6 +536,13 @@ fn close(Now { actions, page, .. }: &Now) {
         Page { card: Some(_), .. } => actions.dispatch(PageEvent::Close),
         Page { reading, .. } if reading.covers() => actions.reader().close(),
         Page { refusal: Some(_), .. } => actions.dispatch(PageEvent::RefusalRead),
+        _ if let Some(&StepsView { form: Some(_), branch, .. }) = steps(page) => {
+            actions.try_to(|id| Command::EditSteps {
+                id,
+                branch,
+                act: web_protocol::StepsAct::Close,
+            });
+        }
         Page { picked: Some(_), .. } => actions.dispatch(PageEvent::Pick(None)),
         Page { marked, drawer, inspected, navigation, .. } if marked.is_empty() => {
             let parent = inspected

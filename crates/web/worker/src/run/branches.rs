@@ -71,6 +71,7 @@ impl Run {
             self.leave_branch();
             self.playhead.move_to(self.shown().now_ns());
             if let Some((index, _)) = step {
+                self.run_to_last_stage();
                 self.go_to_nearest_step(index);
             } else if self.world().event() == self.timeline.branch().first().event() {
                 // A branch that was stored as disks has no running server yet.
@@ -100,7 +101,7 @@ impl Run {
     /// Whether another branch has actions after a time that the current branch will not repeat.
     fn has_later_actions(&self, other: u32, after_ns: u64) -> bool {
         let Some(other) = self.timeline.find_branch(other) else { return false };
-        let planned: Set<u64> = self.world().planned_actions().map(|(at_ns, _)| at_ns).collect();
+        let planned: Set<u64> = self.world().scheduled_actions().map(|(at_ns, _)| at_ns).collect();
         user_actions(other.newest()).any(|(at_ns, action)| {
             at_ns > after_ns && !planned.contains(&at_ns) && !matches!(action, Action::Expect(_))
         })

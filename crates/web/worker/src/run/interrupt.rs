@@ -44,9 +44,9 @@ impl Run {
         let (count, mut left) = (self.actions.count, left.to_vec());
         let result = act(self);
         if self.actions.count != count {
-            // The lines of a link stay scheduled.
+            // The lines of a link or an edit stay scheduled.
             left.retain(|line| {
-                self.world().planned_actions().all(|it| it != (line.at_ns, &line.action))
+                self.world().scheduled_actions().all(|it| it != (line.at_ns, &line.action))
             });
             self.actions.dropped = left.into_iter().map(|line| line.line).collect();
         }

@@ -7,11 +7,37 @@ use sim::world::World;
 
 use super::Run;
 
+/// The most events that run ahead at once. The worker does nothing else meanwhile.
+const AHEAD_EVENTS_MAX: u64 = 50_000;
+
 impl Run {
+    /// Runs a scenario to its last stage, and keeps the displayed time. The store has the latest world, so a reload
+    /// then comes after the last step.
+    pub(super) fn run_to_last_stage(&mut self) {
+        let (shown, limit) = (self.shown().clone(), self.world().event() + AHEAD_EVENTS_MAX);
+        self.timeline.look_at_newest();
+        self.run_while(&|world| world.event() < limit && world.has_action_due(u64::MAX));
+        self.update_steps();
+        let last = self.steps.count().checked_sub(1).filter(|_| self.world().event() < limit);
+        if let Some(last) = last.and_then(|last| self.steps.narrate(&self.timeline, last, None)) {
+            self.run_while(&|world| world.event() < last.end.0);
+        }
+        if shown.event() < self.world().event() {
+            self.timeline.look_at(shown);
+        }
+    }
+
+    fn run_while(&mut self, goes_on: &dyn Fn(&World) -> bool) {
+        while goes_on(self.world()) && self.timeline.step().is_some() {
+            self.follow_script();
+        }
+    }
+
     /// Whether the user reads a scenario or a link, and has not changed this branch.
     pub(super) fn is_original(&self) -> bool {
         self.script.is_some()
             && self.is_by_hand
+            && self.actions.planned().is_empty()
             && self.has_list()
             && self.world().is_scripted()
             && !self.commentary().is_edit()

@@ -14,7 +14,11 @@ impl Run {
     pub(super) fn undone_ns(&self) -> Option<u64> {
         let mut times = user_actions(self.shown()).rev().map(|(at_ns, _)| at_ns);
         let first = times.find(|at_ns| !self.continues(*at_ns))?;
-        (self.live.is_none() && first > self.timeline.branch().first().now_ns()).then_some(first)
+        // After an edit, the user would expect *Undo* to take back that edit.
+        (self.live.is_none()
+            && !self.commentary().has_placed(first)
+            && first > self.timeline.branch().first().now_ns())
+        .then_some(first)
     }
 
     fn continues(&self, at_ns: u64) -> bool {

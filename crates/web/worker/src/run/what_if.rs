@@ -66,6 +66,9 @@ impl Run {
             }
             StepsAct::Close => self.form = None,
             StepsAct::Note(step, text) => {
+                if !self.is_edited && self.is_original() && !self.is_travelling() {
+                    self.run_to_last_stage();
+                }
                 self.is_edited = true;
                 self.journal.commentary_mut(self.branch()).set_note(&self.steps, step, &text);
             }

@@ -74,7 +74,12 @@ impl Survey {
 
     fn next_template(&self, commentary: &Commentary, left_out: &mut [Template]) -> Template {
         let known = self.steps.template(commentary, self.done).cloned();
-        let template = known.unwrap_or_else(|| self.new_template(left_out));
+        let follows_new = self.done > 0 && self.steps.template(commentary, self.done - 1).is_none();
+        let template = match known {
+            Some(known) if follows_new => known.timed_like(&self.new_template(left_out)),
+            Some(known) => known,
+            None => self.new_template(left_out),
+        };
         Template {
             note: template.key.and_then(|key| commentary.notes.get(&key)).cloned(),
             ..template

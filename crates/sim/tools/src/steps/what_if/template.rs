@@ -46,6 +46,17 @@ impl Template {
         self.original.as_ref().map_or(self.runs(), |original| *original != self.now)
     }
 
+    /// Takes the timing of another template, because an action has put a new step before this step.
+    pub(super) fn timed_like(mut self, other: &Template) -> Template {
+        if let Some(original) =
+            self.original.as_mut().filter(|original| original.anchor == self.now.anchor)
+        {
+            original.anchor.clone_from(&other.now.anchor);
+        }
+        self.now.anchor.clone_from(&other.now.anchor);
+        Template { gap_ns: other.gap_ns, ..self }
+    }
+
     /// Returns a step that is left out, without anything that the app would present as its own words.
     pub(in crate::steps) fn for_link(&self) -> Option<Template> {
         (!self.runs() && !self.now.commands.is_empty()).then(|| {

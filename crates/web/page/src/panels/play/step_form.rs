@@ -49,9 +49,6 @@ pub(super) fn Form(Props { form, branch, note }: &Props) -> Html {
         change.map(StepsAct::Change).into_iter().chain([StepsAct::Close]).collect()
     });
     let on_act = send.reform(|act| vec![act]);
-    let onkeydown = filtered(&on_act, |event: KeyboardEvent| {
-        (event.key() == "Escape").then_some(StepsAct::Close)
-    });
     let fields = match form.clone() {
         StepsForm::Step(form) => {
             html! { <StepFields {form} note={note.clone()} on_act={on_act.clone()} /> }
@@ -65,7 +62,7 @@ pub(super) fn Form(Props { form, branch, note }: &Props) -> Html {
         StepsForm::Settings(settings) => html! { <SettingFields {settings} /> },
     };
     html! {
-        <form class="step-form" {onsubmit} {onkeydown}>
+        <form class="step-form" {onsubmit}>
             <div class="step-fields">{ fields }</div>
             if let Some(why) = &*error { <p class="step-warning broken" role="alert">{ why.html() }</p> }
             <div class="step-buttons">

@@ -79,7 +79,8 @@ fn crash_at_another_stage_equals_the_crash_by_hand() {
             reader.move_by(2, stages);
             let by_hand = Tab::after_moves(preset, &format!("Write; Write; CutAll {name}"));
             assert_eq!(reader.text(), by_hand.text(), "{preset}: {name}");
-            assert_eq!(reader.form(2).was.as_deref(), Some("Written"));
+            let first = if preset == "etcd" { "Appended" } else { "Prepared" };
+            assert_eq!(reader.form(2).was.as_deref(), Some(&*format!("{first} + Written")));
         }
     }
 }
@@ -286,7 +287,9 @@ fn act_at_random(mut tab: Tab, pick: &mut impl FnMut(usize) -> usize) -> Tab {
     let step = pick(count.max(1));
     let change = match pick(if count == 0 { 2 } else { 10 }) {
         kind @ 0..=2 => {
-            tab.command(Command::Newest);
+            if pick(2) == 0 {
+                tab.command(Command::Newest);
+            }
             super::stages::make_move(&mut tab, moves[pick(moves.len())]);
             if kind > 0 {
                 tab.command(Command::Go(Move::Stage(pick(5))));
@@ -442,4 +445,45 @@ fn restart_without_its_crash_says_that_nothing_happens() {
         tab.retold(),
         [(0, "Skipped: n1 is already running, so nothing happens.".to_owned())]
     );
+}
+
+#[test]
+fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
+    let edit = StepsAct::Change(StepChange::LeaveOut(1));
+    for acts in [vec![StepsAct::Note(0, "mine".into())], vec![edit, StepsAct::Switch]] {
+        let mut tab = Tab::of_text(TYPED);
+        let mut rows = tab.rows();
+        tab.go(Move::Step(0));
+        tab.session.keep_from_now_on(Keeper::anew(0, tab.session.run().world()));
+        for act in &acts {
+            tab.edit(act.clone());
+        }
+        let mut tab = tab.reloaded();
+        rows.push("Reload: all servers lose power: serving".into());
+        assert_eq!(tab.rows(), rows);
+        assert_eq!(
+            (tab.list().comparison, tab.list().counterpart.is_some()),
+            (None, acts.len() > 1)
+        );
+    }
+}
+
+#[test]
+fn action_inside_an_edited_run_keeps_the_later_steps_at_their_times() {
+    let acts: [fn(&mut Tab); 2] =
+        [|tab| tab.perform("isolate n3"), |tab| tab.start(Task::CompactLog(Node(1)))];
+    for act in acts {
+        let mut tab = Tab::of_text(TYPED);
+        tab.change(StepChange::LeaveOut(1));
+        assert!(!tab.frame().playback.can_undo, "it would drop the later steps, and keep the edit");
+        tab.go(Move::Step(0));
+        tab.go_to("Applied");
+        act(&mut tab);
+        tab.session.run_mut().finish_action();
+        let text = tab.text();
+        assert!(text.ends_with("5s      get a\n"), "{text}");
+        tab.assert_replays();
+        tab.change(StepChange::Setting("seed=1".into()));
+        assert_eq!(tab.text(), text);
+    }
 }
