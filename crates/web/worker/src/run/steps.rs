@@ -51,7 +51,12 @@ impl Run {
 
     /// Returns the open step, unless the displayed time is before it.
     pub(super) fn open_step(&self) -> Option<&OpenStep> {
-        self.actions.open.as_deref().filter(|open| open.step.begins_ns <= self.clock_ns() + 1)
+        // If the user acts twice within a turn, the second step begins only after the line of the first.
+        let is_due = |open: &OpenStep| !open.is_replayed && !self.timeline.is_earlier();
+        self.actions
+            .open
+            .as_deref()
+            .filter(|open| open.step.begins_ns <= self.clock_ns() + 1 || is_due(open))
     }
 
     /// Returns the position of the step after the displayed one.

@@ -193,7 +193,8 @@ fn cut_at_every_stage(preset: &str, moves: &str) {
         assert_eq!(
             tab.watch().last().unwrap().sentence,
             "The client gets the value tea.",
-            "{place}"
+            "{place}\n{}",
+            tab.session.run().text()
         );
         assert_eq!(tab.world().checks().results().violations(), [], "{place}");
         tab.assert_replays();
@@ -315,4 +316,13 @@ fn restart_of_all_servers_shows_none_of_them_down_at_any_stage() {
             assert_eq!(tab.frame().action.remedies, [], "{preset}, stage {at}");
         }
     }
+}
+
+#[test]
+fn task_that_has_interrupted_a_write_ends_before_the_next_task() {
+    let mut tab = Tab::by_hand("etcd");
+    for line in ["Write", "FlipBit n1", "Replace n1"] {
+        make_move(&mut tab, line);
+    }
+    assert_eq!(tab.rows()[1], "Flip a bit on n1: n1 exits");
 }
