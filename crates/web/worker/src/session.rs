@@ -267,7 +267,7 @@ impl Session {
             Command::Relink(link) => self.link = Some(link),
             Command::Undo => self.run.undo(),
             Command::AutoSpeed => self.run.choose_auto(),
-            Command::Pause => self.run.pause(),
+            Command::Pause => self.run.pause_after_action(),
             Command::Rest(is_resting) => self.is_resting = is_resting,
             Command::Step { id, count } => self.run.step(id, count),
             Command::Seek { id, event } => self.run.travel(Some(id), event),

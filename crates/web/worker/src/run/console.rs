@@ -158,6 +158,16 @@ impl Run {
         }
     }
 
+    /// Pauses, and runs an action that has its reply but still waits for the next turn.
+    pub fn pause_after_action(&mut self) {
+        self.pause();
+        let due_ns = self.world().now_ns() + 1;
+        let is_due = self.world().given().last().is_some_and(|given| given.at_ns() == due_ns);
+        if is_due && self.live.is_none() && !self.timeline.is_earlier() && !self.is_travelling() {
+            while self.world().has_action_due(due_ns) && self.step_world().is_some() {}
+        }
+    }
+
     pub(super) fn is_driven(&self) -> bool {
         self.asks.iter().any(|ask| ask.drive)
     }

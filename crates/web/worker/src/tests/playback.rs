@@ -378,3 +378,12 @@ fn waits_for_a_timer_pass_in_real_time_and_the_rest_at_the_selected_speed() {
     assert!(matches!(tab.answer(id), Ok(Answer::Console(answer)) if !answer.ok));
     assert!(passed_ns(&mut tab) < 11 * TURN_NS, "the wait is over");
 }
+
+#[test]
+fn fault_takes_effect_although_a_pause_follows_in_the_same_turn() {
+    let mut tab = Tab::fresh(SCENARIO);
+    tab.play(50);
+    tab.console("crash n1");
+    tab.command(Command::Pause);
+    assert!(!tab.session.run().state().nodes[0].up);
+}
