@@ -185,6 +185,8 @@ async function revisionByClick(visitor) {
 /** A write keeps its color in the opened boxes in memory, and leads from there to its bytes. */
 async function fromMemory(visitor) {
   const { page } = visitor;
+  // At some times, a write is applied just as its batch is due, and never waits there.
+  await visitor.goTo(1_000);
   await visitor.show("Key index");
   await press(visitor, "Write");
   await visitor.stage("Applied");

@@ -233,6 +233,8 @@ export const reading = [
           const data = { items: [], files: [folder], dragOperationsMask: 1 };
           const drag = (type) =>
             devtools.send("Input.dispatchDragEvent", { type, x: 300, y: 300, data });
+          // Unlike a mouse, these events do not find a new target if the first layout replaces theirs.
+          await page.locator("[data-layout=welcome] .node").first().waitFor();
           await drag("dragEnter");
           await drag("dragOver");
           await page.locator("body[data-drop]").waitFor();

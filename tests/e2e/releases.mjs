@@ -272,6 +272,7 @@ async function allListed() {
   const found = await readdir(FOLDER, { recursive: true });
   const tables = [SAMPLES, SAVED_FILES, ATTEMPTS, SCREENS, DETAILS, CORE_DISKS, WASM_TEST_DISKS];
   const listed = tables.flat().map(({ file }) => file);
+  listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }

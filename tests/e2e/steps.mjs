@@ -27,6 +27,8 @@ const over = (page) => page.locator(".play-stages[data-over=true]").waitFor();
 async function share(visitor) {
   const { page } = visitor;
   await visitor.says("n2 is the leader");
+  // A write just after the election would first wait for the leader, in a stage of its own.
+  await until("a settled cluster", async () => parseFloat(await page.locator(".clock").innerText()) > 0.3);
   await press(visitor, "Write");
   await press(visitor, "Write");
   await visitor.stage("Written");
