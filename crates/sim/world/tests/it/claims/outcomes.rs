@@ -26,7 +26,7 @@ fn steps_of(scenario: &Scenario) -> Vec<RunRow> {
 /// Returns what the client of the next action prints, unless it gets no response.
 fn printed(mut world: World, action: u64) -> Option<Result<String, String>> {
     let performed = Performed { at_ns: 0, action };
-    // With an injected bug, the client sends a write again. The step's outcome is that of the last attempt.
+    // With an injected bug, the client sends a write again. The last attempt decides the step's outcome.
     let retries = |world: &World| world.clients().all_pending().any(|one| one.action == action);
     while matches!(world.command_state(performed), CommandState::Waiting) || retries(&world) {
         world.step()?;
