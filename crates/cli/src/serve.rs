@@ -117,10 +117,9 @@ pub(crate) fn run_with(
         speed,
         record,
     };
-    let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
+    let (cluster, signal) = Cluster::start_catching_signals(&options)
+        .map_err(|error| Failure::Usage(error.to_string()))?;
     let verdicts = Verdicts::new(arguments.report.as_deref(), arguments.check_scenes)?;
-    // A script may send a signal as soon as it reads `ready`.
-    let signal = cluster.catch_signals().map_err(|error| Failure::Usage(error.to_string()))?;
     started(cluster.control())?;
     let mut output = Output::new();
     for Endpoint { client, node, address } in cluster.endpoints() {

@@ -146,12 +146,11 @@ fn serve(flags: Flags) -> Result<(), FlagError> {
             &[],
         );
     }
-    let cluster = Cluster::start(&options).map_err(|error| error.to_string())?;
+    let (cluster, signals) =
+        Cluster::start_catching_signals(&options).map_err(|error| error.to_string())?;
     if let Some(warning) = &release.warning {
         log.write(Level::Warn, warning, &[]);
     }
-    // A harness may send a signal as soon as it sees the ready line.
-    let signals = cluster.catch_signals().map_err(|error| error.to_string())?;
     announce(&log, &cluster, &options);
     let (disk, signal) = run_until(signals, cluster, &log)?;
     keeper.lock().unwrap_or_else(PoisonError::into_inner).close(&disk)?;

@@ -1,6 +1,7 @@
 //! Starts and ends a served cluster.
 
 use std::future::Future;
+use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -31,6 +32,21 @@ pub struct Cluster {
 impl Cluster {
     /// Starts the servers without waiting in real time, then opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
+        Ok(Cluster::start_with(options, || Ok(()))?.0)
+    }
+
+    /// Also returns a future for [`Cluster::run_until`] that waits for Ctrl+C, TERM or HUP. They are caught before the
+    /// ports open, because a client may send a signal as soon as it has a response.
+    pub fn start_catching_signals(
+        options: &Options,
+    ) -> Result<(Cluster, impl Future<Output = Signal> + use<>), Error> {
+        Cluster::start_with(options, signals::catch)
+    }
+
+    fn start_with<T>(
+        options: &Options,
+        before_serving: fn() -> io::Result<T>,
+    ) -> Result<(Cluster, T), Error> {
         check_names(&options.clients)?;
         if let Some(scene) = &options.scene {
             scene.check(&options.scenario.cluster)?;
@@ -43,39 +59,44 @@ impl Cluster {
         #[cfg(unix)]
         signals::survive_file_size_limit()?;
         match &options.listen {
-            Listen::StandIn(stand_in) => Cluster::start_stand_in(network, options, stand_in),
+            Listen::StandIn(stand_in) => {
+                Cluster::start_stand_in(network, options, stand_in, before_serving)
+            }
             Listen::Ports { address, port } => {
-                Cluster::start_servers(network, options, *address, *port)
+                Cluster::start_servers(network, options, *address, *port, before_serving)
             }
         }
     }
 
     /// Gives each server its own port.
-    fn start_servers(
+    fn start_servers<T>(
         network: NetworkThread,
         options: &Options,
         address: IpAddr,
         port: Option<u16>,
-    ) -> Result<Cluster, Error> {
+        before_serving: fn() -> io::Result<T>,
+    ) -> Result<(Cluster, T), Error> {
         let Reserved { control: listener, servers } = net::reserve_all(options, address, port)?;
         let world = driver::ready_world(&options.scenario);
         let setup = setup(options, world.now_ns())?;
         let (driver, states) = driver::start(world, setup);
         let endpoints: Vec<Endpoint> = servers.iter().map(|(one, _)| one.reached()).collect();
+        let prepared = before_serving()?;
         let ports = net::open(servers, &endpoints, &states, &driver, options);
         network.runtime.block_on(ports.settle());
         let mut cluster = Cluster::new(network, driver, ports);
         cluster.endpoints = endpoints;
         cluster.open_control_port(listener, options)?;
-        Ok(cluster)
+        Ok((cluster, prepared))
     }
 
     /// Puts all servers behind the listeners of a stand-in.
-    fn start_stand_in(
+    fn start_stand_in<T>(
         network: NetworkThread,
         options: &Options,
         stand_in: &StandIn,
-    ) -> Result<Cluster, Error> {
+        before_serving: fn() -> io::Result<T>,
+    ) -> Result<(Cluster, T), Error> {
         let bound = stand_in.listeners.iter().map(|binding| Listener::bind(&binding.address));
         let (listeners, addresses) = bound.collect::<Result<_, _>>()?;
         let control = stand_in.control_port.map(net::listen_for_control).transpose()?;
@@ -90,11 +111,12 @@ impl Cluster {
             (Arc::clone(&stand_in.keeper), stand_in.advertised.peer_urls.clone());
         setup.durability = Some(Durability::start(&world, keeper, peer_urls).map_err(Error::Keep)?);
         let (driver, states) = driver::start(world, setup);
+        let prepared = before_serving()?;
         net::open_front(listeners, &states, &driver, options, stand_in);
         let mut cluster = Cluster::new(network, driver, Ports(Vec::new()));
         cluster.addresses = addresses;
         control.map(|listener| cluster.open_control_port(listener, options)).transpose()?;
-        Ok(cluster)
+        Ok((cluster, prepared))
     }
 
     fn new(network: NetworkThread, driver: Driver, ports: Ports) -> Cluster {
@@ -133,12 +155,6 @@ impl Cluster {
     /// Returns a handle for running commands from another thread.
     pub fn control(&self) -> Control {
         self.control.clone()
-    }
-
-    /// Catches Ctrl+C, TERM and HUP from now on. Returns a future for [`Cluster::run_until`] that waits for one of them.
-    pub fn catch_signals(&self) -> Result<impl Future<Output = Signal> + use<>, Error> {
-        let _guard = self.network.runtime.enter();
-        Ok(signals::catch()?)
     }
 
     /// Runs until `over` completes or the user enters `end`, then ends the run. Returns `None` if the simulation
