@@ -171,6 +171,7 @@ async function hasBranch(visitor, { engine, inBranch }) {
 async function isWhole(visitor, stored) {
   const { engine } = stored;
   await hasContents(visitor, stored);
+  same(await visitor.page.locator(".foot nav .broken").allTextContents(), [], "violated invariants");
   await visitor.output(engine.write);
   await visitor.call("flushed");
   await visitor.reload();

@@ -75,10 +75,14 @@ impl Check for StoredMetadata {
 
 impl StoredMetadata {
     fn loaded(&mut self, facts: &Facts, machine: &Machine) {
-        let Some(config) = view(machine).map(View::config) else { return };
+        let Some(view) = view(machine) else { return };
+        let (node, config) = (machine.node(), view.config());
         self.lacks_checkpoints |= !config.persists_lease_checkpoints;
         if !config.version.has(Rule::SAVES_RAFT_STATE) {
-            self.exact_from.insert(machine.node(), facts.replay.last_index());
+            // Before the run, the server may have applied any entry of its log. The commit index there can lag.
+            let is_unseen = self.is_imported || !self.exact_from.contains_key(&node);
+            let may_have = if is_unseen { view.log().last_index } else { 0 };
+            self.exact_from.insert(node, facts.replay.last_index().max(may_have));
         }
     }
 
