@@ -258,8 +258,12 @@ async function visit(kind, directory, journey) {
     await guest.sees("[data-layout=welcome] .node");
     await journey(guest, { arrive, address: server.address, name: kind.name });
     same(await guest.tab.evaluate(() => localStorage.errors ?? ""), "", "errors in the browser's console");
-  } finally {
     for (const { tab } of guests) await tab.close();
+  } catch (error) {
+    // After a crash of the browser, closing a tab would fail too, and hide this error.
+    await closeOtherBrowser().catch(() => {});
+    throw error;
+  } finally {
     server.close();
   }
 }
