@@ -25,6 +25,8 @@ const PAGES_DUE_MAX: usize = 256;
 pub struct Keeper {
     backlog: Backlog,
     held: Option<HeldOutput>,
+    /// Whether a slice of the previous run is in flight. A second transaction could block the database in Safari.
+    awaits_old_slice: bool,
     waiting: Waiting,
     lines_noted: usize,
     /// The number of disks in the backlog.
@@ -54,7 +56,6 @@ struct HeldOutput {
     number: u64,
     now_ns: u64,
     acknowledged: u64,
-    begun_at_ns: u64,
     frame: Option<Vec<u8>>,
     replies: Vec<Reply>,
     flushes: Vec<RequestId>,
@@ -75,6 +76,7 @@ impl Keeper {
         Self {
             backlog,
             held: None,
+            awaits_old_slice: false,
             waiting: Waiting::default(),
             lines_noted: world.recorded_lines().len(),
             disks: disk_count(world),
@@ -107,10 +109,12 @@ impl Keeper {
 
     /// Whether the world must wait for the store.
     pub fn is_stalled(&self, real_ns: u64) -> bool {
-        let slow = |held: &HeldOutput| real_ns.saturating_sub(held.begun_at_ns) > SLICE_NS_MAX;
-        self.is_copying
-            || self.backlog.pages_due() > PAGES_DUE_MAX
-            || self.held.as_ref().is_some_and(slow)
+        let is_slow = real_ns.saturating_sub(self.begun_at_ns) > SLICE_NS_MAX;
+        self.is_copying || self.backlog.pages_due() > PAGES_DUE_MAX || self.is_writing() && is_slow
+    }
+
+    fn is_writing(&self) -> bool {
+        self.held.is_some() || self.awaits_old_slice
     }
 
     /// Whether the first slice after [`Keeper::anew`] has yet to complete.
@@ -162,7 +166,7 @@ impl Keeper {
         let news = run.world().operations().acknowledged != self.acknowledged_begun;
         let is_time = real_ns.saturating_sub(self.begun_at_ns) >= every_ns || self.is_first;
         let wanted = news || self.is_waited_for() || (is_time && self.backlog.is_due());
-        if !wanted || !self.backlog.has_room() {
+        if !wanted || self.awaits_old_slice || !self.backlog.has_room() {
             return None;
         }
         run.world_mut().settle();
@@ -178,7 +182,6 @@ impl Keeper {
             number: slice.number,
             now_ns: run.world().now_ns(),
             acknowledged,
-            begun_at_ns: real_ns,
             frame: shows_more.then(|| run.frame(self.is_stalled(real_ns))),
             replies: waiting.replies,
             flushes: waiting.flushes,
@@ -229,10 +232,22 @@ impl Keeper {
     /// Switches to another run, which the next slice contains in full. Slices in flight complete first.
     pub fn change_run(&mut self, world: &World) {
         let number = self.backlog.next_number() - 1;
+        self.awaits_old_slice |= self.held.is_some();
         self.failed();
         self.begin_again(number, world);
         self.acknowledged_kept = world.operations().acknowledged;
         self.acknowledged_begun = self.acknowledged_kept;
+    }
+
+    /// Handles the end of a slice that began before [`Keeper::change_run`].
+    pub fn old_slice_ended(&mut self) {
+        self.awaits_old_slice = false;
+    }
+
+    /// Stores the other branches of a run, and the journal of all.
+    pub fn note_branches(&mut self, run: &mut Run) {
+        self.note(Note::Branches, run.encode_branches());
+        self.note(Note::Console, run.encode_lines());
     }
 
     /// Stores a note with the run.
@@ -250,7 +265,7 @@ impl Keeper {
     pub fn status(&self, real_ns: u64) -> StorageStatus {
         StorageStatus::Persistent {
             slices: self.slices,
-            in_flight: self.held.is_some().into(),
+            in_flight: self.is_writing().into(),
             saved_ns: self.saved_ns,
             stalled: self.is_stalled(real_ns),
         }

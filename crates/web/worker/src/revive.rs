@@ -18,7 +18,7 @@ use super::journal::Journal;
 use super::keeper::Keeper;
 use super::run::Run;
 use web_protocol::{Recovery, StorageStatus};
-use web_store::{Backlog, Note, Stored, StoredDisk};
+use web_store::{Backlog, Stored, StoredDisk};
 
 /// Why a stored session cannot be resumed.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
@@ -110,8 +110,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     note_lost(&mut recovery, text!("the branches beside the run"), branches.1, is_read);
     if let Some(scenario) = unfinished.filter(|_| is_read && !run.commentary().is_edit()) {
         run.keep_uninterrupted(&scenario, (recovery.event, recovery.now_ns));
-        keeper.note(Note::Branches, run.encode_branches());
-        keeper.note(Note::Console, run.encode_lines());
+        keeper.note_branches(&mut run);
     }
     Ok(Revived { run, keeper, recovery })
 }

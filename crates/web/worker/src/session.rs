@@ -98,6 +98,7 @@ impl Session {
             branch: run.branch(),
             version: run.world().spec().engine.version(),
             lines_kept: run.journal.changes(),
+            saving: unsaved::Saving::of(run.world()),
             timeline_at_ns: 0,
             run: Box::new(run),
             keeping,
@@ -111,7 +112,6 @@ impl Session {
             cadence: Cadence::default(),
             deferred: VecDeque::new(),
             at_risk: unsaved::AtRisk::Nothing,
-            saving: unsaved::Saving::AtFirstChange,
             link: None,
             outputs: Vec::new(),
         }
@@ -482,8 +482,7 @@ impl Session {
 
     fn keep_branches(&mut self) {
         if let Persistence::Store(keeper) | Persistence::Halted(keeper, _) = &mut self.keeping {
-            keeper.note(Note::Branches, self.run.encode_branches());
-            keeper.note(Note::Console, self.run.encode_lines());
+            keeper.note_branches(&mut self.run);
         }
     }
 

@@ -295,7 +295,8 @@ impl Interrupted {
         {
             let sentence = if trail.outcome == Some(Outcome::Unknown) {
                 say!(
-                    "{label} is committed after all. To lose a write, crash all servers before their fsync."
+                    "{label} is committed after all: a copy survived. \
+                     To lose a write, crash all servers before their fsync."
                 )
             } else {
                 say!("The write {label} goes on, and is committed.")

@@ -197,3 +197,15 @@ fn show_whole_events(stages: &mut [Stage]) {
         }
     }
 }
+
+/// A row or a sentence has room for this many characters of a line.
+const LINE_MAX: usize = 80;
+
+/// Returns the start of a line.
+pub(crate) fn shortened(line: &dyn std::fmt::Display) -> String {
+    let mut line = line.to_string();
+    if let Some((end, _)) = line.char_indices().nth(LINE_MAX) {
+        line.replace_range(end.., "…");
+    }
+    line
+}

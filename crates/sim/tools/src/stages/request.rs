@@ -10,6 +10,7 @@ use sim::view::{Outcome, Picture, Reply, StageView, Trail, TrailKind};
 use sim::world::World;
 
 use super::narrator::{Work, narrator};
+use super::shortened;
 use super::write::Write;
 
 /// A request that has made no progress for this long is waiting for something.
@@ -61,7 +62,12 @@ impl Request {
                     "The client sends {label} to {contact}, which forwards writes to the leader, {leader}."
                 )
             }
-            Some(_) | None => say!("The client sends {label} to {contact}."),
+            Some(_) | None => {
+                // The options of a read decide what it gets.
+                let has_options = command.verb() == "get" && command.to_string().contains(" --");
+                let label = if has_options { shortened(command) } else { label.to_string() };
+                say!("The client sends {label} to {contact}.")
+            }
         };
         let sent = StageView::inside(leader.unwrap_or(contact), text!("stage" => "Sent"), sentence);
         let request = Request {

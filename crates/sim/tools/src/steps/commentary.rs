@@ -3,7 +3,7 @@
 //! None of it affects the run or its fingerprint. Saved clusters and links store it with postcard, so the fields must
 //! stay. A link has no outcomes of the original run, because its reader could not check them.
 
-use ordered::Map;
+use ordered::{Map, Set};
 use serde::{Deserialize, Serialize};
 use sim::scenario::ClusterSpec;
 use sim::view::RunRow;
@@ -50,6 +50,11 @@ impl Commentary {
                 .templates
                 .binary_search_by_key(&Some(at_ns), |template| Some(template.key?.at_ns))
                 .is_ok()
+    }
+
+    /// Returns the times of the lines that the last edit has placed.
+    pub fn placed_times(&self) -> Set<u64> {
+        self.templates.iter().flat_map(Template::times).collect()
     }
 
     /// Makes this run an edit of a branch.

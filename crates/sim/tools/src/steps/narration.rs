@@ -6,9 +6,8 @@ use sim::scenario::{Action, ClientAction, Fault, Target};
 use sim::view::StageView;
 use sim::world::World;
 
-use super::title::shortened;
 use super::{Group, Step, Steps};
-use crate::stages::Preview;
+use crate::stages::{Preview, shortened};
 use crate::tasks;
 use crate::timeline::Timeline;
 

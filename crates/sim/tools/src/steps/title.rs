@@ -10,8 +10,7 @@ use sim::scenario::word::quoted;
 use sim::scenario::{Action, ClientAction, Fault, LoadCommand, LoadEnd, Target};
 use sim::view::Label;
 
-/// A row has room for this many characters of a line.
-const LINE_MAX: usize = 80;
+use crate::stages::shortened;
 
 /// What a step does.
 #[derive(Clone, Debug)]
@@ -55,15 +54,6 @@ impl Title {
     fn of_key(text: Phrase, subject: String) -> Title {
         Title { text, subject: Some(subject), purpose: 0, has_one_key: true }
     }
-}
-
-/// Returns the start of a line.
-pub(super) fn shortened(action: &Action) -> String {
-    let mut line = action.to_string();
-    if let Some((end, _)) = line.char_indices().nth(LINE_MAX) {
-        line.replace_range(end.., "…");
-    }
-    line
 }
 
 /// Whether a line of a task only stops or starts a server, or ends a session.

@@ -12,6 +12,12 @@ impl Trial {
     pub(super) fn await_leader(&mut self) -> Planned<Node> {
         let reason = if self.world.spec().nodes == 1 {
             starting(Node(1))
+        } else if let Some(leader) =
+            self.world.leader().filter(|leader| self.world.votes_in_majority(*leader))
+        {
+            say!(
+                "{leader} is elected, but does not serve clients yet. The step waits until it does."
+            )
         } else {
             say!("The cluster has no working leader yet, so this waits for the election.")
         };

@@ -42,6 +42,8 @@ pub struct History {
     request_changes: u64,
     /// The number of violations that already have a mark.
     violations: usize,
+    /// The same for the replay from before the resume, which counts its own.
+    recalled_violations: usize,
     /// The event at which the run was resumed, if it was.
     resumed: u64,
 }
@@ -56,6 +58,7 @@ impl History {
             requests: Vec::new(),
             request_changes: 0,
             violations: 0,
+            recalled_violations: 0,
             resumed,
         }
     }
@@ -84,7 +87,7 @@ impl History {
     pub(super) fn note(&mut self, world: &mut World) {
         let marks = world.take_marks();
         self.insert(marks);
-        self.note_violations(world);
+        self.violations = self.note_violations(world, self.violations);
         self.note_requests(world);
         self.keep(world);
     }
@@ -93,6 +96,7 @@ impl History {
     pub(super) fn note_recalled(&mut self, world: &mut World) {
         let marks = world.take_marks();
         self.insert(marks);
+        self.recalled_violations = self.note_violations(world, self.recalled_violations);
         self.note_requests(world);
         self.keep(world);
     }
@@ -117,11 +121,11 @@ impl History {
         }
     }
 
-    fn note_violations(&mut self, world: &World) {
+    /// Marks the violations after the first `known`, and returns the number of all.
+    fn note_violations(&mut self, world: &World, known: usize) -> usize {
         let violations = world.checks().results().violations();
-        let new = violations.iter().skip(self.violations).map(violation_mark).collect();
-        self.violations = violations.len();
-        self.insert(new);
+        self.insert(violations.iter().skip(known).map(violation_mark).collect());
+        violations.len()
     }
 
     fn insert(&mut self, marks: Vec<Mark>) {

@@ -17,7 +17,9 @@ pub use find::Wanted;
 pub(crate) use history::violation_mark;
 pub use history::{History, MOMENTS_MAX};
 
+use ordered::Set;
 use sim::activity::Outcomes;
+use sim::scenario::Statement;
 use sim::world::World;
 
 pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
@@ -35,8 +37,6 @@ pub struct Branch {
     pub left_at: (u64, u64),
     newest: World,
     history: History,
-    /// How many of its first given actions count as a scenario, which goes on after an action in the past.
-    adopted: usize,
 }
 
 /// The branches of a run, and the point in time that is shown.
@@ -228,10 +228,15 @@ impl Timeline {
     /// Applies `act` to the displayed world. If that world is in the past and an action was performed, a new branch
     /// starts there.
     pub fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
+        self.act_keeping(&Set::new(), act)
+    }
+
+    /// Like [`Timeline::act`]. The later actions at the times `kept` also run in a new branch, as a scenario's do.
+    pub fn act_keeping<T>(&mut self, kept: &Set<u64>, act: impl FnOnce(&mut World) -> T) -> T {
         if !self.is_earlier() {
             return act(self.newest_mut());
         }
-        let mut world = self.start_of_branch();
+        let mut world = self.start_of_branch(kept);
         let done = world.given().len();
         let result = act(&mut world);
         if world.given().len() > done {
@@ -241,22 +246,27 @@ impl Timeline {
     }
 
     /// Starts a branch at the displayed world, for an action that comes later.
-    pub fn branch_here(&mut self) {
-        self.begin_branch(self.start_of_branch());
+    pub fn branch_here(&mut self, kept: &Set<u64>) {
+        self.begin_branch(self.start_of_branch(kept));
     }
 
     /// Returns a copy of the displayed world, as an action would find it.
     #[must_use]
-    pub fn start_of_branch(&self) -> World {
+    pub fn start_of_branch(&self, kept: &Set<u64>) -> World {
         let mut world = self.shown().clone();
         // A restored run replays the user's actions as scheduled lines. They belong to the branch that is left.
         if world.event() < self.branch().history.resumed() {
             world.drop_future();
         }
-        for given in self.newest().given()[..self.branch().adopted].iter().skip(world.given().len())
-        {
-            if let Some(action) = given.action() {
-                world.perform_at(given.at_ns(), action.clone());
+        let scheduled: Set<u64> = world.scheduled_actions().map(|(at_ns, _)| at_ns).collect();
+        let later = self.newest().recorded_lines().iter().skip(world.recorded_lines().len());
+        let later = later.filter_map(|line| {
+            let Statement::At(at_ns, action) = &line.statement else { return None };
+            Some((*at_ns, action))
+        });
+        for (at_ns, action) in later.chain(self.newest().scheduled_actions()) {
+            if kept.contains(&at_ns) && !scheduled.contains(&at_ns) {
+                world.perform_at(at_ns, action.clone());
             }
         }
         world
@@ -291,13 +301,12 @@ impl Timeline {
         let Branch { newest, history, .. } = other.branches.swap_remove(other.on);
         self.add(format!("branch {}", self.next_id), Some(0), newest, history);
         (self.on, self.earlier) = (self.branches.len() - 1, None);
-        self.branches[self.on].adopted = self.newest().given().len();
     }
 
     fn add(&mut self, name: String, began: Option<u64>, newest: World, history: History) {
         let (id, left_at) = (self.next_id, (newest.event(), newest.now_ns()));
         self.next_id += 1;
-        self.branches.push(Branch { id, name, began, left_at, newest, history, adopted: 0 });
+        self.branches.push(Branch { id, name, began, left_at, newest, history });
     }
 
     /// Adds a saved branch under an ID above all others. Its world may be at its start; see [`Timeline::catch_up`].
@@ -313,7 +322,7 @@ impl Timeline {
         world.begin_timeline();
         let history = History::new(&world, left_at.0);
         self.next_id = id + 1;
-        self.branches.push(Branch { id, name, began, left_at, newest: world, history, adopted: 0 });
+        self.branches.push(Branch { id, name, began, left_at, newest: world, history });
     }
 
     /// Replays one event of a restored branch, without showing it. Returns false once it is where it was left.

@@ -12,7 +12,6 @@ use sim_tools::stages::remedies;
 use sim_tools::steps::{Group, Steps};
 use sim_tools::tasks;
 use sim_tools::tasks::Step;
-use sim_tools::timeline::Timeline;
 use web_protocol::{Answer, ConsoleLine, Refusal, RequestId};
 
 use super::Run;
@@ -124,7 +123,8 @@ impl Run {
     fn play_plan(&mut self, plan: Vec<Step>, task: (Task, Option<Node>)) {
         self.give_up_goal();
         if self.timeline.is_earlier() {
-            self.branch_off(Timeline::branch_here);
+            let kept = self.commentary().placed_times();
+            self.branch_off(|timeline| timeline.branch_here(&kept));
             self.act(|_| {});
         }
         self.play(None);

@@ -128,9 +128,9 @@ impl Run {
 
     /// Runs `act` on the world at the displayed time.
     pub(super) fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
-        let now_ns = self.playhead.now_ns();
+        let (now_ns, kept) = (self.playhead.now_ns(), self.commentary().placed_times());
         self.branch_off(|timeline| {
-            timeline.act(|world| {
+            timeline.act_keeping(&kept, |world| {
                 // In a new world, power on the servers before any client request.
                 if world.event() == 0 {
                     world.settle();
@@ -146,16 +146,19 @@ impl Run {
         if let Some(script) = &mut self.script {
             script.leave_out(performed);
         }
+        if !self.mode.is_playing() {
+            self.run_next_action(performed.at_ns);
+        }
+    }
+
+    fn run_next_action(&mut self, due_ns: u64) {
         let recorded = self.world().recorded_count();
-        while !self.mode.is_playing()
-            && self.world().recorded_count() == recorded
-            && self.world().next_event_ns().is_some_and(|next_ns| next_ns <= performed.at_ns)
+        while self.world().recorded_count() == recorded
+            && self.world().next_event_ns().is_some_and(|next_ns| next_ns <= due_ns)
         {
             self.timeline.step();
         }
-        if !self.mode.is_playing() {
-            self.playhead.move_to(self.world().now_ns());
-        }
+        self.playhead.move_to(self.world().now_ns());
     }
 
     /// Pauses, and runs an action that has its reply but still waits for the next turn.
@@ -164,7 +167,9 @@ impl Run {
         let due_ns = self.world().now_ns() + 1;
         let is_due = self.world().given().last().is_some_and(|given| given.at_ns() == due_ns);
         if is_due && self.live.is_none() && !self.timeline.is_earlier() && !self.is_travelling() {
-            while self.world().has_action_due(due_ns) && self.step_world().is_some() {}
+            while self.world().has_action_due(due_ns) {
+                self.run_next_action(due_ns);
+            }
         }
     }
 
@@ -206,7 +211,7 @@ impl Run {
 
     /// Fails the pending console lines, because their world is being closed.
     pub fn abandon(&mut self, why: Text) -> Vec<Reply> {
-        (self.workbench.waiting, self.rerun) = (None, None);
+        self.workbench.waiting = None;
         let gone = || Refusal::NotPossible { message: why.say() };
         let ids = self.asks.drain(..).map(|ask| ask.id).chain(self.mode.end_seek());
         let ids = ids.chain(self.step_requests.drain(..));

@@ -123,8 +123,6 @@ pub struct Run {
     form: Option<sim::view::StepsForm>,
     /// The branch that the user has left last for its counterpart.
     switched_from: Option<u32>,
-    /// The change that the current seek replays.
-    rerun: Option<Box<what_if::Rerun>>,
     /// The real time for which the clock still waits at a reload.
     reload_wait_ns: u64,
     crash_test: Option<Box<OpenTest>>,
@@ -180,7 +178,6 @@ impl Run {
             step_requests: Vec::new(),
             form: None,
             switched_from: None,
-            rerun: None,
             reload_wait_ns: 0,
             crash_test: None,
             mode: Mode::of(playing.then_some(Until::Question)),

@@ -4,9 +4,9 @@ use sim::scenario::Node;
 use sim_tools::timeline::Wanted;
 
 use super::steps::Entrance;
+use super::what_if::Rerun;
 use web_protocol::RequestId;
 
-#[derive(Debug, Clone)]
 pub(super) enum Mode {
     Paused,
     /// Events run when the playhead reaches them.
@@ -34,7 +34,6 @@ pub(super) struct Play {
 }
 
 /// The target of a seek.
-#[derive(Debug, Clone)]
 pub(super) struct Goal {
     /// The request that is answered on arrival.
     pub(super) id: Option<RequestId>,
@@ -51,6 +50,8 @@ pub(super) struct Goal {
     pub(super) step: Option<(usize, Entrance)>,
     /// The branch that is replayed instead of the displayed world, and opened on arrival.
     pub(super) opens: Option<u32>,
+    /// The change that is replayed instead, and opened at its end.
+    pub(super) rerun: Option<Box<Rerun>>,
     /// The position at which the replay began, in the unit of `moment`.
     pub(super) start: u64,
     /// The number of the worker's turns so far.
@@ -71,6 +72,7 @@ impl Goal {
             is_undo: false,
             step: None,
             opens: None,
+            rerun: None,
             start: 0,
             turns: 0,
             then: None,

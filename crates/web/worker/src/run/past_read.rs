@@ -50,7 +50,7 @@ impl Run {
         (self.timeline.is_earlier() && self.live.is_none()).then(|| Run {
             playhead: self.playhead,
             has_stages: self.has_stages,
-            ..Run::new(self.timeline.start_of_branch(), false)
+            ..Run::new(self.timeline.start_of_branch(&self.commentary().placed_times()), false)
         })
     }
 

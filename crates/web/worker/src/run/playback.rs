@@ -215,7 +215,7 @@ impl Run {
 
     /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
-        if self.rerun.is_some() {
+        if self.is_rerunning() {
             replies.extend(self.advance_rerun());
             return false;
         }

@@ -33,7 +33,6 @@ impl Run {
     /// Ends a seek where it began, and refuses its request. A seek beyond the latest event ends where it is.
     pub fn cancel_replay(&mut self, why: Text) -> Option<Reply> {
         let departure = self.departure.take().filter(|_| self.is_travelling())?;
-        self.rerun = None;
         let id = self.mode.end_seek();
         match departure.earlier {
             Some(world) => self.timeline.look_at(world),
@@ -47,7 +46,7 @@ impl Run {
     /// Returns how much of a long seek is done.
     pub fn replay_percent(&self) -> Option<u8> {
         let goal = self.mode.goal().filter(|goal| goal.turns >= QUIET_TURNS)?;
-        if let Some(rerun) = &self.rerun {
+        if let Some(rerun) = &goal.rerun {
             return u8::try_from(rerun.percent()).ok();
         }
         let (position, end) = self.position(goal);

@@ -83,7 +83,6 @@ impl Run {
     }
 
     pub(super) fn set_out(&mut self, mut goal: Goal) {
-        self.rerun = None;
         (goal.start, _) = self.position(&goal);
         (self.actions.past_read, self.actions.undone) = (None, None);
         self.animation = None;
@@ -104,7 +103,6 @@ impl Run {
 
     /// Rejects the request that is waiting for the current seek.
     pub(super) fn give_up_goal(&mut self) {
-        self.rerun = None;
         let id = self.mode.end_seek();
         let message = || say!("another moment was asked for meanwhile");
         self.unanswered.extend(id.map(|id| (id, Err(Refusal::NotPossible { message: message() }))));

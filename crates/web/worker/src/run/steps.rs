@@ -178,7 +178,7 @@ impl Run {
     /// Whether a short seek to a step is under way. Its frames would flash the stages that it passes.
     pub fn is_entering_step(&self) -> bool {
         let is_under_way =
-            self.rerun.is_some() || self.mode.goal().is_some_and(|goal| goal.step.is_some());
+            self.is_rerunning() || self.mode.goal().is_some_and(|goal| goal.step.is_some());
         is_under_way && self.replay_percent().is_none()
     }
 

@@ -9,7 +9,7 @@ use sim_tools::steps::{Commentary, WhatIf, settings};
 use sim_tools::timeline::Wanted;
 use web_protocol::{Answer, ConsoleLine, Refusal, RequestId, StepsAct};
 
-use super::mode::Goal;
+use super::mode::{Goal, Mode};
 use super::script::Script;
 use super::{Reply, Run};
 
@@ -36,7 +36,7 @@ impl Run {
 
     /// Whether a change is being replayed.
     pub fn is_rerunning(&self) -> bool {
-        self.rerun.is_some()
+        self.mode.goal().is_some_and(|goal| goal.rerun.is_some())
     }
 
     /// Edits the steps that the user has seen in a branch. Returns the reply, unless it waits for a replay.
@@ -100,26 +100,27 @@ impl Run {
         )?;
         let clock_ns = self.clock_ns();
         self.note_departure();
-        self.set_out(Goal { id: Some(id), ..Goal::at(Wanted::Event(self.shown().event())) });
-        self.playhead.move_to(clock_ns);
-        self.rerun = Some(Box::new(Rerun {
+        let rerun = Some(Box::new(Rerun {
             what_if,
             script: Script::of_edit(),
             lines: Vec::new(),
             keeps_form,
         }));
+        self.set_out(Goal { id: Some(id), rerun, ..Goal::at(Wanted::Event(self.shown().event())) });
+        self.playhead.move_to(clock_ns);
         Ok(())
     }
 
     /// Replays a small part of the change, and returns the reply at its end.
     pub(super) fn advance_rerun(&mut self) -> Option<Reply> {
-        let mut rerun = self.rerun.take()?;
+        let Mode::Seeking(goal) = &mut self.mode else { return None };
+        let mut rerun = goal.rerun.take()?;
         let is_done = rerun.what_if.advance();
         if let Some(world) = rerun.what_if.world() {
             rerun.lines.extend(rerun.script.news(world));
         }
         if is_done == Ok(false) {
-            self.rerun = Some(rerun);
+            goal.rerun = Some(rerun);
             return None;
         }
         let id = self.mode.end_seek()?;

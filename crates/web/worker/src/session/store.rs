@@ -33,10 +33,12 @@ impl Session {
 
     /// Handles the result of a slice's transaction.
     pub fn slice_ended(&mut self, number: u64, attempt: u32, outcome: Result<(), StoreError>) {
-        if attempt != self.attempt {
-            return;
-        }
         match (outcome, &mut self.keeping) {
+            (_, Persistence::Store(keeper) | Persistence::Halted(keeper, _))
+                if attempt != self.attempt =>
+            {
+                keeper.old_slice_ended();
+            }
             (Ok(()), Persistence::Store(keeper)) => {
                 self.failures = 0;
                 let released = keeper.completed(number);

@@ -3,6 +3,7 @@
 //! Reads and seeks are not work, and neither is Welcome's demonstration. A script can repeat its own actions, and a
 //! question before the page closes would block it.
 
+use sim::world::World;
 use web_protocol::{Command, MemoryReason};
 
 use super::{Persistence, Session};
@@ -23,6 +24,13 @@ pub(super) enum AtRisk {
 pub(super) enum Saving {
     AtFirstChange,
     OnRequest,
+}
+
+impl Saving {
+    /// Disks that no scenario has made may come from real servers, also by way of a session file.
+    pub(super) fn of(world: &World) -> Saving {
+        if world.remembers_all() { Saving::AtFirstChange } else { Saving::OnRequest }
+    }
 }
 
 impl Session {

@@ -103,17 +103,13 @@ impl Shell {
     ) -> Result<Answer, Refusal> {
         let mut revived = read_file(&file).map_err(|message| Refusal::NotPossible { message })?;
         self.park().await;
-        if let Some(booted) = boots {
+        if boots.is_some() {
             let run = &mut revived.run;
             run.pause();
             run.travel(None, run.world().event() + u64::from(revived.recovery.servers));
-            let mut session = Session::in_memory(revived.run, MemoryReason::Visiting);
-            session.save_only_on_request();
-            self.stage(session, Opening::Directories(booted));
-            return Ok(Answer::Done);
         }
         let session = Session::in_memory(revived.run, MemoryReason::Visiting);
-        self.stage(session, Opening::File(revived.recovery));
+        self.stage(session, boots.map_or(Opening::File(revived.recovery), Opening::Directories));
         Ok(Answer::Done)
     }
 

@@ -42,6 +42,8 @@ struct Tab {
     shown_ns: u64,
     /// The console's lines, as the page has them.
     lines: Vec<ConsoleLine>,
+    /// The versions that the page was told of.
+    versions: Vec<Option<String>>,
     next_id: RequestId,
 }
 
@@ -64,6 +66,7 @@ impl Tab {
             acknowledged_shown: 0,
             shown_ns: 0,
             lines: Vec::new(),
+            versions: Vec::new(),
             next_id: 1,
         };
         tab.command(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
@@ -145,7 +148,8 @@ impl Tab {
                     assert_eq!(before, None, "one reply a command");
                 }
                 Output::Say(Event::Storage(status)) => self.statuses.push(status),
-                Output::Say(Event::Timeline { .. } | Event::Version(_)) => {}
+                Output::Say(Event::Timeline { .. }) => {}
+                Output::Say(Event::Version(version)) => self.versions.push(version),
                 Output::Say(Event::Console(lines)) => self.lines = lines,
                 Output::Say(other) => panic!("a session does not say {other:?}"),
                 Output::Show(bytes) => {

@@ -42,6 +42,12 @@ impl Template {
         !self.now.is_left_out
     }
 
+    /// Lists the times of its lines in the edited run.
+    pub(in crate::steps) fn times(&self) -> impl Iterator<Item = u64> {
+        let key = self.key.filter(|_| self.runs());
+        self.now.commands.iter().filter_map(move |(after_ns, _)| key?.at_ns.checked_add(*after_ns))
+    }
+
     pub(super) fn is_changed(&self) -> bool {
         self.original.as_ref().map_or(self.runs(), |original| *original != self.now)
     }

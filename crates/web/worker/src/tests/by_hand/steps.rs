@@ -401,3 +401,45 @@ fn reload_plays_the_stages_that_its_link_has() {
         assert_eq!(played.collect::<Vec<_>>(), linked, "{preset}");
     }
 }
+
+#[test]
+fn reload_that_replays_differently_plays_no_stages() {
+    let mut tab = Tab::after_moves("etcd", "Write");
+    let id = tab.ask(|id| Command::Flushed { id });
+    assert_eq!(tab.answer(id), Ok(Answer::Done));
+    let mut stored = tab.shelf.read();
+    stored.actions = stored.actions.map(|lines| lines.replace("put pet cat", "get pet-cat"));
+    let mut revived = revive(stored).expect("the session goes on");
+    revived.run.await_reload_stages();
+    let mut tab = Tab::of(Session::kept(revived.run, revived.keeper), tab.shelf);
+    tab.command(Command::AutoSpeed);
+    tab.look_at(Node(1));
+    tab.play(2);
+    assert!(tab.world().remembers_all() && tab.frame().action.names.is_empty());
+}
+
+#[test]
+fn violation_keeps_its_row_after_a_reload() {
+    let mut tab = Tab::after_moves(
+        "etcd",
+        "skip-sync wal; skip-sync db; Write; crash all; restart all; Read",
+    );
+    let violations = |tab: &mut Tab| {
+        let texts = tab.all_rows().into_iter().map(|row| row.text.into_english());
+        // The servers go on skipping fsyncs, so more violations follow the reload.
+        texts
+            .take_while(|text| !text.starts_with("Reload"))
+            .filter(|text| text.contains("violat"))
+            .collect::<Vec<_>>()
+    };
+    let before = violations(&mut tab);
+    assert!(!before.is_empty(), "{:?}", tab.all_rows());
+    tab.command(Command::Newest);
+    assert_eq!(violations(&mut tab.reloaded()), before);
+}
+
+#[test]
+fn first_stage_of_a_read_has_its_options() {
+    let mut tab = Tab::of_text("cluster etcd nodes=1 seed=1\n2s get a --rev=1\n");
+    assert_eq!(tab.retold()[0].1, "Sent: The client sends get --rev 1 a to n1.");
+}

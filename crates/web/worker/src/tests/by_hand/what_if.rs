@@ -472,10 +472,14 @@ fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
 fn action_inside_an_edited_run_keeps_the_later_steps_at_their_times() {
     let acts: [fn(&mut Tab); 2] =
         [|tab| tab.perform("isolate n3"), |tab| tab.start(Task::CompactLog(Node(1)))];
-    for act in acts {
+    for (act, reloads) in acts.into_iter().flat_map(|act| [(act, false), (act, true)]) {
         let mut tab = Tab::of_text(TYPED);
         tab.change(StepChange::LeaveOut(1));
         assert!(!tab.frame().playback.can_undo, "it would drop the later steps, and keep the edit");
+        if reloads {
+            tab.session.keep_from_now_on(Keeper::anew(0, tab.session.run().world()));
+            tab = tab.reloaded();
+        }
         tab.go(Move::Step(0));
         tab.go_to("Applied");
         act(&mut tab);
@@ -485,5 +489,19 @@ fn action_inside_an_edited_run_keeps_the_later_steps_at_their_times() {
         tab.assert_replays();
         tab.change(StepChange::Setting("seed=1".into()));
         assert_eq!(tab.text(), text);
+        for (stage, fault) in [("Synced", "isolate n2"), ("Sent", "isolate n1")] {
+            tab.go(Move::Step(0));
+            tab.go_to(stage);
+            tab.perform(fault);
+            assert_eq!(tab.text().matches("get a\n").count(), 1, "{}", tab.text());
+        }
     }
+}
+
+#[test]
+fn changed_version_reaches_the_page() {
+    let mut tab = Tab::of_text(TYPED);
+    tab.change(StepChange::Setting("version=3.5.9".into()));
+    tab.edit(StepsAct::Switch);
+    assert_eq!(tab.versions, [Some("3.5.9".to_owned()), tab.world().spec().engine.version()]);
 }

@@ -309,3 +309,54 @@ fn reload_promises_the_acknowledged_writes_only_if_it_keeps_them() {
         );
     }
 }
+
+#[test]
+fn file_with_foreign_disks_is_saved_only_on_request() {
+    for (mut saved, needs_copy) in
+        [(Tab::by_hand("etcd"), true), (without_beginning("etcd"), false)]
+    {
+        let file = crate::keeper::pack(saved.session.run_mut()).unwrap();
+        let stored = Stored::from_records(&file::unpack(&file).unwrap()).unwrap().unwrap();
+        let session = Session::in_memory(revive(stored).unwrap().run, MemoryReason::Visiting);
+        let mut tab = Tab::of(session, MemoryStore::default()).settled();
+        tab.session.note_user_command(&Command::Undo);
+        tab.perform("crash n1");
+        assert_eq!(
+            (tab.session.needs_copy(), tab.session.needs_warning()),
+            (needs_copy, !needs_copy)
+        );
+    }
+}
+
+#[test]
+fn new_branch_waits_for_the_slice_in_flight() {
+    let mut tab = Tab::by_hand("etcd");
+    let event = write_both(&mut tab);
+    seek(&mut tab, event);
+    tab.ask(|id| Command::Flushed { id });
+    tab.turn();
+    assert_eq!(tab.pending.len(), 1);
+    let id = tab.console("put pet owl");
+    (0..200).for_each(|_| tab.turn());
+    assert!(matches!(tab.statuses.last(), Some(StorageStatus::Persistent { stalled: true, .. })));
+    assert_eq!((tab.session.run().branch(), tab.pending.len()), (1, 1));
+    assert!(tab.answer(id).is_ok());
+    assert_eq!(read(&mut tab.reloaded()), "owl");
+}
+
+#[test]
+fn reload_after_a_change_without_a_revision_violates_nothing() {
+    for version in ["3.4", "3.6"] {
+        for line in ["compact 2", "lease grant 900", "lease revoke 1"] {
+            let mut tab =
+                Tab::fresh(&format!("cluster etcd nodes=3 seed=7 tick=20ms version={version}"))
+                    .settled();
+            for line in ["lease grant 900 --id 1", "put a 1", line] {
+                tab.output(line);
+            }
+            tab.play(30);
+            let tab = tab.reloaded();
+            assert_eq!(tab.world().checks().results().violations(), [], "{version}: {line}");
+        }
+    }
+}
