@@ -44,12 +44,14 @@ async function wholeJourney(visitor) {
 
   await click(page, "Watch this recovery");
   await page.locator(".play-stages li", { hasText: "Replay log" }).waitFor();
+  await visitor.unfold();
   await page.locator("#server-n1 .value", { hasText: "cat" }).waitFor();
   await click(page, "Back to the crash test");
   await filled(page, "td.failed");
   same(await cells(page), grid, "the grid after the recovery");
 
   await click(page, "Close");
+  await visitor.unfold();
   await page.locator("#server-n1 .value", { hasText: "dog" }).waitFor();
   const text = await visitor.call("link").then((link) => execFileSync(CLI, ["open", link], { encoding: "utf8" }));
   check(!/crash|skip-sync/.test(text), `the user's cluster has only the user's actions: ${text}`);
@@ -95,6 +97,7 @@ async function threeServers(visitor, context) {
   await page.locator(".play-stages button.done", { hasText: "Replay WAL" }).waitFor();
   await page.locator(".node.leader").waitFor();
   await page.getByRole("button", { name: "Play", exact: true }).waitFor();
+  await visitor.unfold();
   await page.locator(".node.leader .value", { hasText: "cat" }).waitFor();
   await click(page, "Back to the crash test");
   await filled(page, "td.failed");

@@ -115,6 +115,7 @@ async function freePages(visitor) {
   await play(visitor, "Compact keys");
   const compacted = await pages(page);
   check(compacted.free * 2 > compacted.pages, `most pages are free: ${JSON.stringify(compacted)}`);
+  await visitor.unfold();
   await play(visitor, "Write", { "Pages copied": () => shows(page, ".play-stages .call", "0 at the end of the file") });
   same((await pages(page)).pages, compacted.pages, "the pages after a write");
   await play(visitor, "Defragment", { Copied: () => shows(page, ".page-file", "db.tmp") });
@@ -125,6 +126,7 @@ async function tear(visitor) {
   const { page } = visitor;
   await visitor.show("Write-ahead log");
   await play(visitor, "Tear a write", { "Power cut": () => shows(page, ".sectors .missing", "only zeros") });
+  await visitor.unfold();
   await play(visitor, "Restart n2", {
     "Torn record": () => Promise.all([shows(page, ".magnified [aria-pressed=true]", "torn"), shows(page, ".play-stages .call", /^Repair/)]),
     "Replay WAL": () => Promise.all([shows(page, ".magnified .ghost", "cut off"), shows(page, ".other-files", ".wal.broken")]),

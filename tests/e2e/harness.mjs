@@ -327,6 +327,14 @@ export class Visitor {
     await button.click();
   }
 
+  /** On a phone, unfolds the steps, and with them the cluster picture and the time track. */
+  async unfold() {
+    if (this.page.viewportSize().width > 760) return;
+    const toggle = this.page.locator(".run-steps .unfold");
+    if ((await toggle.getAttribute("aria-expanded")) === "false") await toggle.click();
+    await this.page.locator(".run-steps.unfolded").waitFor();
+  }
+
   /** Waits until the sentence of the stage has a text. */
   says(hasText) {
     return this.page.locator(".play-stages .sentence", { hasText }).waitFor({ timeout: PATIENCE_MS });

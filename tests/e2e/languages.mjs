@@ -71,6 +71,7 @@ async function etcd(visitor, screen) {
   await visitor.output("restart n1");
   await visitor.node("n1", "to have started", (node) => node.applied > 8);
   await visitor.call("pause");
+  await visitor.unfold();
   await page.locator("#server-n1").click();
   check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
   await tabs(visitor, screen, { logs: "日志对比", raft: "Raft 日志", loop: "Ready 循环", wal: "预写日志", database: "数据库", keys: "key 索引", recovery: "启动恢复" });

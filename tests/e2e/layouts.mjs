@@ -154,7 +154,8 @@ async function workbench(visitor) {
     await page.locator(`#server-${name}`).click();
     const acts = await page.getByRole("group", { name, exact: true }).boundingBox();
     const server = await page.locator(`#server-${name}`).boundingBox();
-    check(acts.y >= server.y + server.height, `the actions of ${name} cover it`);
+    const isApart = acts.x >= server.x + server.width || acts.y + acts.height <= server.y;
+    check(isApart, `the actions of ${name} cover it`);
   }
   await visitor.output("crash n3");
   await page.locator(".stage .side", { hasText: "3 of 5 · no quorum" }).waitFor();

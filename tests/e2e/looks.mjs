@@ -124,6 +124,15 @@ export async function screenshot(page, screen, state) {
 export async function picture({ page }, screen, state) {
   await screenshot(page, screen, state);
   await fits(page, `${state} on ${screen}`);
+  // A phone has each state of the workbench with folded and with unfolded steps.
+  const toggle = page.locator(".screen:not([inert]) .unfold:visible");
+  if ((await toggle.count()) === 0) return;
+  const wasUnfolded = (await toggle.getAttribute("aria-expanded")) === "true";
+  for (const isUnfolded of [!wasUnfolded, wasUnfolded]) {
+    await toggle.dispatchEvent("click");
+    await page.locator(`.unfold[aria-expanded=${isUnfolded}]`).waitFor();
+    await fits(page, `${state} on ${screen}, ${isUnfolded ? "unfolded" : "folded"}`);
+  }
 }
 
 /** Clicks a button of the top bar, which may be in one of its menus. */
@@ -155,6 +164,7 @@ async function mainStates(visitor, screen, context, address) {
     await visitor.type(line);
   }
   same(await said.allInnerTexts(), [...earlier, "OK", "OK", "OK", "greeting\nagain"], "the console");
+  await visitor.unfold();
   await page.locator(`#server-${leader}`).click();
   await picture(visitor, screen, "2-written");
   await accessible(visitor, "written");

@@ -9,17 +9,16 @@ import { visit } from "./session.mjs";
 async function underWay(visitor) {
   await visitor.leader();
   await visitor.call("pause");
+  await visitor.unfold();
   await visitor.page.locator("#prompt").fill("put greeting hello");
   await visitor.page.locator("#prompt").press("Enter");
+  await visitor.page.locator(".step-rows .open", { hasText: "greeting=hello" }).waitFor();
   const append = visitor.page.locator(".msg.append:not(.reply)").and(visitor.page.locator("[visibility=visible]"));
   await until("an append", async () => {
     if (await append.count()) return true;
     await visitor.call("step", 1);
     return false;
   });
-  // A phone scrolls to the server's boxes. An append from the startup can be in flight before that.
-  await visitor.page.waitForFunction(() => innerWidth > 960 || scrollY > 0);
-  await visitor.page.evaluate(() => scrollTo(0, 0));
   const message = append.first();
   // What is drawn comes up with the clock a moment later.
   let before;

@@ -45,6 +45,7 @@ async function looks(visitor, screen) {
   await accessible(visitor, "earlier moment");
   await visitor.output("put other way");
   const branch = page.locator(".timeline .branch");
+  await visitor.unfold();
   await branch.waitFor();
   await branch.click();
   await picture(visitor, screen, "moments-2-branches");

@@ -56,6 +56,7 @@ async function find(visitor, words) {
 async function looks(visitor, screen) {
   const { page } = visitor;
   await at(visitor, BEHIND, 10);
+  await visitor.unfold();
   await page.locator("#server-n3").click();
   await visitor.show("Raft log");
   await page.locator(".went").waitFor();

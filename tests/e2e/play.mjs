@@ -182,7 +182,7 @@ async function farBehind(visitor) {
 
 async function members(visitor) {
   const { page } = visitor;
-  await press(visitor, "+ Add a server");
+  await press(visitor, "Add a server");
   await walk(visitor, { Ready: () => page.locator("#server-n4.follower").waitFor() });
   await press(visitor, "Start election");
   const { term } = (await visitor.state()).nodes[0];
@@ -215,6 +215,7 @@ async function findAgain(visitor, _, context) {
   await over(visitor);
   const before = await saved();
   await page.reload();
+  await visitor.unfold();
   await shows(page, ".node.leader .value", "dog");
   await shows(page, ".inside .logfile .tile", "pet=dog");
   same(await saved(), before, "the newest write after a reload");
@@ -276,6 +277,7 @@ function journey(claim, test, cluster, screen, options = {}) {
     await until("the servers to settle", async () => (await visitor.state()).virtual_ns > 700_000_000n);
     await visitor.choose("speed", "Auto: stage by stage");
     await visitor.stayInside();
+    await visitor.unfold();
     await test(visitor, cluster, context);
   };
   return {

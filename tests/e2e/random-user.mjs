@@ -5,6 +5,7 @@
 //
 // In the first rounds the user clicks anything, except to change a saved cluster that is on the screen. Every write that got
 // OK must then be in the open branch. In the last rounds the user clicks everything, and some branch must have the writes.
+// At the end, the user edits that branch, and its link must retell it in a fresh profile.
 
 import { delayWorkers } from "./delays.mjs";
 import { Dice, Visitor, check, inWindow, moment, same, until } from "./harness.mjs";
@@ -153,6 +154,50 @@ async function findBranch(visitor, { event, fingerprint }) {
   same(countKeys(await visitor.output(READ)), CAREFUL_ROUNDS + 1, "the writes in that branch");
 }
 
+/** Returns the stage and sentence at each click on *Next*. Runs in the page. */
+async function everyStage() {
+  const find = (selector) => document.querySelector(selector);
+  const shown = () =>
+    [".run-steps [aria-current] .step-number", ".play-stages [aria-current]", ".sentence"]
+      .map((selector) => find(selector)?.textContent)
+      .concat(document.querySelectorAll(".play-stages .done").length)
+      .join(": ");
+  const all = [shown()];
+  while (find(".onward").ariaDisabled === "false") {
+    find(".onward").click();
+    for (const began = Date.now(); shown() === all.at(-1); await new Promise((done) => setTimeout(done, 5))) {
+      if (Date.now() - began > 60_000) throw new Error(`Next stays at ${shown()}`);
+    }
+    all.push(shown());
+  }
+  return all;
+}
+
+async function retell(visitor) {
+  const { page } = visitor;
+  await visitor.press("From the start");
+  await page.locator(".previous[aria-disabled=true]").waitFor();
+  const stages = await page.evaluate(everyStage);
+  const rows = (await visitor.call("steps")).filter(({ outcome }) => outcome !== null);
+  return [...rows.map(({ text, outcome }) => `${text}: ${outcome}`), ...stages];
+}
+
+async function editAndShare(visitor, dice, address) {
+  const { page } = visitor;
+  const rows = page.locator(".step-rows li > button:first-child");
+  const chosen = rows.nth(dice.roll(await rows.count()));
+  const number = await chosen.locator(".step-number").textContent();
+  await chosen.click();
+  await page.locator(".step-rows [aria-current] .step-number").getByText(number, { exact: true }).waitFor();
+  await visitor.press("Leave out");
+  await page.locator(".left-out").first().waitFor();
+  const [told, link] = [await retell(visitor), await visitor.call("link")];
+  await inWindow(async (context) => {
+    const retold = await retell(await Visitor.arrive(context, address + link));
+    for (const [at, line] of [...told, undefined].entries()) same(retold[at], line, `line ${at} of the link ${link}`);
+  });
+}
+
 async function wander(context, address, seed) {
   await delayWorkers(context, seed);
   const [visitor, dice] = [await Visitor.arrive(context, `${address}#workbench`), new Dice(seed)];
@@ -189,6 +234,7 @@ async function wander(context, address, seed) {
     if (done.includes(`click ${DELETED}`)) return;
     await goHome(visitor);
     await findBranch(visitor, written);
+    await editAndShare(visitor, dice, address);
   } catch (error) {
     const lines = await page.locator(".transcript .exchange").allInnerTexts().catch(() => []);
     const place = `at ${page.url().slice(0, 80)}, after: ${done.slice(-ACTS).join("; ")}`;

@@ -130,7 +130,7 @@ export const session = [
         const next = await visitor.leader();
         check(next !== leader, `${next} leads after ${leader} crashed`);
         await visitor.output("put during crash");
-        await visitor.page.getByRole("button", { name: "Restart", exact: true }).click();
+        await visitor.page.getByRole("button", { name: `Restart ${leader}`, exact: true }).click();
         await visitor.node(leader, "up", (node) => node.up);
         const after = await visitor.state();
         const commit = after.nodes.find((node) => node.name === next).commit;

@@ -34,6 +34,7 @@ async function toTheSource(visitor, screen) {
   await visitor.output("put first write");
   await visitor.type("put greeting hello");
   await visitor.stage("Written");
+  await visitor.unfold();
   const line = await page.locator(".play-stages").getByRole("link", { name: "WAL.Save" }).getAttribute("href");
   same(line, "https://github.com/etcd-io/etcd/blob/v3.6.14/server/storage/wal/wal.go#L955", "where the entry is saved");
   await visitor.choose("page", "Show source links");
@@ -117,6 +118,7 @@ async function samples(visitor, screen) {
   await button(page, "Boot the repaired copy").click();
   await page.getByRole("heading", { name: "Data tree" }).waitFor();
   same(await visitor.output("get -w /greeting").then((said) => said.trim()), "hello", "the repaired node");
+  await visitor.unfold();
   await reads(page, ".stage .guest", "watches /greeting");
   await visitor.show("Recovery");
   await button(page, "First step").click();

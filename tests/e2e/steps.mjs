@@ -52,19 +52,35 @@ async function walk(page, name, move) {
   return all.map(([step, stage]) => `${step}: ${stage}`);
 }
 
+/** Lists the main parts that need scrolling, or are covered. Runs in the page. */
+function offScreen() {
+  const parts = [".step-rows .open", ".sentence", ".acts", ".memory", ".cache", ".logfile > .heading", ".onward"];
+  return [...parts, "#prompt", "[popovertarget=speed-menu]"].filter((selector) => {
+    const part = document.querySelector(selector);
+    const { x, y, width, height } = part.getBoundingClientRect();
+    return scrollY > 0 || !part.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+  });
+}
+
 async function read(reader, screen, seen) {
   const { page } = reader;
   await until("the sender's stage", async () => `${await shown(page)}` === `${seen}`, 20_000).catch(() => {});
   same(await shown(page), seen, "what the link opens at");
   await picture(reader, screen, "steps");
   same(await page.evaluate(illegible, ".play-stages, .run-steps"), [], "cut or covered text");
+  same(await page.evaluate(offScreen), [], "parts beyond the first screen");
   const back = await walk(page, "Previous", () => page.keyboard.press("ArrowLeft"));
   const all = await walk(page, "Next", (button) => button.click());
   same(all.slice(0, back.length), back.reverse(), "both ways");
   const crash = all.indexOf("Crash n2: Power cut");
   same([all[0], all[crash - 1]], ["Write pet=cat: Sent", "Write pet=dog: Written"], "the writes");
   same(all.at(-1), "Restart n2: Ready", "the end");
-  if (screen === "phone") await reader.press("Show all");
+  same(await page.locator("#server-n1").isVisible(), screen !== "phone", "the cluster beside folded steps");
+  const place = async () => Math.round((await page.locator(".run-steps > header").boundingBox()).y);
+  const before = await place();
+  await reader.unfold();
+  await until("the list to stay under the finger", async () => (await place()) === before);
+  await page.locator("#server-n1").waitFor();
   await page.getByRole("list", { name: "Steps" }).getByRole("button", { name: "Crash n2" }).click();
   await reader.says("lost entry 10");
   await picture(reader, screen, "steps-crash");
@@ -83,3 +99,20 @@ export const steps = Object.entries(SCREENS).map(([screen, viewport]) => ({
       await inWindow(async (context) => read(await Visitor.arrive(context, link), screen, seen), { viewport });
     }),
 }));
+
+async function doubleClick(visitor) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  await page.locator("#server-n2").click();
+  await press(visitor, "Crash");
+  await page.locator(".acts .strong").dispatchEvent("click", { detail: 2 });
+  await press(visitor, "Restart n2");
+  await page.getByRole("button", { name: "Crash", exact: true }).dispatchEvent("click", { detail: 2 });
+  await press(visitor, "Read");
+  same(await page.locator(".step-text").allTextContents(), ["Crash n2", "Restart n2", "Read pet"], "the steps");
+}
+
+steps.push({
+  claim: "steps: the second click of a double click neither restarts nor crashes a server",
+  test: ({ address }) => visit({ address: `${address}#workbench` }, doubleClick),
+});

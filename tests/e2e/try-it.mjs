@@ -16,7 +16,7 @@ async function write(page, value) {
 /** Clicks a button for a server, and waits until the server is down or running. */
 async function power(page, name, action) {
   await select(page, name);
-  await button(page, action).click();
+  await button(page, action === "Crash" ? action : `${action} ${name}`).click();
   await page.locator(`#server-${name}${action === "Crash" ? ".down" : ":not(.down, .booting)"}`).waitFor();
 }
 

@@ -306,12 +306,12 @@ async function keepsFocus(visitor) {
   await button(page, "Write").click();
   await leadsTo(button(page, "Test every crash point"), ".crash-test h2");
   await leadsTo(button(page, "Close"), ".play-stages .test");
-  await button(page, "Crash other servers").press("Enter");
+  await button(page, "More server actions").press("Enter");
   await leadsTo(button(page, "Crash all servers"), "button:text('Restart all servers')");
-  await leadsTo(button(page, "Restart all servers"), ".next:has(.cut)");
+  await leadsTo(button(page, "Restart all servers"), ".acts:has(.cut)");
   await page.locator(".play-stages[data-over=true]").waitFor();
-  await leadsTo(button(page, "Crash"), ".next .strong");
-  await leadsTo(page.locator(".acts .restart"), ".acts");
+  await leadsTo(button(page, "Crash"), ".acts .strong");
+  await leadsTo(page.locator(".acts .strong"), ".acts");
 }
 
 async function refusedValue(visitor) {
@@ -337,6 +337,7 @@ async function longRun(visitor) {
   await page.locator(".clock", { hasText: /^24 h 0\d min/ }).waitFor();
   for (const width of [1100, 980, 390]) {
     await page.setViewportSize({ width, height: 800 });
+    await visitor.unfold();
     await until(`separate labels in ${width} pixels`, async () => {
       const boxes = await page.locator(".track .tick").evaluateAll((all) => all.map((one) => one.getBoundingClientRect().toJSON()));
       return boxes.length > 1 && boxes.slice(1).every((box, before) => box.left > boxes[before].right);

@@ -1,6 +1,7 @@
 // node crates/dev/bench/browser/steps.mjs DIST_DIR [OTHER_DIST_DIR]: measures the list of steps in a release build.
 //
-// Each line compares two cases, whose rounds alternate. With another build, it also compares how fast a link opens.
+// Each line compares two cases, whose rounds alternate. With another build, it also compares how fast a link opens,
+// and that build makes the plain replay.
 
 import { SCREEN, Visitor, launchBrowser, moment, serve } from "../../../../tests/e2e/harness.mjs";
 
@@ -46,8 +47,9 @@ async function inPage(site, work) {
 const linkTo = (steps) =>
   inPage(site, async (visitor) => {
     await visitor.call("load", scenario(steps));
-    await visitor.call("seek", (await visitor.call("steps")).findLast(({ outcome }) => outcome).event);
-    return visitor.call("link");
+    const { event } = (await visitor.call("steps")).findLast(({ outcome }) => outcome);
+    await visitor.call("seek", event);
+    return { event, link: await visitor.call("link") };
   });
 
 // Every link ends with a restart, and its stages appear once the replay has ended.
@@ -58,6 +60,17 @@ async function edit(visitor, hash) {
   await visitor.press("From the start");
   await visitor.says("pet=cat");
   return visitor.page.evaluate(timeUntil, { click: "Leave out", selector: ".edit-summary", text: "changed" });
+}
+
+/** Returns the milliseconds in which a scenario that is open runs to an event. */
+async function replay(visitor, steps, event) {
+  await visitor.call("load", scenario(steps));
+  return visitor.page.evaluate(async (event) => {
+    const began = performance.now();
+    await window.quorarium.seek(event);
+    await new Promise(requestAnimationFrame);
+    return performance.now() - began;
+  }, event);
 }
 
 /** Returns the CPU time of the page and its worker for one frame. */
@@ -94,10 +107,11 @@ const [site, other] = await Promise.all(process.argv.slice(2).map((folder) => se
 const browser = await launchBrowser();
 const devTools = await browser.newBrowserCDPSession();
 for (const steps of [20, 1_000]) {
-  const link = await linkTo(steps);
+  const { link, event } = await linkTo(steps);
   const opening = (visitor) => open(visitor, link);
   if (other) await compare(`${steps} steps, a link / the other build`, [site, opening], [other, opening]);
-  await compare(`${steps} steps, an edit / a link`, [site, (visitor) => edit(visitor, link)], [site, opening]);
+  const plain = [other ?? site, (visitor) => replay(visitor, steps, event)];
+  await compare(`${steps} steps, an edit / a plain replay`, [site, (visitor) => edit(visitor, link)], plain);
 }
 await compare("a frame, 10,000 steps / 20", ...[10_000, 20].map((steps) => [site, (visitor) => frame(visitor, steps)]));
 await browser.close();

@@ -21,11 +21,3 @@ async fn a_click_returns_to_an_earlier_stage() {
         "the stage's sentence"
     );
 }
-
-#[wasm_bindgen_test]
-async fn a_crash_offers_a_restart() {
-    let mut screen = Screen::mount(ETCD, &[STAGES]).await;
-    assert!(screen.texts(".next .strong").is_empty(), "all servers are up");
-    screen.click("Crash").await;
-    assert_eq!(screen.texts(".next .strong"), ["Restart n1"], "the leader is down");
-}

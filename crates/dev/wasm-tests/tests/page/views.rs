@@ -28,3 +28,11 @@ async fn a_selected_server_stays_selected() {
     screen.click("Follow this stage to n1").await;
     assert_eq!(screen.texts(".who"), ["Inside n1"], "the stage's server");
 }
+
+#[wasm_bindgen_test]
+async fn a_partition_opens_the_cluster() {
+    let mut screen = Screen::mount(ETCD, &[STAGES, SERVERS]).await;
+    screen.click("Isolate").await;
+    screen.click("Isolated").await;
+    assert_eq!(screen.texts(".who"), ["Cluster"], "the partition");
+}

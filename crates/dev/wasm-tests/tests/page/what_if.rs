@@ -68,3 +68,18 @@ async fn a_title_and_a_note_stay_text() {
     screen.click("Done").await;
     assert_eq!(screen.texts(".sender b, .step-note bdi"), ["<i>选举", "<i>Look & see"], "as typed");
 }
+
+#[wasm_bindgen_test]
+async fn a_typed_command_comes_back_until_it_is_cancelled() {
+    for (button, original) in [("Edit", "put pet cat"), ("Add a step", "")] {
+        let mut screen = at_first_step("3s put pet cat\n4s get pet").await;
+        screen.click(button).await;
+        screen.enter("Command of the step", "put pet dog").await;
+        for (leave, text) in [("2Read petgets cat", "put pet dog"), ("Cancel", original)] {
+            screen.click(leave).await;
+            screen.click("From the start").await;
+            screen.click(button).await;
+            assert_eq!(screen.field("Command of the step").value(), text, "{button}, {leave}");
+        }
+    }
+}

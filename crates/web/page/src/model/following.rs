@@ -29,6 +29,7 @@ impl View {
 pub(crate) struct Chosen {
     pub(super) view: Option<View>,
     pub(super) has_server: bool,
+    is_unfolded: bool,
 }
 
 impl Page {
@@ -36,13 +37,28 @@ impl Page {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others choose neither")]
     pub(super) fn note_choice(&mut self, event: &PageEvent) {
         match event {
+            PageEvent::Unfold(is_unfolded) => self.chosen.is_unfolded = *is_unfolded,
             _ if self.view().is_none() => {}
             PageEvent::Select(_) => self.chosen.has_server = true,
+            // Dropping the message may be the first step, which must not take its picture away.
+            PageEvent::Pick(Some(_)) => {
+                self.chosen.is_unfolded |= self.view() == Some(View::Inside);
+            }
             PageEvent::Follow(node) => self.chosen.has_server &= self.selected == Some(*node),
             PageEvent::View(view) => self.chosen.view = Some(*view),
             PageEvent::Show(_) | PageEvent::OpenDetail(_) => self.chosen.view = Some(View::Inside),
             _ => {}
         }
+    }
+
+    /// Whether a phone shows only the current step, in place of the list, the cluster picture and the time track.
+    pub(crate) fn is_folded(&self) -> bool {
+        !self.chosen.is_unfolded
+            && self.scene.as_ref().is_none_or(|scene| {
+                // The first frames have neither a server nor a list.
+                let has_list = scene.steps.is_some() || scene.server.is_none();
+                has_list && scene.crash_test.is_none() && scene.sides.is_empty()
+            })
     }
 
     /// Returns the view, if the layout has both.

@@ -230,7 +230,7 @@ impl Page {
             PageEvent::Show(panel) if self.engine.inside.contains(&panel) => {
                 self.inspected.show(panel);
             }
-            PageEvent::Show(_) | PageEvent::View(_) => {}
+            PageEvent::Show(_) | PageEvent::View(_) | PageEvent::Unfold(_) => {}
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
             PageEvent::ShowAs(form) => self.inspected.form = form,
             PageEvent::PickRecord(place) => self.pick(|it| it.record = Some(place)),

@@ -88,3 +88,12 @@ pub(crate) fn columns(columns: &[(&'static str, Text)]) -> Html {
     let cells = columns.iter().map(|(class, name)| within("th", class, *name));
     within("thead", "", within("tr", "", cells.collect::<Html>()))
 }
+
+/// Ignores the second click of a double click, for a place whose button changes with the first.
+pub(crate) fn single(onclick: Callback<MouseEvent>) -> Callback<MouseEvent> {
+    Callback::from(move |event: MouseEvent| {
+        if event.detail() < 2 {
+            onclick.emit(event);
+        }
+    })
+}

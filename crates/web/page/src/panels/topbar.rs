@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use phrase::Text;
+use sim_view::Task;
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
@@ -12,7 +13,7 @@ use crate::actions::{
 use crate::model::address::Address;
 use crate::model::card::Card;
 use crate::model::course::lessons;
-use crate::model::engine::{SMALL_QUOTA, WELCOMES};
+use crate::model::engine::{Consensus, SMALL_QUOTA, WELCOMES};
 use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent, Theme};
 use crate::model::view_model::ViewModel;
@@ -98,7 +99,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
         Some(Layout::Workbench) => (
             vec![
                 within("h1", "only-heard", words::WORKBENCH),
-                cluster_menu(&actions, props),
+                cluster_menu(&actions, props, engine.facts.consensus != Consensus::Standalone),
                 link("", &Address::Course, words::COURSE),
                 badge(engine, &props.bugs),
             ],
@@ -193,7 +194,7 @@ fn badge(engine: &EngineText, bugs: &[String]) -> Html {
     }
 }
 
-fn cluster_menu(actions: &Actions, props: &Props) -> Html {
+fn cluster_menu(actions: &Actions, props: &Props, has_peers: bool) -> Html {
     let is_saved = !matches!(props.storage, Some(StorageStatus::InMemory { .. }));
     let (state, why, class) = props.storage.as_ref().map(words::storage).unwrap_or_default();
     let name = match &props.name {
@@ -234,6 +235,7 @@ fn cluster_menu(actions: &Actions, props: &Props) -> Html {
     items.extend([
         item("", words::CUSTOM, Some(card(|| Card::NewCluster))),
         heading(words::THIS_RUN),
+        html! { if has_peers { { item("", words::play::ADD_SERVER, if_open(actions.starting(Task::AddServer))) } } },
         item("", words::TO_BRANCHES, if_open(card(|| Card::Branches))),
         item("", words::EDIT, if_open(card(|| Card::Editor))),
         item("", words::SAVE, if_open(actions.clicking(Actions::save))),

@@ -16,9 +16,6 @@ pub(crate) const STAGES: Text = text!("Stages of the step");
 pub(crate) const REMOVED: Text = text!("server" => "removed");
 pub(crate) const SETUP_ENTRY: Text = text!("kind of entry" => "setup");
 pub(crate) const GO_TO_STAGE: Text = text!("Go to this stage, and pause");
-pub(crate) const CRASH_OTHERS: Text = text!("Crash other servers");
-pub(crate) const TALK_TITLE: Text =
-    text!("Send the client's requests to this server, even if it does not lead");
 pub(crate) const TALK_TO_LEADER: Text = text!("Talk to the leader");
 pub(crate) const NO_FSYNC: Text = text!("no fsync");
 pub(crate) const NO_FSYNC_TITLE: Text =
@@ -31,7 +28,7 @@ pub(crate) const WRITE_MANY_TITLE: Text =
     text!("Write 100 values to five keys: this key, followed by -1 to -5");
 pub(crate) const MORE_CLIENT: Text = text!("More requests");
 pub(crate) const START_ELECTION: Text = text!("Start election");
-pub(crate) const ADD_SERVER: Text = text!("+ Add a server");
+pub(crate) const ADD_SERVER: Text = text!("Add a server");
 pub(crate) const CRASH_ALL: Text = text!("Crash all servers");
 pub(crate) const RESTART_ALL: Text = text!("Restart all servers");
 

@@ -7,6 +7,9 @@ pub(crate) const STEPS: Text = text!("of a run" => "Steps");
 pub(crate) const HINT: Text = text!("Each thing that you do becomes a step.");
 pub(crate) const PREVIOUS: Text = text!("stage" => "Previous");
 pub(crate) const MOVE_HELP: Text = text!("go to the previous or next stage");
+pub(crate) const DRAFT: Text = text!("You typed this earlier. Done applies it.");
+pub(crate) const ABOUT_SETTINGS: Text = text!("What the settings mean");
+pub(crate) const SETTINGS_PAGE: &str = "docs/reference/scenario-language.html";
 pub(crate) const UNFOLD: Text = text!("steps" => "Show all");
 pub(crate) const FOLD: Text = text!("steps" => "Show one");
 pub(crate) const BEFORE_FIRST: Text =
@@ -67,11 +70,10 @@ pub(crate) fn comparison(
 
 pub(crate) fn last_request(row: &RunRow) -> Option<String> {
     let (step, text, now) = (row.step? + 1, &row.text, row.outcome.as_ref()?);
-    let outcome = row
-        .was
-        .as_ref()
-        .map_or_else(|| said!("outcome" => "still “{now}”"), |was| changed(was, now));
-    Some(said!("Step {step}, {text}: {outcome}"))
+    Some(match row.was.as_ref().map(|was| changed(was, now)) {
+        Some(outcome) => said!("Step {step}, {text}: {outcome}"),
+        None => said!("Not changed: step {step}, {text}, “{now}”"),
+    })
 }
 
 /// `previous` counts from 1.

@@ -42,6 +42,8 @@ pub(crate) enum PageEvent {
     Select(Node),
     /// A server is selected until a stage is about another one.
     Follow(Node),
+    /// The list of steps was unfolded, or folded again.
+    Unfold(bool),
     /// A view was chosen.
     View(View),
     /// A server was marked or unmarked for the next partition.

@@ -66,22 +66,26 @@ pub(crate) fn draw(actions: &Actions, page: &Page, motion: &SharedMotion) -> (&'
             )
         }
     };
+    let folded = (name == "workbench" && page.is_folded()).then_some("steps-folded");
     // The key keeps Yew from turning the elements of one layout into those of another.
     let top = if page.is_embedded {
         topbar::of_frame(page)
     } else {
         let has_room = page.scene.as_ref().is_none_or(|scene| scene.bugs.is_empty());
         html! {
-            <div key="top" class={has_room.then_some("one-line")}>
+            <div key="top" class={classes!(has_room.then_some("one-line"), folded)}>
                 <TopBar ..topbar::Props::of(page) />
                 if name == "workbench" { { super::timebar::time_bar(actions, page) } }
             </div>
         }
     };
     let has_test = page.scene.as_ref().is_some_and(|scene| scene.crash_test.is_some());
+    let moves = MoveProps::of(page);
     let class = classes!(
+        folded,
         has_test.then_some("testing"),
-        MoveProps::of(page).is_some_and(|moves| moves.is_main).then_some("stepping"),
+        moves.as_ref().filter(|_| !has_test).map(|_| "has-steps"),
+        moves.is_some_and(|moves| moves.is_main).then_some("stepping"),
         page.scene
             .as_ref()
             .and_then(|scene| scene.steps.as_ref()?.form.as_ref())

@@ -26,11 +26,10 @@ use crate::words::EngineText;
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let one_run = || {
         let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
-        html! { <>{ stage(page, motion) }<Server {cluster} ..server::Props::of(page) /></> }
+        html! { <>{ stage(page, motion) }{ stages(page) }<Server {cluster} ..server::Props::of(page) /></> }
     };
     let parts = [
         notices(actions, page),
-        stages(page),
         two_runs(page, motion).unwrap_or_else(one_run),
         drawer(actions, page),
         foot(actions, page),
@@ -79,7 +78,7 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
             } else {
                 { diagram(page, motion) }
             }
-            if let Some(props) = servers::Props::of(page) { <ServerActions ..props /> }
+            if let Some(props) = servers::Props::of(page).filter(|_| page.is_embedded) { <ServerActions ..props /> }
             // Yew matches children by position. With one child less, the client's fields would lose their text.
             { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
         </div>

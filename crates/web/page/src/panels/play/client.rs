@@ -19,6 +19,8 @@ pub(crate) struct Props {
     stored: Option<String>,
     /// The server that the client talks to, instead of the leader.
     server: Option<Node>,
+    /// The servers that it could talk to.
+    choices: Vec<Node>,
 }
 
 impl Props {
@@ -28,12 +30,13 @@ impl Props {
         Props {
             stored: values.next().map(|value| value.text.clone()),
             server: page.client_server(),
+            choices: if page.servers.len() > 1 { super::servers::listed(page) } else { Vec::new() },
         }
     }
 }
 
 #[component]
-pub(crate) fn Client(Props { stored, server }: &Props) -> Html {
+pub(crate) fn Client(Props { stored, server, choices }: &Props) -> Html {
     let (actions, engine, key, value) =
         (use_actions(), use_engine(), use_node_ref(), use_node_ref());
     // The fields own their text, so that a frame never overwrites what the user types.
@@ -73,6 +76,14 @@ pub(crate) fn Client(Props { stored, server }: &Props) -> Html {
         html! { <input ref={place} aria-label={label.spoken()} autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" /> }
     };
     let [key_name, value_name] = play::fields(engine.facts.consensus);
+    let mut more = vec![
+        item("", play::DELETE, Some(of_key(Task::Delete))),
+        item("", disk::WRITE_DISTINCT, Some(of_key(Task::WriteDistinct))),
+    ];
+    more.extend(choices.iter().map(|&node| {
+        let choose = actions.dispatching(move |_| PageEvent::Prompt(Some(node)));
+        item("", play::talk_to(node), (*server != Some(node)).then_some(choose))
+    }));
     html! {
         <div class="play-client" role="group" aria-label={inside::CLIENT.spoken()}>
             <form onsubmit={write}>
@@ -81,7 +92,7 @@ pub(crate) fn Client(Props { stored, server }: &Props) -> Html {
             </form>
             <button onclick={of_key(Task::Read)}>{ play::READ.html() }</button>
             <button title={play::WRITE_MANY_TITLE.spoken()} onclick={of_key(Task::WriteMany)}>{ play::WRITE_MANY.html() }</button>
-            { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), vec![item("", play::DELETE, Some(of_key(Task::Delete))), item("", disk::WRITE_DISTINCT, Some(of_key(Task::WriteDistinct)))]) }
+            { menu("client-menu", "", Some(play::MORE_CLIENT), "•••".into(), more) }
             if let Some(node) = server {
                 <p class="pinned">{ play::talks_to(*node) }<button onclick={actions.dispatching(|_| PageEvent::Prompt(None))}>{ play::TALK_TO_LEADER.html() }</button></p>
             }

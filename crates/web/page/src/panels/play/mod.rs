@@ -1,7 +1,6 @@
 //! The controls for playing by hand. The buttons for a server's files are in [`storage`](super::storage).
 
 pub(super) mod client;
-pub(crate) mod crash;
 pub(super) mod crash_test;
 pub(super) mod run_title;
 pub(super) mod server_list;

@@ -1,13 +1,13 @@
-//! The stages of the open step: their names, one sentence, the upstream call, and what can be done next.
+//! The stages of the open step: their names, one sentence, the upstream call, and the moves between them.
 
 use std::rc::Rc;
 
 use phrase::Phrase;
-use sim_view::{ActionView, Call, CrashOptions, Label, Node, Offer, Remedy, StageView, Task};
+use sim_view::{ActionView, Call, CrashOptions, Label, Node, Offer, Remedy, StageView};
 use web_protocol::{Command, Move};
 use yew::prelude::*;
 
-use super::crash::{self, Crash};
+use super::servers::stopped;
 use super::steps::{MoveProps, Moves};
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, crash_test, use_actions, use_engine};
@@ -23,9 +23,7 @@ use crate::words::{self, play};
 pub(crate) struct Props {
     action: Rc<ActionView>,
     situation: Situation,
-    crash: crash::Props,
     moves: Option<MoveProps>,
-    /// The stopped server to offer a way back for.
     stopped: Option<(Node, Remedy)>,
 }
 
@@ -37,26 +35,23 @@ impl Props {
             .as_ref()
             .filter(|scene| scene.narration.is_none() && scene.sides.is_empty())?;
         let has_steps = scene.steps.as_ref().is_some_and(|steps| steps.count > 0);
-        let remedies = &scene.action.remedies;
-        let selected = remedies.iter().find(|(node, _)| Some(*node) == page.selected);
         Some(Props {
             action: scene.action.clone(),
             situation: Situation::of(scene).with_task(page.story.trial.is_some() || has_steps),
-            crash: crash::Props::of(page),
             moves: MoveProps::of(page),
-            stopped: selected.or(remedies.first()).copied(),
+            stopped: stopped(page),
         })
     }
 }
 
 #[component]
-pub(crate) fn Stages(Props { action, situation, crash, moves, stopped }: &Props) -> Html {
+pub(crate) fn Stages(Props { action, situation, moves, stopped }: &Props) -> Html {
     let (actions, next) = (use_actions(), use_node_ref());
-    use_kept_focus(&next, Some(".strong"));
-    // On a phone, an action on the disk would play below the screen.
+    use_kept_focus(&next, None);
+    // On a small phone, an action on the disk would play below the screen.
     use_effect_with((action.can_test && !action.is_replayed).then_some(action.number), |number| {
         if number.is_some() {
-            browser::reveal(".inside.tight .logfile > .heading");
+            browser::reveal(".steps-folded .inside.tight .logfile > .heading");
         }
     });
     let (at, stage) = action.stage.as_ref().map(|(at, stage)| (*at, stage)).unzip();
@@ -86,16 +81,12 @@ pub(crate) fn Stages(Props { action, situation, crash, moves, stopped }: &Props)
         }
         ActionView { .. } => play::situation(*situation).into(),
     };
-    let restartable = action.remedies.iter().filter(|(_, remedy)| *remedy == Remedy::Restart);
-    let are_several_down = restartable.count() > 1;
-    let are_all_down = are_several_down && *situation == Situation::AllDown;
-    html! {
+    let bar = html! {
         <section class="play-stages" aria-label={play::STAGES.spoken()} data-action={action.number.to_string()} data-over={action.is_over.to_string()}>
             <ol>
                 { for action.names.iter().enumerate().map(name) }
-                if action.names.is_empty() { <Ahead /> }
+                if action.names.is_empty() && moves.is_none() { <Ahead /> }
             </ol>
-            if let Some(props) = moves.clone() { <Moves ..props /> }
             <p class="sentence" aria-live="polite">{ said }</p>
             if let Some(offer) = action.offer.clone() {
                 <p class="call hint offer">{ offer_buttons(&actions, offer) }</p>
@@ -106,17 +97,13 @@ pub(crate) fn Stages(Props { action, situation, crash, moves, stopped }: &Props)
             }
             if !action.dropped.is_empty() { <p class="dropped" role="status">{ play::dropped(&action.dropped) }</p> }
             <div class="next" ref={next} tabindex="-1">
-                if are_several_down {
-                    <button class={classes!(are_all_down.then_some("strong"))} onclick={actions.starting(Task::RestartAll)}>{ play::RESTART_ALL.html() }</button>
-                }
-                { stopped.map(|(node, remedy)| way_back(&actions, node, remedy, !are_all_down)) }
-                <Crash ..crash.clone() />
                 if action.can_test {
                     <button class="test" title={words::crash_test::TEST_TITLE.spoken()} onclick={actions.clicking(|actions| crash_test::open(actions, CrashOptions::default()))}>{ words::crash_test::TEST.html() }</button>
                 }
             </div>
         </section>
-    }
+    };
+    html! { <>{ bar }if let Some(props) = moves.clone() { <Moves ..props /> }</> }
 }
 
 fn offer_buttons(actions: &Actions, offer: Offer) -> Html {
@@ -153,22 +140,6 @@ pub(super) fn emphasized(sentence: &Phrase, write: Option<&Label>) -> Html {
             html! { <>{ before }<b><bdi>{ halves(label).concat() }</bdi></b>{ after }</> }
         }
         None => text.as_str().into(),
-    }
-}
-
-/// Draws the buttons that bring back a server. Their keys keep a focused button from turning into *Replace*.
-fn way_back(actions: &Actions, node: Node, remedy: Remedy, is_main: bool) -> Html {
-    let class = is_main.then_some("strong");
-    match remedy {
-        Remedy::Restart => {
-            html! { <button key="restart" {class} onclick={actions.playing_on("restart", node)}>{ words::restart(node) }</button> }
-        }
-        Remedy::Repair => html! {
-            <>
-                <button key="repair" {class} onclick={actions.starting(Task::Repair(node))}>{ play::repair(node) }</button>
-                <button key={node.0} onclick={actions.starting(Task::Replace(node))}>{ play::replace(node) }</button>
-            </>
-        },
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! A choice and a note take effect at once, and a command on *Done*. A form that is refused stays open with its text.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use phrase::{Phrase, Say as _};
 use sim_view::{RunRow, StepChange, StepForm, StepsForm};
 use wasm_bindgen::JsCast as _;
@@ -13,36 +16,71 @@ use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, use_actions};
 use crate::model::page::PageEvent;
 use crate::panels::field::Field;
-use crate::panels::text::{ToHtml as _, option};
+use crate::panels::text::{ToHtml as _, option, single};
 use crate::words::{self, steps};
 
 /// Returns a click handler that edits the steps of a branch.
 pub(super) fn editing(actions: &Actions, branch: u32, act: StepsAct) -> Callback<MouseEvent> {
-    let actions = actions.clone();
-    Callback::from(move |event: MouseEvent| {
-        // By the second click of a double click, the button may belong to the next step.
-        if event.detail() < 2 {
-            browser::ask_to_keep();
-            if matches!(act, StepsAct::Change(_) | StepsAct::Switch) {
-                actions.dispatch(PageEvent::Acted);
-            }
-            actions.try_to(|id| Command::EditSteps { id, branch, act: act.clone() });
+    single(actions.clicking(move |actions| {
+        browser::ask_to_keep();
+        if matches!(act, StepsAct::Change(_) | StepsAct::Switch) {
+            actions.dispatch(PageEvent::Acted);
         }
-    })
+        actions.try_to(|id| Command::EditSteps { id, branch, act: act.clone() });
+    }))
+}
+
+/// The commands that were typed into forms without *Done* or *Cancel*. A form opens with them again.
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct Drafts(Rc<RefCell<Vec<Draft>>>);
+
+type Draft = (StepsForm, Vec<String>);
+
+/// A step keeps its draft when it moves to another stage.
+fn is_same(one: &StepsForm, other: &StepsForm) -> bool {
+    match (one, other) {
+        (StepsForm::Step(one), StepsForm::Step(other)) => {
+            (one.step, &one.commands) == (other.step, &other.commands)
+        }
+        _ => one == other,
+    }
+}
+
+impl Drafts {
+    fn of(&self, form: &StepsForm) -> Option<Vec<String>> {
+        self.0.borrow().iter().find(|(own, _)| is_same(own, form)).map(|(_, texts)| texts.clone())
+    }
+
+    fn set(&self, form: &StepsForm, texts: Vec<String>) {
+        let mut all = self.0.borrow_mut();
+        all.retain(|(own, _)| !is_same(own, form));
+        if matches!(
+            typed_change(form, texts.clone()),
+            Some(StepChange::Commands(..) | StepChange::Insert(..))
+        ) {
+            all.push((form.clone(), texts));
+        }
+    }
 }
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
+    pub(super) drafts: Drafts,
     pub(super) form: StepsForm,
     pub(super) branch: u32,
     pub(super) note: Option<String>,
 }
 
 #[component]
-pub(super) fn Form(Props { form, branch, note }: &Props) -> Html {
+pub(super) fn Form(Props { drafts, form, branch, note }: &Props) -> Html {
     let (actions, error) = (use_actions(), use_state_eq(|| None));
-    let send = sender(&actions, *branch, error.setter());
-    let own = form.clone();
+    let (element, draft) = (use_node_ref(), use_memo(form.clone(), |form| drafts.of(form)));
+    let (drafts, own) = (drafts.clone(), form.clone());
+    let set_draft = Callback::from(move |texts| drafts.set(&own, texts));
+    let send = sender(&actions, *branch, error.setter(), set_draft.reform(|()| Vec::new()));
+    let (own, fields) = (form.clone(), element.clone());
+    let oninput = filtered(&set_draft, move |_| Some(typed(&fields.cast()?)));
+    let draft = draft.as_deref().unwrap_or_default();
     let onsubmit = send.reform(move |event: SubmitEvent| {
         event.prevent_default();
         let change = typed_change(&own, typed(&event.target_unchecked_into()));
@@ -51,23 +89,24 @@ pub(super) fn Form(Props { form, branch, note }: &Props) -> Html {
     let on_act = send.reform(|act| vec![act]);
     let fields = match form.clone() {
         StepsForm::Step(form) => {
-            html! { <StepFields {form} note={note.clone()} on_act={on_act.clone()} /> }
+            html! { <StepFields {form} draft={draft.to_vec()} note={note.clone()} on_act={on_act.clone()} /> }
         }
         StepsForm::Insert(step) => html! {
             <>
-                <Field label={steps::COMMAND} placeholder={steps::EXAMPLE} />
+                <Field label={steps::COMMAND} placeholder={steps::EXAMPLE} text={draft.concat()} />
                 <p>{ steps::insert_hint(step + 1) }</p>
             </>
         },
         StepsForm::Settings(settings) => html! { <SettingFields {settings} /> },
     };
     html! {
-        <form class="step-form" {onsubmit}>
+        <form class="step-form" ref={element} {onsubmit} {oninput}>
             <div class="step-fields">{ fields }</div>
+            if !draft.is_empty() { <p class="step-warning">{ steps::DRAFT.html() }</p> }
             if let Some(why) = &*error { <p class="step-warning broken" role="alert">{ why.html() }</p> }
             <div class="step-buttons">
                 <button>{ steps::DONE.html() }</button>
-                if error.is_some() || !matches!(form, StepsForm::Step(_)) {
+                if error.is_some() || !draft.is_empty() || !matches!(form, StepsForm::Step(_)) {
                     <button type="button" onclick={on_act.reform(|_| StepsAct::Close)}>{ words::CANCEL.html() }</button>
                 }
             </div>
@@ -80,13 +119,17 @@ fn sender(
     actions: &Actions,
     branch: u32,
     error: UseStateSetter<Option<Phrase>>,
+    on_close: Callback<()>,
 ) -> Callback<Vec<StepsAct>> {
     let actions = actions.clone();
     Callback::from(move |acts: Vec<StepsAct>| {
-        let (sender, error) = (actions.clone(), error.clone());
+        let (sender, error, on_close) = (actions.clone(), error.clone(), on_close.clone());
         error.set(None);
         actions.spawn(async move {
             for act in acts {
+                if act == StepsAct::Close {
+                    on_close.emit(());
+                }
                 if let Err(refusal) =
                     sender.request(|id| Command::EditSteps { id, branch, act }).await
                 {
@@ -138,16 +181,18 @@ fn chosen(event: &Event) -> usize {
 #[derive(Properties, PartialEq)]
 struct StepProps {
     form: StepForm,
+    draft: Vec<String>,
     note: Option<String>,
     on_act: Callback<StepsAct>,
 }
 
 #[component]
-fn StepFields(StepProps { form, note, on_act }: &StepProps) -> Html {
+fn StepFields(StepProps { form, draft, note, on_act }: &StepProps) -> Html {
     use_language();
     let (step, on_change) = (form.step, on_act.reform(StepsAct::Change));
     let command = |(at, text): (usize, &String)| {
-        html! { <Field key={format!("{at} {text}")} label={steps::COMMAND} text={text.clone()} /> }
+        let (key, text) = (format!("{at} {text}"), draft.get(at).unwrap_or(text).clone());
+        html! { <Field {key} label={steps::COMMAND} {text} /> }
     };
     html! {
         <>
@@ -218,7 +263,10 @@ fn SettingFields(SettingProps { settings }: &SettingProps) -> Html {
                 { for settings.iter().map(|(own, _)| option(own, own, *own == key)) }
             </select>
             <Field key={key.clone()} label={steps::NEW_VALUE} placeholder={steps::DEFAULT.spoken()} {text} />
-            <p>{ steps::SETTINGS_HINT.html() }</p>
+            <p>
+                { steps::SETTINGS_HINT.html() }{ " " }
+                <a href={steps::SETTINGS_PAGE} target="_blank">{ steps::ABOUT_SETTINGS.html() }</a>
+            </p>
         </>
     }
 }

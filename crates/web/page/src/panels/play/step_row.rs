@@ -5,7 +5,7 @@ use sim_view::{RunRow, StepChange, StepsForm, Tone};
 use web_protocol::{Command, Move, StepsAct};
 use yew::prelude::*;
 
-use super::step_form::{Form, editing};
+use super::step_form::{Drafts, Form, editing};
 use crate::actions::use_actions;
 use crate::panels::text::{ToHtml as _, button};
 use crate::words::steps;
@@ -22,6 +22,7 @@ pub(super) struct Props {
 #[derive(Clone, PartialEq)]
 pub(super) struct Open {
     pub(super) form: Option<StepsForm>,
+    pub(super) drafts: Drafts,
     pub(super) can_change: bool,
     /// Whether a link's author has written the note.
     pub(super) is_shared: bool,
@@ -67,7 +68,7 @@ struct DetailsProps {
 fn Details(&DetailsProps { step, branch, ref note, ref open }: &DetailsProps) -> Html {
     let actions = use_actions();
     if let Some(form) = open.form.clone() {
-        return html! { <Form {form} {branch} note={note.clone()} /> };
+        return html! { <Form {form} {branch} note={note.clone()} drafts={open.drafts.clone()} /> };
     }
     let button = |class, word, act| button(class, word, editing(&actions, branch, act));
     let writer = if open.is_shared { steps::AUTHORS_NOTE } else { steps::NOTE };

@@ -7,11 +7,11 @@ use web_protocol::{Command, Move, StepsAct};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use super::step_form::editing;
+use super::step_form::{Drafts, editing};
 use super::step_row::{Open, Row};
 use crate::actions::table::{Action, Possible};
 use crate::actions::{Actions, use_actions};
-use crate::model::page::Page;
+use crate::model::page::{Page, PageEvent};
 use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::action_button;
 use crate::panels::text::{ToHtml as _, button};
@@ -21,6 +21,7 @@ use crate::words::{self, steps};
 pub(crate) struct Props {
     steps: Rc<StepsView>,
     is_shared: bool,
+    is_folded: bool,
     possible: Possible,
 }
 
@@ -34,39 +35,33 @@ impl Props {
         Some(Props {
             steps: scene.steps.clone()?,
             is_shared: page.is_shared(),
+            is_folded: page.is_folded(),
             possible: Possible::on(page),
         })
     }
 }
 
 #[component]
-pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
+pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Props) -> Html {
     let (actions, list) = (use_actions(), use_node_ref());
-    // A phone shows only the current step, until the user unfolds the list.
-    let is_unfolded = use_state(|| false);
+    let drafts = use_state(Drafts::default);
     let StepsView { count, current, listed, rows, form, branch, .. } = &**steps;
     use_kept_focus(&list, Some(".step-fields :is(select, input), .edit"));
-    let place = (*current, *branch, form.is_some(), rows.len(), *is_unfolded);
+    let place = (*current, *branch, form.is_some(), rows.len(), is_folded);
     use_effect_with((list.clone(), place), |(list, _)| _ = reveal_current(list));
-    let toggle = {
-        let is_unfolded = is_unfolded.clone();
-        move |_| is_unfolded.set(!*is_unfolded)
-    };
     let to_start = actions.sending(Command::Go(Move::Step(0)));
     let list_from = |first| actions.sending(Command::ListSteps(first));
     let earlier = listed.start.saturating_sub(StepsView::LISTED_MAX);
     html! {
-        <section class={classes!("run-steps", is_unfolded.then_some("unfolded"))}>
+        <section class={classes!("run-steps", (!is_folded).then_some("unfolded"))}>
             <header>
                 <h2>{ steps::STEPS.html() }</h2>
                 if *count > 0 {
                     <small>{ steps::position(*current, *count) }</small>
                     if *count > 1 { { button("plain", steps::FROM_START, to_start) } }
-                    <button class="plain unfold" aria-expanded={is_unfolded.to_string()} onclick={toggle}>
-                        { if *is_unfolded { steps::FOLD } else { steps::UNFOLD }.html() }
-                    </button>
                 }
-                { action_button(&actions, *possible, Action::Undo, "plain undo", words::play::UNDO) }
+                <Unfold {is_folded} />
+                { action_button(&actions, possible, Action::Undo, "plain undo", words::play::UNDO) }
             </header>
             { comparison(&actions, steps) }
             <div class="step-rows" ref={list} tabindex="-1">
@@ -75,7 +70,7 @@ pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
                         { steps::earlier(listed.start) }
                     </button>
                 }
-                <ol aria-label={steps::STEPS.spoken()}>{ draw_rows(steps, *is_shared) }</ol>
+                <ol aria-label={steps::STEPS.spoken()}>{ draw_rows(steps, is_shared, &drafts) }</ol>
                 if listed.end < *count {
                     <button class="plain step-fold" onclick={list_from(listed.end)}>
                         { steps::later(count - listed.end) }
@@ -87,19 +82,57 @@ pub(crate) fn StepList(Props { steps, is_shared, possible }: &Props) -> Html {
     }
 }
 
-fn draw_rows(steps: &StepsView, is_shared: bool) -> Html {
+#[derive(Properties, PartialEq)]
+struct UnfoldProps {
+    is_folded: bool,
+}
+
+/// The time track unfolds above this button. The page scrolls along, so that a second tap does not hit *Write*.
+#[component]
+fn Unfold(&UnfoldProps { is_folded }: &UnfoldProps) -> Html {
+    let (actions, button, tapped_at) = (use_actions(), use_node_ref(), use_mut_ref(|| None));
+    let top =
+        |button: &NodeRef| Some(button.cast::<HtmlElement>()?.get_bounding_client_rect().top());
+    let onclick = {
+        let (button, tapped_at) = (button.clone(), tapped_at.clone());
+        actions.clicking(move |actions| {
+            tapped_at.replace(top(&button));
+            actions.dispatch(PageEvent::Unfold(is_folded));
+        })
+    };
+    use_effect_with((button.clone(), is_folded), move |(button, _)| {
+        if let Some((before, now)) =
+            tapped_at.take().and_then(|before| Some((before, top(button)?)))
+        {
+            gloo::utils::window().scroll_by_with_x_and_y(0.0, now - before);
+        }
+    });
+    html! {
+        <button ref={button} class="plain unfold" aria-expanded={(!is_folded).to_string()} {onclick}>
+            { if is_folded { steps::UNFOLD } else { steps::FOLD }.html() }
+        </button>
+    }
+}
+
+fn draw_rows(steps: &StepsView, is_shared: bool, drafts: &Drafts) -> Html {
     // The form keeps its row and its text while a change replays.
     let current = match &steps.form {
         Some(StepsForm::Step(form)) => Some(form.step),
         Some(StepsForm::Insert(step)) => Some(*step),
         Some(StepsForm::Settings(_)) | None => steps.current,
     };
+    let open = Open {
+        form: steps.form.clone(),
+        drafts: drafts.clone(),
+        can_change: steps.can_change,
+        is_shared,
+    };
     let mut step = None;
     let rows = steps.rows.iter().enumerate().map(|(at, row)| {
         step = row.step.or(step);
         let key = row.step.map_or_else(|| format!("{step:?} {at}"), |step| step.to_string());
         let is_open = row.step.is_some() && row.step == current;
-        let open = is_open.then(|| Open { form: steps.form.clone(), can_change: steps.can_change, is_shared });
+        let open = is_open.then(|| open.clone());
         html! { <Row {key} row={row.clone()} branch={steps.branch} is_later={step > current} {open} /> }
     });
     rows.collect()

@@ -29,6 +29,7 @@ use crate::words::{self, EngineText};
 use super::glyph::role_inline;
 use super::logs::{Cluster, Logs};
 use super::messages::{self, Messages};
+use super::play::servers;
 use super::position::linked;
 use super::source::{DetailLevel, source};
 use super::storage::opened::OpenedBox;
@@ -61,6 +62,8 @@ pub(crate) struct Props {
     pub(crate) cluster: Option<Html>,
     /// The server of the stage, if the user has chosen another one.
     pub(crate) unseen: Option<sim_view::Node>,
+    /// The actions on servers, where the user can act.
+    pub(crate) controls: Option<servers::Props>,
 }
 
 impl Props {
@@ -81,6 +84,7 @@ impl Props {
             view: page.view(),
             cluster: None,
             unseen: page.unseen_server(),
+            controls: page.view().and_then(|_| servers::Props::of(page)),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The head of the server panel: the path from the server to what is open, the four boxes in small, and the internals.
+//! The head of the server panel: the path from the server to what is open, the four boxes in small, the internals,
+//! and the actions on servers.
 
 use sim_view::{Node, StateView, StorageView, Transfer};
 use yew::prelude::*;
@@ -9,6 +10,7 @@ use crate::model::following::View;
 use crate::model::inspected::{Detail, Panel};
 use crate::model::page::PageEvent;
 use crate::panels::menu::{dropping, item, menu};
+use crate::panels::play::servers::ServerActions;
 use crate::panels::storage::going_to;
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, EngineText, disk};
@@ -63,6 +65,7 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
                 <button class="plain view" onclick={actions.changing(move || PageEvent::View(other))}>{ word }</button>
             }
             { menu("internals-menu", "internals", None, dropping(words::INTERNALS), internals.map(choice).collect()) }
+            if let Some(props) = props.controls.clone() { <ServerActions ..props /> }
         </div>
     }
 }
