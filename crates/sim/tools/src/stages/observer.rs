@@ -215,6 +215,9 @@ impl Observer {
     fn observe(&mut self, record: &TraceEvent, loads: usize) {
         let of_load = self.load.as_mut().and_then(|load| load.observe(&self.world, record));
         self.add_new(of_load);
+        if let Some(request) = &mut self.request {
+            request.observe(&self.world, record);
+        }
         match record {
             TraceEvent::Acted(action) => self.acted(action, loads),
             TraceEvent::Booted(node, _) => self.booted(*node),

@@ -6,6 +6,8 @@ use phrase::{say, text};
 use sim::base::{MILLISECOND_NS, Node, RequestKind};
 use sim::console::answer_of;
 use sim::engine::{AnswerBody, Command, Ended, Operation, Progress};
+use sim::rule::MessageKind;
+use sim::trace::TraceEvent;
 use sim::view::{Outcome, Picture, Reply, StageView, Trail, TrailKind};
 use sim::world::World;
 
@@ -24,6 +26,8 @@ pub(super) struct Request {
     command: Arc<Command>,
     /// The server that the client talks to.
     contact: Node,
+    /// The leader that it has sent its proposal to, over a transport that can lose messages.
+    forwarded_to: Option<Node>,
     /// The number of steps of its trace that have been looked at.
     seen: usize,
     /// The highest revision before the request was applied.
@@ -74,6 +78,7 @@ impl Request {
             id,
             command: Arc::clone(command),
             contact,
+            forwarded_to: None,
             seen: 0,
             revision: 0,
             is_error: false,
@@ -97,6 +102,23 @@ impl Request {
         let is_elsewhere = self.command.compacts().is_some() && stage.node != Some(self.contact);
         let picture = if is_elsewhere { Picture::Cluster } else { stage.picture };
         StageView { label: Some(self.command.label()), picture, ..stage }
+    }
+
+    /// Notes where the proposal goes, also if the network loses it at once.
+    pub(super) fn observe(&mut self, world: &World, record: &TraceEvent) {
+        let (TraceEvent::Sent { from, to, message, .. }
+        | TraceEvent::Lost { from, to, unsent: Some(message), .. }) = record
+        else {
+            return;
+        };
+        let is_proposed =
+            |trail: &Trail| trail.steps.iter().any(|step| step.kind == TrailKind::Proposed);
+        if (*from, message.kind()) == (self.contact, MessageKind::Proposal)
+            && !world.has_connections()
+            && world.trails().of(self.id).is_some_and(is_proposed)
+        {
+            self.forwarded_to.get_or_insert(*to);
+        }
     }
 
     /// Returns the stages of the last event.
@@ -192,15 +214,18 @@ impl Request {
                 StageView { call: Some(call), ..StageView::inside(write.node, name, sentence) };
             return (count < majority).then_some(stage);
         }
-        let sentence = match () {
-            () if !world.is_running(node) => say!("The request waits: {node} is not running."),
-            () if !world.reaches_majority(node) => {
+        let sentence = match self.forwarded_to {
+            _ if !world.is_running(node) => say!("The request waits: {node} is not running."),
+            _ if !world.reaches_majority(node) => {
                 say!("The request waits: {node} reaches no majority.")
             }
-            () if world.machine(node).last_status().leader.is_none() => {
+            Some(leader) if writer(trail).is_none() => say!(
+                "{node} has forwarded the request to {leader}, but no log has it yet. {node} does not send it again."
+            ),
+            _ if world.machine(node).last_status().leader.is_none() => {
                 say!("The request waits: {node} knows no leader.")
             }
-            () => return None,
+            _ => return None,
         };
         Some(StageView::inside(node, name, sentence))
     }

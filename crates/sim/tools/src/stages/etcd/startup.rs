@@ -190,7 +190,8 @@ impl Found {
             )
         } else if commit < saved && last == saved {
             say!(
-                "The database has entries up to {saved}. The commit index fell to {commit}, because its last record was not synced."
+                "The database has entries up to {saved}. \
+                 The WAL's commit index is only {commit}: its last update was not synced."
             )
         } else if last > saved {
             say!(

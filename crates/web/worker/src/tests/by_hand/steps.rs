@@ -283,6 +283,19 @@ fn every_line_of_a_text_has_a_stage_and_an_outcome() {
 }
 
 #[test]
+fn proposal_that_misses_its_leader_explains_the_timeout() {
+    for fault in ["isolate n2", "crash n2", "pause n2"] {
+        let mut tab = Tab::of_text(&format!(
+            "cluster etcd nodes=3 seed=5\n2s put a 1\n3s {fault}\n3100ms on n1 put a 2\n12s on n1 get a\n"
+        ));
+        let said = "Waiting: n1 has forwarded the request to n2, but no log has it yet. n1 does not send it again.";
+        let stages = tab.retold();
+        assert!(stages.contains(&(2, said.to_owned())), "{fault}: {stages:#?}");
+        assert_eq!(tab.rows()[2..], ["Write a=2 via n1: timeout", "Read a via n1: gets 1"]);
+    }
+}
+
+#[test]
 fn action_in_the_past_lists_no_consequence_twice() {
     let mut tab = Tab::after_moves("etcd", "Write; crash leader; Write");
     let before = tab.all_rows();
