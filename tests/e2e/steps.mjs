@@ -116,3 +116,29 @@ steps.push({
   claim: "steps: the second click of a double click neither restarts nor crashes a server",
   test: ({ address }) => visit({ address: `${address}#workbench` }, doubleClick),
 });
+
+/** Counts the steps that the list shows without scrolling. Runs in the page. */
+function stepsInView() {
+  const list = document.querySelector(".step-rows").getBoundingClientRect();
+  const boxes = [...document.querySelectorAll(".step-text")].map((text) => text.getBoundingClientRect());
+  return boxes.filter(({ top, bottom }) => top >= list.top && bottom <= list.bottom).length;
+}
+
+async function sharedPartition(sender, address) {
+  const lines = ["2s put a 1", "3s put a 2", "4s isolate n3", "5s put a 3", "6s get a"];
+  await sender.call("load", ["cluster etcd nodes=3 seed=5", ...lines].join("\n"));
+  await sender.call("seek", (await sender.call("steps")).at(-1).event);
+  const link = address + (await sender.call("link"));
+  const readList = async (context) => {
+    const { page } = await Visitor.arrive(context, link);
+    await page.locator(".play-cluster:has(.wall) .step-rows .open").waitFor();
+    await until("three steps in view", async () => (await page.evaluate(stepsInView)) >= 3, 10_000);
+    same(await page.evaluate(illegible, ".play-cluster"), [], "cut or covered text");
+  };
+  await inWindow(readList, { viewport: SCREENS.laptop });
+}
+
+steps.push({
+  claim: "steps: a partition leaves room for three steps of a shared run",
+  test: ({ address }) => visit({ address: `${address}#workbench` }, (sender) => sharedPartition(sender, address)),
+});
