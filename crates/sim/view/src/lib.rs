@@ -93,8 +93,7 @@ pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 pub use what_if::{Anchor, Comparison, StepChange, StepForm, StepsForm};
 pub use writes::{Color, ITEM, Label, WriteView};
 pub use znodes::{
-    SessionClient, SessionView, SessionsView, SnapshotView, SnapshotsView, TreeView, ZnodeView,
-    ZookeeperView,
+    SessionClient, SessionView, SessionsView, SnapshotsView, TreeView, ZnodeView, ZookeeperView,
 };
 
 /// A view of the world at one point in time.

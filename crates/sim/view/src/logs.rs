@@ -24,8 +24,6 @@ pub struct LogView {
     pub terms: Vec<(u64, u64)>,
     /// The index of the last entry on disk.
     pub stable: u64,
-    /// The entries of `contents` that are not on disk, although a later one is.
-    pub holes: Vec<u64>,
     /// The server's commit index.
     pub committed: u64,
     /// The last entry that a leader has committed, whether or not this server knows.

@@ -46,11 +46,9 @@ pub struct SessionsView {
     pub total: u64,
 }
 
-/// The snapshots on a server's disk.
+/// When a server's next snapshot is due.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotsView {
-    /// The snapshot files, newest last.
-    pub files: Vec<SnapshotView>,
     /// The number of transactions since the last snapshot began.
     pub since: u64,
     /// `snapCount`: the maximum number of transactions between snapshots.
@@ -88,23 +86,12 @@ pub struct SessionView {
     pub left_ms: u64,
     /// Up to 32 of the session's ephemeral nodes.
     pub ephemerals: Vec<String>,
-    /// The total number of sessions.
+    /// The total number of its ephemeral nodes.
     pub ephemerals_total: u64,
     /// Up to 32 of the client's watches, as path and kind.
     pub watches: Vec<(String, String)>,
-    /// The total number of sessions.
+    /// The total number of the client's watches.
     pub watches_total: u64,
-}
-
-/// A snapshot file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SnapshotView {
-    /// The last transaction that the snapshot is guaranteed to contain.
-    pub zxid: u64,
-    /// The bytes written so far.
-    pub bytes: u64,
-    /// Whether the snapshot is still being written.
-    pub is_under_way: bool,
 }
 
 /// A znode.

@@ -488,8 +488,6 @@ fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it
     assert_eq!(labels(in_memory), ["/pet=dog"]);
     let wal = user.view(Opened::Log).wal;
     assert_eq!(wal.opened.unwrap().row.index, wal.synced.last().map(|tile| tile.last));
-    let logs = user.viewer.view(&user.world, &Query { has_logs: true, ..Query::default() }).logs;
-    assert_eq!(logs[user.node.index()].holes, [wal.unsynced[0].last]);
     user.enter("crash SERVER");
     assert_eq!(labels(user.view(Opened::Log).wal.at_power_cut), ["/pet=dog"]);
     for line in ["restart SERVER", "crash SERVER", "restart SERVER"] {

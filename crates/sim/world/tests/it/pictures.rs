@@ -180,5 +180,5 @@ fn pictures_name_the_entries_of_a_new_cluster() {
 fn pictures_count_the_transactions_since_a_snapshot_across_a_restart() {
     let text = "cluster zookeeper nodes=3 seed=1\n2s create /a 1\n3s crash n1\n4s restart n1\n";
     let Inside::Zookeeper(inside) = inside_at(text, 6_000) else { panic!() };
-    assert_eq!((inside.snapshots.files.last().unwrap().zxid, inside.snapshots.since), (0, 2));
+    assert_eq!(inside.snapshots.since, 2);
 }

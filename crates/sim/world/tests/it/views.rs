@@ -357,6 +357,6 @@ fn a_zookeeper_server_shows_its_sessions_tree_and_snapshots() {
     let watches = [("/a", "data"), ("/a/c", "recursive")];
     assert_eq!(worker.watches, watches.map(|(path, kind)| (path.to_owned(), kind.to_owned())));
     assert_eq!((sessions.total, snapshots.count), (2, 4));
-    let newest = snapshots.files.last().expect("there was reason for some");
-    assert!(newest.zxid > 0 && newest.bytes > 0 && snapshots.files.len() > 1, "{snapshots:?}");
+    let newest = wal.snapshot.expect("there was reason for some");
+    assert!(newest > 0 && snapshots.since == server.summary.applied - newest, "{snapshots:?}");
 }

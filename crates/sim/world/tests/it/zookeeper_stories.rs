@@ -4,7 +4,9 @@
 use std::path::Path;
 
 use crate::support::{disk_log, records};
-use sim::view::{Inside, Query, Remark, SessionClient, SheetKind, StepKind, WalRow, ZookeeperView};
+use sim::view::{
+    DiskFile, Inside, Query, Remark, SessionClient, SheetKind, StepKind, WalRow, ZookeeperView,
+};
 use sim::{Node, World};
 use sim_tools::timeline::Timeline;
 use sim_tools::viewer::{Viewer, cluster_view};
@@ -38,6 +40,15 @@ impl Story {
         let server = self.1.view(self.0.shown(), &query).server.unwrap();
         let Inside::Zookeeper(inside) = server.inside else { panic!("it is a ZooKeeper server") };
         (disk_log(&mut self.1, self.0.shown(), query).opened.map(|opened| opened.row), inside)
+    }
+
+    /// Returns the zxids of n1's snapshot files, and of the snapshot that it is writing.
+    fn snapshots(&mut self) -> (Vec<u64>, Option<i64>) {
+        let query = Query { node: Some(Node(1)), has_storage: true, ..Query::default() };
+        let files = self.1.view(self.0.shown(), &query).storage.unwrap().files;
+        let server = self.world().machine(Node(1)).server().unwrap().zookeeper().server();
+        let next = server.view().snapshot().map(|next| next.zxid.0);
+        (files.iter().filter_map(DiskFile::snapshot).collect(), next)
     }
 
     /// Tenths of a second that are left of the worker's session, as the bar's label rounds them.
@@ -101,9 +112,8 @@ fn the_worker_is_at_the_server_that_the_sentence_names() {
 #[test]
 fn a_restart_reads_the_files_that_the_sentence_names() {
     let mut story = Story::new("zookeeper-files");
-    let inside = story.at("five transactions: one").1;
-    let snapshots: Vec<_> = inside.snapshots.files.iter().map(|file| file.zxid).collect();
-    assert_eq!((logged(&story).len(), snapshots), (5, vec![0]));
+    story.at("five transactions: one");
+    assert_eq!((logged(&story).len(), story.snapshots()), (5, (vec![0], None)));
     let first = story.boot_steps("loads snapshot.0");
     assert!(
         first[0].1.starts_with("loads snapshot.0,") && replayed(&first).len() == 5,
@@ -118,13 +128,12 @@ fn a_restart_reads_the_files_that_the_sentence_names() {
 #[test]
 fn the_fuzzy_snapshot_is_being_written_when_the_node_is_created() {
     let mut story = Story::new("zookeeper-fuzzy-snapshot");
-    let newest = |inside: &ZookeeperView| {
-        inside.snapshots.files.last().map(|file| (file.zxid, file.is_under_way))
-    };
-    let (record, inside) = story.at("While the server writes snapshot.11a");
-    assert_eq!(newest(&inside), Some((0x11a, true)));
+    let (record, _) = story.at("While the server writes snapshot.11a");
+    assert_eq!(story.snapshots().1, Some(0x11a));
     assert!(record.unwrap().piece.summary.contains("/plans"));
-    assert_eq!(newest(&story.at("contains /plans but not its ACL").1), Some((0x11a, false)));
+    story.at("contains /plans but not its ACL");
+    let (saved, next) = story.snapshots();
+    assert_eq!((saved.iter().max(), next), (Some(&0x11a), None));
     let disk = &story.world().machine(Node(1)).disk;
     let file = disk.open("/var/lib/zookeeper/version-2/snapshot.11a").unwrap();
     let bytes = disk.read_range(file, 0..disk.len(file)).unwrap();

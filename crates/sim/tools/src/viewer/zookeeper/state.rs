@@ -2,11 +2,11 @@
 
 use ::zookeeper::server::View;
 use ::zookeeper::tree::Node as Znode;
-use ::zookeeper::{FileKind, Owner, Zxid};
+use ::zookeeper::{FileKind, Owner};
 use disk::Disk;
 use files::report::excerpt;
 use phrase::say;
-use sim::view::{Query, SnapshotView, SnapshotsView, TreeView, ZnodeView};
+use sim::view::{Query, SnapshotsView, TreeView, ZnodeView};
 
 use super::{LOG_DIR, Log, number};
 
@@ -48,28 +48,15 @@ fn znode(path: &str, node: &Znode) -> ZnodeView {
     }
 }
 
-/// Lists the snapshots on disk and the snapshot being written, whose file gets its name only at the end.
+/// Counts the transactions since the newest snapshot. A snapshot that is being written has no name on disk yet.
 pub(super) fn snapshots(disk: &Disk, view: View<'_>, log: &Log) -> SnapshotsView {
-    let under_way = view.snapshot();
-    let is_under_way = |zxid: Zxid| under_way.is_some_and(|one| one.zxid == zxid);
     let entries = disk.list(LOG_DIR).unwrap_or_default();
-    let done = entries.iter().filter_map(|entry| {
-        let zxid = FileKind::Snapshot.zxid(&entry.name).filter(|zxid| !is_under_way(*zxid))?;
-        Some(SnapshotView { zxid: number(zxid), bytes: entry.len, is_under_way: false })
-    });
-    let next = under_way.map(|one| SnapshotView {
-        zxid: number(one.zxid),
-        bytes: one.bytes,
-        is_under_way: true,
-    });
-    let mut files: Vec<SnapshotView> = done.chain(next).collect();
-    ordered::sort_by_key(&mut files, |one| one.zxid);
+    let saved = entries.iter().filter_map(|entry| FileKind::Snapshot.zxid(&entry.name));
+    let newest = saved.chain(view.snapshot().map(|next| next.zxid)).map(number).max();
     // The server's own counter starts again at each startup, so the log is counted.
-    let newest = files.last().map(|one| one.zxid);
     let covered = log.transactions.partition_point(|place| place.zxid.map(number) <= newest);
     SnapshotsView {
         since: (log.transactions.len() - covered) as u64,
-        files,
         count: view.config().snapshot_count,
     }
 }

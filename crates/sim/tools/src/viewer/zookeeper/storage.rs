@@ -139,12 +139,10 @@ fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -
     let snapshot = caches.zookeeper.snapshots.get_or_default(machine.node()).newest(disk);
     let snapshot = snapshot.map_or(0, |(zxid, _)| number(*zxid));
     let stable = log.split(disk).find_map(|(synced, _)| zxid(synced.last()?)).unwrap_or(0);
-    let unsynced = newest.iter().filter(|place| !log.survives(disk, place));
     LogView {
         sentinel: (snapshot, 0),
         terms: Vec::from_iter(newest.last().and_then(zxid).map(|last| (last.max(snapshot), 0))),
         stable,
-        holes: unsynced.filter_map(zxid).filter(|zxid| *zxid < stable).collect(),
         committed: machine
             .server()
             .filter(|server| server.is_serving())
