@@ -45,6 +45,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn size_costs_time_in_every_preset() {
+        for name in ["etcd", "etcd-5", "small-quota", "zookeeper", "ensemble-3", "ensemble-5"] {
+            let cluster = sim::scenario::Scenario::parse(welcome(name).unwrap()).unwrap().cluster;
+            assert!(cluster.to_string().contains(" throughput=100MB/s"), "{cluster}");
+        }
+    }
+
+    #[test]
     fn presets_of_etcd_run_the_current_release() {
         for name in ["etcd", "etcd-5"] {
             let scenario = sim::scenario::Scenario::parse(welcome(name).unwrap()).unwrap();

@@ -259,3 +259,35 @@ impl Standalone {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use ::zookeeper::txn::{Header, Logged, Txn};
+
+    use super::*;
+
+    fn session(zxid: i64) -> Logged {
+        let header = Header { session: zxid, zxid: Zxid(zxid), ..Header::default() };
+        Logged { header, txn: Txn::CreateSession { timeout_ms: 4_000 }, digest: None }
+    }
+
+    #[test]
+    fn a_gap_between_log_files_excuses_only_unacknowledged_transactions() {
+        let (mut checks, mut restored) = (Standalone::default(), Database::new());
+        checks.history.establish(Zxid::ZERO, Some(&restored));
+        for zxid in 1..=4 {
+            checks.history.propose(Zxid(zxid), Some(&session(zxid)));
+        }
+        for zxid in [1, 4] {
+            restored.apply(&session(zxid), &mut |_, _| {});
+        }
+        let mut disk = Disk::new(1 << 20);
+        disk.create_dir_all(LOG_DIR).unwrap();
+        disk.create(&format!("{LOG_DIR}/log.4")).unwrap();
+        let gaps = [1, 2, 3].map(|answered| {
+            checks.answered = Zxid(answered);
+            checks.gap(&restored, &disk)
+        });
+        assert_eq!(gaps, [Some(Zxid(3)), None, None]);
+    }
+}

@@ -50,8 +50,9 @@ const ETCD: &[Work] = &[
     work("", "6s stop n1\n6s expect failed n1 within 10s", End::Expected),
     work(
         "",
-        "6s lease grant 2 --id a\n7s put held 1 --lease a\n7s expect value held 1 within 1s\n\
-         8s expect absent held within 5s",
+        // On a slow disk the put can take over a second, so the lease must outlast it.
+        "5s lease grant 4 --id a\n7s put held 1 --lease a\n8.5s expect value held 1\n\
+         8.5s expect absent held within 5s",
         End::Expected,
     ),
     work(

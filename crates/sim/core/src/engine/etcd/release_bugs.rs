@@ -25,3 +25,20 @@ pub(super) fn violating(version: Version, invariant: Invariant) -> Vec<Phrase> {
     };
     FIXES.into_iter().filter_map(describe).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_bug_is_named_until_the_release_that_fixes_it() {
+        for (invariant, issue, fixed) in
+            [(Invariant::M1, 17780, 14), (Invariant::M4, 18089, 16), (Invariant::L2, 15247, 13)]
+        {
+            let of = |patch| violating(Version { major: 3, minor: 5, patch }, invariant);
+            let [named] = &of(fixed - 1)[..] else { panic!("{issue}") };
+            assert!(named.contains(&format!("{issue}). Try `version=3.5.{fixed}`")), "{named}");
+            assert!(of(fixed).is_empty(), "{issue}");
+        }
+    }
+}
