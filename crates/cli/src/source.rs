@@ -216,7 +216,7 @@ struct Input {
     files: Vec<DataFile>,
     /// The deltas next to the path, if it names one of Gardener's full snapshots.
     deltas: Vec<DataFile>,
-    /// The deltas next to a file with another name. They may be of another cluster.
+    /// The deltas next to a file with another name, if the command has an output. They may be of another cluster.
     unread_deltas: Vec<DataFile>,
 }
 
@@ -241,14 +241,14 @@ fn read(path: &Path, out: Option<OutputPath>, log: LogIn) -> Result<Input, Failu
     } else {
         sources.file(path)?;
     }
-    let Sources { collector, mut databases, .. } = sources;
+    let Sources { collector, mut databases, out, .. } = sources;
     databases.extend(collector.into_files());
     let is_full = |path| name_starting(path, FULL).is_some();
     let is_in_archive = databases.iter().any(|file| Path::new(&file.path) == folder);
     let (named, mut deltas) = if is_full(folder) || is_in_archive {
         (folder, deltas_in_archive(folder, &databases))
     } else if folder.as_os_str().is_empty()
-        && (is_full(path) || path.is_file() && databases.len() == 1)
+        && (is_full(path) || out.is_some() && path.is_file() && databases.len() == 1)
     {
         (path, deltas_on_disk(path))
     } else {
