@@ -72,6 +72,20 @@ async function closeReturnsToServer(visitor) {
   await page.getByRole("heading", { name: `Inside ${writer}` }).waitFor();
 }
 
+async function closeKeepsTypedText(visitor) {
+  const { page } = visitor;
+  const fields = page.locator(".play-client input");
+  await click(page, "Write");
+  await page.locator(".play-stages[data-over=true]").waitFor();
+  await fields.first().fill("color");
+  await fields.last().fill("red");
+  await click(page, "Test every crash point");
+  await filled(page);
+  await click(page, "Close");
+  await fields.first().waitFor();
+  same(await fields.evaluateAll((all) => all.map((field) => field.value)), ["color", "red"], "the client's fields");
+}
+
 async function opensInViewOnPhone(visitor) {
   const { page } = visitor;
   await click(page, "Write");
@@ -148,6 +162,10 @@ export const crashTest = [
   {
     claim: "crash test: Close returns to the server that was shown before",
     test: ({ address }) => visit({ address: `${address}#workbench` }, closeReturnsToServer),
+  },
+  {
+    claim: "crash test: Close keeps the key and the value that the user has typed",
+    test: ({ address }) => visit({ address: `${address}#workbench` }, closeKeepsTypedText),
   },
   {
     claim: "crash test: on a phone, the grid opens in view",

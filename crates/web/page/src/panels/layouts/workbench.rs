@@ -66,22 +66,32 @@ fn stage(page: &Page, motion: &SharedMotion) -> Html {
     if page.scene.is_none() {
         return super::starting(page);
     }
-    if let Some(props) = crash_test::Props::of(page) {
-        return html! { <Grid ..props /> };
-    }
+    let grid = crash_test::Props::of(page).map(|props| html! { <Grid ..props /> });
+    let (is_hidden, title) = (grid.is_some(), run_title::Props::of(page));
+    // The client stays during a crash test, and Yew matches children by position. Otherwise its fields would lose their text.
     html! {
-        <div class="play-cluster">
-            { run_title::Props::of(page).map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
-            if !page.is_embedded { <Client ..client::Props::of(page) /> }
+        <>
+            { grid.unwrap_or_default() }
+            <div class="play-cluster" hidden={is_hidden}>
+                { title.map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
+                if !page.is_embedded { <Client ..client::Props::of(page) /> }
+                if !is_hidden { { cluster_and_steps(page, motion) } }
+            </div>
+        </>
+    }
+}
+
+fn cluster_and_steps(page: &Page, motion: &SharedMotion) -> Html {
+    html! {
+        <>
             if page.view() == Some(View::Cluster) {
                 <ServerList ..server_list::Props::of(page) />
             } else {
                 { diagram(page, motion) }
             }
             if let Some(props) = servers::Props::of(page).filter(|_| page.is_embedded) { <ServerActions ..props /> }
-            // Yew matches children by position. With one child less, the client's fields would lose their text.
             { steps::Props::of(page).map(|props| html! { <StepList ..props /> }).unwrap_or_default() }
-        </div>
+        </>
     }
 }
 
