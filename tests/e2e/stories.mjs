@@ -171,6 +171,14 @@ export const stories = [
     })),
   ),
   {
+    claim: "a story without a title does not end before its first step",
+    test: (place) =>
+      inLanguage(place, ENGLISH, async (visitor) => {
+        await visitor.call("load", "cluster etcd nodes=1\n30s note 'Later.'\n");
+        await visitor.page.getByText("The story has not started yet.").waitFor();
+      }),
+  },
+  {
     claim: "in Chinese a story is told by the sentences of its file",
     test: (place) => inLanguage(place, CHINESE, async (visitor) => same(await played(visitor, "figure-7", CHINESE), [], "faults")),
   },

@@ -27,7 +27,7 @@ pub(super) fn narration(actions: &Actions, story: &NarrationView, is_playing: bo
         within("span", "tag", words::told(*number, *of)),
         within("b", "", verdict.unwrap_or_default()),
         with_code(if sentence.is_empty() {
-            words::STORY_OVER.spoken()
+            words::without_sentence(*number).spoken()
         } else {
             words::story(sentence)
         }),

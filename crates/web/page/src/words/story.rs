@@ -45,7 +45,6 @@ pub(crate) const TRY_RESULT: Text = text!("What should happen?");
 pub(crate) const STORY_BACK: Text = text!("in a story" => "Back");
 pub(crate) const STORY_BACK_HELP: Text = text!("previous step of a story");
 pub(crate) const STORY_NEXT_HELP: Text = text!("next step of a story");
-pub(crate) const STORY_OVER: Text = text!("The story ends here.");
 pub(crate) const AGAIN: Text = text!("a story" => "Again");
 pub(crate) const DO_IT: Text = text!("Do it for me");
 pub(crate) const EDIT_STORY: Text = text!("a story" => "Edit");
@@ -121,4 +120,9 @@ pub(crate) fn keeps_values(is_in_memory: bool) -> Text {
 /// Names the button that runs the command in the [`SLOT`].
 pub(crate) fn run_in_workbench() -> String {
     said!("Run {SLOT} in the workbench")
+}
+
+/// Stands in for the sentence of a step that has none. Step 0 is the introduction.
+pub(crate) fn without_sentence(step: u32) -> Text {
+    if step == 0 { text!("The story has not started yet.") } else { text!("The story ends here.") }
 }

@@ -159,7 +159,7 @@ fn step(actions: &Actions, page: &Page, scene: &ViewModel, narration: &Narration
     let Staging { word, click, sources, .. } = &narration.staging;
     let text = match page.story.missed.zip(click.as_ref()) {
         Some((clicked, (wanted, command))) => words::missed(clicked, *wanted, command),
-        None if narration.text.is_empty() => words::STORY_OVER.to_string(),
+        None if narration.text.is_empty() => words::without_sentence(narration.number).to_string(),
         None => words::story(&narration.text).to_owned(),
     };
     let answer = |(place, answer): (usize, &String)| {
