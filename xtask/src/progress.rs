@@ -1,7 +1,7 @@
 //! Shows the progress of the first build on the port that Trunk serves later.
 //!
-//! Every address gets `www/building.html` with the status 503. That page polls its own address, and reloads when that
-//! succeeds, so a link to a lesson opens that lesson.
+//! Every address except the animation's gets `www/building.html` with the status 503. That page polls its own address,
+//! and reloads when that succeeds, so a link to a lesson opens that lesson.
 
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -10,6 +10,9 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 const PAGE: &str = include_str!("../../www/building.html");
+const ANIMATION: &[u8] = include_bytes!("../../docs/images/recovery.gif");
+/// The start of the page's request for [`ANIMATION`].
+const ANIMATION_REQUEST: &[u8] = b"GET /building.gif ";
 const REQUEST_BYTES_MAX: u64 = 64 << 10;
 /// Browsers open connections that they may never use.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -64,34 +67,51 @@ impl Drop for Progress {
 
 fn respond(mut stream: &TcpStream, page: &str) -> io::Result<()> {
     stream.set_read_timeout(Some(TIMEOUT))?;
+    let mut lines = BufReader::new(stream.take(REQUEST_BYTES_MAX)).split(b'\n');
+    let request = lines.next().transpose()?.unwrap_or_default();
     // Closing a socket with unread bytes would reset the connection.
-    for line in BufReader::new(stream.take(REQUEST_BYTES_MAX)).split(b'\n') {
+    for line in lines {
         if line?.trim_ascii().is_empty() {
             break;
         }
     }
-    let headers =
-        "Content-Type: text/html; charset=utf-8\r\nCache-Control: no-store\r\nConnection: close";
-    write!(stream, "HTTP/1.1 503 Service Unavailable\r\n{headers}\r\n\r\n{page}")
+    let (status, kind, body) = if request.starts_with(ANIMATION_REQUEST) {
+        ("200 OK", "image/gif", ANIMATION)
+    } else {
+        ("503 Service Unavailable", "text/html; charset=utf-8", page.as_bytes())
+    };
+    let headers = "Cache-Control: no-store\r\nConnection: close";
+    write!(stream, "HTTP/1.1 {status}\r\nContent-Type: {kind}\r\n{headers}\r\n\r\n")?;
+    stream.write_all(body)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn get(address: SocketAddr, path: &str) -> io::Result<Vec<u8>> {
+        let (mut stream, mut response) = (TcpStream::connect(address)?, Vec::new());
+        write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
+        stream.read_to_end(&mut response)?;
+        Ok(response)
+    }
+
     #[test]
     fn progress_is_served_beside_an_idle_connection_until_it_is_dropped() {
         let progress = Progress::listen(0).unwrap();
         let (address, _idle) = (progress.address, TcpStream::connect(progress.address).unwrap());
-        let get = || {
-            let mut stream = TcpStream::connect(address)?;
-            stream.write_all(b"GET /docs/ HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
-            io::read_to_string(stream)
-        };
         progress.show(3, 7);
-        let page = get().unwrap();
+        let page = String::from_utf8(get(address, "/docs/").unwrap()).unwrap();
         assert!(page.starts_with("HTTP/1.1 503") && page.contains("Compiled 3 of 7"), "{page}");
         drop(progress);
-        assert!(get().is_err());
+        assert!(get(address, "/docs/").is_err());
+    }
+
+    #[test]
+    fn the_image_that_the_page_names_is_the_animation() {
+        let progress = Progress::listen(0).unwrap();
+        let path = PAGE.split("src=\"").nth(1).unwrap().split('"').next().unwrap();
+        let response = get(progress.address, path).unwrap();
+        assert!(response.starts_with(b"HTTP/1.1 200") && response.ends_with(ANIMATION));
     }
 }
