@@ -56,18 +56,9 @@ impl Clients {
         self.pending.get_or_insert_with(request, || operation)
     }
 
-    /// Notes the server that the latest request's command names.
-    pub(crate) fn was_sent_to(&mut self, named: Option<Node>) {
-        if let Some(operation) = self.pending.get_mut(&(self.next_request - 1)) {
-            operation.named = named;
-        }
-    }
-
-    /// Notes how long the latest request may have waited before it was sent.
-    pub(crate) fn was_held(&mut self, held_ns: u64) {
-        if let Some(operation) = self.pending.get_mut(&(self.next_request - 1)) {
-            operation.held_ns = held_ns;
-        }
+    /// Returns the latest request, unless it has ended.
+    pub(crate) fn latest_mut(&mut self) -> Option<&mut Operation> {
+        self.pending.get_mut(&(self.next_request - 1))
     }
 
     /// Returns the number of a client's operations that have no response yet.

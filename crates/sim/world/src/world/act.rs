@@ -1,4 +1,7 @@
 //! Executes the actions of a user or scenario.
+//!
+//! An action is scheduled one nanosecond from now, ahead of all other events at that time. Times are therefore enough to
+//! replay a run, and scenarios need no event numbers.
 
 use std::sync::Arc;
 
@@ -66,7 +69,9 @@ impl World {
             self.set_result(LineResult::Waiting);
             let named = on.and_then(|target| self.targets(target).first().copied());
             self.ask_of(options, node, on.is_some(), command);
-            self.clients.was_sent_to(named);
+            if let Some(operation) = self.clients.latest_mut() {
+                operation.named = named;
+            }
         }
     }
 

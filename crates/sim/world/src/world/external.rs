@@ -121,7 +121,9 @@ impl World {
                     true,
                     command,
                 );
-                self.clients.was_held(held_ns);
+                if let Some(operation) = self.clients.latest_mut() {
+                    operation.held_ns = held_ns;
+                }
             }
             ClientCall::Cancel(request) => {
                 if self.clients.pending(request).is_some_and(|one| one.client == client) {
