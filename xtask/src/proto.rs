@@ -3,6 +3,8 @@
 //! The generator is the program in `xtask/proto`, and its output is committed, so no other build compiles prost-build
 //! or protox. The command also records a checksum of the generator, its input and its output. A test compares that
 //! checksum, and so finds stale or edited output without building the generator.
+//!
+//! Only `serve` gets the response structs and the descriptors, which keeps them out of the web app.
 
 use std::fs;
 use std::process::ExitCode;

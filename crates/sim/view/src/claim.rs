@@ -1,6 +1,8 @@
 //! What a sentence claims about the cluster, as data that an experiment can check.
 //!
 //! A claim is about the moment of its sentence. A power cut loses all unsynced data, and a restart meets no new fault.
+//!
+//! The experiments are in `sim/world/tests/it/claims`. They ask a copy of the cluster, not the code that made the sentence.
 
 use serde::{Deserialize, Serialize};
 

@@ -13,7 +13,8 @@ use crate::{Disk, DiskError, FileId};
 )]
 pub struct Ticket(pub u64);
 
-/// What a sync protects. [`Disk::skip_syncs`] selects syncs by their purpose.
+/// What a sync protects. [`Disk::skip_syncs`] selects syncs by their purpose, so a server needs no switch to
+/// skip one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
     /// The records of a log.

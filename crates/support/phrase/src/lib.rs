@@ -22,6 +22,8 @@
 //! A pattern must be a whole sentence or clause, because word order differs between languages. Use separate patterns
 //! for the singular and the plural. If one English text has two meanings, add a context to distinguish them:
 //! `text!("keyboard" => "Keys")`. `cargo xtask words` collects the patterns from all crates into the translation files.
+//!
+//! Never put a phrase in a hashed event or a link: rewording it would change fingerprints.
 
 // The macros expand to `::phrase` paths, which must also resolve inside this crate.
 extern crate self as phrase;

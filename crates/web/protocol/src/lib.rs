@@ -16,6 +16,9 @@
 //! - The effect of a command without an `id` appears in the next frame.
 //! - Any write that a reply or frame shows as acknowledged is already in IndexedDB, unless [`StorageStatus`] has
 //!   reported that the session is in memory.
+//!
+//! The page and its workers always come from one build. A self-describing format would gain nothing, and would double
+//! the serialization code.
 
 mod caption;
 mod command;

@@ -2,6 +2,8 @@
 //!
 //! A server reports a [`Decision`] where it takes the branch, and only if [`Effects::wants_decisions`] is set. A decision
 //! says what the server did. Whether its data is durable depends on the disk.
+//!
+//! Only the copy of a run that finds a step's stages asks for decisions, and no fingerprint includes them.
 
 use std::fmt;
 

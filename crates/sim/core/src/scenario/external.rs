@@ -2,6 +2,8 @@
 //!
 //! `quorarium serve` records these lines. Each connection and each watch stream has its own client number. Unlike the
 //! console, an external client sets its own timeout, and the simulator never retries for it.
+//!
+//! `held=` and `lost` record what the client did not get. Neither changes what the servers do.
 
 use std::fmt;
 

@@ -11,6 +11,9 @@
 //! the host. A server that starts with another `--data-dir` swaps the files on its disk for those in that directory.
 //! Changes on the host are durable at once. The flags and mounts are stored on the host's disk, so a saved world needs
 //! only that disk.
+//!
+//! That disk is stored after the servers' disks, and only once an action has used it, so other saved clusters keep their
+//! format.
 
 mod tree;
 

@@ -13,6 +13,9 @@
 //!
 //! An entry that the evidence does not decide stays undecided. [`mismatch`] has the stricter rule for calling a row
 //! damaged.
+//!
+//! `verify`, `history` and several steps of `repair` each build a [`Matching`] from a different state, so their
+//! conclusions can differ.
 
 pub(crate) mod attempts;
 pub(crate) mod mismatch;

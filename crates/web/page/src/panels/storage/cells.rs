@@ -1,4 +1,6 @@
 //! Draws a strip of cells, and the captions below it. [`strip`](crate::model::strip) has their layout.
+//!
+//! The content security policy allows no `style` attribute, so a cell's width is a `data-span`.
 
 use yew::prelude::*;
 

@@ -3,6 +3,9 @@
 //! Everything is in the normal flow of its box, so no text covers another. Estimated widths only decide how many tiles
 //! are drawn, and how many columns each gets. In the workbench, the boxes have buttons, and a click on a title or a
 //! tile [opens](opened) its box.
+//!
+//! The overview and its opened boxes read one `StorageView`, so they agree at every stage. A tile's color is a function
+//! of its value, so a reload does not change it.
 
 #![expect(clippy::ignored_unit_patterns, reason = "`html!` generates one for each dynamic tag")]
 
