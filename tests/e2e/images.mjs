@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
-import { closeBox, followTutorial, openStep, played } from "./tutorial.mjs";
+import { closeBox, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
 /** The size that index.html states for a link's preview. */
@@ -48,35 +48,44 @@ async function fillDisk(visitor, address) {
   for (const action of ["Write 100", "Write"]) await played(visitor.page, () => visitor.press(action));
 }
 
-/** Records a write's way into the WAL and the tree, a power cut and the recovery. Each stage is one frame. */
+/** Records a write's way into the WAL, a power cut that loses it, and an edit that saves it. */
 async function animation(visitor, address) {
   const { page } = visitor;
   const frames = { "recovery.gif": [], "recovery.zh-CN.gif": [] };
   const delay = [];
-  await fillDisk(visitor, address);
+  await page.goto(`${address}#workbench`);
+  await page.locator(".node.leader").waitFor();
   // The top bar and the timeline would distract from the stages.
   const { y } = await page.locator(".play-stages").boundingBox();
   const clip = { x: 0, y, width: LAPTOP.width, height: LAPTOP.height - y };
 
   const press = (action) => played(page, () => visitor.press(action));
-  async function record(stages, box) {
-    if (box) await visitor.show(box);
-    for (const [stage, milliseconds] of Object.entries(stages)) {
-      await visitor.stage(stage);
-      await inEachLanguage(page, async (suffix) => frames[`recovery${suffix}.gif`].push(await screenshot(page, clip)));
-      delay.push(milliseconds);
-    }
-    if (box) await closeBox(page);
+  async function record(milliseconds) {
+    await inEachLanguage(page, async (suffix) => frames[`recovery${suffix}.gif`].push(await screenshot(page, clip)));
+    delay.push(milliseconds);
   }
 
   await press("Write");
-  await record({ Written: 2500 });
-  await record({ Written: 2000, Synced: 2000 }, "Write-ahead log");
-  await record({ "Pages copied": 2500, "Meta synced": 2500 }, "Database");
+  await press("Write");
+  await visitor.stage("Written");
+  await record(3000);
+  await visitor.show("Write-ahead log");
+  await record(2500);
+  await closeBox(page);
   await press("Crash all servers");
-  await record({ "Power cut": 2500 });
+  await record(3000);
   await press("Restart all servers");
-  await record({ "Replay WAL": 2000, Ready: 3000 });
+  await visitor.stage("Replay WAL");
+  await record(2500);
+  await visitor.press("Back to now");
+  await press("Read");
+  await record(2500);
+  await openLastStep(visitor, "Crash all servers");
+  await visitor.press("Edit");
+  await record(2500);
+  await moveLater(visitor);
+  await moveLater(visitor);
+  await record(4500);
   for (const [name, images] of Object.entries(frames)) {
     const { size } = await sharp(images, { join: { animated: true } }).gif({ delay, dither: 0, interFrameMaxError: 4 }).toFile(path(name));
     console.log(`${name}: ${size} bytes`);

@@ -34,7 +34,24 @@ export async function closeBox(page) {
 }
 
 /** The buttons that start no action in the cluster. */
-const WITHOUT_STAGES = ["Test every crash point", "Close", "Share"];
+const WITHOUT_STAGES = ["Test every crash point", "Close", "Share", "Edit"];
+
+/** Goes to the last step with this name. */
+export async function openLastStep(visitor, name) {
+  await visitor.unfold();
+  const row = visitor.page.getByRole("list", { name: "Steps" }).getByRole("button", { name }).last();
+  await row.click();
+  await row.and(visitor.page.locator("[aria-current]")).waitFor();
+}
+
+/** Moves the edited fault to the next stage, and waits for the replay. */
+export async function moveLater(visitor) {
+  const comparison = () => visitor.page.locator(".step-outcome").allTextContents().then(String);
+  const before = await comparison();
+  await visitor.press("Later");
+  await until("another outcome", async () => (await comparison()) !== before);
+  await visitor.page.locator(".edit-summary", { hasText: "changed" }).waitFor();
+}
 
 /** Each phrase, and what a reader does for it. */
 const ACTIONS = [
@@ -43,10 +60,12 @@ const ACTIONS = [
     await page.locator("[data-layout=workbench] .node.leader").waitFor();
   }],
   [/click \*(.+?)\*/gi, (visitor, name) => {
+    if (name === "Later") return moveLater(visitor);
     const click = () => visitor.press(name);
     return WITHOUT_STAGES.includes(name) ? click() : played(visitor.page, click);
   }],
   [/click the stage \*(.+?)\*/gi, (visitor, name) => visitor.stage(name)],
+  [/click the last step \*(.+?)\*/gi, openLastStep],
   [/click the title \*(.+?)\*/gi, (visitor, name) => visitor.show(name)],
   [/Press Escape/g, ({ page }) => closeBox(page)],
   [/type `(.+?)`/gi, async ({ page }, command) => {
@@ -56,10 +75,6 @@ const ACTIONS = [
   [/Clear the box \*(.+?)\*/g, async ({ page }, name) => {
     await page.getByRole("checkbox", { name }).first().click();
     await page.locator(".crash-test[data-done=true] td.failed").first().waitFor({ timeout: PATIENCE_MS });
-  }],
-  [/Reload the page/g, async ({ page }) => {
-    await page.reload();
-    await page.locator(".node.leader").waitFor();
   }],
   [/Open the link in a new tab/g, async (visitor) => {
     const link = await visitor.page.getByLabel("Link", { exact: true }).inputValue();
