@@ -19,7 +19,7 @@ pub(crate) struct Transcript {
     pub(crate) draft: String,
     /// The server that receives client commands. `None` picks any available server.
     pub(crate) at: Option<Node>,
-    /// Whether the user has sent a line since the page was loaded.
+    /// Whether the user's last action was a line, whose response the footer then shows.
     pub(crate) has_asked: bool,
     history: VecDeque<String>,
     /// The history position, counted from the newest entry, and the draft to restore afterwards.

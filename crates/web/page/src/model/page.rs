@@ -240,6 +240,8 @@ impl Page {
                 // An opened log follows the task's records.
                 (self.inspected.record, self.inspected.entry) = (None, None);
                 self.inspected.snapshot = None;
+                // A button's outcome is in the list of steps.
+                self.console_mut().has_asked = false;
                 self.acted();
             }
             PageEvent::Sources(sources) => self.sources = sources.map(Rc::new),

@@ -194,3 +194,10 @@ fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
     let page = speaks(page, "etcd");
     assert_eq!(page.inspected.tab, Panel::Storage);
 }
+
+#[test]
+fn the_footer_shows_a_response_only_until_a_button_acts() {
+    let page = Page::default().after(PageEvent::Asked("put a 1".into()));
+    assert!(page.console.has_asked);
+    assert!(!page.after(PageEvent::Acted).console.has_asked);
+}
