@@ -59,6 +59,11 @@ const ACTIONS = [
     await page.goto(url.replace(DOCUMENTED, address));
     await page.locator("[data-layout=workbench] .node.leader").waitFor();
   }],
+  [/choose \*(.+?)\*/g, async (visitor, name) => {
+    await visitor.choose("cluster", name);
+    await visitor.cluster(/Cluster \d/);
+    await visitor.says("is the leader");
+  }],
   [/click \*(.+?)\*/gi, (visitor, name) => {
     if (name === "Later") return moveLater(visitor);
     const click = () => visitor.press(name);
@@ -160,7 +165,12 @@ async function stripsFit(page, image) {
 export const tutorial = [
   {
     claim: "tutorial: every step works as written, and shows what the page quotes",
-    test: (place) => visit({ address: `${place.address}#course` }, (visitor) => followTutorial(visitor, place.address, (image) => stripsFit(visitor.page, image))),
+    // The README opens Welcome first, whose write the workbench keeps.
+    test: (place) =>
+      visit(place, async (visitor) => {
+        await shows(visitor.page, "hello");
+        await followTutorial(visitor, place.address, (image) => stripsFit(visitor.page, image));
+      }),
   },
   {
     claim: "storage page: every link opens the moment that the page describes",

@@ -1,7 +1,7 @@
 //! Executes the actions of a user or scenario.
 //!
-//! An action is scheduled one nanosecond from now, ahead of all other events at that time. Times are therefore enough to
-//! replay a run, and scenarios need no event numbers.
+//! A user's action is scheduled one nanosecond from now, ahead of all other events at that time. Times are therefore
+//! enough to replay a run, and scenarios need no event numbers.
 
 use std::sync::Arc;
 
