@@ -4,8 +4,9 @@
 //! `cargo test` and `trunk serve` share their artifacts with xtask. Only level 1 is lowered, which no release build uses.
 
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::sync::LazyLock;
 use std::{env, fs};
 
 use crate::{Failure, site, tools};
@@ -13,11 +14,14 @@ use crate::{Failure, site, tools};
 /// These read data directories. The crates `etcd` and `zookeeper` do not depend on them.
 const COLD_IN_BROWSER: [&str; 2] = ["etcd_datadir", "zookeeper_datadir"];
 
+/// This program's path, read for the first command. Once another command has rebuilt xtask, Linux reports a deleted file.
+static XTASK: LazyLock<Option<PathBuf>> = LazyLock::new(|| env::current_exe().ok());
+
 /// Makes the builds of a command use this module, unless the user has chosen a compiler or a wrapper.
 pub(crate) fn wrap(command: &mut Command) {
     let variables = ["RUSTC", "RUSTC_WRAPPER", "CARGO_BUILD_RUSTC", "CARGO_BUILD_RUSTC_WRAPPER"];
     if variables.into_iter().all(|name| env::var_os(name).is_none()) && !is_configured() {
-        command.envs(env::current_exe().map(|xtask| ("RUSTC_WRAPPER", xtask)));
+        command.envs(XTASK.as_ref().map(|xtask| ("RUSTC_WRAPPER", xtask)));
     }
 }
 
