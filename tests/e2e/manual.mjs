@@ -61,9 +61,9 @@ async function sidebarOnPhone(page) {
   await page.setViewportSize({ width: 390, height: 844 });
   await page.goto(new URL("tutorial.html", page.url()).href);
   await page.locator("#mdbook-sidebar-toggle").click();
-  await link(page.getByRole("navigation", { name: "Table of contents" }), "Crash").click();
-  await page.waitForURL("**/docs/tutorial.html#crash");
-  await until("the section to fill the screen", async () => (await page.locator("h2#crash").boundingBox()).x < 40);
+  await link(page.getByRole("navigation", { name: "Table of contents" }), "Compact").click();
+  await page.waitForURL("**/docs/tutorial.html#compact");
+  await until("the section to fill the screen", async () => (await page.locator("h2#compact").boundingBox()).x < 40);
 }
 
 async function themeOfAnotherBook(page) {

@@ -1,5 +1,23 @@
-//! Replays each recording of a real ensemble with this crate's servers. `docs/internals/recordings.md` lists the
-//! recordings.
+//! Replays each recording of a real ZooKeeper 3.8.0 ensemble with this crate's servers.
+//!
+//! The servers get the recorded `zoo.cfg`, faults and client requests. Recorded timestamps decide races, such as which
+//! write reaches the leader first. They never decide what a server sends.
+//!
+//! | Recording | Covers |
+//! |---|---|
+//! | `cold-start` | all phases, in order |
+//! | `different-zxids` | an unacknowledged write survives an election |
+//! | `leader-killed` | sessions move; a server joins under load |
+//! | `away-10-writes` | `DIFF` from memory |
+//! | `away-600-writes` | `DIFF` from the log on disk |
+//! | `away-600-writes-snap` | `SNAP`, because the log is large |
+//! | `never-committed` | `TRUNC` |
+//! | `never-committed-new-epoch` | `SNAP`, because `TRUNC` cannot cross epochs |
+//! | `observer-joins` | `INFORM` without `ACK` |
+//! | `sessions` | `REVALIDATE`, `SessionMoved`, expiry |
+//! | `reconfig-add-remove` | `COMMITANDACTIVATE`, non-voting followers |
+//! | `leader-loses-quorum` | the leader steps down; its last write survives |
+//! | `split-leader-in-minority` | five servers; the old leader's write is lost |
 //!
 //! # What must match
 //!
