@@ -44,12 +44,12 @@ export async function openLastStep(visitor, name) {
   await row.and(visitor.page.locator("[aria-current]")).waitFor();
 }
 
-/** Moves the edited fault to the next stage, and waits for the replay. */
+/** Moves the edited fault to the next stage, and waits for the replay. A move need not change an outcome. */
 export async function moveLater(visitor) {
-  const comparison = () => visitor.page.locator(".step-outcome").allTextContents().then(String);
-  const before = await comparison();
+  const stage = () => visitor.page.locator(".run-steps select").last().inputValue();
+  const before = await stage();
   await visitor.press("Later");
-  await until("another outcome", async () => (await comparison()) !== before);
+  await until("another stage", async () => (await stage()) !== before);
   await visitor.page.locator(".edit-summary", { hasText: "changed" }).waitFor();
 }
 
