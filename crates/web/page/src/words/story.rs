@@ -122,7 +122,7 @@ pub(crate) fn run_in_workbench() -> String {
     said!("Run {SLOT} in the workbench")
 }
 
-/// Stands in for the sentence of a step that has none. Step 0 is the introduction.
+/// Returns the text for a step without a sentence. Step 0 is the introduction.
 pub(crate) fn without_sentence(step: u32) -> Text {
     if step == 0 { text!("The story has not started yet.") } else { text!("The story ends here.") }
 }
