@@ -85,7 +85,7 @@ async function changedLinks(visitor, context, address) {
   const shared = await visitor.call("link");
   for (const changed of [`${shared}).`, `${shared}。`, shared.replace("=", "%3D"), shared.replace(/(.{40})/, "$1 ")]) {
     const { page } = await Visitor.arrive(context, address + changed);
-    await page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
+    await page.locator(".run-title", { hasText: "shared run" }).waitFor();
     await page.close();
   }
   const { page } = visitor;

@@ -24,7 +24,33 @@ function opened(address, link, test) {
   });
 }
 
+/** Collects the text of every notice that the page adds, however briefly. */
+function recordNotices() {
+  window.notices = new Set();
+  const record = () => document.querySelectorAll(".notice").forEach((one) => window.notices.add(one.textContent));
+  new MutationObserver(record).observe(document, { childList: true, subtree: true });
+}
+
+async function opensWithoutNotice(address, visitor, context) {
+  const { link } = await shared(visitor);
+  await context.addInitScript(recordNotices);
+  for (const from of [link, "#figure-8/2", "#course"]) {
+    const { page } = await Visitor.arrive(context, address + from);
+    if (from !== link) {
+      await page.locator(from === "#course" ? "[data-layout=gallery]" : "[data-arrived=true]").waitFor();
+      await page.evaluate((hash) => (location.hash = hash), link);
+    }
+    await page.locator(".run-title", { hasText: "shared run" }).waitFor();
+    same(await page.evaluate(() => [...window.notices]), [], `the notices, from ${from.slice(0, 12)}`);
+    await page.close();
+  }
+}
+
 export const links = [
+  {
+    claim: "a link opens with its title, and no notice appears before it",
+    test: (place) => visit(place, (visitor, context) => opensWithoutNotice(place.address, visitor, context)),
+  },
   {
     claim: "a link opens in a second browser at the same event with the same fingerprint",
     journey: true,
@@ -32,7 +58,7 @@ export const links = [
       visit(place, async (visitor) => {
         const { link, event, fingerprint } = await shared(visitor);
         await opened(place.address, link, async (guest) => {
-          await guest.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
+          await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
           const state = await guest.state();
           same([state.event, state.playing], [event, false], "paused at the moment");
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint");
@@ -53,7 +79,7 @@ export const links = [
         await visitor.reload();
         const { link, event, fingerprint } = await shared(visitor);
         await opened(place.address, link, async (guest) => {
-          await guest.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
+          await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
           same((await guest.state()).event, event, "the moment");
           same(await guest.call("fingerprint"), fingerprint, "the fingerprint after a reload");
         });
@@ -68,7 +94,7 @@ export const links = [
         await visitor.call("flushed");
         await visitor.page.close();
         const guest = await Visitor.arrive(context, place.address + link);
-        await guest.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
+        await guest.page.locator(".run-title", { hasText: "shared run" }).waitFor();
         await guest.output("put mine changed");
         await guest.page.close();
         const again = await Visitor.arrive(context, place.address);

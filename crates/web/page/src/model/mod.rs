@@ -15,6 +15,7 @@ pub(crate) mod extents;
 pub(crate) mod fields;
 pub(crate) mod following;
 pub(crate) mod inspected;
+mod introduction;
 pub(crate) mod invariants;
 pub(crate) mod layout;
 pub(crate) mod lifelines;

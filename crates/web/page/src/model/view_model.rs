@@ -75,6 +75,8 @@ pub(crate) struct ViewModel {
     pub(crate) server: Option<Depth>,
     /// Whether the panel is [from the frame before](ViewModel::take_turns).
     pub(crate) has_old_panel: bool,
+    /// Whether another run has opened since this frame.
+    pub(crate) is_outdated: bool,
     /// The followed writes, oldest first.
     pub(crate) writes: Rc<Vec<WriteView>>,
     /// The trace of the console's last request.
@@ -199,6 +201,7 @@ impl ViewModel {
             sides: Rc::default(),
             server: None,
             has_old_panel: false,
+            is_outdated: false,
             writes: Rc::default(),
             trail: None,
             action: Rc::default(),

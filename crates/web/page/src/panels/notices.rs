@@ -26,15 +26,7 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
         all.push(notice("plain", words::crash_test::watching(&page.navigation.verdict), back));
     } else if !page.navigation.is_loading && !layout.is_list() {
         all.extend(page.storage.as_ref().map(|status| storage(actions, status)));
-        // The run's title introduces a link, if the layout has room for it.
-        let is_introduced = matches!(page.opening, Some(Opening::Link { differs: false, .. }))
-            && (page.scene.is_none() || super::play::run_title::Props::of(page).is_some());
-        all.extend(
-            page.opening
-                .as_ref()
-                .filter(|_| !is_introduced)
-                .map(|began| opening(actions, began, layout)),
-        );
+        all.extend(page.announced_opening().map(|began| opening(actions, began, layout)));
     }
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));

@@ -94,6 +94,7 @@ impl Page {
         } else {
             (self.chosen, self.copies.is_open) = (Chosen::default(), false);
             self.copies.own_cluster.take_if(|_| opening == Opening::Fresh);
+            self.scene.iter_mut().for_each(|scene| scene.is_outdated = true);
             self.marked.clear();
             self.dismissed.clear();
             (self.selected, self.picked) = (None, None);

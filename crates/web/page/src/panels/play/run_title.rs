@@ -18,12 +18,7 @@ pub(crate) struct Props {
 impl Props {
     /// Returns `None` if there is nothing to say, or no list below.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        let steps = page
-            .scene
-            .as_ref()
-            .filter(|scene| page.view().is_some() && scene.sides.is_empty())?
-            .steps
-            .as_ref()?;
+        let steps = page.scene_with_title()?.steps.as_ref()?;
         let has_words = !steps.title.is_empty() || !steps.summary.is_empty();
         let state = match page.storage {
             Some(StorageStatus::Persistent { .. }) if has_words || page.copies.is_open => {
