@@ -109,6 +109,8 @@ async function figures(visitor, screen) {
   await until("the 16 entries that n1 will overwrite", async () => (await page.locator(".logs-row .conflict").count()) === 16);
   await story(visitor, "figure-8", "6s");
   await reads(page, ".told", "commits entry 9 and answers OK");
+  const value = page.locator(".play-client input").last();
+  await value.fill("typed");
   await visitor.choose("cluster", "Compare with the fix");
   await reads(page, ".notice", "Two runs at the same simulated time");
   await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: .*R10.*→ OK/);
@@ -117,6 +119,7 @@ async function figures(visitor, screen) {
   await looked(visitor, screen, "figure-8");
   await button(page, "Back to one run").click();
   await page.locator(".beside").waitFor({ state: "detached" });
+  same(await value.inputValue(), "typed", "the client's value after the comparison");
 }
 
 /** Three clicks from the first screen. */

@@ -24,13 +24,15 @@ use crate::panels::timebar::time_bar;
 use crate::words::EngineText;
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    let one_run = || {
+    let both = two_runs(page, motion);
+    let inside = both.is_none().then(|| {
         let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
-        html! { <>{ stage(page, motion) }{ stages(page) }<Server {cluster} ..server::Props::of(page) /></> }
-    };
+        html! { <>{ stages(page) }<Server {cluster} ..server::Props::of(page) /></> }
+    });
     let parts = [
         notices(actions, page),
-        two_runs(page, motion).unwrap_or_else(one_run),
+        stage(page, motion, both),
+        inside.unwrap_or_default(),
         drawer(actions, page),
         foot(actions, page),
     ];
@@ -42,7 +44,7 @@ pub(super) fn embedded(actions: &Actions, page: &Page, motion: &SharedMotion) ->
         <main>
             { time_bar(actions, page) }
             { notices(actions, page) }
-            { two_runs(page, motion).unwrap_or_else(|| stage(page, motion)) }
+            { two_runs(page, motion).unwrap_or_else(|| stage(page, motion, None)) }
             { stages(page) }
         </main>
     }
@@ -62,16 +64,18 @@ fn two_runs(page: &Page, motion: &SharedMotion) -> Option<Html> {
     beside::beside(EngineText::of(page.engine), page.scene.as_ref()?, motion, &|_| {})
 }
 
-fn stage(page: &Page, motion: &SharedMotion) -> Html {
+/// Draws the client, the cluster and the steps, unless two runs or a crash test take their place.
+fn stage(page: &Page, motion: &SharedMotion, two_runs: Option<Html>) -> Html {
     if page.scene.is_none() {
         return super::starting(page);
     }
-    let grid = crash_test::Props::of(page).map(|props| html! { <Grid ..props /> });
-    let (is_hidden, title) = (grid.is_some(), run_title::Props::of(page));
-    // The client stays during a crash test, and Yew matches children by position. Otherwise its fields would lose their text.
+    let grid = || crash_test::Props::of(page).map(|props| html! { <Grid ..props /> });
+    let cover = two_runs.or_else(grid);
+    let (is_hidden, title) = (cover.is_some(), run_title::Props::of(page));
+    // The client stays mounted at the same position among its siblings. Otherwise its fields would lose their text.
     html! {
         <>
-            { grid.unwrap_or_default() }
+            { cover.unwrap_or_default() }
             <div class="play-cluster" hidden={is_hidden}>
                 { title.map(|props| html! { <RunTitle ..props /> }).unwrap_or_default() }
                 if !page.is_embedded { <Client ..client::Props::of(page) /> }
