@@ -2,12 +2,15 @@
 
 use phrase::{Phrase, say};
 use sim::activity::{LineResult, LoadTally};
-use sim::base::{ClientId, Tone};
+use sim::base::{ClientId, Node, Tone};
 use sim::scenario::Action;
 use sim::view::{Label, Reply};
 use sim::world::World;
 
 use crate::stages::{entry_name, revision_name};
+
+/// A row has room for the names of this many servers.
+const NAMES_MAX: usize = 2;
 
 /// An outcome and its tone.
 pub(super) type Said = (Phrase, Tone);
@@ -31,10 +34,8 @@ pub(super) fn describe(
             of_key(action, reply, *revision, printed, world)
         }
         LineResult::Load(client) => of_load(*client, tally(*client), world),
-        LineResult::PowerCut(Some(entry)) => {
-            (say!("outcome" => "{} not synced", entry_name(world, *entry)), Tone::Broken)
-        }
-        LineResult::PowerCut(None) => (say!("outcome" => "down"), Tone::Plain),
+        LineResult::Unsynced { entry, only_on } => unsynced(&entry_name(world, *entry), only_on),
+        LineResult::PowerCut => (say!("outcome" => "down"), Tone::Plain),
         LineResult::Starting => (say!("outcome" => "not serving yet"), Tone::Undecided),
         LineResult::Serving => (say!("outcome" => "serving"), Tone::Agreed),
         LineResult::Exited(node) => (say!("outcome" => "{node} exits"), Tone::Broken),
@@ -44,6 +45,18 @@ pub(super) fn describe(
             None => (say!("outcome" => "waiting"), Tone::Undecided),
         },
     }
+}
+
+fn unsynced(entry: &Phrase, only_on: &[Node]) -> Said {
+    let text = match only_on.len() {
+        0 => say!("outcome" => "{entry} not synced"),
+        1..=NAMES_MAX => {
+            let nodes = Phrase::list(only_on.iter().map(Node::to_string));
+            say!("outcome" => "{entry} not synced on {nodes}")
+        }
+        count => say!("outcome" => "{entry} not synced on {count} servers"),
+    };
+    (text, Tone::Broken)
 }
 
 fn failure(why: &str) -> Said {

@@ -45,8 +45,15 @@ pub enum LineResult {
     },
     /// It has started the load with this first client.
     Load(u32),
-    /// It has cut the power. The entry is the user's last write, if a server had logged it and not synced it.
-    PowerCut(Option<u64>),
+    /// It has cut the power, and every server had synced the user's last write or had not logged it.
+    PowerCut,
+    /// It has cut the power of a server that had logged the user's last write and not synced it.
+    Unsynced {
+        /// The entry of that write.
+        entry: u64,
+        /// The servers that had not synced it, if the line has also cut the power of one that had.
+        only_on: Vec<Node>,
+    },
     /// It starts servers, and not all of them have served since.
     Starting,
     /// All servers that it starts serve clients.

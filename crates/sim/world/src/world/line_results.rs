@@ -77,7 +77,7 @@ impl World {
                 LineResult::Skipped
             }
             Action::Fault(fault @ Fault::Crash(Crash { at_disk_operation: None, .. })) => {
-                LineResult::PowerCut(self.unsynced_write(&self.named(fault)))
+                self.unsynced_write(&self.named(fault)).unwrap_or(LineResult::PowerCut)
             }
             Action::Load(LoadCommand::Stop) => LineResult::Done,
             // A load that finds room gets its result when it starts.
@@ -92,8 +92,8 @@ impl World {
         fault.targets().into_iter().flat_map(|target| self.targets(target)).collect()
     }
 
-    /// Returns the entry of the user's last write, if one of these servers has logged it and not synced it.
-    fn unsynced_write(&self, nodes: &[Node]) -> Option<u64> {
+    /// Returns a power cut's result, if one of these servers has logged the user's last write and not synced it.
+    fn unsynced_write(&self, nodes: &[Node]) -> Option<LineResult> {
         let trail = self.trails.changes().last().filter(|trail| trail.overwritten_in.is_none())?;
         let has = |node: Node, kind| {
             let since_ns = self.machine(node).started_ns;
@@ -104,7 +104,10 @@ impl World {
             let is_voter = self.status(*node).is_some_and(|status| !status.is_learner);
             is_voter && has(*node, TrailKind::Appended) && !has(*node, TrailKind::Synced)
         };
-        trail.index.filter(|_| nodes.iter().any(waits))
+        let entry = trail.index.filter(|_| nodes.iter().any(waits))?;
+        let is_mixed = nodes.iter().any(|node| has(*node, TrailKind::Synced));
+        let only_on = nodes.iter().copied().filter(|node| is_mixed && waits(node)).collect();
+        Some(LineResult::Unsynced { entry, only_on })
     }
 
     /// Sets the result of the line that is acting.

@@ -50,13 +50,20 @@ fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
     !nodes.is_empty() && nodes.iter().all(|node| world.is_serving(*node))
 }
 
-/// Whether the next action, a power cut, finds data that is not synced.
-fn loses_data(mut world: World) -> bool {
+/// Whether the next action, a power cut, finds data that is not synced on these servers: `n1, n3`, `4 servers`, or any.
+fn loses_data(mut world: World, servers: Option<&str>) -> bool {
     world.step();
     let records = world.trace().of_event(world.event());
-    records.iter().any(
-        |it| matches!(it.what, TraceEvent::PowerCut { survived, lost, .. } if survived + lost > 0),
-    )
+    let unsynced = records.iter().filter_map(|it| {
+        let TraceEvent::PowerCut { node, survived, lost } = it.what else { return None };
+        (survived + lost > 0).then(|| node.to_string())
+    });
+    let unsynced: Vec<String> = unsynced.collect();
+    let Some(servers) = servers else { return !unsynced.is_empty() };
+    match servers.strip_suffix(" servers") {
+        Some(count) => unsynced.len() >= count.parse().unwrap(),
+        None => servers.split(", ").all(|name| unsynced.iter().any(|own| own == name)),
+    }
 }
 
 /// Checks an outcome in the world just before its line. `None` if the outcome claims nothing.
@@ -75,7 +82,9 @@ fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool
     };
     Some(match outcome {
         "serving" => comes_to_serve(before.clone(), fault),
-        _ if outcome.ends_with(" not synced") => loses_data(before.clone()),
+        _ if outcome.contains(" not synced") => {
+            loses_data(before.clone(), outcome.split_once(" on ").map(|(_, servers)| servers))
+        }
         "down" => {
             let mut after = before.clone();
             after.step();

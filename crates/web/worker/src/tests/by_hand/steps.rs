@@ -182,6 +182,20 @@ fn rows_say_what_was_done_and_how_it_ended() {
 }
 
 #[test]
+fn power_cut_names_the_servers_without_the_write_if_another_has_synced_it() {
+    for (preset, moves, outcome) in [
+        ("etcd", "CutAll Written", "entry 9 not synced"),
+        ("etcd", "CutAll Synced", "entry 9 not synced on n1, n3"),
+        ("etcd-5", "CutAll Synced", "entry 13 not synced on 4 servers"),
+        ("ensemble-3", "CutAll Synced", "transaction 0x100000002 not synced on n1, n2"),
+    ] {
+        // With slow disks, the followers are still syncing when the leader has finished.
+        let rows = Tab::after_moves(preset, &format!("disk slow all 50ms; Write; {moves}")).rows();
+        assert_eq!(rows[2], format!("Crash all servers: {outcome}"), "{preset}: {moves}");
+    }
+}
+
+#[test]
 fn replayed_task_keeps_the_stages_that_it_had_when_it_was_new() {
     for (preset, task) in
         [("etcd", "CompactKeys n1"), ("etcd", "Replace n3"), ("ensemble-3", "Purge n1")]
