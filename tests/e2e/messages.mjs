@@ -90,6 +90,9 @@ export const messages = [
         const lines = (await visitor.call("marks")).map(({ text }) => text.replace(/\d+/, "N"));
         const acts = ["hold message=N", "duplicate message=N", "lose message=N"];
         same(lines.filter((line) => acts.includes(line)), acts, "what is recorded");
+        const steps = (await visitor.call("steps")).map(({ text }) => text.replace(/\d+/, "N"));
+        const titles = ["Hold message N", "Duplicate message N", "Drop message N"];
+        same(steps.filter((text) => titles.includes(text)), titles, "the steps");
       }),
   },
   ...onEveryScreen("a message that is picked up fits the screen", async (visitor, screen) => {

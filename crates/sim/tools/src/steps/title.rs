@@ -4,7 +4,7 @@ use phrase::{Phrase, say};
 use sim::activity::name_of;
 use sim::base::Node;
 use sim::engine::Command;
-use sim::fault::Crash;
+use sim::fault::{Chosen, Crash, Deliver, Lose};
 use sim::machine::Survivors;
 use sim::scenario::word::quoted;
 use sim::scenario::{Action, ClientAction, Fault, LoadCommand, LoadEnd, Target};
@@ -150,6 +150,14 @@ fn of_fault(fault: &Fault) -> Option<Phrase> {
         }
         Fault::Delay(delay) => say!("step" => "Slow down {}", slowed(delay)?.0),
         Fault::Heal(_) => say!("step" => "Heal the network"),
+        Fault::Hold(hold) => say!("step" => "Hold message {}", hold.message),
+        Fault::Twin(twin) => say!("step" => "Duplicate message {}", twin.message),
+        Fault::Deliver(Deliver { message: Chosen::Number(number) }) => {
+            say!("step" => "Deliver message {number}")
+        }
+        Fault::Lose(Lose { message: Chosen::Number(number) }) => {
+            say!("step" => "Drop message {number}")
+        }
         Fault::Reload(_) => say!("step" => "Reload: all servers lose power"),
         Fault::Campaign(_) => say!("step" => "Start an election on {who}"),
         Fault::Snapshot(_) => say!("step" => "Snapshot {who}"),
