@@ -89,14 +89,17 @@ fn a_flip_anywhere_is_shown_as_damage_exactly_if_a_restart_skips_the_file() {
 
 #[test]
 fn an_unreadable_zookeeper_snapshot_opens_at_the_part_with_the_damage() {
-    let mut world = saved(SCENARIOS[1]);
-    let (position, whole) = (view(&world, None, None).wal.snapshot, opened(&world, None, None));
-    // The first byte of the tree is the top of a path's length.
-    let byte = whole.parts[whole.selected].offset;
-    typed(&mut world, &format!("flip n1 {} {byte}", whole.path));
-    run_for(&mut world, 1);
-    let own = opened(&world, position, None);
-    let part = &own.parts[own.selected];
-    assert!(own.damage.is_some(), "{own:?}");
-    assert!((part.offset..part.offset + part.length).contains(&byte), "byte {byte}: {own:?}");
+    let intact = saved(SCENARIOS[1]);
+    let (position, whole) = (view(&intact, None, None).wal.snapshot, opened(&intact, None, None));
+    // Each of these bytes is the top of a length. A seal has its path after its checksum.
+    for (kind, at) in [("ACLs", 12), ("znodes", 0), ("seal", 8)] {
+        let byte = whole.parts.iter().find(|part| part.kind == kind).unwrap().offset + at;
+        let mut world = intact.clone();
+        typed(&mut world, &format!("flip n1 {} {byte}", whole.path));
+        run_for(&mut world, 1);
+        let own = opened(&world, position, None);
+        let part = &own.parts[own.selected];
+        assert!(own.damage.is_some() && part.damage.is_some(), "{kind}: {own:?}");
+        assert!((part.offset..part.offset + part.length).contains(&byte), "{kind}: {own:?}");
+    }
 }
