@@ -15,6 +15,7 @@ use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
 use std::process::{Command, ExitCode};
+use std::time::SystemTime;
 
 use crate::Failure;
 use crate::names::DOCUMENT;
@@ -90,7 +91,9 @@ fn sources(book: &Book, site: &Path) -> Result<Sources, Failure> {
 /// Renders the manual in `cache`, unless the last run had the same input. Trunk calls this on every rebuild.
 fn render_if_changed(mdbook: &Path, sources: &Sources, cache: &Path) -> Result<(), Failure> {
     let mut hasher = DefaultHasher::new();
-    (sources, std::env::current_exe()?.metadata()?.modified()?).hash(&mut hasher);
+    // Once another command has rebuilt xtask, this program has no file, and no cached manual is known to fit it.
+    let built = std::env::current_exe()?.metadata().and_then(|file| file.modified());
+    (sources, built.unwrap_or_else(|_| SystemTime::now())).hash(&mut hasher);
     let stamp = cache.join(format!("{:016x}", hasher.finish()));
     if stamp.exists() {
         return Ok(());
