@@ -1,0 +1,32 @@
+// Tests the page that `cargo xtask serve` shows during the first build. Routes play the part of xtask and of Trunk.
+
+import { readFile } from "node:fs/promises";
+import { inWindow } from "./harness.mjs";
+
+async function followsTheBuild(context, address) {
+  const [page, template] = [await context.newPage(), await readFile("www/building.html", "utf8")];
+  const progress = (step) => (route) =>
+    route.fulfill({ status: 503, contentType: "text/html", body: template.replace("{step}", step) });
+  const says = (hasText) => page.locator("label", { hasText }).waitFor();
+  let respond = progress("Compiled 1 of 9 crates.");
+  await page.route(address, (route) => respond(route));
+  await page.goto(address);
+  await page.getByRole("link", { name: "A lesson" }).click();
+  await page.locator("#compaction").getByText("This opens after the build.").waitFor();
+  respond = progress("Compiled 8 of 9 crates.");
+  await says("Compiled 8 of 9");
+  respond = (route) => route.abort();
+  await says("Waiting for Trunk");
+  respond = (route) => route.fulfill({ status: 404 });
+  await says("Fix the error");
+  respond = (route) => route.continue();
+  await page.locator("[data-layout=story]").waitFor();
+  await page.waitForURL(/#compaction/);
+}
+
+export const building = [
+  {
+    claim: "the build page follows the build, and then opens the chosen lesson",
+    test: ({ address }) => inWindow((context) => followsTheBuild(context, address)),
+  },
+];
