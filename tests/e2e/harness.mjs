@@ -72,11 +72,20 @@ function drawLess() {
   window.cancelAnimationFrame = clearTimeout;
 }
 
+/** Yew yields to the browser after 16 ms, even between two components of one update. This clock makes it yield at
+ * every chance, as on a slow machine, so a test fails if it reads the page without waiting. */
+function yieldOften() {
+  const now = Date.now;
+  let skew = 0;
+  Date.now = () => now() + (skew += 17);
+}
+
 export const SCREEN = { viewport: { width: 1366, height: 860 } };
 
 /** Adds what every test's browser has. */
 async function prepared(context) {
   await context.addInitScript(drawLess);
+  if (process.env.YIELD_OFTEN) await context.addInitScript(yieldOften);
   return context;
 }
 

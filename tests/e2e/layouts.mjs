@@ -39,6 +39,7 @@ async function welcome({ page }) {
   await until("the address of the workbench", async () => (await hash(page)) === "#workbench");
   await page.locator(".server .who", { hasText: "Inside n3" }).waitFor();
   await page.locator("[data-drawer=console]").click();
+  await page.locator(".transcript").waitFor();
   same(await page.locator(".transcript .asked > :nth-child(2)").allInnerTexts(), ["put greeting hello"], "one automatic write");
   await page.getByText("Speed: Auto").waitFor();
 }

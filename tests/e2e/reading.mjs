@@ -154,7 +154,7 @@ export const reading = [
         const { page } = visitor;
         await verdict(page, "No damage was found, and etcd starts.");
         await page.getByRole("button", { name: "Back to the cluster" }).click();
-        same(await page.locator(".reading").count(), 0, "it is closed");
+        await page.locator(".reading").waitFor({ state: "detached" });
         const directory = await mkdtemp(join(tmpdir(), "quorarium-reading-"));
         try {
           await writeFile(join(directory, "n1.tar.gz"), bytes);
