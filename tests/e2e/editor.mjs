@@ -163,6 +163,8 @@ async function toHere(visitor) {
 async function lessonInWorkbench(visitor) {
   await fromLibrary(visitor);
   await visitor.press("Run");
+  // The editor first loads the text to check it, and only then opens it as a lesson.
+  await isAt(visitor.page, "#draft/1");
   await fromStory(visitor);
   await isAt(visitor.page, "#draft");
   await visitor.page.reload();

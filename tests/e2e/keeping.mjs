@@ -216,7 +216,7 @@ export const keeping = [
       await page.keyboard.press("Enter");
       await first.waitFor();
       await page.keyboard.press("Escape");
-      same(await page.locator(".sessions-card").count(), 0, "cards that are open");
+      await page.locator(".sessions-card").waitFor({ state: "detached" });
     },
   ),
   {

@@ -49,6 +49,8 @@ async function find(page, search, name) {
 
 async function compareWith(page, buffer) {
   await tab(page, "Compare");
+  // The other tabs have file inputs too.
+  await page.getByRole("tab", { name: "Compare", selected: true }).waitFor();
   await page.locator(".kubernetes [type=file]").setInputFiles({ name: "other.db", mimeType: "application/octet-stream", buffer });
   await page.locator(".comparison").waitFor();
 }

@@ -40,6 +40,8 @@ export const panels = [
         const load = "1s load put key=user/{0..99} value=100B rate=200/s for=2s";
         await visitor.call("load", `cluster etcd nodes=1 seed=2 sync=2ms..8ms\n${load}\n2s crash n1 torn\n`);
         await visitor.call("play", 10);
+        // A server is also without power before its first start.
+        await until("the time of the crash", async () => (await visitor.state()).virtual_ns > 2e9);
         await visitor.node("n1", "without power", ({ up }) => !up);
         await visitor.call("pause");
         await visitor.show("Write-ahead log");
