@@ -109,8 +109,10 @@ pub enum Command {
     },
     /// Goes back to before the last action. What is undone remains as a branch.
     Undo,
-    /// Selects the speed *Auto*, until [`Command::Play`] names another.
+    /// Selects the speed *Auto*, until another command names a speed.
     AutoSpeed,
+    /// Selects a speed, and neither resumes nor pauses the run.
+    FixedSpeed(Speed),
     /// Resumes the run at the given speed, or at the previous speed.
     Play {
         /// The ratio of virtual time to real time.

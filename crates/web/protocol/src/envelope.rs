@@ -163,6 +163,7 @@ impl Command {
             | Command::Undo
             | Command::DeclineOffer
             | Command::AutoSpeed
+            | Command::FixedSpeed(_)
             | Command::Play { .. }
             | Command::PlayToStop
             | Command::GoToStep { .. }

@@ -267,6 +267,7 @@ impl Session {
             Command::Relink(link) => self.link = Some(link),
             Command::Undo => self.run.undo(),
             Command::AutoSpeed => self.run.choose_auto(),
+            Command::FixedSpeed(speed) => self.run.choose_speed(speed),
             Command::Pause => self.run.pause_after_action(),
             Command::Rest(is_resting) => self.is_resting = is_resting,
             Command::Step { id, count } => self.run.step(id, count),

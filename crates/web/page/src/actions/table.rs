@@ -15,7 +15,7 @@ use crate::words;
 use web_protocol::{Command, Move, Playback, Speed};
 
 use super::browser::{PROMPT, close_menu, focus_element, take_focus_along};
-use super::time::{play_or_pause, rung, set_speed, step};
+use super::time::{play_or_pause, rung, step};
 use super::{Actions, site, story};
 
 /// An action. Its discriminant is its index in [`TABLE`].
@@ -492,9 +492,9 @@ impl Now<'_> {
     }
 
     fn speed(&self, up: bool) {
-        let Playback { speed, playing, is_auto, .. } = self.playback();
+        let Playback { speed, is_auto, .. } = self.playback();
         let speed = if is_auto { Speed::DEFAULT } else { speed };
-        set_speed(self.actions, rung(speed, up), playing);
+        self.actions.send(Command::FixedSpeed(rung(speed, up)));
     }
 
     /// Injects a fault into the selected server.

@@ -39,14 +39,6 @@ pub(crate) fn step(actions: &Actions) {
     actions.ask(|id| Command::Step { id, count: 1 });
 }
 
-/// Sets the speed without resuming a paused run.
-pub(crate) fn set_speed(actions: &Actions, speed: Speed, playing: bool) {
-    actions.send(Command::Play { speed: Some(speed) });
-    if !playing {
-        actions.send(Command::Pause);
-    }
-}
-
 /// Returns the next faster or slower preset speed, clamped at both ends.
 pub(crate) fn rung(speed: Speed, up: bool) -> Speed {
     let is_below = |one: &Speed, other: &Speed| {

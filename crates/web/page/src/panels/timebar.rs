@@ -3,7 +3,6 @@
 use yew::prelude::*;
 
 use crate::actions::table::{Action, Possible};
-use crate::actions::time::set_speed;
 use crate::actions::{Actions, use_actions};
 use crate::model::card::Card;
 use crate::model::page::{Page, PageEvent};
@@ -63,7 +62,7 @@ struct Props {
 fn Controls(&Props { playing, speed, possible, has_undo }: &Props) -> Html {
     let actions = use_actions();
     let rung = |rung: Speed| {
-        let choose = actions.clicking(move |actions| set_speed(actions, rung, playing));
+        let choose = actions.sending(Command::FixedSpeed(rung));
         item(if Some(rung) == speed { "chosen" } else { "" }, rung.to_string(), Some(choose))
     };
     let jumps = [Action::MarkBefore, Action::MarkAfter, Action::Newest]

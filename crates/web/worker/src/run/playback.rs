@@ -46,12 +46,19 @@ impl Run {
         self.beside.as_ref().is_some_and(|beside| beside.is_behind(self.clock_ns()))
     }
 
+    /// Selects a fixed speed, which also replaces the pace of a story's animation.
+    pub fn choose_speed(&mut self, speed: Speed) {
+        if speed.den > 0 {
+            self.playhead.set_speed(speed);
+            (self.chose_auto, self.animation) = (Some(false), None);
+        }
+    }
+
     /// Resumes the run.
     pub fn play(&mut self, speed: Option<Speed>) {
         self.animation = None;
-        if let Some(speed) = speed.filter(|speed| speed.den > 0) {
-            self.playhead.set_speed(speed);
-            self.chose_auto = Some(false);
+        if let Some(speed) = speed {
+            self.choose_speed(speed);
         }
         if !self.mode.is_playing() {
             self.actions.past_read = None;

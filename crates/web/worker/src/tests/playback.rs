@@ -13,6 +13,24 @@ fn a_paused_session_comes_to_rest() {
 }
 
 #[test]
+fn choice_of_a_speed_neither_pauses_nor_resumes() {
+    let speed = Speed { num: 10, den: 1 };
+    for (before, plays) in [(Command::Play { speed: None }, true), (Command::Pause, false)] {
+        let mut tab = Tab::fresh(SCENARIO);
+        tab.play(60);
+        tab.command(Command::AutoSpeed);
+        tab.command(before);
+        tab.play(4);
+        let event = tab.session.run().world().event();
+        tab.command(Command::FixedSpeed(speed));
+        tab.play(10);
+        let playback = tab.session.run().playback(false);
+        assert_eq!((playback.playing, playback.speed, playback.is_auto), (plays, speed, false));
+        assert_eq!(tab.session.run().world().event() > event, plays);
+    }
+}
+
+#[test]
 fn rest_stops_the_clock_after_saving_and_a_command_still_gets_its_answer() {
     let mut tab = Tab::fresh(SCENARIO);
     tab.play(200);
