@@ -66,7 +66,9 @@ async function largeCluster(visitor, screen) {
   await visitor.says("n2 is the leader");
   await press(visitor, "Crash");
   await visitor.stage("Election");
-  await page.locator(".whole-cluster .node.candidate").waitFor();
+  // Depending on the time of the crash, the other follower is campaigning too.
+  const [candidate] = (await page.locator(".play-stages .sentence").innerText()).match(/n\d/);
+  await page.locator(`.whole-cluster #server-${candidate}.candidate`).waitFor();
   await picture(visitor, screen, "cluster-election");
   await visitor.stage("Power cut");
   await shows(page, ".who", "Inside n2");
