@@ -16,7 +16,7 @@ const FIELDS_MAX: usize = 512;
 type Source<'a> = Reader<&'a [u8]>;
 
 impl SnapshotFile {
-    /// Returns the parts in file order, without their bytes, and the position of the znodes if they are readable.
+    /// Returns the parts in file order, without their bytes, and the position of the znodes if all are readable.
     /// A compressed file is one part.
     pub fn parts(&self) -> (Vec<Piece>, Option<usize>) {
         let bytes = self.file.range(0, self.file.len()).unwrap_or_default();
@@ -26,6 +26,7 @@ impl SnapshotFile {
         if self.compression() != Compression::None {
             parts.close("file", say!("compressed"), self.file.len());
         } else if parts.all().is_err() || parts.start() < self.file.len() {
+            parts.tree = None;
             parts.close("rest", say!("not readable"), self.file.len());
             parts
                 .found

@@ -82,8 +82,8 @@ fn split(file: &DataFile) -> Split {
     let damage =
         damage.or_else(|| (!snapshot.is_candidate()).then(|| say!("it does not end with a seal")));
     let (parts, tree) = snapshot.parts();
-    let unreadable = parts.iter().position(|part| part.kind == "rest");
-    Split { main: unreadable.or(tree).unwrap_or(0), parts, damage }
+    // If a part is not readable, it is the last one.
+    Split { main: tree.unwrap_or(parts.len().saturating_sub(1)), parts, damage }
 }
 
 fn role(name: &str) -> FileRole {
