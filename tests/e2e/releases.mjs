@@ -37,6 +37,7 @@ const BRANCH_DISKS = {
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
  * list of sessions and the console journal, and e675a622 the skipped fsyncs. `typed` has the lines of a session's journal.
  * The core's disks and branches with disks are released formats since 7279a67f. `inBranch` has another branch's values.
+ * Steps, notes, edits and a replica's directory are released formats since 4e047c65.
  */
 const SAMPLES = [
   {
@@ -74,6 +75,7 @@ const SAMPLES = [
   { release: "e675a622", file: "e675a622/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
   { release: "7279a67f", file: "7279a67f/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
   { release: "7279a67f", file: "7279a67f/branch-disks.json.gz", sessions: [BRANCH_DISKS] },
+  { release: "4e047c65", file: "4e047c65/etcd-and-ensemble.json.gz", sessions: [TYPED_ETCD, TYPED_ENSEMBLE] },
 ];
 
 /** Files from `window.quorarium.save()`, with the session that each must still have. */
@@ -92,6 +94,7 @@ const SAVED_FILES = [
   },
   { file: "7279a67f/saved-cluster.bin", ...TYPED_ETCD },
   { file: "7279a67f/branch-disks.bin", ...BRANCH_DISKS },
+  { file: "4e047c65/saved-cluster.bin", ...TYPED_ETCD },
 ];
 
 /** The releases whose `expected.json` has links to recordings, and the number of those links. */
@@ -102,10 +105,31 @@ const LINKS = [
   // This recording skips an fsync, and so violates an invariant.
   { release: "e675a622", count: 1, exitCode: 1 },
   { release: "7279a67f", count: 1 },
+  { release: "4e047c65", count: 1 },
 ];
 
 /** The commits with an edited run as a file and as a link. They have groups of lines, notes and edits. */
 const EDITS = ["df214dbc"];
+
+/** Welcome's shared run, after its first write was left out and its crash was moved one stage later. */
+const EDITED_EXAMPLE = {
+  file: "4e047c65/edited-run.bin",
+  linkAndRows: "4e047c65/edited-run.json",
+  note: "This disk has never held dog. Who has it? To see what if, edit the crash and move it earlier.",
+  lines: [
+    "469.587535ms on n2 put pet dog",
+    "488.105098ms crash n2",
+    "1.258174013s restart n2",
+    "1.359933581s on n1 get pet",
+  ],
+  originalLines: [
+    "255.697461ms on n2 put pet cat",
+    "469.587535ms on n2 put pet dog",
+    "486.213102ms crash n2",
+    "1.256282017s restart n2",
+    "1.358041585s on n1 get pet",
+  ],
+};
 
 /** Links to attempts at challenges and exercises. */
 const ATTEMPTS = [{ file: "7516808a/attempts.json" }];
@@ -243,19 +267,104 @@ async function editsOpen({ address }, commit) {
   });
 }
 
+/** Waits until the open run starts with these timed lines. */
+function hasLines(visitor, lines) {
+  return until(`the lines ${lines.join(", ")}`, async () => {
+    const scenario = spawnSync(CLI, ["open", await visitor.call("link")], { encoding: "utf8" }).stdout;
+    const timed = scenario.split("\n").filter((line) => /^\d/.test(line));
+    return lines.every((line, at) => timed[at] === line);
+  });
+}
+
+/** Returns the servers, numbers, keys and values in a row's text. The words around them may change. */
+const valuesIn = (text) => text?.match(/\b(n?\d+|pet|cat|dog)\b/g) ?? [];
+
+/** Checks that the open run has the rows that the release listed, with their values. */
+async function hasRows(visitor, released) {
+  const rows = await until("the outcomes of all steps", async () => {
+    const rows = (await visitor.call("steps")).slice(0, released.length);
+    const isKnown = ({ event, outcome }) => event !== null || outcome === "left out";
+    return rows.length === released.length && rows.every(isKnown) && rows;
+  });
+  for (const [at, { text, outcome }] of released.entries()) {
+    const row = rows[at];
+    same(valuesIn(row.text), valuesIn(text), `the values of "${text}"`);
+    same(row.outcome === null, outcome === null, `whether "${text}" is a consequence`);
+    same(row.outcome === "left out", outcome === "left out", `whether "${text}" is left out`);
+    for (const value of valuesIn(outcome)) {
+      check(valuesIn(row.outcome).includes(value), `"${text}" ends with "${row.outcome}", not "${outcome}"`);
+    }
+  }
+}
+
+/** Checks the title, the rows, the moved crash and the note of `EDITED_EXAMPLE`. */
+async function hasEditedExample(visitor, title, rows) {
+  const { page } = visitor;
+  await page.locator(".run-title", { hasText: title }).waitFor();
+  await hasRows(visitor, rows);
+  await hasLines(visitor, EDITED_EXAMPLE.lines);
+  // The crash comes before the response to the write.
+  await page.locator(".run-steps li", { hasText: "pet=dog" }).locator(".step-outcome.undecided").waitFor();
+  // The third step is the restart.
+  await page.locator(".step-text").nth(2).click();
+  await page.locator(".step-note", { hasText: EDITED_EXAMPLE.note }).waitFor();
+}
+
+async function editedExampleOpens({ address }) {
+  const { link, rows } = JSON.parse(await readFile(join(FOLDER, EDITED_EXAMPLE.linkAndRows)));
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address + link);
+    // This link has no caption, so its title is the scenario's first comment.
+    await hasEditedExample(visitor, "Three servers", rows);
+    await visitor.press("Put back");
+    await hasLines(visitor, EDITED_EXAMPLE.originalLines.slice(0, 2));
+    same(visitor.noise, [], "errors in the browser's console");
+  });
+  const bytes = [...(await readFile(join(FOLDER, EDITED_EXAMPLE.file)))];
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    await visitor.page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await hasEditedExample(visitor, "A write outlives its leader", rows);
+    await visitor.press("Back to the original");
+    await hasLines(visitor, EDITED_EXAMPLE.originalLines);
+    same(visitor.noise, [], "errors in the browser's console");
+  });
+}
+
+/** Runs in the page. Notes each kind of element that calls the run shared, even if it lasts for only one frame. */
+function noteIntroductions() {
+  window.introductions = new Set();
+  const look = () => {
+    for (const selector of [".run-title", ".notice"]) {
+      const texts = [...document.querySelectorAll(selector)].map(({ textContent }) => textContent);
+      if (texts.some((text) => text.includes("shared run"))) window.introductions.add(selector);
+    }
+  };
+  new MutationObserver(look).observe(document, { subtree: true, childList: true, characterData: true });
+}
+
+/** Opens a link, and checks that only `introduction` calls the run shared: either the title or the notice. */
+function withSharedRun(link, introduction, test) {
+  return inWindow(async (context) => {
+    await context.addInitScript(noteIntroductions);
+    const visitor = await Visitor.arrive(context, link);
+    await visitor.page.locator(introduction, { hasText: "shared run" }).waitFor();
+    await test(visitor);
+    same(await visitor.page.evaluate(() => [...window.introductions]), [introduction], "what calls the run shared");
+    same(visitor.noise, [], "errors in the browser's console");
+  });
+}
+
 async function linksReplay({ address }, { release, count, exitCode = 0 }) {
   const { links, fingerprints } = JSON.parse(await readFile(join(FOLDER, release, "expected.json")));
   same(Object.keys(links).length, count, `the links of ${release}`);
   for (const name of Object.keys(links)) {
-    await inWindow(async (context) => {
-      const visitor = await Visitor.arrive(context, address + links[name]);
-      await visitor.page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
+    await withSharedRun(address + links[name], ".run-title", async (visitor) => {
       // The link opens at the start of the run. The CLI knows how many events the run has.
       const report = spawnSync(CLI, ["run", join(FOLDER, release, name), "--json"]);
       same(report.status, exitCode, `the exit code of ${name}`);
       await visitor.call("seek", JSON.parse(report.stdout).events);
       same(await visitor.call("fingerprint"), fingerprints[`link of ${name}`], `the fingerprint of ${name}`);
-      same(visitor.noise, [], "errors in the browser's console");
     });
   }
 }
@@ -278,6 +387,7 @@ async function allListed() {
   const tables = [SAMPLES, SAVED_FILES, ATTEMPTS, SCREENS, DETAILS, CORE_DISKS, WASM_TEST_DISKS];
   const listed = tables.flat().map(({ file }) => file);
   listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
+  listed.push(EDITED_EXAMPLE.file, EDITED_EXAMPLE.linkAndRows);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
@@ -333,19 +443,16 @@ async function attemptsOpen({ address }, { file }) {
 
 async function screensOpen({ address }, { file }) {
   const { panels, crash_test, cell } = JSON.parse(await readFile(join(FOLDER, file)));
-  const shows = (link, find) =>
-    inWindow(async (context) => {
-      const { page, noise } = await Visitor.arrive(context, address + link);
-      await page.locator(".run-title, .notice", { hasText: "shared run" }).waitFor();
-      await (await find(page)).waitFor({ timeout: 120_000 });
-      same(noise, [], "errors in the browser's console");
-    });
+  const shows = (link, introduction, find) =>
+    withSharedRun(address + link, introduction, async ({ page }) => (await find(page)).waitFor({ timeout: 120_000 }));
   for (const [name, link] of Object.entries(panels)) {
     const body = `.server-body[data-tab=${name.toLowerCase().replace("logs", "servers")}]`;
-    await shows(link, (page) => page.locator(`${body} > :is(.opened-box, .storage-frame, .comparison)`));
+    await shows(link, ".run-title", (page) => page.locator(`${body} > :is(.opened-box, .storage-frame, .comparison)`));
   }
-  await shows(crash_test, (page) => page.locator(".crash-test[data-done=true]", { hasText: "put pet cat" }));
-  await shows(cell.link, async (page) => {
+  // A crash test has no list of steps, and so no title.
+  const grid = (page) => page.locator(".crash-test[data-done=true]", { hasText: "put pet cat" });
+  await shows(crash_test, ".notice", grid);
+  await shows(cell.link, ".notice", async (page) => {
     await page.getByRole("button", { name: /^Show all \d+ rows/ }).click();
     return page.locator(".crash-test tbody td button").nth(cell.number).and(page.locator("[aria-pressed=true]"));
   });
@@ -373,6 +480,10 @@ export const releases = [
     claim: `an edited run of ${commit} opens with its notes and its original`,
     test: (place) => editsOpen(place, commit),
   })),
+  {
+    claim: "the edited run of 4e047c65 opens with its title, its note and its edits, as a link and as a file",
+    test: editedExampleOpens,
+  },
   ...DETAILS.map((details) => ({
     claim: `the links of an earlier release open their boxes, records and pages: ${details.file}`,
     test: (place) => detailsOpen(place, details),

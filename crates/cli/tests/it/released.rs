@@ -22,16 +22,17 @@ const CORRECTED: [(&str, &str); 3] = [
 ];
 
 /// Each release's folder, with the number of its scenarios other than exercises, and its recordings.
-const RELEASES: [(&str, usize, &[&str]); 5] = [
+const RELEASES: [(&str, usize, &[&str]); 6] = [
     ("20486b24", 55, &["etcd-recording.scn", "zookeeper-recording.scn"]),
     ("e50df9f5", 55, &["etcd-recording.scn", "stand-in-recording.scn"]),
     ("7516808a", 76, &["etcd-recording.scn"]),
     ("e675a622", 81, &["etcd-recording.scn"]),
     ("7279a67f", 86, &["etcd-recording.scn"]),
+    ("4e047c65", 86, &["etcd-recording.scn"]),
 ];
 
 /// The releases that have exercises.
-const WITH_EXERCISES: [&str; 3] = ["7516808a", "e675a622", "7279a67f"];
+const WITH_EXERCISES: [&str; 4] = ["7516808a", "e675a622", "7279a67f", "4e047c65"];
 
 /// The releases that have an `attempts.json`.
 const WITH_ATTEMPTS: [&str; 1] = ["7516808a"];
@@ -83,6 +84,7 @@ const COMMANDS: [(&str, &[&str]); 20] = [
             "run %7516808a/etcd-recording.scn",
             "run %e675a622/etcd-recording.scn",
             "run %7279a67f/etcd-recording.scn",
+            "run %4e047c65/etcd-recording.scn",
         ],
     ),
     ("bugs", &["bugs"]),
