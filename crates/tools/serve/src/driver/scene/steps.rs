@@ -3,7 +3,9 @@
 use std::collections::VecDeque;
 
 use sim::World;
-use sim::scenario::{Node, SECOND_NS};
+use sim::engine::Command;
+use sim::engine::zookeeper::Ask;
+use sim::scenario::{Action, Node, SECOND_NS, parse_command};
 
 use super::holdings::Holdings;
 use super::report::Mark;
@@ -149,7 +151,7 @@ impl Steps {
         };
         match answer.error {
             None => {
-                log(format_args!("scene: {line}"));
+                log(format_args!("scene: {}", without_data(&line, world)));
                 self.tries = 0;
                 Ok(true)
             }
@@ -157,7 +159,20 @@ impl Steps {
                 (self.tries, self.resumes_ns) = (self.tries + 1, world.now_ns() + SECOND_NS);
                 Ok(false)
             }
-            Some(error) => Err(End::Aborted(format!("`{line}` failed: {error}"))),
+            Some(error) => {
+                Err(End::Aborted(format!("`{}` failed: {error}", without_data(&line, world))))
+            }
         }
     }
+}
+
+/// Returns a line for the log and the report. A scene's `set` repeats a client's data, which may be confidential.
+fn without_data(line: &str, world: &World) -> String {
+    if let Ok(Action::Client(action)) = parse_command(line, world.spec().context())
+        && let Command::Zookeeper(command) = action.command
+        && let Ask::Set { path, .. } = command.ask
+    {
+        return format!("set {path}");
+    }
+    line.to_owned()
 }
