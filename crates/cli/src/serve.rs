@@ -2,13 +2,16 @@
 //!
 //! Each line on standard input is a scenario command, as with `quorarium do`. Ctrl+C, TERM, HUP or the command `end`
 //! stops the run. Closing standard input does not.
+//!
+//! The output often ends up in a CI log. A link contains every request, so a link with [`secrets`] needs `--link`.
 
 mod input;
 mod scene;
+mod secrets;
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::thread;
 
@@ -25,6 +28,7 @@ use crate::{do_command, link};
 
 /// Run a simulated cluster that real clients can connect to.
 #[derive(Debug, clap::Parser)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
 pub(crate) struct Arguments {
     /// Scenario with the cluster and scheduled faults [default: three etcd servers].
     #[arg(value_name = "FILE.scn")]
@@ -71,6 +75,9 @@ pub(crate) struct Arguments {
     /// Record the run, including all client requests, to a new or empty scenario file.
     #[arg(long, value_name = "OUT.scn")]
     record: Option<PathBuf>,
+    /// At exit, print the link even if it may contain a credential or a Kubernetes Secret.
+    #[arg(long)]
+    link: bool,
 }
 
 fn speed(text: &str) -> Result<f64, String> {
@@ -136,7 +143,7 @@ pub(crate) fn run_with(
     // A panic was already reported.
     let Some(end) = cluster.run_until(signal) else { return Ok(ExitCode::FAILURE) };
     let code = verdicts.finish(end.report.as_ref());
-    finish(end)?;
+    finish(end, arguments.link)?;
     code
 }
 
@@ -181,23 +188,47 @@ fn execute_input(cluster: &Control) {
 }
 
 /// Prints the scene's report, the fingerprint and the link that replays the run.
-fn finish(end: RunSummary) -> Result<(), Failure> {
+fn finish(end: RunSummary, is_link_requested: bool) -> Result<(), Failure> {
     let RunSummary { scenario, recording, event, fingerprint, report, .. } = end;
     let mut output = Output::new();
     if let Some(report) = report {
         output.lines(&report.to_string())?;
     }
     output.line(&format!("{event} events, fingerprint {fingerprint:016x}"))?;
-    let link = scenario.map(|run| Link::new(run, event, Some(fingerprint), String::new()).encode());
-    if let Some(Ok(link)) = &link {
-        output.line(link)?;
-    }
     output.finish()?;
-    let why = match link {
-        Some(Ok(_)) => return Ok(()),
-        Some(Err(error)) => link::why_none(&error),
-        None => "cannot create a link: the run exceeds the scenario limits".to_owned(),
+
+    let recording = recording.as_deref();
+    let Some(scenario) = scenario else {
+        warn_of_missing_link(
+            "cannot create a link: the run exceeds the scenario limits",
+            recording,
+        );
+        return Ok(());
     };
+    let link = Link::new(scenario, event, Some(fingerprint), String::new());
+    match link.encode() {
+        Ok(text) if is_link_requested || !secrets::in_scenario(&link.scenario) => {
+            let mut output = Output::new();
+            output.line(&text)?;
+            output.finish()?;
+        }
+        Ok(_) => warn_of_withheld_link(recording),
+        Err(error) => warn_of_missing_link(&link::why_none(&error), recording),
+    }
+    Ok(())
+}
+
+fn warn_of_withheld_link(recording: Option<&Path>) {
+    // The option helps only the next run, but a recording gives the link of this run.
+    let from_recording = recording
+        .map_or_else(String::new, |path| format!(", or run `quorarium link {}`", path.display()));
+    warn(format_args!(
+        "the link is not printed, because the run may contain a credential or a Kubernetes Secret; pass --link to \
+         print it{from_recording}"
+    ));
+}
+
+fn warn_of_missing_link(why: &str, recording: Option<&Path>) {
     match recording {
         Some(path) => warn(format_args!(
             "{why}; the run is recorded in {}, which `quorarium lab` opens",
@@ -205,5 +236,4 @@ fn finish(end: RunSummary) -> Result<(), Failure> {
         )),
         None => warn(format_args!("{why}; there is no complete recording either (see --record)")),
     }
-    Ok(())
 }

@@ -5,6 +5,7 @@ mod bit_flips;
 mod marker;
 mod modes;
 mod sample;
+mod serve;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -250,7 +251,7 @@ fn secrets_reach_the_clients_and_recordings_of_servers_but_not_their_logs() {
     serve.enter(&put);
     assert!(shows(&serve.run_do(&["get", KEY]).stdout));
     let ended = serve.end(Signal::INT);
-    assert!(shows(ended.output.as_bytes()), "the link: {}", ended.output);
+    assert!(!shows(ended.output.as_bytes()), "{}", ended.output);
     assert!(!shows(ended.error.as_bytes()), "{}", ended.error);
 
     let mut etcd = Etcd::start(

@@ -13,12 +13,12 @@ use super::marker::Markers;
 pub(super) const SECRET: &str = "zqSECRETxjvkwq7KQ";
 pub(super) const PASSWORD: &str = "qxPASSWDzvjkxq9JZ";
 /// The hash in a ZooKeeper ACL.
-const DIGEST: &str = "jqDIGESTxzvkwqzjxkvq8QXZJVK=";
+pub(super) const DIGEST: &str = "jqDIGESTxzvkwqzjxkvq8QXZJVK=";
 pub(super) const KEY: &str = "/registry/secrets/shop/login";
 pub(super) const DB: &str = "member/snap/db";
 
 /// Encodes a length-delimited protobuf field.
-fn field(number: u32, content: impl AsRef<[u8]>) -> Vec<u8> {
+pub(super) fn field(number: u32, content: impl AsRef<[u8]>) -> Vec<u8> {
     let mut bytes = Vec::new();
     prost::encoding::bytes::encode(number, &content.as_ref().to_vec(), &mut bytes);
     bytes
