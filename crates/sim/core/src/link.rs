@@ -101,8 +101,18 @@ pub enum LinkError {
 }
 
 impl Link {
-    /// Creates a link to a point in a run.
+    /// Creates a link to a point in a run. It omits commented-out commands, which its sender cannot see in it.
     pub fn new(scenario: Scenario, moment: u64, fingerprint: Option<u64>, view: String) -> Link {
+        Link::verbatim(scenario.without_commented_commands(), moment, fingerprint, view)
+    }
+
+    /// Like [`Link::new`], but keeps every comment.
+    pub fn verbatim(
+        scenario: Scenario,
+        moment: u64,
+        fingerprint: Option<u64>,
+        view: String,
+    ) -> Link {
         Link { engine: ENGINE.to_owned(), scenario, moment, fingerprint, view }
     }
 

@@ -24,6 +24,7 @@ mod bug;
 mod challenge;
 mod client;
 mod cluster;
+mod commented;
 mod cue;
 pub(crate) mod error;
 mod expect;
