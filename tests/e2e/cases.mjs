@@ -18,10 +18,12 @@ import { editor } from "./editor.mjs";
 import { ensemble } from "./ensemble.mjs";
 import { kubernetes } from "./kubernetes.mjs";
 import { languages } from "./languages.mjs";
+import { large } from "./large.mjs";
 import { layouts } from "./layouts.mjs";
 import { live } from "./live.mjs";
 import { links } from "./links.mjs";
 import { tabs } from "./tabs.mjs";
+import { twoLists } from "./two-lists.mjs";
 import { reading } from "./reading.mjs";
 import { releases } from "./releases.mjs";
 import { requests } from "./requests.mjs";
@@ -52,7 +54,7 @@ const GROUPS = {
   browsers, tutorial, stories, randomUsers, arrival, usersWork, editor, course, tryIt, exercises, play, disk, crashTest,
   looks, languages, layouts, manual, sources, live, requests, moments, pictures, panels, storage, workbench, sharing,
   steps, whatIf, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs,
-  building, session,
+  twoLists, large, building, session,
 };
 
 const all = Object.entries(GROUPS).flatMap(([group, cases]) => cases.map((one) => ({ ...one, group })));

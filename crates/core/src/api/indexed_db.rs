@@ -12,7 +12,8 @@ use disk::{FileId, PageKey};
 use web_db::database::{self, Database, Durability};
 use web_db::lock::{self, Lock};
 use web_db::{
-    Address, Backlog, Changes, Head, Key, Records, Source, StoreError, Stored, Writer, record,
+    Address, Backlog, Changes, Head, Key, Page, Records, Source, Store, StoreError, Stored, Writer,
+    record,
 };
 
 use crate::{Disk, Error, Unsynced};
@@ -58,10 +59,10 @@ impl IndexedDb {
     pub async fn open(name: &str) -> Result<IndexedDb, Error> {
         let (name, lock) = lock(name).await?;
         let database = Database::open(&name, Durability::Strict).await?;
-        let records = database.read().await?;
+        let records = database.read(&Store::ALL).await?;
         let (writer, (disk, backlog)) = match &records.writer {
-            Some(record) => (Writer::decode(record).map_err(StoreError::from)?, load(&records)?),
-            None => database.claim(load).await?,
+            Some(record) => (Writer::decode(record).map_err(StoreError::from)?, load(records)?),
+            None => database.claim(&Store::ALL, load).await?,
         };
         let (stored, epoch) = (Arc::clone(&disk.identity), writer.epoch);
         Ok(IndexedDb { name, disk, stored, database, epoch, backlog, transaction: None, lock })
@@ -159,7 +160,7 @@ async fn lock(name: &str) -> Result<(String, Lock), Error> {
     Ok((name, lock))
 }
 
-fn load(records: &Records) -> Result<(Disk, Backlog), Error> {
+fn load(records: Records) -> Result<(Disk, Backlog), Error> {
     let Some(mut stored) = verified(records)? else {
         return Ok((Disk::new(), Backlog::fresh(0, 1)));
     };
@@ -178,7 +179,7 @@ fn load(records: &Records) -> Result<(Disk, Backlog), Error> {
 }
 
 /// `Stored` passes a damaged page on. Here it is an error, because a bbolt file could not notice it.
-fn verified(records: &Records) -> Result<Option<Stored>, StoreError> {
+fn verified(records: Records) -> Result<Option<Stored>, StoreError> {
     for ((number, part), bytes) in &records.slices {
         record::open(Key::Slice(*number, *part), bytes)?;
     }
@@ -200,8 +201,8 @@ impl Source for Pages<'_> {
         self.0.export_metadata()
     }
 
-    fn page(&self, Address { file, page, .. }: Address) -> Option<Vec<u8>> {
-        self.0.export_page(PageKey { file: FileId(file), page })
+    fn page(&self, Address { file, page, .. }: Address) -> Option<Page> {
+        self.0.page_exporter(PageKey { file: FileId(file), page }).map(Page::new)
     }
 }
 

@@ -3,7 +3,7 @@
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
-/// A change after which the run replays from its start.
+/// A change after which the run replays from its start. Saved clusters store it with postcard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StepChange {
     /// Replaces each command of a step. An empty text removes that command.

@@ -100,9 +100,16 @@ impl Disk {
 
     /// Encodes a page as a record, or returns `None` if the page is all zeros in both images.
     pub fn export_page(&self, key: PageKey) -> Option<Vec<u8>> {
+        self.page_exporter(key).map(|export| export())
+    }
+
+    /// Like [`Disk::export_page`], but encodes later. The function shares the page as it is now, and copies nothing.
+    pub fn page_exporter(&self, key: PageKey) -> Option<impl Fn() -> Vec<u8> + use<>> {
         let (live, durable) = self.file(key.file).ok()?.slots(key.page);
-        let (live, durable) = (page_of(live.as_ref()), page_of(durable.as_ref()));
-        (!live.is_zero() || !durable.is_zero()).then(|| encode_page(live, durable))
+        if page_of(live.as_ref()).is_zero() && page_of(durable.as_ref()).is_zero() {
+            return None;
+        }
+        Some(move || encode_page(page_of(live.as_ref()), page_of(durable.as_ref())))
     }
 
     /// Encodes everything except the page contents.

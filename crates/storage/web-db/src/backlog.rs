@@ -16,7 +16,7 @@
 use ordered::Set;
 
 use super::layout::{Address, Note, RECORD_BYTES_MAX};
-use super::slice::{Head, Kind, PageList, Slice};
+use super::slice::{Head, Kind, Page, PageList, Slice};
 
 /// Maximum number of redo slices between checkpoints.
 pub const SLICES_PER_CHECKPOINT: u32 = 64;
@@ -35,7 +35,7 @@ pub trait Source {
     /// A disk's metadata.
     fn metadata(&self, node: u32) -> Vec<u8>;
     /// A page, or `None` when it is a hole.
-    fn page(&self, address: Address) -> Option<Vec<u8>>;
+    fn page(&self, address: Address) -> Option<Page>;
 }
 
 /// Pages and disks whose metadata changed.
@@ -249,7 +249,7 @@ impl Backlog {
         all
     }
 
-    fn lists_after(&self, kind: Kind, pages: &[(Address, Option<Vec<u8>>)]) -> Vec<PageList> {
+    fn lists_after(&self, kind: Kind, pages: &[(Address, Option<Page>)]) -> Vec<PageList> {
         if kind == Kind::Redo {
             return Vec::new();
         }

@@ -1,34 +1,30 @@
 //! Runs the IndexedDB transactions.
 //!
-//! A slice issues all its requests at once. The first request reads the writer record, and its result arrives while the
-//! puts are in flight. The transaction then commits if the epoch and the last slice are as expected, and aborts
-//! otherwise. Only the `complete` event counts as success. Values are copied, because storing a view would clone all of
-//! WebAssembly memory.
+//! Only a transaction's `complete` event counts as success.
 //!
 //! This module uses web-sys instead of `indexed_db_futures`, whose `Transaction::commit` consumes the transaction. When
 //! a commit fails, as on a full disk, only the transaction's `error` has the reason, so a full store would look like
 //! any other abort.
 
-use std::cell::RefCell;
+use std::cell::Cell;
 use std::future::Future;
 use std::rc::Rc;
 
-use js_sys::{Array, Function, Object, Reflect, Uint8Array};
+use js_sys::{Array, Function, Object, Reflect};
 use phrase::say;
 use wasm_bindgen::prelude::*;
-use web_sys::{
-    IdbDatabase, IdbFactory, IdbKeyRange, IdbObjectStore, IdbOpenDbRequest, IdbRequest,
-    IdbTransaction,
-};
+use web_sys::{IdbDatabase, IdbFactory, IdbOpenDbRequest, IdbTransaction};
 
 use super::error::StoreError;
-use super::keys::{bytes, js_key, key_of};
+use super::keys::{bytes, js_key, store};
 use super::layout::{Key, SCHEMA, Store};
 use super::lock::Lock;
+use super::reading::{count, read, read_each};
 use super::record::seal;
 use super::request::{Ended, answer, answer_in_task, missing, refused};
 use super::slice::{Slice, Write};
 use super::stored::{Records, Writer};
+use super::writing::{Writing, issue, judge, request_writer};
 
 /// Whether `complete` waits for the data to reach the physical disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -59,10 +55,33 @@ pub struct Database {
 impl Database {
     /// Opens the database, creating it if necessary.
     pub async fn open(name: &str, durability: Durability) -> Result<Self, StoreError> {
+        Self::connect(name, durability, create_stores).await
+    }
+
+    /// Opens the database, or returns [`StoreError::Deleted`] if there is none.
+    pub async fn open_existing(name: &str, durability: Durability) -> Result<Self, StoreError> {
+        let is_absent = Rc::new(Cell::new(false));
+        let refuse = {
+            let is_absent = Rc::clone(&is_absent);
+            move |request: &IdbOpenDbRequest| {
+                is_absent.set(true);
+                // An aborted first upgrade leaves no database.
+                drop(request.transaction().map(|upgrade| upgrade.abort()));
+            }
+        };
+        let opened = Self::connect(name, durability, refuse).await;
+        if is_absent.get() { Err(StoreError::Deleted) } else { opened }
+    }
+
+    async fn connect(
+        name: &str,
+        durability: Durability,
+        on_absent: impl Fn(&IdbOpenDbRequest) + 'static,
+    ) -> Result<Self, StoreError> {
         let request = factory()?.open_with_u32(name, u32::from(SCHEMA)).map_err(missing)?;
         let upgrade = Closure::<dyn FnMut()>::new({
             let request = request.clone();
-            move || create_stores(&request)
+            move || on_absent(&request)
         });
         request.set_onupgradeneeded(Some(upgrade.as_ref().unchecked_ref()));
         let connect = move |connection: JsValue| {
@@ -87,30 +106,49 @@ impl Database {
         Self { connection, durability }
     }
 
-    /// Becomes the writer by reading all records and incrementing the epoch in one transaction. Writes nothing if
-    /// `open` rejects the records.
+    /// Becomes the writer by reading the records of `stores` and incrementing the epoch in one transaction. `stores` must
+    /// include [`Store::Meta`]. Writes nothing if `open` rejects the records.
     pub async fn claim<Opened, Refused: From<StoreError>>(
         &self,
-        open: impl FnOnce(&Records) -> Result<Opened, Refused>,
+        stores: &[Store],
+        open: impl FnOnce(Records) -> Result<Opened, Refused>,
     ) -> Result<(Writer, Opened), Refused> {
+        assert!(stores.contains(&Store::Meta), "the writer record is in `meta`");
         let transaction = self.transaction("readwrite", Durability::Strict)?;
         let ended = Ended::of(&transaction);
-        let records = read_all(&transaction).await?;
+        let records = read(&transaction, stores).await?;
         let last = match &records.writer {
             Some(record) => Writer::decode(record).map_err(StoreError::from)?,
             None => Writer { epoch: random_epoch(), slice: 0 },
         };
-        let opened = open(&records)?;
+        let opened = open(records)?;
         let writer = Writer { epoch: last.epoch + 1, ..last };
-        put(&store(&transaction, Store::Meta)?, Key::Writer, &seal(&writer.encode()))?;
+        issue(&transaction, &Write::Put(Key::Writer, seal(&writer.encode())))?;
         ended.wait().await?;
         Ok((writer, opened))
     }
 
-    /// Reads all records without becoming the writer.
-    pub async fn read(&self) -> Result<Records, StoreError> {
+    /// Reads the records of `stores` without becoming the writer.
+    pub async fn read(&self, stores: &[Store]) -> Result<Records, StoreError> {
+        read(&self.transaction("readonly", self.durability)?, stores).await
+    }
+
+    /// Reads all records in one transaction, and keeps none. `start` gets their number, and returns what takes them.
+    pub async fn stream<Sink>(
+        &self,
+        start: impl FnOnce(usize) -> Sink,
+        take: impl Fn(&mut Sink, Key, &[u8]),
+    ) -> Result<Sink, StoreError> {
         let transaction = self.transaction("readonly", self.durability)?;
-        read_all(&transaction).await
+        let mut sink = start(count(&transaction, &Store::ALL).await?);
+        read_each(&transaction, &Store::ALL, &mut |key, record| take(&mut sink, key, &record))
+            .await?;
+        Ok(sink)
+    }
+
+    /// Returns the number of disk pages at the last checkpoint.
+    pub async fn page_count(&self) -> Result<usize, StoreError> {
+        count(&self.transaction("readonly", self.durability)?, &[Store::Pages]).await
     }
 
     /// Checks the writer record as a slice does, and writes nothing.
@@ -130,11 +168,11 @@ impl Database {
         let ended = Ended::of(&transaction);
         let found = store(&transaction, key.store())?.get(&js_key(key)).map_err(refused)?;
         let record = change(&bytes(&answer(&found).await?));
-        put(&store(&transaction, key.store())?, key, &record)?;
+        issue(&transaction, &Write::Put(key, record))?;
         ended.wait().await
     }
 
-    /// Starts a slice's transaction and issues all its requests before returning. The future resolves to the result.
+    /// Starts a slice's transaction, which goes on even if the future is not polled. The future resolves to the result.
     /// Dropping it aborts the transaction, unless that is already committing.
     pub fn begin(
         &self,
@@ -143,22 +181,15 @@ impl Database {
     ) -> impl Future<Output = Result<(), StoreError>> + use<> {
         let begun = self.start(epoch, slice);
         async move {
-            let (ended, check) = begun?;
+            let (ended, writing) = begun?;
             let outcome = ended.wait().await;
-            check.verdict.borrow().clone().unwrap_or(Ok(())).and(outcome)
+            writing.outcome().and(outcome)
         }
     }
 
-    fn start(&self, epoch: u64, slice: &Slice) -> Result<(Ended, Check), StoreError> {
+    fn start(&self, epoch: u64, slice: &Slice) -> Result<(Ended, Writing), StoreError> {
         let transaction = self.transaction("readwrite", self.durability)?;
-        let ended = Ended::of(&transaction);
-        let expected = Writer { epoch, slice: slice.number - 1 };
-        let check = Check::of(&transaction, expected)?;
-        let writer = Writer { slice: slice.number, ..expected };
-        // An error drops `check`, which keeps the browser from committing a partial slice.
-        slice.writes().iter().try_for_each(|write| make(&transaction, write))?;
-        put(&store(&transaction, Store::Meta)?, Key::Writer, &seal(&writer.encode()))?;
-        Ok((ended, check))
+        Ok((Ended::of(&transaction), Writing::start(&transaction, epoch, slice)?))
     }
 
     fn transaction(
@@ -221,109 +252,4 @@ fn create_stores(request: &IdbOpenDbRequest) {
             let _ = connection.create_object_store(store.name());
         }
     }
-}
-
-/// The first request of a slice's transaction, which checks the writer record.
-struct Check {
-    transaction: IdbTransaction,
-    request: IdbRequest,
-    /// `None` until the record has arrived.
-    verdict: Rc<RefCell<Option<Result<(), StoreError>>>>,
-    _answered: Closure<dyn FnMut()>,
-}
-
-impl Drop for Check {
-    fn drop(&mut self) {
-        self.request.set_onsuccess(None);
-        if self.verdict.borrow().is_none() {
-            // The browser would commit the slice unchecked. The call fails only if the transaction has already aborted.
-            let _ = self.transaction.abort();
-        }
-    }
-}
-
-impl Check {
-    fn of(transaction: &IdbTransaction, expected: Writer) -> Result<Self, StoreError> {
-        let request = request_writer(transaction)?;
-        let verdict = Rc::new(RefCell::new(None));
-        let answered = Closure::<dyn FnMut()>::new({
-            let (request, transaction) = (request.clone(), transaction.clone());
-            let verdict = Rc::clone(&verdict);
-            move || match verdict.borrow_mut().insert(judge(&request, expected)) {
-                Ok(()) => commit(&transaction),
-                Err(_) => drop(transaction.abort()),
-            }
-        });
-        request.set_onsuccess(Some(answered.as_ref().unchecked_ref()));
-        Ok(Self { transaction: transaction.clone(), request, verdict, _answered: answered })
-    }
-}
-
-fn request_writer(transaction: &IdbTransaction) -> Result<IdbRequest, StoreError> {
-    store(transaction, Store::Meta)?.get(&js_key(Key::Writer)).map_err(refused)
-}
-
-fn judge(request: &IdbRequest, expected: Writer) -> Result<(), StoreError> {
-    let record = request.result().map_err(refused)?;
-    if record.is_undefined() {
-        return Err(StoreError::Deleted);
-    }
-    let found = Writer::decode(&bytes(&record))?;
-    if found.epoch != expected.epoch {
-        Err(StoreError::Lost { ours: expected.epoch, theirs: found.epoch })
-    } else if found.slice != expected.slice {
-        Err(StoreError::OutOfOrder { expected: expected.slice, found: found.slice })
-    } else {
-        Ok(())
-    }
-}
-
-#[expect(deprecated, reason = "web-sys marks it so because of its age; the standard does not")]
-fn commit(transaction: &IdbTransaction) {
-    // If `commit` fails, the transaction auto-commits slightly later.
-    let _ = transaction.commit();
-}
-
-async fn read_all(transaction: &IdbTransaction) -> Result<Records, StoreError> {
-    let mut found = Vec::new();
-    for name in Store::ALL {
-        let store = store(transaction, name)?;
-        let keys = answer(&store.get_all_keys().map_err(refused)?).await?;
-        let values = answer(&store.get_all().map_err(refused)?).await?;
-        found.push((Array::from(&keys), Array::from(&values)));
-    }
-    let mut records = Records::default();
-    for (store, (keys, values)) in Store::ALL.iter().zip(found) {
-        for (key, value) in keys.iter().zip(values.iter()) {
-            if let Some(key) = key_of(*store, &Array::from(&key)) {
-                records.insert(key, bytes(&value));
-            }
-        }
-    }
-    Ok(records)
-}
-
-fn make(transaction: &IdbTransaction, write: &Write) -> Result<(), StoreError> {
-    match write {
-        Write::Clear(name) => store(transaction, *name)?.clear().map(drop).map_err(refused),
-        Write::ClearCheckpoint => {
-            let from: Array = std::iter::once(JsValue::from("checkpoint")).collect();
-            // An array sorts after every number.
-            let to = Array::of2(&"checkpoint".into(), &Array::new());
-            let range = IdbKeyRange::bound(&from, &to).map_err(refused)?;
-            store(transaction, Store::Meta)?.delete(&range).map(drop).map_err(refused)
-        }
-        Write::Delete(key) => {
-            store(transaction, key.store())?.delete(&js_key(*key)).map(drop).map_err(refused)
-        }
-        Write::Put(key, record) => put(&store(transaction, key.store())?, *key, record),
-    }
-}
-
-fn put(store: &IdbObjectStore, key: Key, record: &[u8]) -> Result<(), StoreError> {
-    store.put_with_key(&Uint8Array::from(record), &js_key(key)).map(drop).map_err(refused)
-}
-
-fn store(transaction: &IdbTransaction, store: Store) -> Result<IdbObjectStore, StoreError> {
-    transaction.object_store(store.name()).map_err(refused)
 }

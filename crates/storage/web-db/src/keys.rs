@@ -1,9 +1,19 @@
-//! Converts keys and values to and from their IndexedDB form.
+//! Converts object stores, keys and values to and from their IndexedDB form.
 
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
+use web_sys::{IdbObjectStore, IdbTransaction};
 
+use super::error::StoreError;
 use super::layout::{Address, Key, Store};
+use super::request::refused;
+
+pub(super) fn store(
+    transaction: &IdbTransaction,
+    store: Store,
+) -> Result<IdbObjectStore, StoreError> {
+    transaction.object_store(store.name()).map_err(refused)
+}
 
 /// Parses a stored key. Returns `None` for an unknown key.
 pub(super) fn key_of(store: Store, key: &Array) -> Option<Key> {

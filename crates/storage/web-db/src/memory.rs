@@ -44,6 +44,6 @@ impl MemoryStore {
 
     /// Reads the session, which must be undamaged.
     pub fn read(&self) -> Stored {
-        Stored::from_records(&self.records()).expect("undamaged").expect("a session")
+        Stored::from_records(self.records()).expect("undamaged").expect("a session")
     }
 }

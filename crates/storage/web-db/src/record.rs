@@ -52,6 +52,14 @@ pub fn open(key: Key, record: &[u8]) -> Result<&[u8], Damage> {
     }
 }
 
+/// Like [`inspect`], but reuses the record's memory.
+pub fn into_payload(mut record: Vec<u8>) -> (Vec<u8>, Option<Phrase>) {
+    let (payload, what) = inspect(&record);
+    let header_bytes = record.len() - payload.len();
+    record.drain(..header_bytes);
+    (record, what)
+}
+
 /// Returns a record's payload even if it is corrupt, together with the damage.
 pub fn inspect(record: &[u8]) -> (&[u8], Option<Phrase>) {
     let Some((header, payload)) = record.split_first_chunk::<HEADER_BYTES>() else {

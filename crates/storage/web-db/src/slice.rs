@@ -16,8 +16,10 @@
 //! A corrupt byte in a page's body therefore affects only that page. A checkpoint instead writes pages in place, writes
 //! the rest to `meta`, and clears `slices`, which keeps the store about as large as the disks.
 
-use ordered::{Map, Set};
+use std::fmt;
+use std::rc::Rc;
 
+use ordered::{Map, Set};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -75,6 +77,35 @@ pub struct CheckpointDisk {
     pub pages: PageList,
 }
 
+/// A page as it was when its slice began. It is encoded only when it is written, because a slice can have whole disks.
+#[derive(Clone)]
+pub struct Page(Rc<dyn Fn() -> Vec<u8>>);
+
+impl Page {
+    /// Creates a page from a function that always returns the same bytes.
+    pub fn new(encode: impl Fn() -> Vec<u8> + 'static) -> Page {
+        Page(Rc::new(encode))
+    }
+
+    fn encode(&self) -> Vec<u8> {
+        (self.0)()
+    }
+}
+
+impl PartialEq for Page {
+    fn eq(&self, other: &Page) -> bool {
+        self.encode() == other.encode()
+    }
+}
+
+impl Eq for Page {}
+
+impl fmt::Debug for Page {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.encode().fmt(f)
+    }
+}
+
 /// What one transaction writes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Slice {
@@ -87,7 +118,7 @@ pub struct Slice {
     /// Metadata of disks: those that changed, or all for a checkpoint.
     pub metadata: Map<u32, Vec<u8>>,
     /// Pages that changed; `None` where both images have a hole now.
-    pub pages: Vec<(Address, Option<Vec<u8>>)>,
+    pub pages: Vec<(Address, Option<Page>)>,
     /// For a checkpoint: what `pages` will hold.
     pub lists: Vec<PageList>,
     /// Pieces of the actions that changed.
@@ -110,8 +141,26 @@ pub enum Write {
 }
 
 impl Slice {
-    /// Returns the transaction's requests in order, excluding the write of the writer record.
-    pub fn writes(&self) -> Vec<Write> {
+    /// Returns the transaction's requests in order, excluding the write of the writer record. The pages of a checkpoint
+    /// are encoded one by one.
+    pub fn writes(&self) -> impl Iterator<Item = Write> + use<> {
+        let pages = if self.kind == Kind::Redo { Vec::new() } else { self.pages.clone() };
+        let in_place = |(address, page): (Address, Option<Page>)| match page {
+            Some(page) => Write::Put(Key::Page(address), seal(&page.encode())),
+            None => Write::Delete(Key::Page(address)),
+        };
+        self.writes_before_pages().into_iter().chain(pages.into_iter().map(in_place))
+    }
+
+    /// Returns the number of [`Write::Put`] among [`Slice::writes`].
+    pub fn put_count(&self) -> usize {
+        let writes = self.writes_before_pages();
+        let puts = writes.iter().filter(|write| matches!(write, Write::Put(..))).count();
+        let pages = self.pages.iter().filter(|(_, page)| page.is_some());
+        if self.kind == Kind::Redo { puts } else { puts + pages.count() }
+    }
+
+    fn writes_before_pages(&self) -> Vec<Write> {
         let mut writes = Vec::new();
         match self.kind {
             Kind::Redo => self.redo(&mut writes),
@@ -140,7 +189,7 @@ impl Slice {
         }
         for (address, page) in &self.pages {
             match page {
-                Some(page) => entry(&mut stream, Entry::Page(*address), page),
+                Some(page) => entry(&mut stream, Entry::Page(*address), &page.encode()),
                 None => entry(&mut stream, Entry::Hole(*address), &[]),
             }
         }
@@ -149,13 +198,6 @@ impl Slice {
 
     fn checkpoint(&self, writes: &mut Vec<Write>) {
         writes.extend([Write::Clear(Store::Slices), Write::ClearCheckpoint]);
-        for (address, page) in &self.pages {
-            let key = Key::Page(*address);
-            writes.push(match page {
-                Some(page) => Write::Put(key, seal(page)),
-                None => Write::Delete(key),
-            });
-        }
         let disks = self
             .metadata
             .values()

@@ -13,7 +13,7 @@ use phrase::{Phrase, Text, say, text};
 
 use super::backlog::Changes;
 use super::layout::{Address, Key, Note};
-use super::record::{Damage, inspect, open};
+use super::record::{Damage, inspect, into_payload, open};
 use super::slice::{Checkpoint, Entry, Head, PageList, ReadEntry, read_entry};
 
 /// Every record of the database, in key order.
@@ -133,24 +133,23 @@ pub struct StoredPage {
 }
 
 impl Stored {
-    /// The session that the records hold, or `None` when there is none.
-    pub fn from_records(records: &Records) -> Result<Option<Self>, Damage> {
-        let Some(writer) = &records.writer else { return no_session(records).map(|()| None) };
+    /// The session that the records hold, or `None` when there is none. Its pages take the memory of their records.
+    pub fn from_records(records: Records) -> Result<Option<Self>, Damage> {
+        let Some(writer) = &records.writer else { return no_session(&records).map(|()| None) };
         let writer = Writer::decode(writer)?;
         if records.checkpoint.is_empty() && records.slices.is_empty() && writer.slice == 0 {
             return Ok(None);
         }
         let checkpoint = join_checkpoint(&records.checkpoint)?;
-        let mut stored = Self::at_checkpoint(checkpoint, &records.pages);
+        let mut stored = Self::at_checkpoint(checkpoint, records.pages);
         stored.redo(&records.slices, writer.slice)?;
         stored.notes = Note::ALL.map(|note| join_note(note, &records.notes[note as usize]));
         stored.actions = join_actions(&records.actions, stored.head.actions_bytes);
         Ok(Some(stored))
     }
 
-    fn at_checkpoint(checkpoint: Checkpoint, records: &[(Address, Vec<u8>)]) -> Self {
-        let found: Map<Address, &Vec<u8>> =
-            records.iter().map(|(address, record)| (*address, record)).collect();
+    fn at_checkpoint(checkpoint: Checkpoint, records: Vec<(Address, Vec<u8>)>) -> Self {
+        let mut found: Map<Address, Vec<u8>> = records.into_iter().collect();
         let disk = |(node, disk): (u32, &super::slice::CheckpointDisk)| StoredDisk {
             metadata: disk.metadata.clone(),
             pages: disk
@@ -158,7 +157,7 @@ impl Stored {
                 .iter()
                 .map(|(file, page)| {
                     let address = Address { node, file: *file, page: *page };
-                    ((*file, *page), page_of(address, found.get(&address).map(|r| &r[..])))
+                    ((*file, *page), page_of(address, found.get_mut(&address).map(std::mem::take)))
                 })
                 .collect(),
         };
@@ -277,7 +276,7 @@ fn no_session(records: &Records) -> Result<(), Damage> {
     }
 }
 
-fn page_of(address: Address, record: Option<&[u8]>) -> StoredPage {
+fn page_of(address: Address, record: Option<Vec<u8>>) -> StoredPage {
     let key = Key::Page(address);
     let Some(record) = record else {
         return StoredPage {
@@ -285,8 +284,8 @@ fn page_of(address: Address, record: Option<&[u8]>) -> StoredPage {
             damage: Some(Damage::at(key, text!("record" => "is missing"))),
         };
     };
-    let (payload, what) = inspect(record);
-    StoredPage { bytes: payload.to_vec(), damage: what.map(|what| Damage::at(key, what)) }
+    let (bytes, what) = into_payload(record);
+    StoredPage { bytes, damage: what.map(|what| Damage::at(key, what)) }
 }
 
 fn join_checkpoint(parts: &[(u32, Vec<u8>)]) -> Result<Checkpoint, Damage> {

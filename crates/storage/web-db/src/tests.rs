@@ -7,7 +7,7 @@ use super::backlog::{PIECE_BYTES, SLICES_PER_CHECKPOINT};
 use super::layout::{Address, Key, Store};
 use super::memory::MemoryStore;
 use super::record::seal;
-use super::slice::{Head, Slice};
+use super::slice::{Head, Page, Slice};
 use super::{Backlog, Changes, Records, Source, Stored, Writer};
 
 /// Disks of a few pages.
@@ -29,8 +29,9 @@ impl Source for Model {
         self.metadata[node as usize].clone()
     }
 
-    fn page(&self, address: Address) -> Option<Vec<u8>> {
-        self.pages.get(&address).cloned()
+    fn page(&self, address: Address) -> Option<Page> {
+        let bytes = self.pages.get(&address)?.clone();
+        Some(Page::new(move || bytes.clone()))
     }
 }
 
@@ -214,7 +215,7 @@ fn a_flipped_byte_in_a_redo_slice_spoils_one_page_or_is_an_error_that_names_the_
     for at in 9..length {
         let mut damaged = records.clone();
         damaged.slices[0].1[at] ^= 0x10;
-        match Stored::from_records(&damaged) {
+        match Stored::from_records(damaged) {
             Err(damage) => {
                 assert_eq!(damage.key, key.to_string());
                 errors += 1;
@@ -236,7 +237,7 @@ fn a_missing_slice_is_an_error_that_names_it() {
     touch(&mut world, &mut backlog, page(2, 0), 5);
     write(&world, &mut backlog, &mut shelf);
     shelf.records.remove(&Key::Slice(2, 0)).expect("there");
-    let damage = Stored::from_records(&shelf.records()).expect_err("a gap");
+    let damage = Stored::from_records(shelf.records()).expect_err("a gap");
     assert_eq!(damage.to_string(), "slices [2, 0]: is missing");
 }
 
@@ -256,10 +257,10 @@ fn damage_of_what_everybody_needs_is_an_error_that_names_it() {
     for key in [Key::Writer, Key::Checkpoint(0)] {
         let (.., mut shelf) = a_session();
         shelf.records.get_mut(&key).expect("there")[12] ^= 1;
-        let damage = Stored::from_records(&shelf.records()).expect_err("damaged");
+        let damage = Stored::from_records(shelf.records()).expect_err("damaged");
         assert_eq!(damage.to_string(), format!("{key}: checksum mismatch"));
         shelf.records.remove(&key);
-        assert!(Stored::from_records(&shelf.records()).is_err(), "{key} is missing");
+        assert!(Stored::from_records(shelf.records()).is_err(), "{key} is missing");
     }
 }
 
@@ -287,7 +288,7 @@ fn a_fresh_session_leaves_nothing_of_the_one_before() {
 
 #[test]
 fn an_empty_database_holds_no_session() {
-    assert_eq!(Stored::from_records(&Records::default()), Ok(None));
+    assert_eq!(Stored::from_records(Records::default()), Ok(None));
     let writer = Some(seal(&Writer { epoch: 1, slice: 0 }.encode()));
-    assert_eq!(Stored::from_records(&Records { writer, ..Records::default() }), Ok(None));
+    assert_eq!(Stored::from_records(Records { writer, ..Records::default() }), Ok(None));
 }

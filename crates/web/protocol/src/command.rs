@@ -17,6 +17,9 @@ pub enum Command {
         session: Option<u32>,
         /// Whether the web app is embedded. If so, storage is neither read nor written.
         is_embedded: bool,
+        /// Whether the tab's previous worker has stopped. The cause may be in the stored session, so it is not opened
+        /// unasked, and its unfinished edit is not replayed.
+        has_stopped: bool,
     },
     /// Opens what the address without a fragment shows: the saved cluster, or else Welcome's cluster.
     Hello,
@@ -347,8 +350,8 @@ pub enum Command {
     Stored {
         /// Identifies the reply.
         id: RequestId,
-        /// The session's number in this browser.
-        session: u32,
+        /// The session. If it has been deleted, the command is refused.
+        session: crate::SessionId,
         /// The operation.
         act: SessionAct,
     },
@@ -357,23 +360,28 @@ pub enum Command {
         /// Identifies the reply.
         id: RequestId,
     },
+    /// Asks for [`Answer::Text`](crate::Answer::Text): the scenario that a link carries.
+    LinkText {
+        /// Identifies the reply.
+        id: RequestId,
+        /// `#s1=…`
+        link: String,
+    },
     /// Names the link that stands for this run in the browser's history from now on; see [`Command::Visit`].
     Relink(String),
     /// Opens one of the [unsaved runs](crate::Unsaved::left) again.
     Reopen(RunId),
     /// Deletes some of the [unsaved runs](crate::Unsaved::left).
     Discard(Vec<RunId>),
-    /// Asks for [`Answer::File`](crate::Answer::File) with the current session.
+    /// Asks for the current session as a file, which comes [with](crate::pack_with_file) the reply.
     Save {
         /// Identifies the reply.
         id: RequestId,
     },
-    /// Opens a saved session file in memory, leaving the stored session untouched.
+    /// Opens the session file that comes [with](crate::pack_with_file) the command, in memory.
     OpenFile {
         /// Identifies the reply.
         id: RequestId,
-        /// The file's contents.
-        file: Vec<u8>,
         /// Set if the disks come from opened data directories. The run then starts paused.
         boots: Option<Booted>,
     },
@@ -511,7 +519,7 @@ pub enum SessionAct {
     TakeOver,
     /// Sets a new name.
     Rename(String),
-    /// Asks for [`Answer::File`](crate::Answer::File): the session as it is stored.
+    /// Like [`Command::Save`], for the session as it is stored.
     Save,
     /// Deletes the session. If it is the current session, the most recently used session opens.
     Delete,

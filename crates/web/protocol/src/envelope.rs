@@ -50,6 +50,7 @@ impl Command {
                     | Command::Sessions { .. }
                     | Command::Discard(_)
                     | Command::Caption { .. }
+                    | Command::LinkText { .. }
                     | Command::StoryStep { .. }
             )
     }
@@ -127,6 +128,7 @@ impl Command {
             | Command::Link { id }
             | Command::Share { id, .. }
             | Command::Caption { id, .. }
+            | Command::LinkText { id, .. }
             | Command::Follow { id, .. }
             | Command::Beside { id, .. }
             | Command::Load { id, .. }

@@ -6,7 +6,8 @@ use sim_view::Node;
 use sim_view::timeline::Mark;
 
 use crate::{
-    Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, RunId, StorageStatus, Unsaved,
+    Answer, Caption, ConsoleAnswer, Entry, Refusal, RequestId, RunId, SessionId, StorageStatus,
+    StoredSession, Unsaved,
 };
 
 /// A message from the worker to the UI.
@@ -35,7 +36,7 @@ pub enum Event {
     /// The simulated release from now on, because the open branch has other settings.
     Version(Option<String>),
     /// The user's first change has saved the open run as a copy. This stored session was the user's cluster before.
-    Copied(Option<u32>),
+    Copied(Option<SessionId>),
     /// A session has opened. Its frames follow.
     Opened(Opening),
     /// The answer to [`crate::Command::Leave`]. No run is open until the next [`Event::Opened`].
@@ -44,6 +45,8 @@ pub enum Event {
     Home(u32),
     /// That session's name, which may be empty. Sent after it opens, and when it is renamed.
     Named(Entry),
+    /// All stored sessions, after another tab may have changed them.
+    Listed(Vec<StoredSession>),
     /// The answer to a command.
     Reply {
         /// The command's ID.
@@ -73,6 +76,8 @@ pub enum Event {
     Storage(StorageStatus),
     /// The user's work that a reload would end. Sent when it changes, and before a change is shown.
     Unsaved(Unsaved),
+    /// The browser has refused the worker more memory. The worker will not recover.
+    OutOfMemory,
     /// The worker panicked and will not recover.
     Panicked {
         /// The panic message.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::Speed;
+use crate::{Limit, Speed};
 
 /// The playback state at the time of a frame.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +27,8 @@ pub struct Playback {
     pub is_idle: bool,
     /// The progress of a seek that takes long enough to notice.
     pub replay_percent: Option<u8>,
+    /// The limit at which the run has paused, until it moves again.
+    pub limit: Option<Limit>,
     /// The run's range.
     pub span: Span,
 }

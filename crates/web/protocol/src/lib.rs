@@ -3,7 +3,8 @@
 //!
 //! The UI sends a [`Command`] in an [`Envelope`], and the worker sends an [`Event`], each as a postcard-encoded
 //! `Uint8Array`. A [`Frame`], the view of the world that panels render, is large, so it is sent as a transferred
-//! `ArrayBuffer`. No other message is an `ArrayBuffer`.
+//! `ArrayBuffer`. No other message is an `ArrayBuffer`. A saved cluster's file can be larger still, so it travels as a
+//! `Blob` [beside](pack_with_file) its command or reply.
 //!
 //! The ordering rules are:
 //!
@@ -28,6 +29,7 @@ pub mod element;
 mod envelope;
 mod event;
 mod frame;
+mod limit;
 pub mod quantity;
 pub mod reader;
 mod reply;
@@ -45,13 +47,14 @@ pub use crash_test::{CrashTestAct, CrashTestLink};
 pub use envelope::{Envelope, RunId, Target};
 pub use event::{Booted, BranchView, ConsoleLine, Event, Opening, Recovery, Usage};
 pub use frame::{Frame, FrameError, Playback, Span};
+pub use limit::{Limit, TooLarge};
 pub use reply::{Answer, ConsoleAnswer, NodeState, Refusal, SessionState};
 pub use speed::{Speed, SpeedError};
 pub use storage::{
-    Entry, MAGIC, MemoryReason, SessionLocation, StorageStatus, StoredSession, UNPACKED_BYTES_MAX,
-    Unsaved, UnsavedRun,
+    Entry, MAGIC, MemoryReason, SessionId, SessionLocation, StorageStatus, StoredSession, Unsaved,
+    UnsavedRun,
 };
-pub use wire::{pack, unpack};
+pub use wire::{pack, pack_with_file, unpack, unpack_with_file};
 
 /// A placeholder that a panel replaces with markup, such as a link.
 pub const SLOT: char = '\u{fffc}';

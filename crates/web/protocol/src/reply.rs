@@ -19,6 +19,13 @@ pub enum Answer {
     Pasted(Vec<String>, usize),
     /// `#s1=…`
     Link(String),
+    /// The links that Share offers.
+    Shared {
+        /// The link without what its sender has taken out of the run.
+        link: String,
+        /// The link with the steps that are left out and the commands that are commented out, if there are any.
+        with_original: Option<String>,
+    },
     /// The number of actions received from the followed cluster, and the commands to send to it.
     Followed(usize, Vec<(RequestId, String)>),
     /// A summary of the session.
@@ -27,7 +34,7 @@ pub enum Answer {
     Trail(Option<Box<Trail>>),
     /// 16 hexadecimal digits, as the command line prints it.
     Fingerprint(String),
-    /// The session as a file.
+    /// The content of a file.
     File(Vec<u8>),
     /// Each file's path, length and bytes. Trailing zeros are omitted from the bytes.
     Disk(Vec<(String, u64, Vec<u8>)>),

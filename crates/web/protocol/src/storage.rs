@@ -9,16 +9,23 @@ use crate::RunId;
 /// The header of a session file.
 pub const MAGIC: &[u8] = b"quorarium session ";
 
-/// Maximum uncompressed size of a session file.
-pub const UNPACKED_BYTES_MAX: usize = 512 << 20;
-
 /// Maximum length of a session name in bytes.
 const NAME_BYTES_MAX: usize = 120;
+
+/// Identifies a stored session for all time. A browser never reuses a number, unless it has deleted all site data. The
+/// time of creation tells those sessions apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SessionId {
+    /// As in [`Entry`].
+    pub number: u32,
+    /// As in [`Entry`].
+    pub created_ms: u64,
+}
 
 /// A session's entry in the list.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The session's ID, which is unique while the session exists.
+    /// The number in the name of its database.
     pub number: u32,
     /// The name that the user gave it, or empty.
     pub name: String,
@@ -33,6 +40,11 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// Returns the session's identity.
+    pub fn id(&self) -> SessionId {
+        SessionId { number: self.number, created_ms: self.created_ms }
+    }
+
     /// Sets the name from user input.
     pub fn rename(&mut self, name: &str) {
         let name = name.trim();
@@ -106,6 +118,13 @@ pub enum StorageStatus {
         /// The error message.
         message: Phrase,
     },
+    /// The stored session does not fit into memory. It was left untouched.
+    TooLarge {
+        /// The error message.
+        message: Phrase,
+    },
+    /// The tab's previous worker has stopped, so this one has not opened the stored session.
+    Unopened,
 }
 
 impl From<StoreError> for StorageStatus {
@@ -136,7 +155,9 @@ impl Say for StorageStatus {
             | Self::Missing { message }
             | Self::Failing { message }
             | Self::Damaged { message }
-            | Self::Newer { message } => message.clone(),
+            | Self::Newer { message }
+            | Self::TooLarge { message } => message.clone(),
+            Self::Unopened => say!("no cluster is open"),
         }
     }
 }

@@ -18,7 +18,7 @@ use sim::scenario::{NODES_MAX, Node};
 use super::ensemble::{self, Ensemble};
 use web_protocol::Booted;
 use web_protocol::reader::{Bootable, ReaderReply};
-use web_store::{Address, Backlog, Changes, Head, Source, file};
+use web_store::{Address, Backlog, Changes, Head, Page, Source, file};
 
 /// Lengths that simulated servers accept.
 const SEGMENT_RANGE: std::ops::RangeInclusive<u64> = 4_096..=1 << 30;
@@ -228,9 +228,9 @@ impl Source for Disks {
         self.disks[node as usize].export_metadata()
     }
 
-    fn page(&self, address: Address) -> Option<Vec<u8>> {
+    fn page(&self, address: Address) -> Option<Page> {
         let key = disk::PageKey { file: disk::FileId(address.file), page: address.page };
-        self.disks[address.node as usize].export_page(key)
+        self.disks[address.node as usize].page_exporter(key).map(Page::new)
     }
 }
 
@@ -243,5 +243,5 @@ fn session(cluster: &str, disks: Vec<Disk>) -> Result<Vec<u8>, Phrase> {
     let pages = pages.collect();
     let mut backlog = Backlog::fresh(0, source.head().nodes);
     backlog.changed(Changes { pages, ..Changes::default() });
-    file::pack(&backlog.begin(&source)).map_err(|error| say!("{error}"))
+    file::pack(&backlog.begin(&source), Vec::new()).map_err(|error| say!("{error}"))
 }

@@ -5,16 +5,21 @@
 //! deflate( postcard( [(key, record)] ) )
 //! ```
 //!
-//! Version 1 has no console lines. Every record has a checksum, as in IndexedDB. Files are untrusted, so decompression
-//! stops at [`UNPACKED_BYTES_MAX`] bytes.
+//! Version 1 has no console lines. Every record has a checksum, as in IndexedDB. Files are written and read one record
+//! at a time, so writing has no limit. Files are untrusted, so reading has one.
 
-use miniz_oxide::deflate::compress_to_vec;
-use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
+use std::io::{self, Read, Write as _};
+
+use flate2::Compression;
+use flate2::read::DeflateDecoder;
+use flate2::write::DeflateEncoder;
 use phrase::Say;
+use serde::Serialize;
 use thiserror::Error;
-pub use web_protocol::{MAGIC, UNPACKED_BYTES_MAX};
+pub use web_protocol::MAGIC;
+use web_protocol::TooLarge;
 
-use super::layout::Key;
+use super::layout::{Key, RECORD_BYTES_MAX};
 use super::record::seal;
 use super::slice::{Slice, Write};
 use super::stored::{Records, Writer};
@@ -23,59 +28,141 @@ const VERSION: &[u8] = b"2\n";
 const VERSION_1: &[u8] = b"1\n";
 
 /// The deflate level. A session is mostly zeros and repeated keys, so higher levels gain little.
-const LEVEL: u8 = 3;
+const LEVEL: u32 = 3;
 
-/// Why a file is not a valid session.
+/// How much is decompressed at once. It exceeds any record with its key.
+const CHUNK_BYTES: usize = 4 * RECORD_BYTES_MAX;
+
+/// Why a file cannot be written or read.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum FileError {
     /// The header is missing.
     #[say("this file is not a saved cluster")]
     NotASession,
-    /// A later release wrote the file.
+    /// A later release wrote the file, or the session.
     #[say("a newer version of Quorarium saved this cluster: reload the page to get that version")]
     Newer,
     /// The file is truncated or corrupt.
     #[say("the file is incomplete or damaged: copy it again")]
     Malformed,
-    /// The file exceeds [`UNPACKED_BYTES_MAX`] when decompressed.
-    #[say("the cluster is larger than {} MB, the limit for a file", UNPACKED_BYTES_MAX >> 20)]
-    TooLarge,
+    /// The session does not fit into memory.
+    #[say("{0}")]
+    TooLarge(TooLarge),
+    /// The browser could not read or write the file.
+    #[say("the browser cannot read or write the file: {0}")]
+    Io(String),
 }
 
-/// Encodes a session that consists of this single slice.
-pub fn pack(slice: &Slice) -> Result<Vec<u8>, FileError> {
-    let writer = Writer { epoch: 0, slice: slice.number };
-    let mut records = vec![(Key::Writer, seal(&writer.encode()))];
-    records.extend(slice.writes().into_iter().filter_map(|write| match write {
-        Write::Put(key, record) => Some((key, record)),
-        Write::Clear(_) | Write::ClearCheckpoint | Write::Delete(_) => None,
-    }));
-    pack_records(&records)
-}
-
-/// Encodes a session from its IndexedDB records.
-pub fn pack_records(records: &[(Key, Vec<u8>)]) -> Result<Vec<u8>, FileError> {
-    let plain = postcard::to_allocvec(records).expect("plain data encodes");
-    if plain.len() > UNPACKED_BYTES_MAX {
-        return Err(FileError::TooLarge);
+impl From<io::Error> for FileError {
+    fn from(error: io::Error) -> FileError {
+        use io::ErrorKind::{InvalidInput, UnexpectedEof};
+        if matches!(error.kind(), InvalidInput | UnexpectedEof) {
+            FileError::Malformed
+        } else {
+            FileError::Io(error.to_string())
+        }
     }
-    Ok([MAGIC, VERSION, &compress_to_vec(&plain, LEVEL)].concat())
 }
 
-/// Decodes a file into its records.
-pub fn unpack(file: &[u8]) -> Result<Records, FileError> {
-    let versioned = file.strip_prefix(MAGIC).ok_or(FileError::NotASession)?;
-    let deflated = versioned.strip_prefix(VERSION).or_else(|| versioned.strip_prefix(VERSION_1));
-    let deflated = deflated.ok_or(FileError::Newer)?;
-    let plain = decompress_to_vec_with_limit(deflated, UNPACKED_BYTES_MAX).map_err(|error| {
-        let is_large = error.status == TINFLStatus::HasMoreOutput;
-        if is_large { FileError::TooLarge } else { FileError::Malformed }
-    })?;
-    let found: Vec<(Key, Vec<u8>)> =
-        postcard::from_bytes(&plain).map_err(|_| FileError::Malformed)?;
+/// Writes a file, one record at a time. [`Packer::finish`] returns the first error.
+pub struct Packer<W: io::Write> {
+    encoder: io::Result<DeflateEncoder<W>>,
+    /// The number of records that the file announces and does not have yet.
+    missing: usize,
+}
+
+impl<W: io::Write> Packer<W> {
+    /// Starts a file that will have `count` records.
+    pub fn new(mut file: W, count: usize) -> Packer<W> {
+        let header = file.write_all(&[MAGIC, VERSION].concat());
+        let encoder = header.map(|()| DeflateEncoder::new(file, Compression::new(LEVEL)));
+        let mut packer = Packer { encoder, missing: count };
+        packer.write(&count, &[]);
+        packer
+    }
+
+    /// Adds a record.
+    pub fn add(&mut self, key: Key, record: &[u8]) {
+        self.missing = self.missing.checked_sub(1).expect("the file has announced this record");
+        // This is postcard's form of `(key, record)`. Serde would encode the record byte by byte.
+        self.write(&(key, record.len()), record);
+    }
+
+    fn write(&mut self, prefix: &impl Serialize, bytes: &[u8]) {
+        let Ok(encoder) = &mut self.encoder else { return };
+        let bytes = [&postcard::to_allocvec(prefix).expect("plain data encodes"), bytes].concat();
+        if let Err(error) = encoder.write_all(&bytes) {
+            self.encoder = Err(error);
+        }
+    }
+
+    /// Ends the file. Records are missing if the session has keys that this release cannot read.
+    pub fn finish(self) -> Result<W, FileError> {
+        if self.missing > 0 {
+            return Err(FileError::Newer);
+        }
+        Ok(self.encoder?.finish()?)
+    }
+}
+
+/// Writes a session that consists of this single slice.
+pub fn pack<W: io::Write>(slice: &Slice, file: W) -> Result<W, FileError> {
+    let mut packer = Packer::new(file, 1 + slice.put_count());
+    packer.add(Key::Writer, &seal(&Writer { epoch: 0, slice: slice.number }.encode()));
+    for write in slice.writes() {
+        if let Write::Put(key, record) = write {
+            packer.add(key, &record);
+        }
+    }
+    packer.finish()
+}
+
+/// Reads the records of a file, unless their session needs more than `bytes_max` in memory.
+pub fn unpack(mut file: impl Read, bytes_max: u64) -> Result<Records, FileError> {
+    let mut header = Vec::new();
+    file.by_ref().take((MAGIC.len() + VERSION.len()) as u64).read_to_end(&mut header)?;
+    let version = header.strip_prefix(MAGIC).ok_or(FileError::NotASession)?;
+    if version != VERSION && version != VERSION_1 {
+        return Err(if version.len() < VERSION.len() {
+            FileError::Malformed
+        } else {
+            FileError::Newer
+        });
+    }
+    let mut plain = Plain { decoder: DeflateDecoder::new(file), chunk: Vec::new(), position: 0 };
+    let count: u64 = plain.next()?;
+    // A short record can be a page that ends in zeros, so each counts as a page at least.
+    let mut bytes = count.saturating_mul(disk::PAGE_BYTES as u64);
     let mut records = Records::default();
-    for (key, record) in found {
-        records.insert(key, record);
+    for _ in 0..count {
+        let (key, record): (Key, &[u8]) = plain.next()?;
+        bytes = bytes.saturating_add(record.len().saturating_sub(disk::PAGE_BYTES) as u64);
+        if bytes > bytes_max {
+            return Err(FileError::TooLarge(TooLarge { bytes_max }));
+        }
+        records.insert(key, record.to_vec());
     }
     Ok(records)
+}
+
+/// The decompressed content of a file.
+struct Plain<R> {
+    decoder: DeflateDecoder<R>,
+    chunk: Vec<u8>,
+    position: usize,
+}
+
+impl<R: Read> Plain<R> {
+    /// Decodes a value that is no longer than a record with its key.
+    fn next<'a, T: serde::Deserialize<'a>>(&'a mut self) -> Result<T, FileError> {
+        if self.chunk.len() - self.position < CHUNK_BYTES / 2 {
+            self.chunk.drain(..self.position);
+            self.position = 0;
+            self.decoder.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut self.chunk)?;
+        }
+        let decoded = postcard::take_from_bytes(&self.chunk[self.position..]);
+        let (value, rest) = decoded.map_err(|_| FileError::Malformed)?;
+        self.position = self.chunk.len() - rest.len();
+        Ok(value)
+    }
 }

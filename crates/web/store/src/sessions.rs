@@ -2,7 +2,8 @@
 //!
 //! Each session has its own database and lock. Session 1 uses the database `quorarium`, where releases up to 0.4 stored
 //! their only session. Session N uses `quorarium-N`. The database [`LIST`] stores the sessions' names and last use. A
-//! missing entry is recreated when its session is opened.
+//! missing entry is recreated when its session is opened. A deleted session leaves an empty entry, so that its number is
+//! never used again.
 //!
 //! Opening another session deletes nothing, and the previous session closes only after the next one has opened.
 
@@ -49,11 +50,10 @@ pub fn reconciled(mut entries: Vec<Entry>, databases: Option<&[String]>) -> Vec<
     entries
 }
 
-/// Returns the lowest unused session number.
-pub fn free(taken: &[u32]) -> u32 {
-    (1..u32::MAX)
-        .find(|number| !taken.contains(number))
-        .expect("there are fewer sessions than numbers")
+/// Returns a number above those of all entries, also of deleted sessions, and of all databases.
+pub fn next_number(entries: impl Iterator<Item = u32>, databases: &[String]) -> u32 {
+    let databases = databases.iter().filter_map(|name| number(name));
+    entries.chain(databases).max().map_or(1, |last| last.saturating_add(1))
 }
 
 #[cfg(test)]
@@ -84,6 +84,12 @@ mod tests {
         };
         assert_eq!(listed(Some(&names[..])), [5, 3, 1], "2 was deleted, 1 was never listed");
         assert_eq!(listed(None), [2, 5, 3], "all that this browser tells");
-        assert_eq!((free(&[]), free(&[1, 2, 4])), (1, 3));
+    }
+
+    #[test]
+    fn a_new_session_fills_no_gap() {
+        assert_eq!(next_number([].into_iter(), &[LIST.to_owned()]), 1);
+        assert_eq!(next_number([1, 4].into_iter(), &[database(1)]), 5);
+        assert_eq!(next_number([1].into_iter(), &[database(7)]), 8);
     }
 }

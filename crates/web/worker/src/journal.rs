@@ -5,18 +5,18 @@
 //! known, but the UI sees it only when its reply is sent.
 //!
 //! The journal also has each branch's [groups](Group), which say which lines came from one button, and its
-//! [`Commentary`].
+//! [`Commentary`]. It also has the [`Edit`] of the current branch whose replay has not ended.
 //!
 //! The stored form is a format byte followed by each branch's postcard-encoded lines, with the current branch first.
 //! If any branch has groups, those of each branch follow in the same order. If any has a commentary, the groups
-//! and then the commentaries follow.
+//! and then the commentaries follow. If there is an edit, it follows both.
 
 use std::ops::Range;
 
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim::world::World;
-use sim_tools::steps::{Commentary, Group, Groups};
+use sim_tools::steps::{Commentary, Edit, Group, Groups};
 
 use web_protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
 
@@ -44,12 +44,20 @@ pub struct Journal {
     groups: Map<u32, Groups>,
     commentaries: Map<u32, Commentary>,
     no_commentary: Commentary,
+    edit: Option<UnfinishedEdit>,
     /// Lines whose answer is known and must not be shown yet.
     held: Set<RequestId>,
     /// Counts the changes.
     changes: u64,
     /// The state last sent to the UI.
     told: Option<JournalVersion>,
+}
+
+#[derive(Debug)]
+enum UnfinishedEdit {
+    Replaying(Edit),
+    /// It waits for the run to open again.
+    Postponed(Edit),
 }
 
 /// A value that changes whenever the UI needs new lines.
@@ -155,6 +163,43 @@ impl Journal {
         self.commentaries.get_or_default(branch)
     }
 
+    /// Notes that the replay of an edit begins.
+    pub fn begin_edit(&mut self, edit: Edit) {
+        self.edit = Some(UnfinishedEdit::Replaying(edit));
+        self.changes += 1;
+    }
+
+    /// Notes that no edit is being replayed. A postponed edit stays.
+    pub fn end_edit(&mut self) {
+        let ended = self.edit.take_if(|edit| matches!(edit, UnfinishedEdit::Replaying(_)));
+        self.changes += u64::from(ended.is_some());
+    }
+
+    /// Keeps the edit that is being replayed until the run opens again.
+    pub fn postpone_edit(&mut self) {
+        self.edit = self.unfinished_edit().cloned().map(UnfinishedEdit::Postponed);
+    }
+
+    /// Whether an edit waits for the run to open again.
+    pub fn has_postponed_edit(&self) -> bool {
+        matches!(self.edit, Some(UnfinishedEdit::Postponed(_)))
+    }
+
+    /// Removes the postponed edit.
+    pub fn take_postponed_edit(&mut self) -> Option<Edit> {
+        let Some(UnfinishedEdit::Postponed(edit)) = &self.edit else { return None };
+        let edit = edit.clone();
+        self.edit = None;
+        self.changes += 1;
+        Some(edit)
+    }
+
+    fn unfinished_edit(&self) -> Option<&Edit> {
+        let (UnfinishedEdit::Replaying(edit) | UnfinishedEdit::Postponed(edit)) =
+            self.edit.as_ref()?;
+        Some(edit)
+    }
+
     /// Forgets a branch.
     pub fn remove(&mut self, branch: u32) {
         self.branches.remove(&branch);
@@ -207,8 +252,11 @@ impl Journal {
             commentary.original_branch = original.map(|(position, _)| position);
             commentary
         };
-        let encoded = if branches.iter().any(|id| *self.commentary(*id) != self.no_commentary) {
-            postcard::to_allocvec(&(groups, branches.iter().map(renumbered).collect::<Vec<_>>()))
+        let commentaries: Vec<Commentary> = branches.iter().map(renumbered).collect();
+        let encoded = if let Some(edit) = self.unfinished_edit() {
+            postcard::to_allocvec(&(groups, commentaries, edit))
+        } else if branches.iter().any(|id| *self.commentary(*id) != self.no_commentary) {
+            postcard::to_allocvec(&(groups, commentaries))
         } else if groups.iter().any(|groups| !groups.is_empty()) {
             postcard::to_allocvec(&groups)
         } else {
@@ -227,8 +275,13 @@ impl Journal {
         } else {
             postcard::take_from_bytes(trailer).ok()?
         };
-        let commentaries: Vec<Commentary> =
-            if trailer.is_empty() { Vec::new() } else { postcard::from_bytes(trailer).ok()? };
+        let (commentaries, trailer): (Vec<Commentary>, _) = if trailer.is_empty() {
+            (Vec::new(), trailer)
+        } else {
+            postcard::take_from_bytes(trailer).ok()?
+        };
+        let edit =
+            if trailer.is_empty() { None } else { Some(postcard::from_bytes(trailer).ok()?) };
         let commentaries = (0..).zip(commentaries).collect();
         let groups = (0..).zip(groups.into_iter().map(Groups::from)).collect();
         // Count down, since the IDs of new lines count up.
@@ -241,6 +294,7 @@ impl Journal {
             branches: (0..).zip(branches).collect(),
             groups,
             commentaries,
+            edit: edit.map(UnfinishedEdit::Postponed),
             ..Journal::default()
         })
     }

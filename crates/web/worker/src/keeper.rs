@@ -5,12 +5,12 @@
 //! behind ([`Keeper::is_stalled`]).
 
 use disk::{FileId, PageKey};
+use phrase::Phrase;
 use sim::world::World;
 
 use super::run::{Reply, Run};
 use web_protocol::{Answer, RequestId, StorageStatus};
-use web_store::file::{self, FileError};
-use web_store::{Address, Backlog, Changes, Head, Note, Slice, Source};
+use web_store::{Address, Backlog, Changes, Head, Note, Page, Slice, Source};
 
 /// Real time between slices when no output is waiting.
 const SLICE_EVERY_NS: u64 = 250_000_000;
@@ -49,6 +49,8 @@ pub struct Keeper {
 struct Waiting {
     replies: Vec<Reply>,
     flushes: Vec<RequestId>,
+    /// Whether the replay of an edit waits too.
+    has_edit: bool,
 }
 
 /// The output that a slice in flight releases when it completes.
@@ -59,6 +61,7 @@ struct HeldOutput {
     frame: Option<Vec<u8>>,
     replies: Vec<Reply>,
     flushes: Vec<RequestId>,
+    has_edit: bool,
 }
 
 /// Output that may now be sent.
@@ -107,6 +110,16 @@ impl Keeper {
         self.waiting.flushes.push(id);
     }
 
+    /// Makes the next slice due at once, because it has an edit.
+    pub fn store_edit(&mut self) {
+        self.waiting.has_edit = true;
+    }
+
+    /// Whether the store still lacks the last edit.
+    pub fn is_storing_edit(&self) -> bool {
+        self.waiting.has_edit || self.held.as_ref().is_some_and(|held| held.has_edit)
+    }
+
     /// Whether the world must wait for the store.
     pub fn is_stalled(&self, real_ns: u64) -> bool {
         let is_slow = real_ns.saturating_sub(self.begun_at_ns) > SLICE_NS_MAX;
@@ -133,7 +146,9 @@ impl Keeper {
     }
 
     fn is_waited_for(&self) -> bool {
-        !self.waiting.replies.is_empty() || !self.waiting.flushes.is_empty()
+        !self.waiting.replies.is_empty()
+            || !self.waiting.flushes.is_empty()
+            || self.waiting.has_edit
     }
 
     /// Whether the store has a place for each disk. If not, the world is [another run](Keeper::change_run).
@@ -185,6 +200,7 @@ impl Keeper {
             frame: shows_more.then(|| run.frame(self.is_stalled(real_ns))),
             replies: waiting.replies,
             flushes: waiting.flushes,
+            has_edit: waiting.has_edit,
         });
         self.acknowledged_begun = acknowledged;
         self.event_begun = run.world().event();
@@ -209,7 +225,7 @@ impl Keeper {
     /// Handles the failure of the slice in flight. Its output waits for the next slice.
     pub fn failed(&mut self) {
         self.backlog.failed();
-        let mut waiting = Waiting::default();
+        let mut waiting = Waiting { has_edit: self.is_storing_edit(), ..Waiting::default() };
         if let Some(held) = self.held.take() {
             waiting.replies.extend(held.replies);
             waiting.flushes.extend(held.flushes);
@@ -272,9 +288,9 @@ impl Keeper {
     }
 }
 
-/// Encodes a session as a file.
-pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
-    let (branches, lines) = run.encode_for_file().ok_or(FileError::TooLarge)?;
+/// Returns the one slice of a session's file.
+pub fn file_slice(run: &mut Run) -> Result<Slice, Phrase> {
+    let (branches, lines) = run.encode_for_file()?;
     let world = run.world_mut();
     world.settle();
     let mut backlog = whole(0, world);
@@ -283,7 +299,7 @@ pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
     for line in world.recorded_lines() {
         backlog.recorded(&line.to_string());
     }
-    file::pack(&backlog.begin(&Snapshot(world)))
+    Ok(backlog.begin(&Snapshot(world)))
 }
 
 /// Creates a backlog whose next slice has every page of every disk. `number` is the last stored slice.
@@ -331,8 +347,8 @@ impl Source for Snapshot<'_> {
         self.disk(node).export_metadata()
     }
 
-    fn page(&self, address: Address) -> Option<Vec<u8>> {
+    fn page(&self, address: Address) -> Option<Page> {
         let key = PageKey { file: FileId(address.file), page: address.page };
-        self.disk(address.node).export_page(key)
+        self.disk(address.node).page_exporter(key).map(Page::new)
     }
 }

@@ -4,7 +4,6 @@
 //! as garbage otherwise. In both cases, the affected server finds the damage during startup and the other servers are
 //! unaffected. The `reload` action follows, which crashes and restarts all servers.
 
-use ordered::{Map, Set};
 use phrase::{Phrase, Say, Text, say, text};
 
 use disk::{Disk, FileId, ImportError, PAGE_BYTES, PageKey};
@@ -18,7 +17,7 @@ use super::journal::Journal;
 use super::keeper::Keeper;
 use super::run::Run;
 use web_protocol::{Recovery, StorageStatus};
-use web_store::{Backlog, Stored, StoredDisk};
+use web_store::{Backlog, Stored, StoredDisk, StoredPage};
 
 /// Why a stored session cannot be resumed.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
@@ -73,7 +72,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
         is_taken_over: head.is_taken_over(),
         may_lose_writes: false,
     };
-    let disks = stored.disks.iter().enumerate().map(|(index, disk)| {
+    let disks = stored.disks.into_iter().enumerate().map(|(index, disk)| {
         import(disk).map_err(|error| ReviveError::Disk { node: Node::at(index), error })
     });
     let mut world = World::resume(head, disks.collect::<Result<_, _>>()?)?;
@@ -144,25 +143,14 @@ fn named(node: u32, servers: u32, damage: &web_store::Damage) -> Phrase {
     say!("{}: {damage}", Node(node + 1))
 }
 
-fn import(stored: &StoredDisk) -> Result<Disk, ImportError> {
-    let key = |(file, page): (u32, u32)| PageKey { file: FileId(file), page };
-    let damaged: Set<PageKey> = stored
-        .pages
-        .iter()
-        .filter(|(_, page)| page.damage.is_some())
-        .map(|(at, _)| key(*at))
-        .collect();
-    let mut pages: Map<PageKey, Vec<u8>> =
-        stored.pages.iter().map(|(at, page)| (key(*at), page.bytes.clone())).collect();
-    let mut junked = Set::new();
-    loop {
-        match Disk::import(&stored.metadata, pages.clone()) {
-            Err(ImportError::Page { key, .. }) if damaged.contains(&key) && junked.insert(key) => {
-                pages.insert(key, junk());
-            }
-            outcome => return outcome,
-        }
-    }
+/// Frees each record as soon as the disk has its page.
+fn import(StoredDisk { metadata, pages }: StoredDisk) -> Result<Disk, ImportError> {
+    let record = |((file, page), StoredPage { bytes, damage }): (_, StoredPage)| {
+        let key = PageKey { file: FileId(file), page };
+        let is_junk = damage.is_some() && Disk::import(&metadata, [(key, bytes.clone())]).is_err();
+        (key, if is_junk { junk() } else { bytes })
+    };
+    Disk::import(&metadata, pages.into_iter().map(record))
 }
 
 /// Returns a garbage page in the disk's export format.

@@ -17,7 +17,7 @@ use sim::view::{Task, TaskOptions};
 use sim_tools::timeline::Wanted;
 
 use super::journal::OWN_LINES;
-use super::run::{Reply, Run, captioned, programs, story_step, usages};
+use super::run::{Reply, Run, captioned, link_text, programs, story_step, usages};
 use web_protocol::{
     Answer, BranchAct, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal,
     RequestId, RunId, StepsAct, StorageStatus,
@@ -42,6 +42,13 @@ pub enum Output {
         slice: Slice,
         /// The attempt number. Late results from earlier attempts are ignored.
         attempt: u32,
+    },
+    /// Packs a session file, and sends it as the reply to a request.
+    File {
+        /// The request.
+        id: RequestId,
+        /// All of the session.
+        slice: Slice,
     },
 }
 
@@ -294,8 +301,9 @@ impl Session {
             Command::Select(selection) => self.run.select(&selection),
             Command::Link { id } => self.reply((id, self.run.link().map(Answer::Link))),
             Command::Share { id, screen } => {
-                self.reply((id, self.run.share(screen).map(Answer::Link)));
+                self.reply((id, self.run.share(&screen)));
             }
+            Command::LinkText { id, link } => self.reply((id, link_text(&link))),
             Command::Disk { id, node } => self.answer(vec![(id, self.run.disk(node))]),
             Command::Archive { id, node, modified } => {
                 self.answer(vec![(id, self.run.archive(node, modified))]);
@@ -308,7 +316,7 @@ impl Session {
                 self.reply((id, Ok(Answer::Fingerprint(self.run.fingerprint()))));
             }
             Command::Flushed { id } => self.flush(id),
-            Command::Save { id } => self.reply_with(id, save),
+            Command::Save { id } => self.save(id),
             Command::Keep { id } if !self.is_in_memory() => self.reply((id, Ok(Answer::Done))),
             Command::ContinueInMemory => self.go_on_in_memory(MemoryReason::Chosen),
             other @ (Command::Hello
@@ -342,7 +350,19 @@ impl Session {
     fn edit_steps(&mut self, id: RequestId, branch: u32, act: StepsAct) {
         let reply = self.run.edit_steps(id, branch, act);
         self.follow_branch();
+        if let Persistence::Store(keeper) | Persistence::Halted(keeper, _) = &mut self.keeping
+            && self.run.is_rerunning()
+        {
+            keeper.store_edit();
+        }
         self.answer(Vec::from_iter(reply));
+    }
+
+    fn save(&mut self, id: RequestId) {
+        match keeper::file_slice(&mut self.run) {
+            Ok(slice) => self.outputs.push(Output::File { id, slice }),
+            Err(message) => self.reply((id, Err(Refusal::NotPossible { message }))),
+        }
     }
 
     fn perform(&mut self, id: RequestId, line: &str, seen: Option<(u32, usize)>) {
@@ -545,6 +565,8 @@ impl Session {
     pub fn introduce(&mut self, real_ns: u64, out_of_time: &mut dyn FnMut() -> bool) {
         self.turn(real_ns, out_of_time);
         self.tell_status();
+        let refused = self.run.resume_edit();
+        self.reply_all(Vec::from_iter(refused));
         // A page that is loading a story chooses its layout by the frame after the reply.
         self.is_stale = true;
     }
@@ -561,6 +583,9 @@ impl Session {
     pub fn leave(&mut self) {
         self.unfollow();
         let why = text!("another run was opened");
+        if self.run.is_rerunning() {
+            self.run.journal.postpone_edit();
+        }
         self.cancel_replay(why);
         let replies = self.run.interrupt(why);
         self.reply_all(replies);
@@ -619,12 +644,17 @@ impl Session {
     fn is_waiting(&self) -> bool {
         match &self.keeping {
             Persistence::Memory(_) => false,
-            Persistence::Store(keeper) => keeper.is_stalled(self.real_ns),
+            Persistence::Store(keeper) => {
+                keeper.is_stalled(self.real_ns) || keeper.is_storing_edit()
+            }
             Persistence::Halted(..) => true,
         }
     }
 
     fn keep(&mut self) {
+        if !self.run.is_rerunning() {
+            self.run.journal.end_edit();
+        }
         let Persistence::Store(keeper) = &mut self.keeping else { return };
         let changes = self.run.journal.changes();
         if std::mem::replace(&mut self.lines_kept, changes) != changes {
@@ -665,10 +695,6 @@ impl Session {
             self.tell_status();
         }
     }
-}
-
-fn save(run: &mut Run) -> Result<Answer, Refusal> {
-    keeper::pack(run).map(Answer::File).map_err(|why| Refusal::NotPossible { message: why.say() })
 }
 
 /// Converts a live cluster's response into a console response.

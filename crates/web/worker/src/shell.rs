@@ -1,10 +1,13 @@
 //! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
 //! A tab has at most one session open. `opening` opens sessions, `home` keeps the user's own while the user is
-//! elsewhere, `unsaved` saves the other runs that the user has changed, and `stored` manages the list. While a session is
+//! elsewhere, `unsaved` saves the other runs that the user has changed, and `stored` manages the list. `files` reads and
+//! writes their files, and `failure` reports the worker's end. While a session is
 //! opening or closing, commands are queued in order. A command for a run that has closed meanwhile is dropped.
 //! [`Session`] makes all decisions, and this module only performs its outputs.
 
+mod failure;
+mod files;
 mod home;
 mod opening;
 mod stored;
@@ -16,16 +19,21 @@ use std::pin::Pin;
 use std::rc::Rc;
 
 use js_sys::{Array, Promise, Uint8Array};
-use phrase::say;
+use ordered::Map;
+use phrase::{Say as _, say};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
+use web_sys::{Blob, BroadcastChannel, DedicatedWorkerGlobalScope, MessageEvent};
 
+use self::failure::{IS_DEAD, LIFELINE};
 use super::cadence::TURN_MS;
 use super::session::{Output, Session};
 use web_protocol::{Answer, Command, Event, MemoryReason, Refusal, RequestId, Selection};
-use web_protocol::{Envelope, RunId, Target, Unsaved, pack, unpack};
+use web_protocol::{
+    Entry, Envelope, RunId, Target, Unsaved, pack, pack_with_file, unpack_with_file,
+};
 use web_store::database::Database;
+use web_store::file::{self, FileError};
 use web_store::lock::{Ask, Lock};
 use web_store::{Slice, StoreError};
 
@@ -34,29 +42,12 @@ const PATIENCE_MS: f64 = 40.0;
 /// Milliseconds between updates of the link that is reported on a panic.
 const LIFELINE_EVERY_MS: f64 = 1_000.0;
 
-thread_local! {
-    /// The link that is reported on a panic.
-    static LIFELINE: RefCell<Option<String>> = const { RefCell::new(None) };
-    /// Set after a panic, when the worker's state can no longer be trusted.
-    static IS_DEAD: Cell<bool> = const { Cell::new(false) };
-}
-
-/// Starts the worker.
-pub fn start() {
+/// Starts the worker. `used_memory` returns the bytes that are allocated.
+pub fn start(used_memory: fn() -> u64) {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
-    report_panics(&scope);
-    Shell::start(scope);
-}
-
-fn report_panics(scope: &DedicatedWorkerGlobalScope) {
-    let scope = scope.clone();
-    std::panic::set_hook(Box::new(move |panic| {
-        console_error_panic_hook::hook(panic);
-        if !IS_DEAD.replace(true) {
-            let link = LIFELINE.try_with(|link| link.try_borrow().ok()?.clone()).ok().flatten();
-            say(&scope, &Event::Panicked { message: panic.to_string().into(), link });
-        }
-    }));
+    failure::report_panics(&scope);
+    failure::report_traps(&scope, used_memory);
+    Shell::start(scope, used_memory);
 }
 
 /// The stored session that this worker writes.
@@ -72,10 +63,13 @@ type CommandFuture<'a> = Pin<Box<dyn Future<Output = Result<Answer, Refusal>> + 
 
 struct Shell {
     scope: DedicatedWorkerGlobalScope,
+    used_memory: fn() -> u64,
     session: RefCell<Option<Session>>,
     store: RefCell<Option<Store>>,
     parking: RefCell<home::Parking>,
     commands: RefCell<VecDeque<Envelope>>,
+    /// The files that have come with a command, or will go with a reply.
+    files: RefCell<Map<RequestId, Blob>>,
     /// The ID of the session that was opened last.
     run: Cell<RunId>,
     /// The last [`Event::Unsaved`].
@@ -83,7 +77,13 @@ struct Shell {
     selection: RefCell<Selection>,
     /// The stored session that this tab returns to, once known.
     home: Cell<Option<u32>>,
+    /// That session's entry, as the list last had it.
+    entry: RefCell<Entry>,
+    /// The way to the other tabs, unless the page is embedded.
+    tabs: RefCell<Option<BroadcastChannel>>,
     is_embedded: Cell<bool>,
+    /// As in [`Command::Tab`].
+    has_stopped: Cell<bool>,
     is_resting: Cell<bool>,
     is_changing: Cell<bool>,
     is_timed: Cell<bool>,
@@ -93,18 +93,23 @@ struct Shell {
 }
 
 impl Shell {
-    fn start(scope: DedicatedWorkerGlobalScope) {
+    fn start(scope: DedicatedWorkerGlobalScope, used_memory: fn() -> u64) {
         let shell = Rc::new(Self {
             scope,
+            used_memory,
             session: RefCell::default(),
             store: RefCell::default(),
             parking: RefCell::default(),
             commands: RefCell::default(),
+            files: RefCell::default(),
             run: Cell::default(),
             unsaved: RefCell::default(),
             selection: RefCell::default(),
             home: Cell::new(None),
+            entry: RefCell::default(),
+            tabs: RefCell::default(),
             is_embedded: Cell::new(false),
+            has_stopped: Cell::new(false),
             is_resting: Cell::new(false),
             is_changing: Cell::new(false),
             is_timed: Cell::new(false),
@@ -131,17 +136,42 @@ impl Shell {
         if IS_DEAD.get() {
             return;
         }
-        let command = unpack(data).expect("page and worker are of one build");
-        self.commands.borrow_mut().push_back(command);
+        let (envelope, file): (Envelope, _) =
+            unpack_with_file(data).expect("page and worker are of one build");
+        if let Some((id, file)) = envelope.command.id().zip(file) {
+            self.files.borrow_mut().insert(id, file.unchecked_into());
+        }
+        self.commands.borrow_mut().push_back(envelope);
         self.take_commands();
     }
 
     fn say(&self, event: &Event) {
-        say(&self.scope, event);
+        self.post(&pack(event));
+    }
+
+    fn post(&self, message: &JsValue) {
+        // If this fails, there is no one left to report it to.
+        let _ = self.scope.post_message(message);
     }
 
     fn reply(&self, id: RequestId, result: Result<Answer, Refusal>) {
-        self.say(&Event::Reply { id, result });
+        let reply = Event::Reply { id, result };
+        match self.files.borrow_mut().remove(&id) {
+            Some(file) => self.post(&pack_with_file(&reply, &file)),
+            None => self.say(&reply),
+        }
+    }
+
+    /// Returns the result of a request for a file, and keeps the file for its reply.
+    fn attach(&self, id: RequestId, file: Result<Blob, FileError>) -> Result<Answer, Refusal> {
+        let file = file.map_err(|error| Refusal::NotPossible { message: error.say() })?;
+        self.files.borrow_mut().insert(id, file);
+        Ok(Answer::Done)
+    }
+
+    fn send_file(&self, id: RequestId, slice: &Slice) {
+        let file = file::pack(slice, files::writer()).and_then(files::finish);
+        self.reply(id, self.attach(id, file));
     }
 
     fn show(&self, frame: &[u8]) {
@@ -199,8 +229,12 @@ impl Shell {
         if let Command::Rest(is_resting) = command {
             self.is_resting.set(is_resting);
         }
-        if let Command::Tab { session, is_embedded } = command {
+        if let Command::Tab { session, is_embedded, has_stopped } = command {
             self.home.set(session);
+            self.has_stopped.set(has_stopped);
+            if !is_embedded {
+                self.listen_to_tabs();
+            }
             return self.is_embedded.set(is_embedded);
         }
         let left = match self.session.borrow_mut().as_mut() {
@@ -237,15 +271,17 @@ impl Shell {
             Command::Load { text, .. } => Box::pin(self.load(text)),
             Command::Reset { .. } => Box::pin(self.begin(None, true)),
             Command::Begin { cluster, .. } => Box::pin(self.begin(cluster, false)),
-            Command::OpenFile { file, boots, .. } => Box::pin(self.open_file(file, boots)),
+            Command::OpenFile { id, boots } => Box::pin(self.open_file(id, boots)),
             Command::Rehearse { backup, .. } => Box::pin(self.rehearse(backup)),
             Command::Keep { .. } if self.session.borrow().is_some() => Box::pin(self.keep()),
             Command::Return { .. } => Box::pin(self.come_home(Ask::IfAvailable)),
             Command::TakeOver => Box::pin(self.come_home(Ask::Steal)),
             Command::Reopen(run) => Box::pin(self.reopen_changed(run)),
             Command::Discard(runs) => return self.parking.borrow_mut().changed.discard(&runs),
-            Command::Sessions { .. } => Box::pin(self.list()),
-            Command::Stored { session, act, .. } => Box::pin(self.do_with(session, act)),
+            Command::Sessions { .. } => {
+                Box::pin(async { Ok(Answer::Sessions(self.list().await?)) })
+            }
+            Command::Stored { id, session, act } => Box::pin(self.do_with(id, session, act)),
             Command::ContinueInMemory => return self.begin_in_memory(MemoryReason::Chosen),
             _ => {
                 let message =
@@ -285,8 +321,9 @@ impl Shell {
             session.turn(nanoseconds(began_ms), &mut self.turn_budget());
         }
         self.renew_lifeline();
+        self.make_room(0);
         if began_ms >= self.list_at_ms.get() {
-            self.enlist(None);
+            self.enlist();
         }
         self.flush_outputs();
     }
@@ -345,6 +382,7 @@ impl Shell {
                 Output::Say(event) => self.say(&event),
                 Output::Show(frame) => self.show(&frame),
                 Output::Write { slice, attempt } => self.write(&slice, attempt),
+                Output::File { id, slice } => self.send_file(id, &slice),
             }
         }
     }
@@ -356,6 +394,7 @@ impl Shell {
                 Output::Say(event) => self.say(&event),
                 Output::Show(frame) => self.show(&frame),
                 Output::Write { .. } => {}
+                Output::File { id, slice } => self.send_file(id, &slice),
             }
         }
     }
@@ -370,9 +409,11 @@ impl Shell {
         let ended = database.begin(*epoch, slice);
         let (shell, number) = (Rc::clone(self), slice.number);
         spawn_local(async move {
-            let outcome = ended.await;
-            if matches!(outcome, Err(StoreError::Closed { .. })) {
-                shell.reopen().await;
+            let mut outcome = ended.await;
+            if matches!(outcome, Err(StoreError::Closed { .. }))
+                && shell.reopen().await == Err(StoreError::Deleted)
+            {
+                outcome = Err(StoreError::Deleted);
             }
             if IS_DEAD.get() {
                 return;
@@ -383,11 +424,6 @@ impl Shell {
             shell.carry_out();
         });
     }
-}
-
-fn say(scope: &DedicatedWorkerGlobalScope, event: &Event) {
-    // If this fails, there is no one left to report it to.
-    let _ = scope.post_message(&pack(event));
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "a page does not live for 500 years")]

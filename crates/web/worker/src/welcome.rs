@@ -1,4 +1,7 @@
 //! The preset scenarios for new sessions, by name.
+//!
+//! They take snapshots far more often than real servers, so all purge their old files. A load would otherwise fill the
+//! browser's storage within minutes.
 
 /// The cluster of Welcome, and the default for a new cluster.
 pub const FIRST_VISIT: &str = include_str!("../../../../www/scenarios/first-visit.scn");
@@ -12,6 +15,7 @@ macro_rules! ensemble {
             "cluster zookeeper nodes=",
             $nodes,
             " seed=42 tickTime=500ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s snapCount=100",
+            " autopurge.purgeInterval=1s",
             " commitLogCount=50 reconfigEnabled=true superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= upstream-io=true\n",
         )
     };
@@ -28,7 +32,7 @@ pub fn welcome(name: &str) -> Option<&'static str> {
         ),
         "zookeeper" => Some(
             "cluster zookeeper nodes=1 seed=42 tick=500ms latency=6ms..18ms sync=2ms..8ms throughput=100MB/s \
-            snapCount=20 upstream-io=true\n",
+            snapCount=20 autopurge.purgeInterval=1s upstream-io=true\n",
         ),
         "ensemble-3" => Some(ensemble!(3)),
         "ensemble-5" => Some(ensemble!(5)),
@@ -49,6 +53,22 @@ mod tests {
         for name in ["etcd", "etcd-5", "small-quota", "zookeeper", "ensemble-3", "ensemble-5"] {
             let cluster = sim::scenario::Scenario::parse(welcome(name).unwrap()).unwrap().cluster;
             assert!(cluster.to_string().contains(" throughput=100MB/s"), "{cluster}");
+        }
+    }
+
+    #[test]
+    fn every_preset_purges_its_old_files() {
+        use sim::scenario::{SECOND_NS, Scenario};
+        for name in ["etcd", "etcd-5", "zookeeper", "ensemble-3", "ensemble-5"] {
+            let load = "2s load put key=/k{0..9} value=100B rate=500/s count=1500";
+            let text = format!("{}{load}", welcome(name).unwrap());
+            let mut world = sim::world::World::of_scenario(&Scenario::parse(&text).unwrap());
+            // etcd purges every 30 seconds.
+            while world.now_ns() < 35 * SECOND_NS {
+                world.step();
+            }
+            let files = world.disks().map(|disk| disk.files().len()).max().unwrap();
+            assert!(files <= 14, "a server of {name} has {files} files");
         }
     }
 

@@ -91,7 +91,7 @@ async fn indexed_db_shrinks_with_a_compacted_store() -> Outcome {
         db.flush().await?;
     }
     drop(db);
-    let before = database("store").await?.read().await?.pages.len();
+    let before = database("store").await?.read(&web_store::Store::ALL).await?.pages.len();
 
     let mut db = IndexedDb::open("store").await?;
     let mut store = Store::open(db.disk(), "/db")?;
@@ -104,7 +104,7 @@ async fn indexed_db_shrinks_with_a_compacted_store() -> Outcome {
     let store = Store::open(IndexedDb::open("store").await?.disk(), "/db")?;
     assert_eq!(store.list("key")[0].value, vec![70; 4000]);
     assert_eq!(store.get_at("key", 2), Err(Error::Compacted));
-    assert!(database("store").await?.read().await?.pages.len() < before / 4);
+    assert!(database("store").await?.read(&web_store::Store::ALL).await?.pages.len() < before / 4);
     Ok(())
 }
 
@@ -164,7 +164,7 @@ async fn indexed_db_names_each_damaged_record_and_changes_nothing() -> Outcome {
     }
     drop(db);
     let database = database("damage").await?;
-    let records = database.read().await?;
+    let records = database.read(&web_store::Store::ALL).await?;
     // The notes are empty.
     let used = web_store::Records { notes: Default::default(), ..records.clone() }.into_pairs();
     assert_eq!(used.len(), 4, "writer, checkpoint, page and slice");
@@ -177,7 +177,7 @@ async fn indexed_db_names_each_damaged_record_and_changes_nothing() -> Outcome {
         );
         database.change(key, |_| record).await?;
     }
-    assert_eq!(database.read().await?.into_pairs(), records.into_pairs());
+    assert_eq!(database.read(&web_store::Store::ALL).await?.into_pairs(), records.into_pairs());
     assert_eq!(names("damage").await?, ["a", "b"]);
     Ok(())
 }

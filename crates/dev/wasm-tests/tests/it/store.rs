@@ -10,7 +10,8 @@ use web_store::database::{Database, Durability, delete};
 use web_store::layout::RECORD_BYTES_MAX;
 use web_store::lock::{Ask, acquire};
 use web_store::{
-    Address, Backlog, Changes, Head, Key, Records, Slice, Source, StoreError, Stored, Write, Writer,
+    Address, Backlog, Changes, Head, Key, Page, Records, Slice, Source, Store, StoreError, Stored,
+    Write, Writer,
 };
 
 /// A world whose pages all hold the same byte.
@@ -25,8 +26,9 @@ impl Source for Uniform {
         vec![self.0; 40]
     }
 
-    fn page(&self, _: Address) -> Option<Vec<u8>> {
-        Some(vec![self.0; 8195])
+    fn page(&self, _: Address) -> Option<Page> {
+        let byte = self.0;
+        Some(Page::new(move || vec![byte; 8195]))
     }
 }
 
@@ -48,12 +50,12 @@ async fn open(name: &str) -> Database {
 }
 
 async fn claim(database: &Database) -> Result<(Writer, Records), StoreError> {
-    database.claim(|records| Ok(records.clone())).await
+    database.claim(&Store::ALL, Ok).await
 }
 
 async fn session(database: &Database) -> Stored {
-    let records = database.read().await.expect("readable");
-    Stored::from_records(&records).expect("undamaged").expect("a session")
+    let records = database.read(&Store::ALL).await.expect("readable");
+    Stored::from_records(records).expect("undamaged").expect("a session")
 }
 
 fn next(backlog: &mut Backlog, byte: u8, pages: impl Iterator<Item = u32>) -> Slice {
@@ -70,7 +72,7 @@ async fn written(database: &Database, epoch: u64, backlog: &mut Backlog, slice: 
 async fn slices_are_written_and_read_back() {
     let database = emptied("written").await;
     let (writer, records) = claim(&database).await.expect("claimed");
-    assert_eq!(Stored::from_records(&records), Ok(None), "a new database is empty");
+    assert_eq!(Stored::from_records(records), Ok(None), "a new database is empty");
     let mut backlog = Backlog::fresh(writer.slice, 3);
     backlog.recorded("0s crash n1");
     let slice = next(&mut backlog, 1, 0..9);
@@ -89,6 +91,46 @@ async fn slices_are_written_and_read_back() {
         let found = &stored.disks[node as usize].pages[&(file, page)];
         let expected = if (3..5).contains(&number) { 2 } else { 1 };
         assert_eq!(found.bytes, vec![expected; 8195], "page {number}");
+    }
+}
+
+#[wasm_bindgen_test]
+async fn a_slice_of_several_batches_is_written_whole_or_not_at_all() {
+    const PAGES: u32 = 3_500;
+    let database = emptied("batches").await;
+    let (writer, _) = claim(&database).await.expect("claimed");
+    let mut backlog = Backlog::fresh(writer.slice, 3);
+    let slice = next(&mut backlog, 1, 0..PAGES);
+    written(&database, writer.epoch, &mut backlog, &slice).await;
+    let before = session(&database).await;
+    assert_eq!(before.disks.iter().map(|disk| disk.pages.len()).sum::<usize>(), PAGES as usize);
+    assert_eq!(before.damaged_pages().count(), 0);
+
+    // This slice starts by clearing all pages, and is given up in its third batch.
+    let mut slice = next(&mut Backlog::fresh(slice.number, 3), 2, 0..PAGES);
+    let is_reached = Rc::new(Cell::new(false));
+    let note = Rc::clone(&is_reached);
+    slice.pages[2_100].1 = Some(Page::new(move || {
+        note.set(true);
+        vec![2]
+    }));
+    let writing = database.begin(writer.epoch, &slice);
+    assert!(!is_reached.get(), "later batches are not encoded ahead");
+    while !is_reached.get() {
+        a_moment().await;
+    }
+    drop(writing);
+    assert!(session(&database).await == before, "the earlier slice is whole");
+}
+
+#[wasm_bindgen_test]
+async fn opening_a_deleted_database_does_not_create_it() {
+    drop(a_session("gone").await);
+    assert!(Database::open_existing("gone", Durability::Relaxed).await.is_ok());
+    delete("gone").await.expect("deleted");
+    for _ in 0..2 {
+        let opened = Database::open_existing("gone", Durability::Relaxed).await;
+        assert_eq!(opened.err(), Some(StoreError::Deleted));
     }
 }
 
@@ -142,7 +184,7 @@ async fn a_session_that_cannot_be_opened_is_left_as_it_is() {
     let slice = next(&mut backlog, 1, 0..9);
     written(&database, writer.epoch, &mut backlog, &slice).await;
     let newer = || StoreError::Newer { message: "of tomorrow".into() };
-    let refused = database.claim(|_| Err::<(), _>(newer())).await;
+    let refused = database.claim(&Store::ALL, |_| Err::<(), _>(newer())).await;
     assert_eq!(refused.err(), Some(newer()));
     let slice = next(&mut backlog, 2, 0..9);
     written(&database, writer.epoch, &mut backlog, &slice).await;
@@ -159,7 +201,7 @@ async fn of_two_writers_the_one_that_opened_last_wins() {
     let new = open("two-writers").await;
     let (newer, records) = claim(&new).await.expect("claimed");
     assert_eq!(newer.epoch, older.epoch + 1);
-    let stored = Stored::from_records(&records).expect("undamaged").expect("a session");
+    let stored = Stored::from_records(records).expect("undamaged").expect("a session");
     let mut newer_backlog =
         Backlog::resumed(stored.slice, stored.loose, stored.lists, Vec::new(), Default::default());
 
@@ -201,7 +243,8 @@ async fn records_stay_small_and_the_store_stays_as_large_as_its_pages() {
         }
         written(&database, writer.epoch, &mut backlog, &slice).await;
     }
-    let Records { checkpoint, slices, pages, .. } = database.read().await.expect("readable");
+    let Records { checkpoint, slices, pages, .. } =
+        database.read(&Store::ALL).await.expect("readable");
     assert_eq!(pages.len(), 3);
     assert!(slices.len() < 65 * 2, "{} redo records", slices.len());
     assert_eq!(checkpoint.len(), 2, "a head of 70 000 bytes is in two parts");
@@ -261,8 +304,8 @@ async fn a_damaged_head_is_an_error_that_names_it() {
     let database = a_session("damaged-head").await;
     let key = js_sys::Array::of2(&"checkpoint".into(), &0.into());
     overwrite("damaged-head", "meta", &key, &"not even bytes".into()).await;
-    let records = database.read().await.expect("readable");
-    let damage = Stored::from_records(&records).expect_err("damaged");
+    let records = database.read(&Store::ALL).await.expect("readable");
+    let damage = Stored::from_records(records).expect_err("damaged");
     assert_eq!(damage.key, "meta [\"checkpoint\", 0]");
 }
 

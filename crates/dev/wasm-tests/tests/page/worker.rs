@@ -86,6 +86,7 @@ impl Worker {
                 Output::Say(event) => self.send(&event),
                 Output::Show(frame) => self.post(&Uint8Array::from(&frame[..]).buffer()),
                 Output::Write { .. } => unreachable!("the session is in memory"),
+                Output::File { .. } => panic!("a file needs the web worker: test it in tests/e2e"),
             }
         }
     }

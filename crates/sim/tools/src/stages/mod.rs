@@ -28,6 +28,7 @@ use sim::world::World;
 
 use self::narrator::narrator;
 use self::observer::Observer;
+use crate::COPY_GROWTH_BYTES_MAX;
 use crate::tasks::Step;
 
 pub use self::faults::remedies;
@@ -93,12 +94,14 @@ impl Preview {
     ) -> Preview {
         let selected = selected.filter(|node| node.index() < start.machines().len());
         let mut observer = Observer::new(start.clone(), selected);
-        enter_all(&mut observer, &mut steps);
+        let bytes_max = start.file_bytes() + COPY_GROWTH_BYTES_MAX;
+        enter_all(&mut observer, &mut steps, bytes_max);
         observer.run_action();
         let acted = (observer.world().event(), observer.world().now_ns());
         let limit_ns = until_ns.unwrap_or(u64::MAX);
         let is_near = |world: &World| {
             world.event() < acted.0 + EVENTS_MAX
+                && world.file_bytes() < bytes_max
                 && world.now_ns() < acted.1 + AHEAD_NS_MAX
                 && world.next_event_ns() < Some(limit_ns)
         };
@@ -160,12 +163,14 @@ impl Preview {
 }
 
 /// Runs up to each line, enters it, and notes its event. A link can claim that lines days apart are one action.
-fn enter_all(observer: &mut Observer, steps: &mut [Step]) {
+fn enter_all(observer: &mut Observer, steps: &mut [Step], bytes_max: u64) {
     let (count, last_event) = (steps.len(), observer.world().event() + PLAN_EVENTS_MAX);
     for (at, step) in steps.iter_mut().enumerate() {
         let at_ns = step.at_ns;
         let is_early = |world: &World| world.next_event_ns().is_some_and(|next_ns| next_ns < at_ns);
-        let goes_on = |world: &World| is_early(world) && world.event() < last_event;
+        let goes_on = |world: &World| {
+            is_early(world) && world.event() < last_event && world.file_bytes() < bytes_max
+        };
         while goes_on(observer.world()) && observer.is_busy() && observer.step() {}
         if let Some(reason) = &step.reason {
             observer.prepare(reason);

@@ -9,9 +9,9 @@ use sim::scenario::ClusterSpec;
 use sim::view::RunRow;
 use sim::world::World;
 
-use super::Steps;
 use super::group::line_times;
 use super::what_if::Template;
+use super::{Group, Groups, Steps};
 
 /// Identifies a step by its first line, also after other lines have been added before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -80,6 +80,24 @@ impl Commentary {
         // Only a forged link has them out of order.
         templates.dedup_by(|later, earlier| later.key < earlier.key);
         Commentary { notes: notes.collect(), templates, ..Commentary::default() }
+    }
+
+    /// Returns the groups that a link may have. The task of an edited step still has the text that the edit replaced.
+    pub fn groups_for_link(&self, groups: &Groups) -> Vec<Group> {
+        let edited = self.templates.iter().filter(|template| template.has_other_commands());
+        let edited: Set<u64> = edited.flat_map(Template::times).collect();
+        let mut groups = groups.as_slice().to_vec();
+        for group in &mut groups {
+            group.task.take_if(|_| group.times.iter().any(|at_ns| edited.contains(at_ns)));
+        }
+        groups
+    }
+
+    /// Returns it without the steps that are left out, whose text the user may have meant to remove.
+    #[must_use]
+    pub fn without_left_out(mut self) -> Commentary {
+        self.templates.retain(Template::runs);
+        self
     }
 
     /// Forgets the steps that a world has neither run nor scheduled.

@@ -5,6 +5,7 @@ use sim::scenario::{AFTERMATH_NS, LoadCommand, LoadEnd};
 use sim::world::World;
 
 use super::{Steps, timed};
+use crate::COPY_GROWTH_BYTES_MAX;
 use crate::timeline::{Mark, MarkKind, Timeline, violation_mark};
 
 /// Later steps get their outcomes when they play.
@@ -17,6 +18,7 @@ pub(super) struct Forecast {
     /// The branch, and the number of actions that its user had given.
     source: (u32, usize),
     first_event: u64,
+    file_bytes_max: u64,
     /// The marks after `first_event`, without those of actions.
     marks: Vec<Mark>,
     /// Once the last line has run, the forecast ends at this time.
@@ -42,7 +44,9 @@ impl Forecast {
     fn step(&mut self) {
         let world = &mut self.world;
         let is_due = world.next_event_ns().is_some_and(|next_ns| next_ns <= self.until_ns);
-        if !(is_due || will_end(world)) || world.event() >= self.first_event + EVENTS_MAX {
+        let is_far = world.event() >= self.first_event + EVENTS_MAX
+            || world.file_bytes() > self.file_bytes_max;
+        if !(is_due || will_end(world)) || is_far {
             self.is_over = true;
             return;
         }
@@ -86,7 +90,16 @@ impl Steps {
                 let mut world = timeline.newest().checkpoint();
                 world.take_marks();
                 let (source, first_event) = (source(timeline), world.event());
-                Forecast { world, source, first_event, marks: Vec::new(), until_ns, is_over: false }
+                let file_bytes_max = world.file_bytes() + COPY_GROWTH_BYTES_MAX;
+                Forecast {
+                    world,
+                    source,
+                    first_event,
+                    file_bytes_max,
+                    marks: Vec::new(),
+                    until_ns,
+                    is_over: false,
+                }
             });
         }
         while let Some(forecast) = self.forecast.as_mut().filter(|forecast| !forecast.is_over) {
@@ -94,6 +107,13 @@ impl Steps {
             if out_of_time() {
                 break;
             }
+        }
+    }
+
+    /// Ends the forecast where it is, so that it takes no more memory.
+    pub fn stop_looking_ahead(&mut self) {
+        if let Some(forecast) = &mut self.forecast {
+            forecast.is_over = true;
         }
     }
 

@@ -32,7 +32,7 @@ use self::forecast::Forecast;
 pub use self::group::{Group, Groups};
 use self::title::Title;
 pub use self::title::is_routine;
-pub use self::what_if::{WhatIf, is_fault, settings};
+pub use self::what_if::{Edit, WhatIf, is_fault, settings};
 use crate::tasks;
 use crate::timeline::Timeline;
 

@@ -12,6 +12,7 @@ use sim::scenario::{Action, parse_command};
 use sim::world::World;
 
 use super::{SideEffect, Step};
+use crate::COPY_GROWTH_BYTES_MAX;
 
 /// The most events that one plan may run. Planning blocks the web app's worker.
 const EVENTS_MAX: u64 = 60_000;
@@ -27,6 +28,7 @@ pub(super) struct Trial {
     /// The reason for the next step.
     reason: Option<Phrase>,
     events_left: u64,
+    file_bytes_max: u64,
 }
 
 impl Trial {
@@ -36,7 +38,8 @@ impl Trial {
         world.activity = None;
         // The plan then depends only on the time, and can be made again from a link.
         world.settle();
-        Trial { world, steps: Vec::new(), reason: None, events_left: EVENTS_MAX }
+        let file_bytes_max = world.file_bytes() + COPY_GROWTH_BYTES_MAX;
+        Trial { world, steps: Vec::new(), reason: None, events_left: EVENTS_MAX, file_bytes_max }
     }
 
     pub(super) fn into_steps(self) -> Vec<Step> {
@@ -92,6 +95,9 @@ impl Trial {
             // Saving a world finishes its nanosecond, which must not skip the event of a step.
             self.world.settle();
             self.events_left = self.events_left.saturating_sub(self.world.event() - before);
+            if self.world.file_bytes() > self.file_bytes_max && !is_so(&self.world) {
+                self.events_left = 0;
+            }
         }
         true
     }

@@ -160,6 +160,13 @@ impl History {
         }
     }
 
+    /// Drops every second checkpoint, and returns whether there was one.
+    pub(super) fn halve(&mut self) -> bool {
+        let count = self.moments.len();
+        self.moments = self.moments.drain(..).step_by(2).collect();
+        self.moments.len() < count
+    }
+
     /// Drops the least useful checkpoint, whose neighbors are closest relative to its age.
     fn thin(&mut self) {
         let newest = self.moments.last().map_or(0, |moment| moment.event());
@@ -195,8 +202,7 @@ fn spacing(world: &World) -> u64 {
 
 /// Returns the limit on checkpoints for a world of this size.
 fn moments_max(world: &World) -> usize {
-    let bytes: u64 = world.machines().iter().map(|machine| machine.disk.used_bytes()).sum();
-    let most = (DISK_BYTES_MAX / bytes.max(1)).max(MOMENTS_MIN);
+    let most = (DISK_BYTES_MAX / world.file_bytes().max(1)).max(MOMENTS_MIN);
     usize::try_from(most).unwrap_or(MOMENTS_MAX).min(MOMENTS_MAX)
 }
 

@@ -22,6 +22,8 @@ use sim::activity::Outcomes;
 use sim::scenario::Statement;
 use sim::world::World;
 
+use crate::COPY_GROWTH_BYTES_MAX;
+
 pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
 
 /// One run in a timeline.
@@ -203,13 +205,31 @@ impl Timeline {
             self.recalled = None;
             return false;
         };
-        let is_over = world.event() >= history.resumed() || world.step().is_none();
+        let is_over = world.event() >= history.resumed()
+            || world.file_bytes() > COPY_GROWTH_BYTES_MAX
+            || world.step().is_none();
         history.note_recalled(world);
         if is_over {
-            self.recalled_outcomes = world.outcomes().cloned();
-            self.recalled = None;
+            self.end_recall();
         }
         !is_over
+    }
+
+    fn end_recall(&mut self) {
+        if let Some(world) = self.recalled.take() {
+            self.recalled_outcomes = world.outcomes().cloned();
+        }
+    }
+
+    /// Frees memory that only saves time: ends the replay from before the resume, and drops half of the checkpoints.
+    /// Returns whether there was any such memory.
+    pub fn free_memory(&mut self) -> bool {
+        let mut has_freed = self.is_recalling();
+        self.end_recall();
+        for branch in &mut self.branches {
+            has_freed |= branch.history.halve();
+        }
+        has_freed
     }
 
     /// Returns the outcomes of the lines from before the resume, as far as they are replayed.

@@ -12,7 +12,7 @@ use crate::engine::ClientError;
 use crate::engine::{AnswerBody, Command, Ended, Operation, WatchAnswer};
 use crate::machine::{Answer, Certainty, Input, StreamInput};
 use crate::queue::Due;
-use crate::scenario::{Action, ClientCall, ExternalAction};
+use crate::scenario::{Action, ClientCall, ExternalAction, Statement};
 use crate::trace::TraceEvent;
 use crate::view::timeline::RequestRow;
 
@@ -99,6 +99,13 @@ impl World {
         let external =
             self.queue.actions().filter(|(_, one)| matches!(one.action, Action::External(_)));
         external.last().map(|(at_ns, _)| at_ns)
+    }
+
+    /// Whether the run has an action of an external client, as a recording of real traffic does.
+    pub fn has_external_actions(&self) -> bool {
+        let mut lines = self.recorded_lines().iter();
+        self.last_external_ns().is_some()
+            || lines.any(|line| matches!(line.statement, Statement::At(_, Action::External(_))))
     }
 
     pub(super) fn forget_deliveries(&mut self) {

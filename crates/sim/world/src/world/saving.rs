@@ -51,6 +51,11 @@ impl World {
         self.machines.iter().map(|machine| &machine.disk).chain(&self.host.disk)
     }
 
+    /// Returns the space that the files on all disks use.
+    pub fn file_bytes(&self) -> u64 {
+        self.disks().map(Disk::used_bytes).sum()
+    }
+
     /// Returns the disks, so that the store can collect their changes.
     pub fn disks_mut(&mut self) -> impl Iterator<Item = &mut Disk> {
         self.machines.iter_mut().map(|machine| &mut machine.disk).chain(&mut self.host.disk)

@@ -10,7 +10,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
 
-use js_sys::{Array, BigInt, Error, Object, Promise, Reflect, Uint8Array};
+use js_sys::{BigInt, Error, Object, Promise, Reflect, Uint8Array};
 use phrase::{Phrase, Say, say};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
@@ -18,7 +18,6 @@ use web_sys::{Blob, File};
 
 use crate::actions::scenarios;
 use crate::bridge::Bridge;
-use web_protocol::UNPACKED_BYTES_MAX;
 use web_protocol::{Answer, Command, ConsoleAnswer, Refusal, Speed};
 
 use results::{CommandResult, Marker, RequestTrace, ScenarioSummary, StepRow, to_js};
@@ -42,8 +41,7 @@ pub(crate) fn install(
     Reflect::set(&api.object, &"version".into(), &env!("CARGO_PKG_VERSION").into())?;
     call(&api, bridge, "load", |bridge, what| async move {
         if let Some(file) = what.dyn_ref::<Blob>() {
-            let file = content(file, UNPACKED_BYTES_MAX).await.map_err(|why| Error::new(&why))?;
-            return done(bridge.request(|id| Command::OpenFile { id, file, boots: None }).await);
+            return done(bridge.open_file(file, None).await);
         }
         let text = what.as_string();
         let text = text.ok_or_else(|| wanted("a scenario, a link or a saved session"))?;
@@ -51,10 +49,7 @@ pub(crate) fn install(
         done(bridge.request(|id| Command::Load { id, text }).await)
     })?;
     call(&api, bridge, "save", |bridge, _| async move {
-        let answer = bridge.request(|id| Command::Save { id }).await.map_err(refused)?;
-        let Answer::File(bytes) = answer else { return Err(unexpected()) };
-        let parts = Array::of1(&Uint8Array::from(&bytes[..]));
-        Blob::new_with_u8_array_sequence(&parts).map(JsValue::from)
+        bridge.request_file(|id| Command::Save { id }).await.map(JsValue::from).map_err(refused)
     })?;
     call(&api, bridge, "run", |bridge, line| {
         let line = line.as_string().ok_or_else(|| wanted("a console line"));

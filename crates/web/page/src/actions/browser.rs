@@ -254,8 +254,11 @@ pub(crate) fn reload() {
 
 /// Downloads these bytes as a file.
 pub(crate) fn download(name: &str, bytes: &[u8]) -> Result<(), JsValue> {
-    let parts = Array::of1(&Uint8Array::from(bytes));
-    save(name, &Blob::new_with_u8_array_sequence(&parts)?)
+    save(name, &blob(bytes)?)
+}
+
+pub(crate) fn blob(bytes: &[u8]) -> Result<Blob, JsValue> {
+    Blob::new_with_u8_array_sequence(&Array::of1(&Uint8Array::from(bytes)))
 }
 
 /// Downloads an existing blob as a file.

@@ -46,7 +46,9 @@ async fn open_recovery(actions: &Actions) -> Result<(), Refusal> {
     // A saved cluster waits for the user's return. The way back to an unsaved run is a link in the history.
     if page.in_memory() && page.navigation.layout == Layout::Workbench {
         let screen = page.screen();
-        if let Answer::Link(grid) = actions.request(|id| Command::Share { id, screen }).await? {
+        if let Answer::Shared { link: grid, .. } =
+            actions.request(|id| Command::Share { id, screen }).await?
+        {
             actions.send(Command::Relink(grid.clone()));
             browser::set_address(&Address::Link(grid), false);
         }

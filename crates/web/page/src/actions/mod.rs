@@ -270,13 +270,18 @@ impl Actions {
 
     /// Downloads the session as a file.
     pub(crate) fn save(&self) {
-        let Some(worker) = self.worker.clone() else { return };
+        self.download_session(|id| Command::Save { id });
+    }
+
+    /// Downloads the session file that a command asks for.
+    fn download_session(&self, command: impl FnOnce(RequestId) -> Command) {
+        let Some(coming) = self.worker.as_ref().map(|worker| worker.request_file(command)) else {
+            return;
+        };
         let actions = self.clone();
         wasm_bindgen_futures::spawn_local(async move {
-            let saved = worker.request(|id| Command::Save { id }).await;
-            let saved = saved.map_err(|refusal| refusal.say()).and_then(|answer| {
-                let Answer::File(bytes) = answer else { return Ok(()) };
-                browser::download(SESSION_FILE, &bytes).map_err(|error| format!("{error:?}").into())
+            let saved = coming.await.map_err(|refusal| refusal.say()).and_then(|file| {
+                browser::save(SESSION_FILE, &file).map_err(|error| format!("{error:?}").into())
             });
             match saved {
                 Ok(()) => {

@@ -22,12 +22,12 @@ use crate::model::directory::{ROWS, ReadingEvent};
 use crate::model::layout::Drawer;
 use crate::model::page::{Page, PageEvent};
 use crate::words;
+use web_protocol::MAGIC;
 use web_protocol::decoder::Tab;
 use web_protocol::reader::{
     Backup, Bootable, KUBERNETES, Past, Question, ReaderReply, Rewrite, Server,
 };
 use web_protocol::{Answer, Command, Refusal, Speed};
-use web_protocol::{MAGIC, UNPACKED_BYTES_MAX};
 
 use super::browser;
 use super::decoder::Decoder;
@@ -292,11 +292,7 @@ impl Inner {
         self.session.take();
         self.dispatch(ReadingEvent::Close);
         let Some(worker) = &self.worker else { return };
-        let opened = match content(file, UNPACKED_BYTES_MAX).await {
-            Ok(file) => worker.request(|id| Command::OpenFile { id, file, boots: None }).await,
-            Err(message) => Err(Refusal::NotPossible { message }),
-        };
-        if let Err(why) = opened {
+        if let Err(why) = worker.open_file(file, None).await {
             self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why)));
         }
     }
@@ -382,7 +378,10 @@ impl Inner {
             let Bootable { file, said } = session;
             // Without a majority, a read would only time out.
             let (command, boots) = (command.filter(|_| !said.is_short), Some(said));
-            let opened = worker.request(|id| Command::OpenFile { id, file, boots }).await;
+            let opened = match browser::blob(&file) {
+                Ok(file) => worker.open_file(&file, boots).await,
+                Err(error) => Err(Refusal::NotPossible { message: format!("{error:?}").into() }),
+            };
             // Closing earlier would show the previous layout for a moment. The user may have opened other files since.
             if inner.session.borrow().is_none() {
                 inner.dispatch(ReadingEvent::Close);

@@ -62,10 +62,15 @@ pub(crate) fn run_without_bugs(actions: &Actions) {
     });
 }
 
-/// Fetches the current run as scenario text.
-pub(crate) fn fetch_text(actions: Actions, now: UseStateHandle<Option<Rc<str>>>) {
+/// Fetches the scenario text that a command asks for.
+pub(crate) fn fetch_text(
+    actions: Actions,
+    command: impl FnOnce(web_protocol::RequestId) -> Command,
+    now: UseStateHandle<Option<Rc<str>>>,
+) {
+    let coming = actions.request(command);
     spawn_local(async move {
-        match actions.request(|id| Command::Text { id }).await {
+        match coming.await {
             Ok(Answer::Text(text)) => now.set(Some(text.into())),
             Ok(_) => {}
             Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),

@@ -1,15 +1,13 @@
 //! Actions on the sessions stored in this browser. Results appear in the sessions dialog.
 
-use std::rc::Rc;
-
 use phrase::Say as _;
 
+use crate::model::address::Address;
 use crate::model::card::Card;
 use crate::model::page::PageEvent;
-use crate::model::sessions::Sessions;
-use web_protocol::{Answer, Command, RequestId, SessionAct};
+use web_protocol::{Answer, Command, RequestId, SessionAct, SessionId};
 
-use super::Actions;
+use super::{Actions, browser};
 
 /// The download name of a saved session. Opening a session does not depend on its name.
 pub(crate) const SESSION_FILE: &str = "session.quorarium";
@@ -17,6 +15,13 @@ pub(crate) const SESSION_FILE: &str = "session.quorarium";
 /// Opens or refreshes the sessions dialog.
 pub(crate) fn show(actions: &Actions) {
     carry_out(actions, false, |id| Command::Sessions { id });
+}
+
+/// Starts the page again after its worker has stopped, with the sessions dialog in place of the cluster.
+pub(crate) fn show_after_stop() {
+    crate::bridge::note_stop();
+    browser::set_address(&Address::Workbench, false);
+    browser::reload();
 }
 
 /// Creates a session, from an engine's default cluster or from a `cluster` line.
@@ -30,7 +35,10 @@ pub(crate) fn keep(actions: &Actions) {
 }
 
 /// Applies an operation to a stored session. The dialog closes if another session opens.
-pub(crate) fn do_with(actions: &Actions, session: u32, act: SessionAct) {
+pub(crate) fn do_with(actions: &Actions, session: SessionId, act: SessionAct) {
+    if act == SessionAct::Save {
+        return actions.download_session(|id| Command::Stored { id, session, act });
+    }
     if act == SessionAct::Delete {
         actions.dispatch(PageEvent::Deleting(session));
     }
@@ -43,10 +51,7 @@ fn carry_out(actions: &Actions, closes: bool, command: impl FnOnce(RequestId) ->
     let (actions, coming) = (actions.clone(), actions.request(command));
     wasm_bindgen_futures::spawn_local(async move {
         let event = match coming.await {
-            Ok(Answer::Sessions(list)) => {
-                PageEvent::Open(Card::Sessions(Rc::new(Sessions { list, doomed: None })))
-            }
-            Ok(Answer::File(bytes)) => return actions.download(SESSION_FILE, &bytes),
+            Ok(Answer::Sessions(list)) => PageEvent::Sessions(list),
             Ok(_) if !closes => return show(&actions),
             Ok(_) => PageEvent::Done(|card| matches!(card, Card::Sessions(_))),
             Err(refusal) => PageEvent::Refused(refusal.say()),

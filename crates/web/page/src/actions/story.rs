@@ -110,6 +110,7 @@ pub(crate) fn copy_link(actions: &Actions) {
     };
     let run = Rc::new(SharedRun::of(&page));
     actions.dispatch(PageEvent::Open(Card::Share(Share::Made {
+        with_original: None,
         hash: address.to_string(),
         copied: None,
         run,

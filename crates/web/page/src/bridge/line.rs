@@ -5,30 +5,29 @@ use std::cell::{Cell, RefCell};
 use wasm_bindgen::prelude::*;
 
 use super::program::{Program, WorkerEvent};
-use web_protocol::Envelope;
 
 /// A connection to a worker. Dropping it terminates the worker.
 pub(super) struct Line {
     program: Program,
     listens: Cell<bool>,
-    waiting: RefCell<Vec<Envelope>>,
+    waiting: RefCell<Vec<JsValue>>,
 }
 
 impl Line {
     /// Starts a worker and queues these commands for it.
     pub(super) fn start(
         program: &str,
-        commands: Vec<Envelope>,
+        commands: Vec<JsValue>,
         hear: impl Fn(WorkerEvent) + Clone + 'static,
     ) -> Result<Line, JsValue> {
         let program = Program::start(program, "", hear)?;
         Ok(Line { program, listens: Cell::new(false), waiting: RefCell::new(commands) })
     }
 
-    /// Sends a command, or queues it if the worker is not ready.
-    pub(super) fn send(&self, command: Envelope) {
+    /// Sends an encoded command, or queues it if the worker is not ready.
+    pub(super) fn send(&self, command: JsValue) {
         if self.listens.get() {
-            self.program.say(&command);
+            self.program.post(&command);
         } else {
             self.waiting.borrow_mut().push(command);
         }
@@ -46,7 +45,7 @@ impl Line {
     pub(super) fn open(&self) {
         self.listens.set(true);
         for command in self.waiting.take() {
-            self.program.say(&command);
+            self.program.post(&command);
         }
     }
 }

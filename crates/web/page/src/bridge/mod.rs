@@ -29,12 +29,13 @@ use phrase::{Phrase, say};
 pub(crate) use program::{Program, WorkerEvent};
 pub(crate) use scope::Scope;
 use sim_view::View;
+pub(crate) use tab::note_stop;
 use wasm_bindgen::prelude::*;
-use web_protocol::{pack, unpack};
-use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
+use web_protocol::{pack, pack_with_file, unpack_with_file};
+use web_sys::{Blob, ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use web_protocol::{
-    Answer, Command, Envelope, Event, Frame, Opening, Refusal, RequestId, RunId, Target,
+    Answer, Booted, Command, Envelope, Event, Frame, Opening, Refusal, RequestId, RunId, Target,
 };
 
 /// Spawns a web worker, such as `worker` or `reader`. The document holds the script's file name, which contains a
@@ -73,6 +74,9 @@ pub(crate) enum WorkerMessage {
 /// A pending reply. Boxing avoids generating code for each future type.
 pub(crate) type ReplyFuture = Pin<Box<dyn Future<Output = Result<Answer, Refusal>>>>;
 
+/// A pending file.
+pub(crate) type FileFuture = Pin<Box<dyn Future<Output = Result<Blob, Refusal>>>>;
+
 /// A handle to the worker. Clones share the connection.
 #[derive(Clone)]
 pub(crate) struct Bridge {
@@ -104,6 +108,8 @@ struct Inner {
     tasks: Scope,
     next_id: Cell<RequestId>,
     replies: RefCell<Map<RequestId, oneshot::Sender<Result<Answer, Refusal>>>>,
+    /// The files that have come with replies.
+    files: RefCell<Map<RequestId, Blob>>,
     newest: RefCell<Newest>,
 }
 
@@ -137,12 +143,17 @@ impl Bridge {
             tasks: Scope::default(),
             next_id: Cell::new(1),
             replies: RefCell::default(),
+            files: RefCell::default(),
             newest: RefCell::default(),
         });
-        let tab = Command::Tab { session: tab::session(), is_embedded };
+        let tab = Command::Tab {
+            session: tab::session(),
+            is_embedded,
+            has_stopped: !is_embedded && tab::take_stop(),
+        };
         let first = std::iter::once(tab).chain(hello);
         let line = inner.connect(
-            first.map(|command| Envelope { target: Target::Seen(None), command }).collect(),
+            first.map(|command| pack(&Envelope { target: Target::Seen(None), command })).collect(),
         )?;
         inner.line.get_or_init(|| line);
         Ok(Self { inner, target: None })
@@ -192,8 +203,13 @@ impl Bridge {
 
     /// Sends a command that has no reply.
     pub(crate) fn send(&self, command: Command) {
+        self.send_with(command, None);
+    }
+
+    fn send_with(&self, command: Command, file: Option<&Blob>) {
+        let envelope = Envelope { target: self.target(), command };
         if let Some(line) = self.inner.line.get() {
-            line.send(Envelope { target: self.target(), command });
+            line.send(file.map_or_else(|| pack(&envelope), |file| pack_with_file(&envelope, file)));
         }
     }
 
@@ -207,16 +223,33 @@ impl Bridge {
     /// Sends a request and returns the reply as a future.
     pub(crate) fn request(&self, command: impl FnOnce(RequestId) -> Command) -> ReplyFuture {
         let id = self.inner.take_id();
-        self.reply_to(id, command(id))
+        self.reply_to(id, command(id), None)
     }
 
-    fn reply_to(&self, id: RequestId, command: Command) -> ReplyFuture {
+    /// Opens a session file.
+    pub(crate) fn open_file(&self, file: &Blob, boots: Option<Booted>) -> ReplyFuture {
+        let id = self.inner.take_id();
+        self.reply_to(id, Command::OpenFile { id, boots }, Some(file))
+    }
+
+    /// Sends a request for a session file, and returns that file as a future.
+    pub(crate) fn request_file(&self, command: impl FnOnce(RequestId) -> Command) -> FileFuture {
+        let id = self.inner.take_id();
+        let reply = self.reply_to(id, command(id), None);
+        let inner = Rc::clone(&self.inner);
+        Box::pin(async move {
+            reply.await?;
+            Ok(inner.files.borrow_mut().remove(&id).expect("the file comes with the reply"))
+        })
+    }
+
+    fn reply_to(&self, id: RequestId, command: Command, file: Option<&Blob>) -> ReplyFuture {
         let (tell, reply) = oneshot::channel();
         if self.inner.stopped.get() {
             drop(tell);
         } else {
             self.inner.replies.borrow_mut().insert(id, tell);
-            self.send(command);
+            self.send_with(command, file);
         }
         let Bridge { inner, target } = self.clone();
         Box::pin(async move {
@@ -260,7 +293,7 @@ impl Inner {
     }
 
     /// Starts the worker and queues these commands for it.
-    fn connect(self: &Rc<Self>, commands: Vec<Envelope>) -> Result<Line, JsValue> {
+    fn connect(self: &Rc<Self>, commands: Vec<JsValue>) -> Result<Line, JsValue> {
         let inner = Rc::clone(self);
         Line::start(SIMULATOR, commands, move |heard| match heard {
             WorkerEvent::Message(event) => inner.hear(&event),
@@ -284,9 +317,13 @@ impl Inner {
             Ok(picture) => self.keep(picture),
             Err(data) => {
                 self.show();
-                if let Some(event) = read(&data) {
-                    self.take(event);
+                let Some((event, file)) = unpack_with_file(&data) else {
+                    return complain(&"words of another build");
+                };
+                if let (Event::Reply { id, .. }, Some(file)) = (&event, file) {
+                    self.files.borrow_mut().insert(*id, file.unchecked_into());
                 }
+                self.take(event);
             }
         }
     }
@@ -301,10 +338,12 @@ impl Inner {
                 (self.handler)(WorkerMessage::Event(event));
             }
             Event::Left => self.leaving.set(self.leaving.get() - 1),
-            Event::Named(_) | Event::Unsaved(_) => (self.handler)(WorkerMessage::Event(event)),
+            Event::Named(_) | Event::Listed(_) | Event::Unsaved(_) => {
+                (self.handler)(WorkerMessage::Event(event))
+            }
             Event::Reply { id, result } => self.reply(id, result),
             Event::Home(session) => tab::remember(session),
-            Event::Panicked { .. } => self.stop(WorkerMessage::Event(event)),
+            Event::Panicked { .. } | Event::OutOfMemory => self.stop(WorkerMessage::Event(event)),
             Event::Engine { .. }
             | Event::Version(_)
             | Event::Copied(_)
@@ -385,14 +424,6 @@ pub(crate) fn why(event: &ErrorEvent) -> Phrase {
 
 fn draw(picture: &ArrayBuffer) -> Option<Frame<View>> {
     Frame::decode(&Uint8Array::new(picture).to_vec()).map_err(|error| complain(&error)).ok()
-}
-
-fn read(data: &JsValue) -> Option<Event> {
-    let event = unpack(data);
-    if event.is_none() {
-        complain(&"words of another build");
-    }
-    event
 }
 
 fn complain(error: &dyn std::fmt::Display) {

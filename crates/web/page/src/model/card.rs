@@ -39,6 +39,8 @@ pub(crate) enum Share {
     Made {
         /// `#s1=…`, or the address of a story.
         hash: String,
+        /// The link with what the sender has taken out of the run, if there is any.
+        with_original: Option<String>,
         /// Whether copying to the clipboard succeeded, once known.
         copied: Option<bool>,
         run: Rc<SharedRun>,

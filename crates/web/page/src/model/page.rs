@@ -51,6 +51,8 @@ pub(crate) enum Worker {
         /// A link that reproduces the panic.
         link: Option<String>,
     },
+    /// The browser has refused the worker more memory. It will not recover.
+    OutOfMemory,
 }
 
 /// The complete UI state.
@@ -266,6 +268,7 @@ impl Page {
             PageEvent::Deleting(session) => {
                 self.copies.own_cluster.take_if(|own| *own == session);
             }
+            PageEvent::Sessions(list) => self.show_sessions(list),
             PageEvent::Doom(session) => self.doom(session),
             PageEvent::Scenarios(scenarios) => self.scenarios = Some(scenarios),
             PageEvent::Draft(draft) => self.set_draft(draft),
@@ -375,7 +378,7 @@ impl Page {
 
     /// Returns whether a dialog lies over the screen.
     pub(crate) fn has_dialog(&self) -> bool {
-        self.card.is_some() || matches!(self.worker, Worker::Stopped { .. })
+        self.card.is_some() || matches!(self.worker, Worker::Stopped { .. } | Worker::OutOfMemory)
     }
 
     /// Returns whether something covers the run.
@@ -502,7 +505,15 @@ impl Page {
         }
     }
 
-    fn doom(&mut self, doomed: Option<u32>) {
+    fn show_sessions(&mut self, list: Vec<web_protocol::StoredSession>) {
+        let sessions = match &self.card {
+            Some(Card::Sessions(shown)) => shown.refreshed(list),
+            _ => Sessions { list, doomed: None },
+        };
+        self.card = Some(Card::Sessions(Rc::new(sessions)));
+    }
+
+    fn doom(&mut self, doomed: Option<web_protocol::SessionId>) {
         if let Some(Card::Sessions(shown)) = &mut self.card {
             let list = shown.list.clone();
             *shown = Rc::new(Sessions { list, doomed });

@@ -110,7 +110,10 @@ fn a_refused_line_of_the_console_stays_in_the_console() {
 #[test]
 fn a_link_that_cannot_be_made_says_why_and_a_made_one_is_shown() {
     let page = Page::default().after(PageEvent::Open(Card::Share(Share::Asked(7))));
-    let link = Event::Reply { id: 7, result: Ok(Answer::Link("#s1=abc".into())) };
+    let link = Event::Reply {
+        id: 7,
+        result: Ok(Answer::Shared { link: "#s1=abc".into(), with_original: None }),
+    };
     let made = page.clone().after(PageEvent::Worker(link)).after(PageEvent::Copied(true));
     let Some(Card::Share(Share::Made { hash, copied, .. })) = made.card else {
         panic!("it is shown")

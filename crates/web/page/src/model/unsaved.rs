@@ -24,7 +24,7 @@ pub(crate) struct Copies {
     /// Whether the open run has just become one.
     pub(crate) is_open: bool,
     /// The saved cluster that the user had before them, until it opens again.
-    pub(crate) own_cluster: Option<u32>,
+    pub(crate) own_cluster: Option<web_protocol::SessionId>,
 }
 
 impl Page {

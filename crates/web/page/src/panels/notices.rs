@@ -1,13 +1,13 @@
-//! Lines under the top bar: how the run was opened, trouble with storage, a long replay, a rejected action.
+//! Lines under the top bar: how the run was opened, trouble with storage, a long replay, a limit, a rejected action.
 
-use phrase::Text;
+use phrase::{Say as _, Text};
 use yew::prelude::*;
 
 use crate::actions::language::use_language;
 use crate::actions::{Actions, browser, crash_test, sessions};
 use crate::model::layout::{Layout, Recovery};
 use crate::model::page::{Page, PageEvent};
-use crate::panels::text::ToHtml as _;
+use crate::panels::text::{ToHtml as _, with_code};
 use crate::words;
 use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
@@ -40,6 +40,8 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
             all.push(deletion_warning(actions));
         }
     }
+    let limit = page.scene.as_ref().and_then(|scene| scene.playback.limit);
+    all.extend(limit.map(|limit| notice("undecided", with_code(&limit.say().spoken()), html! {})));
     all.extend(super::unsaved::notices(actions, page));
     all.extend(
         page.refusal
@@ -163,7 +165,9 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
         StorageStatus::Missing { .. }
         | StorageStatus::Full { .. }
         | StorageStatus::Failing { .. } => in_memory(words::CONTINUE_IN_MEMORY),
-        StorageStatus::Damaged { .. } => html! {
+        StorageStatus::Damaged { .. }
+        | StorageStatus::TooLarge { .. }
+        | StorageStatus::Unopened => html! {
             <>{ in_memory(words::NEW_IN_MEMORY) }{ others(actions) }{ act(actions, words::START_FRESH, false, |actions| actions.try_to(|id| Command::Begin { id, cluster: None })) }</>
         },
         StorageStatus::InMemory { why: MemoryReason::Deleted } => {

@@ -374,6 +374,10 @@ pub(crate) const STOPPED_TEXT: Text =
 pub(crate) const STOPPED_LINK: Text = text!(
     "This is a bug in Quorarium, not in the servers that it reimplements. The link replays the run up to it; please add it to your report."
 );
+pub(crate) const NO_MEMORY_TITLE: Text = text!("Out of memory");
+pub(crate) const NO_MEMORY_TEXT: Text = text!(
+    "This run needs more memory than the browser gives the page. Use a lighter load, or run it with the CLI."
+);
 pub(crate) const RELOAD: Text = text!("Reload");
 
 pub(crate) const DELETED: Text = text!("deleted");

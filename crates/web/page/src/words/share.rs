@@ -21,6 +21,9 @@ pub(crate) const SHARE_WAIT: Text = text!("Making the link…");
 pub(crate) const SHARE_REFUSED: Text = text!("This run cannot be shared as a link:");
 pub(crate) const SHARE_BY_HAND: Text =
     text!("This browser did not let the page copy. Select the link and copy it by hand.");
+pub(crate) const INCLUDE_ORIGINAL: Text = text!("Include the original");
+pub(crate) const ORIGINAL_TEXT: Text =
+    text!("The original has the steps that are left out, and the commands that are commented out.");
 pub(crate) const CAPTION_TITLE: Text = text!("Title");
 pub(crate) const CAPTION_SENTENCE: Text = text!("What to look at");
 pub(crate) const FROM_BEGINNING: Text = text!("Play from the beginning");

@@ -40,8 +40,14 @@ pub(crate) fn storage(status: &StorageStatus) -> (String, String, &'static str) 
             (said!("damaged"), said!("The saved cluster cannot be opened: {message}"), "trouble")
         }
         StorageStatus::Newer { message } => (said!("newer format"), message.to_string(), "trouble"),
+        StorageStatus::TooLarge { message } => {
+            (said!("too large"), said!("The saved cluster cannot be opened: {message}"), "trouble")
+        }
+        StorageStatus::Unopened => (said!("not open"), UNOPENED.to_string(), "trouble"),
     }
 }
+
+const UNOPENED: Text = text!("The engine has restarted, and no cluster is open.");
 
 fn memory(why: MemoryReason) -> Text {
     match why {
@@ -81,6 +87,10 @@ pub(crate) fn storage_notice(status: &StorageStatus) -> Option<Text> {
         StorageStatus::Newer { .. } => Some(text!(
             "A newer version of Quorarium saved this cluster. This version cannot open it and leaves it unchanged."
         )),
+        StorageStatus::TooLarge { .. } => Some(text!(
+            "The saved cluster is too large to open, and is unchanged. You can save it to a file, or delete it."
+        )),
+        StorageStatus::Unopened => Some(UNOPENED),
         StorageStatus::InMemory { why: MemoryReason::TakenOver } => Some(text!(
             "Another tab took over this cluster. This copy is in memory only; taking the cluster back discards it."
         )),

@@ -109,7 +109,10 @@ impl Run {
 
     /// Whether any branch was changed since the run opened. A live cluster keeps its own changes.
     pub fn has_changes(&self) -> bool {
-        self.live.is_none() && (self.is_edited || self.changes().next().is_some())
+        // A short replay may still refuse its edit, and then nothing has changed.
+        let awaits_edit = self.journal.has_postponed_edit()
+            || self.is_rerunning() && self.replay_percent().is_some();
+        self.live.is_none() && (self.is_edited || awaits_edit || self.changes().next().is_some())
     }
 
     /// Returns the line of the last change.

@@ -91,6 +91,7 @@ impl Run {
         while self.live.is_none()
             && !self.asks.is_empty()
             && is_due(self)
+            && self.exceeded_limit().is_none()
             && self.step_world().is_some()
         {
             self.collect(&mut replies);

@@ -114,6 +114,7 @@ impl Run {
             is_skipping,
             is_idle: self.is_idle(),
             replay_percent: self.replay_percent(),
+            limit: self.reached_limit(),
             span,
         }
     }

@@ -1,5 +1,5 @@
 //! Makes links to the displayed point in time. A link has the run's scenario, its groups and notes, and what the
-//! sender saw.
+//! sender saw. It has nothing that the sender has taken out of the run, unless the sender asks for the original.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -14,6 +14,13 @@ use super::Run;
 /// Later events cannot be linked, because replaying to them would take minutes.
 pub const MOMENT_MAX: u64 = 20_000_000;
 
+/// What a link has of the steps that are left out, and of the commands that are commented out.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Original {
+    Omitted,
+    Included,
+}
+
 impl Run {
     /// Takes the groups and the commentary of a link. If they cannot be read, each line is a step.
     pub fn restore_caption(&mut self, caption: &Caption) {
@@ -27,9 +34,13 @@ impl Run {
         commentary.summary.clone_from(&caption.sentence);
     }
 
-    fn encode_groups(&self) -> String {
-        let (groups, commentary) =
-            (self.journal.groups(self.branch()).as_slice(), self.commentary().for_link());
+    fn encode_groups(&self, original: Original) -> String {
+        let groups = self.commentary().groups_for_link(self.journal.groups(self.branch()));
+        let groups = groups.as_slice();
+        let commentary = match original {
+            Original::Omitted => self.commentary().for_link().without_left_out(),
+            Original::Included => self.commentary().for_link(),
+        };
         let bytes = match groups {
             _ if commentary != Commentary::default() => {
                 postcard::to_allocvec(&(groups, commentary))
@@ -57,24 +68,39 @@ impl Run {
 
     /// Returns a link to the displayed point in time.
     pub fn link(&self) -> Result<String, Refusal> {
-        self.link_with(Caption::of_groups(&self.encode_groups()))
+        self.link_with(
+            Caption::of_groups(&self.encode_groups(Original::Omitted)),
+            Original::Omitted,
+        )
     }
 
-    /// Returns a link that also restores the sender's layout and selection.
-    pub fn share(&self, screen: String) -> Result<String, Refusal> {
-        self.share_crash_test(&screen).unwrap_or_else(|| {
-            let (stage, groups) = (self.shown_place(), self.encode_groups());
-            let mut caption = Caption { screen, stage, groups, ..Caption::default() };
-            // The page shows these words only above the list.
-            if self.has_list() {
-                caption.title.clone_from(&self.commentary().title);
-                caption.sentence.clone_from(&self.commentary().summary);
-            }
-            self.link_with(caption.encode())
-        })
+    /// Returns the links that also restore the sender's layout and selection.
+    pub fn share(&self, screen: &str) -> Result<Answer, Refusal> {
+        if let Some(link) = self.share_crash_test(screen) {
+            return Ok(Answer::Shared { link: link?, with_original: None });
+        }
+        let link = self.share_run(screen, Original::Omitted)?;
+        // The original can make a link too long. The choice is not offered then.
+        let with_original = self.share_run(screen, Original::Included).ok();
+        Ok(Answer::Shared { with_original: with_original.filter(|other| *other != link), link })
     }
 
-    fn link_with(&self, view: String) -> Result<String, Refusal> {
+    fn share_run(&self, screen: &str, original: Original) -> Result<String, Refusal> {
+        let mut caption = Caption {
+            screen: screen.to_owned(),
+            stage: self.shown_place(),
+            groups: self.encode_groups(original),
+            ..Caption::default()
+        };
+        // The page shows these words only above the list.
+        if self.has_list() {
+            caption.title.clone_from(&self.commentary().title);
+            caption.sentence.clone_from(&self.commentary().summary);
+        }
+        self.link_with(caption.encode(), original)
+    }
+
+    fn link_with(&self, view: String, original: Original) -> Result<String, Refusal> {
         let (event, fingerprint) = (self.shown().event(), self.shown().fingerprint());
         if event > MOMENT_MAX {
             let message = say!("it has {event} events, and a link replays at most {MOMENT_MAX}");
@@ -89,9 +115,11 @@ impl Run {
         } else {
             (event, Some(fingerprint))
         };
-        Link::new(self.whole_scenario(), event, fingerprint, view)
-            .encode()
-            .map_err(|error| Refusal::Link { message: error.say() })
+        let link = match original {
+            Original::Omitted => Link::new(self.whole_scenario(), event, fingerprint, view),
+            Original::Included => Link::verbatim(self.whole_scenario(), event, fingerprint, view),
+        };
+        link.encode().map_err(|error| Refusal::Link { message: error.say() })
     }
 }
 
@@ -108,4 +136,10 @@ pub fn captioned(link: &str, caption: Caption) -> Result<Answer, Refusal> {
             .encode()
     });
     link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.say() })
+}
+
+/// Returns the scenario that a link carries.
+pub fn link_text(link: &str) -> Result<Answer, Refusal> {
+    let link = Link::decode(link).map_err(|error| Refusal::Link { message: error.say() })?;
+    Ok(Answer::Text(link.scenario.to_string()))
 }

@@ -6,6 +6,7 @@
 //! | `playback` | play, pause, story stops and questions; one turn of the worker |
 //! | `seek` | seeking to another point in time |
 //! | `replay` | the progress of a long seek, and cancelling it |
+//! | `limits` | pausing before the run outgrows the worker's memory |
 //! | `past_read` | reading at an earlier time without a branch |
 //! | `story` | going to a story step, immediately or animated |
 //! | `action` | adding the lines of a button or the prompt |
@@ -41,6 +42,7 @@ mod follow;
 mod frame;
 mod hold_back;
 mod interrupt;
+mod limits;
 mod link;
 mod mode;
 mod original;
@@ -71,7 +73,8 @@ use sim_tools::timeline::{Beside, Timeline};
 use sim_tools::viewer::Viewer;
 
 pub use self::console::{syntax, usages};
-pub use self::link::{MOMENT_MAX, captioned};
+pub use self::limits::Limits;
+pub use self::link::{MOMENT_MAX, captioned, link_text};
 pub use self::shell::programs;
 pub use self::story::story_step;
 
@@ -81,6 +84,7 @@ use self::branches::TimelineVersion;
 use self::challenge::Game;
 use self::console::Ask;
 use self::crash_test::OpenTest;
+use self::limits::Growth;
 use self::mode::{Mode, Until};
 use self::replay::Departure;
 use self::script::Script;
@@ -129,6 +133,7 @@ pub struct Run {
     crash_test: Option<Box<OpenTest>>,
     playhead: Playhead,
     mode: Mode,
+    growth: Growth,
     /// Where the current seek began.
     departure: Option<Box<Departure>>,
     /// The playback mode when the user left the latest event.
@@ -182,6 +187,7 @@ impl Run {
             reload_wait_ns: 0,
             crash_test: None,
             mode: Mode::of(playing.then_some(Until::Question)),
+            growth: Growth::default(),
             departure: None,
             at_newest: None,
             after_question: Until::Stop,

@@ -127,6 +127,12 @@ impl Mode {
         if let Mode::Seeking(goal) = self { Some(goal) } else { None }
     }
 
+    /// Drops checkpoints of the change that is being replayed, and returns whether there were any.
+    pub(super) fn free_memory(&mut self) -> bool {
+        let Mode::Seeking(goal) = self else { return false };
+        goal.rerun.as_mut().is_some_and(|rerun| rerun.free_memory())
+    }
+
     /// Drops the goal, and returns the request that waits for it.
     pub(super) fn end_seek(&mut self) -> Option<RequestId> {
         let Goal { id, then, .. } = *self.goal()?;

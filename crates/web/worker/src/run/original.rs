@@ -28,7 +28,10 @@ impl Run {
     }
 
     fn run_while(&mut self, goes_on: &dyn Fn(&World) -> bool) {
-        while goes_on(self.world()) && self.timeline.step().is_some() {
+        while goes_on(self.world())
+            && self.exceeded_limit().is_none()
+            && self.timeline.step().is_some()
+        {
             self.follow_script();
         }
     }

@@ -138,6 +138,11 @@ impl Run {
             beside.follow(&self.timeline, clock_ns, out_of_time);
         }
         self.advance_crash_test(out_of_time);
+        if !self.make_room() {
+            // These are copies of the run, which would go on growing.
+            self.beside = None;
+            self.leave_crash_test();
+        }
         if !self.mode.is_behind() || !self.step_requests.is_empty() {
             self.recall();
             replies.extend(self.survey(out_of_time));
@@ -222,6 +227,12 @@ impl Run {
 
     /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
+        if (self.is_travelling() || self.is_next_due())
+            && let Some(limit) = self.exceeded_limit()
+        {
+            replies.extend(self.stop_at(limit));
+            return true;
+        }
         if self.is_rerunning() {
             replies.extend(self.advance_rerun());
             return false;

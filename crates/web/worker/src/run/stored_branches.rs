@@ -9,18 +9,20 @@
 //! restart. The list of images is absent if it is empty.
 
 use disk::{Disk, PageKey};
+use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 use sim::head::Head;
 use sim::scenario::Scenario;
 use sim::world::World;
 use sim_tools::timeline::{Branch, MAIN};
-use web_protocol::UNPACKED_BYTES_MAX;
 
 use super::Run;
 use crate::revive::{reload, remember};
 
 /// The limit for the disks of all images, which are written again whenever the list of branches changes.
 const IMAGE_BYTES_MAX: u64 = 64_000_000;
+/// The same for a file. Unlike the current branch, the images are encoded in one piece.
+const FILE_IMAGE_BYTES_MAX: u64 = 512 << 20;
 
 #[derive(Serialize, Deserialize)]
 struct StoredBranch {
@@ -60,7 +62,7 @@ impl Run {
         for branch in self.timeline.branches().iter().filter(|branch| branch.id != on.id) {
             let lines = scenario_of(branch.newest()).unwrap_or_default();
             if lines.is_empty() {
-                let bytes = disk_bytes(branch.newest());
+                let bytes = branch.newest().file_bytes();
                 if bytes > free_bytes {
                     self.omitted_branches.push(branch.id);
                     continue;
@@ -88,17 +90,22 @@ impl Run {
     }
 
     /// Encodes all branches and their transcripts for a file, unless they exceed its limit.
-    pub fn encode_for_file(&mut self) -> Option<(Vec<u8>, Vec<u8>)> {
+    pub fn encode_for_file(&mut self) -> Result<(Vec<u8>, Vec<u8>), Phrase> {
         let omitted_from_store = std::mem::take(&mut self.omitted_branches);
-        let encoded = (self.encode_branches_within(UNPACKED_BYTES_MAX as u64), self.encode_lines());
+        let encoded = (self.encode_branches_within(FILE_IMAGE_BYTES_MAX), self.encode_lines());
         let omitted = std::mem::replace(&mut self.omitted_branches, omitted_from_store);
-        omitted.is_empty().then_some(encoded)
+        if omitted.is_empty() {
+            return Ok(encoded);
+        }
+        let limit = FILE_IMAGE_BYTES_MAX >> 20;
+        Err(say!("the other branches have more than {limit} MiB of files: delete some of them"))
     }
 
     /// Whether the store would omit a branch if another one started now.
     pub(super) fn lacks_room_for_branch(&self) -> bool {
         let worlds = self.timeline.branches().iter().map(Branch::newest);
-        worlds.filter(|world| !world.remembers_all()).map(disk_bytes).sum::<u64>() > IMAGE_BYTES_MAX
+        worlds.filter(|world| !world.remembers_all()).map(World::file_bytes).sum::<u64>()
+            > IMAGE_BYTES_MAX
     }
 
     /// Whether the last encoding has left out a branch.
@@ -138,10 +145,6 @@ impl Run {
         }
         is_complete
     }
-}
-
-fn disk_bytes(world: &World) -> u64 {
-    world.disks().map(Disk::used_bytes).sum()
 }
 
 /// Returns the scenario that reproduces a world. A very long run exceeds the limits of the scenario language.

@@ -2,16 +2,23 @@
 //!
 //! The open branch stays as it is until the replay has ended. The result is a new branch, which replaces the result of
 //! the change before it, unless the user has acted there since.
+//!
+//! The journal has the change until its replay ends, so a saved cluster stores it. If the page closes or the user leaves
+//! the run before that, the replay starts again when the run next opens.
 
 use phrase::{Phrase, say};
 use sim::view::{StepChange, StepsForm};
-use sim_tools::steps::{Commentary, WhatIf, settings};
+use sim::world::World;
+use sim_tools::steps::{Commentary, Edit, WhatIf, settings};
 use sim_tools::timeline::Wanted;
 use web_protocol::{Answer, ConsoleLine, Refusal, RequestId, StepsAct};
 
 use super::mode::{Goal, Mode};
 use super::script::Script;
 use super::{Reply, Run};
+
+/// The ID of a replay that no request waits for. The page shows its refusal as a notice.
+const UNASKED: RequestId = 0;
 
 /// A change that is being replayed, and the console of its run.
 pub(super) struct Rerun {
@@ -25,6 +32,14 @@ pub(super) struct Rerun {
 impl Rerun {
     pub(super) fn percent(&self) -> u64 {
         self.what_if.percent()
+    }
+
+    pub(super) fn world(&self) -> Option<&World> {
+        self.what_if.world()
+    }
+
+    pub(super) fn free_memory(&mut self) -> bool {
+        self.what_if.free_memory()
     }
 }
 
@@ -57,7 +72,11 @@ impl Run {
                 return Some(refusal(id, say!("The steps have changed meanwhile. Try again.")));
             }
             StepsAct::Change(change) => {
-                return self.start_rerun(id, change).err().map(|why| refusal(id, why));
+                let keeps_form = self.form.is_some()
+                    && matches!(change, StepChange::Commands(..) | StepChange::Stage(..));
+                let edit = Edit::new(&self.steps, change);
+                let started = edit.and_then(|edit| self.start_rerun(id, edit, keeps_form));
+                return started.err().map(|why| refusal(id, why));
             }
             StepsAct::OpenStep(step) => self.open_step_form(step),
             StepsAct::OpenInsert(step) => self.open_form(Some(StepsForm::Insert(step))),
@@ -88,16 +107,32 @@ impl Run {
         );
     }
 
-    fn start_rerun(&mut self, id: RequestId, change: StepChange) -> Result<(), Phrase> {
-        let keeps_form = self.form.is_some()
-            && matches!(change, StepChange::Commands(..) | StepChange::Stage(..));
+    /// Starts the replay of a postponed change. Returns the reply if that fails.
+    pub fn resume_edit(&mut self) -> Option<Reply> {
+        let edit = self.journal.take_postponed_edit()?;
+        self.update_steps();
+        self.start_rerun(UNASKED, edit, false).err().map(|why| refusal(UNASKED, why))
+    }
+
+    /// Drops a postponed change that may have stopped the worker, and tells the user.
+    pub fn drop_postponed_edit(&mut self) {
+        if self.journal.take_postponed_edit().is_some() {
+            let why = say!(
+                "The last edit was not applied, because the engine stopped during its replay."
+            );
+            self.unanswered.push(refusal(UNASKED, why));
+        }
+    }
+
+    fn start_rerun(&mut self, id: RequestId, edit: Edit, keeps_form: bool) -> Result<(), Phrase> {
         let what_if = WhatIf::new(
             (&self.timeline, &self.steps),
             (self.whole_scenario(), self.end_ns),
             self.journal.groups(self.branch()),
             self.commentary(),
-            change,
+            edit.clone(),
         )?;
+        self.journal.begin_edit(edit);
         let clock_ns = self.clock_ns();
         self.note_departure();
         let rerun = Some(Box::new(Rerun {

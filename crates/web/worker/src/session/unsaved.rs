@@ -27,9 +27,11 @@ pub(super) enum Saving {
 }
 
 impl Saving {
-    /// Disks that no scenario has made may come from real servers, also by way of a session file.
+    /// Disks that no scenario has made may come from real servers, also by way of a session file. The requests of
+    /// external clients come from real programs.
     pub(super) fn of(world: &World) -> Saving {
-        if world.remembers_all() { Saving::AtFirstChange } else { Saving::OnRequest }
+        let is_simulated = world.remembers_all() && !world.has_external_actions();
+        if is_simulated { Saving::AtFirstChange } else { Saving::OnRequest }
     }
 }
 
@@ -84,6 +86,20 @@ impl Session {
 
     /// Whether a reload would end the user's changes or a branch.
     pub fn has_unsaved_work(&self) -> bool {
-        self.has_unsaved_changes() || !self.is_in_memory() && self.run.has_omitted_branches()
+        self.has_unsaved_changes()
+            || self.has_unsaved_edit()
+            || !self.is_in_memory() && self.run.has_omitted_branches()
+    }
+
+    /// Whether the store lacks the edit that is being replayed, or a note that waits for it.
+    fn has_unsaved_edit(&self) -> bool {
+        let is_edit = |command: &Command| matches!(command, Command::EditSteps { .. });
+        let is_unsaved = match &self.keeping {
+            Persistence::Memory(_) => true,
+            Persistence::Store(keeper) | Persistence::Halted(keeper, _) => keeper.is_storing_edit(),
+        };
+        self.at_risk != AtRisk::Nothing
+            && self.run.is_rerunning()
+            && (is_unsaved || self.deferred.iter().any(is_edit))
     }
 }

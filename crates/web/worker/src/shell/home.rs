@@ -10,7 +10,7 @@ use super::{Shell, Store};
 use crate::session::Session;
 use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, StorageStatus};
 use web_store::lock::Ask;
-use web_store::{Records, Writer, registry};
+use web_store::{Records, Writer, layout, registry};
 
 /// The sessions that the user has left.
 #[derive(Default)]
@@ -48,6 +48,11 @@ impl Parking {
     pub(super) fn take_stored(&mut self, number: u32) -> Option<(Parked, Stamp)> {
         let (_, parked, stamp) = self.stored.take_if(|(own, ..)| *own == number)?;
         Some((parked, stamp))
+    }
+
+    /// Frees the memory of the saved cluster. It then opens as after a reload.
+    pub(super) fn forget_stored(&mut self) {
+        self.stored.take_if(|(_, parked, _)| !parked.session.has_unsaved_work());
     }
 
     /// Releases the lock of a saved cluster that the user wants as it is stored.
@@ -177,7 +182,7 @@ impl Shell {
 /// Returns the stamp of a store, unless another tab has taken it over. A store that cannot be read now is read again on
 /// return, which reports the error.
 async fn own_stamp(store: &Store) -> Option<Stamp> {
-    let records = store.database.read().await.ok()?;
+    let records = store.database.read(&[layout::Store::Meta]).await.ok()?;
     let writer = Writer::decode(records.writer.as_deref()?).ok()?;
     (writer.epoch == store.epoch).then(|| stamp(&records))
 }

@@ -8,18 +8,20 @@ use sim::scenario::Scenario;
 use sim::world::World;
 
 use super::home::{Parked, stamp};
-use super::{IS_DEAD, Shell, Store, TURN_MS, nanoseconds, pause};
+use super::stored::{failed, new_entry};
+use super::{IS_DEAD, Shell, Store, TURN_MS, files, nanoseconds, pause};
 use crate::keeper::Keeper;
 use crate::revive::{Revived, revive};
-use crate::run::{MOMENT_MAX, Run, syntax};
+use crate::run::{Limits, MOMENT_MAX, Run, syntax};
 use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
-    Answer, Booted, Caption, Command, Event, MemoryReason, Opening, Refusal, RunId, StorageStatus,
+    Answer, Booted, Caption, Command, Entry, Event, Limit, MemoryReason, Opening, Refusal,
+    RequestId, RunId, StorageStatus, TooLarge,
 };
 use web_store::database::{Database, Durability};
 use web_store::lock::{Ask, Lock, acquire};
-use web_store::{Backlog, Records, StoreError, Stored, Writer, file, registry, sessions};
+use web_store::{Backlog, Records, StoreError, Stored, Writer, file, layout, registry, sessions};
 
 /// After a reload, the previous page holds its lock briefly, so retry.
 const LOCK_TRIES: u32 = 20;
@@ -98,10 +100,12 @@ impl Shell {
     /// pauses as its servers start to boot.
     pub(super) async fn open_file(
         self: &Rc<Self>,
-        file: Vec<u8>,
+        id: RequestId,
         boots: Option<Booted>,
     ) -> Result<Answer, Refusal> {
-        let mut revived = read_file(&file).map_err(|message| Refusal::NotPossible { message })?;
+        let file = self.files.borrow_mut().remove(&id).expect("the command comes with its file");
+        let revived = read_file(files::reader(file), self.room_bytes());
+        let mut revived = revived.map_err(|message| Refusal::NotPossible { message })?;
         self.park().await;
         if boots.is_some() {
             let run = &mut revived.run;
@@ -135,10 +139,13 @@ impl Shell {
         session.link = Some(text);
         self.put(session);
         self.replay_link().await?;
-        let found =
-            self.session.borrow().as_ref().map(|session| session.run().world().fingerprint());
-        let differs =
-            !self.is_travelling() && link.fingerprint.is_some_and(|shared| Some(shared) != found);
+        // A replay that has ended early says nothing about the fingerprint.
+        let differs = self.session.borrow().as_ref().is_some_and(|session| {
+            let run = session.run();
+            !run.is_travelling()
+                && run.playback(false).limit.is_none()
+                && link.fingerprint.is_some_and(|shared| shared != run.world().fingerprint())
+        });
         if let Some(session) = self
             .session
             .borrow_mut()
@@ -194,86 +201,150 @@ impl Shell {
         self.session.borrow().as_ref().is_some_and(|session| session.run().is_travelling())
     }
 
-    /// Opens the tab's stored session. Without storage, a cluster starts in memory.
+    /// Opens the tab's stored session, or a new one. Without storage, a cluster starts in memory.
     pub(super) async fn open_home(self: &Rc<Self>, ask: Ask) {
-        let number = self.find_home().await;
-        match Box::pin(self.stored_session(number, ask)).await {
+        let home = self.find_home().await;
+        let listed = home.clone().ok().flatten();
+        let opened = if self.has_stopped.get() && self.run.get() == RunId::default() {
+            Err(StorageStatus::Unopened)
+        } else {
+            // If the list cannot be read, the session's own database may still open.
+            let unlisted = home.is_err().then(|| self.home.get().unwrap_or(1));
+            let number = listed.as_ref().map(|entry| entry.number).or(unlisted);
+            Box::pin(self.stored_or_new_session(number, ask)).await
+        };
+        match opened {
             Ok(found) => self.open_stored(found),
             Err(StorageStatus::Missing { .. }) => self.begin_in_memory(MemoryReason::NoStorage),
             // No session is open until the user decides how to continue.
             Err(status) => {
-                let listed =
-                    registry::list().await.into_iter().flatten().find(|it| it.number == number);
                 self.say(&Event::Storage(status));
                 self.say(&Event::Opened(Opening::Waiting));
                 if let Some(entry) = listed {
                     self.say(&Event::Named(entry));
                 }
+                self.send_list().await;
             }
         }
+    }
+
+    async fn stored_or_new_session(
+        self: &Rc<Self>,
+        number: Option<u32>,
+        ask: Ask,
+    ) -> Result<LoadedSession, StorageStatus> {
+        if let Some(number) = number
+            && let Some(found) = Box::pin(self.stored_session(number, ask)).await?
+        {
+            return Ok(found);
+        }
+        let store = self.new_store(new_entry("")).await?;
+        Ok(LoadedSession { store, session: fresh_session(FIRST_VISIT), opening: Opening::Fresh })
     }
 
     /// Finds the stored session that this tab last had open, or else the most recently used session.
-    pub(super) async fn find_home(&self) -> u32 {
-        let had = self.home.get();
-        let home = match registry::list().await {
-            Ok(list) => {
-                let is_there = |number: &u32| list.iter().any(|entry| entry.number == *number);
-                had.filter(is_there).or(list.first().map(|entry| entry.number))
-            }
-            // Opening the session's own database will report the error.
-            Err(_) => had,
-        };
-        let home = home.unwrap_or(1);
-        self.home.set(Some(home));
-        home
+    pub(super) async fn find_home(&self) -> Result<Option<Entry>, StoreError> {
+        let list = registry::list().await?;
+        let had = list.iter().find(|entry| Some(entry.number) == self.home.get());
+        let home = had.or(list.first()).cloned();
+        self.home.set(home.as_ref().map(|entry| entry.number));
+        Ok(home)
     }
 
-    /// Opens another stored session. The current session is closed only if that succeeds.
+    /// Opens another stored session. The current session is closed only if that succeeds, or if its memory is needed.
     pub(super) async fn open_session(
         self: &Rc<Self>,
-        number: u32,
+        entry: &Entry,
         ask: Ask,
-    ) -> Result<Answer, Refusal> {
-        if self.number() != Some(number) {
-            let found = Box::pin(self.stored_session(number, ask)).await?;
-            self.close().await;
-            self.open_stored(found);
+    ) -> Result<(), Refusal> {
+        if self.number() == Some(entry.number) {
+            return Ok(());
         }
-        Ok(Answer::Done)
+        let needs_room = (self.room_bytes()..=Limit::OPEN_BYTES).contains(&entry.bytes);
+        if needs_room {
+            self.close().await;
+        }
+        let found = Box::pin(self.stored_session(entry.number, ask)).await.map_err(Refusal::from);
+        let found = found.and_then(|found| found.ok_or_else(|| failed(StoreError::Deleted)));
+        if found.is_err() && needs_room {
+            self.return_next();
+        }
+        let found = found?;
+        self.close().await;
+        self.open_stored(found);
+        Ok(())
     }
 
+    /// Returns the size of the largest session that can be opened now.
+    fn room_bytes(&self) -> u64 {
+        Limit::MEMORY_BYTES.saturating_sub((self.used_memory)()).min(Limit::OPEN_BYTES)
+    }
+
+    /// Loads a stored session, unless it has been deleted.
     async fn stored_session(
         self: &Rc<Self>,
         number: u32,
         ask: Ask,
-    ) -> Result<LoadedSession, StorageStatus> {
+    ) -> Result<Option<LoadedSession>, StorageStatus> {
         self.parking.borrow_mut().release(number);
-        let (database, lock) = self.open_database(number, ask).await?;
-        let parked = self.parking.borrow_mut().take_stored(number);
-        let is_parked =
-            |records: &Records| parked.as_ref().is_some_and(|(_, left)| *left == stamp(records));
-        let open = |records: &Records| Ok((is_parked(records), stored(records)?));
-        let (writer, (is_parked, revived)) = match database.claim(open).await {
-            // There is no space to record the new writer. The session opens, and its next slice reports the error.
-            Err(StorageStatus::Full { .. }) => {
-                let records = database.read().await?;
-                let writer = records.writer.as_deref().map(Writer::decode).transpose();
-                (writer.map_err(StoreError::from)?.unwrap_or_default(), open(&records)?)
-            }
-            claimed => claimed?,
+        let lock = self.lock(number, ask).await.ok_or(StorageStatus::HeldByOtherTab)?;
+        let name = sessions::database(number);
+        let database = match Database::open_existing(&name, Durability::Relaxed).await {
+            Err(StoreError::Deleted) => return Ok(None),
+            opened => opened?,
         };
-        let (session, opening) = match (parked.filter(|_| is_parked), revived) {
-            (Some((parked, _)), _) => (parked.resume(), Opening::Resumed),
-            (None, None) => (fresh_session(FIRST_VISIT), Opening::Fresh),
-            (None, Some(mut revived)) => {
-                revived.run.await_reload_stages();
-                let session = Session::kept(revived.run, revived.keeper);
-                (session, Opening::Recovered(revived.recovery))
-            }
+        let (epoch, session, opening) = match self.parked_session(number, &database).await? {
+            Some((epoch, parked)) => (epoch, parked.resume(), Opening::Resumed),
+            None => self.read_session(&database).await?,
         };
-        let store = Store { number, database, epoch: writer.epoch, _lock: lock };
-        Ok(LoadedSession { store, session, opening })
+        let store = Store { number, database, epoch, _lock: lock };
+        Ok(Some(LoadedSession { store, session, opening }))
+    }
+
+    /// Takes the session that this tab has left, unless its store has changed since. That needs no page of the store.
+    async fn parked_session(
+        &self,
+        number: u32,
+        database: &Database,
+    ) -> Result<Option<(u64, Parked)>, StorageStatus> {
+        let Some((parked, left)) = self.parking.borrow_mut().take_stored(number) else {
+            return Ok(None);
+        };
+        let is_as_left = |records: Records| Ok(stamp(&records) == left);
+        let (epoch, is_as_left) = claim(database, &[layout::Store::Meta], is_as_left).await?;
+        Ok(is_as_left.then_some((epoch, parked)))
+    }
+
+    async fn read_session(
+        &self,
+        database: &Database,
+    ) -> Result<(u64, Session, Opening), StorageStatus> {
+        let bytes = database.page_count().await? as u64 * disk::PAGE_BYTES as u64;
+        self.make_room(bytes);
+        let bytes_max = self.room_bytes();
+        if bytes > bytes_max {
+            return Err(StorageStatus::TooLarge { message: TooLarge { bytes_max }.say() });
+        }
+        let (epoch, revived) = claim(database, &layout::Store::ALL, stored).await?;
+        let Some(mut revived) = revived else {
+            return Ok((epoch, fresh_session(FIRST_VISIT), Opening::Fresh));
+        };
+        revived.run.await_reload_stages();
+        if self.has_stopped.get() {
+            revived.run.drop_postponed_edit();
+        }
+        Ok((
+            epoch,
+            Session::kept(revived.run, revived.keeper),
+            Opening::Recovered(revived.recovery),
+        ))
+    }
+
+    /// Forgets the parked saved cluster if it would crowd the open session, and one with `bytes` of files.
+    pub(super) fn make_room(&self, bytes: u64) {
+        if (self.used_memory)() + bytes > Limit::MEMORY_BYTES / 2 {
+            self.parking.borrow_mut().forget_stored();
+        }
     }
 
     /// Makes a stored session the current session.
@@ -290,28 +361,32 @@ impl Shell {
         *self.store.borrow_mut() = Some(store);
     }
 
-    /// Stores the current run as a new session. A deleted session reuses its number if that is still free.
+    /// Stores the current run as a new session. A session that the browser has deleted keeps its entry.
     pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, Refusal> {
-        let why = self.memory_reason();
-        let was_deleted = why == Some(MemoryReason::Deleted);
-        let place = self.home.get().filter(|_| was_deleted);
-        let store = self.new_store(place).await?;
-        let mut title = String::new();
+        let entry = match self.memory_reason() {
+            Some(MemoryReason::Deleted) => self.entry.borrow().clone(),
+            why => new_entry(&self.title(why)),
+        };
+        let store = self.new_store(entry).await?;
         if let Some(session) = self.session.borrow_mut().as_mut() {
-            let world = session.run().world();
-            title.clone_from(&session.run().commentary().title);
-            if title.is_empty()
-                && !matches!(why, Some(MemoryReason::Welcome | MemoryReason::NoStorage))
-            {
-                title = world.recorded().heading.first().cloned().unwrap_or_default();
-            }
-            let keeper = Keeper::anew(0, world);
+            let keeper = Keeper::anew(0, session.run().world());
             session.keep_from_now_on(keeper);
         }
         self.settle(store);
-        // A cluster that is saved again keeps its name.
-        self.enlist((!was_deleted).then_some(title));
+        self.enlist();
         Ok(Answer::Done)
+    }
+
+    /// Returns the name for a copy of the current run. The default cluster's heading is no name.
+    fn title(&self, why: Option<MemoryReason>) -> String {
+        let session = self.session.borrow();
+        let Some(run) = session.as_ref().map(Session::run) else { return String::new() };
+        let title = run.commentary().title.clone();
+        if !title.is_empty() || matches!(why, Some(MemoryReason::Welcome | MemoryReason::NoStorage))
+        {
+            return title;
+        }
+        run.world().recorded().title().unwrap_or_default().to_owned()
     }
 
     /// Starts a new stored session, or an in-memory session if storage is unavailable. With `forgets`, it replaces the
@@ -323,23 +398,22 @@ impl Shell {
     ) -> Result<Answer, Refusal> {
         let welcome = welcome_of(cluster.as_deref())?;
         let is_in_memory = self.session.borrow().as_ref().is_some_and(Session::is_in_memory);
-        let mut place = None;
-        if let Some(home) = self.home.get().filter(|_| forgets && !is_in_memory) {
-            if let Err(refusal) = self.delete(home).await {
-                // Reopen the previous session, or report again why that fails.
-                self.return_next();
-                return Err(refusal);
-            }
-            place = Some(home);
+        let replaced = if forgets && !is_in_memory { self.home.get() } else { None };
+        if let Some(home) = replaced
+            && let Err(refusal) = self.delete(home).await
+        {
+            // Reopen the previous session, or report again why that fails.
+            self.return_next();
+            return Err(refusal);
         }
-        let (store, session) = match self.new_store(place).await {
+        let (store, session) = match self.new_store(new_entry("")).await {
             Ok(store) => (Some(store), fresh_session(welcome)),
             Err(StorageStatus::Missing { .. }) => {
                 let run = Run::new(world_of(welcome), true);
                 (None, Session::in_memory(run, MemoryReason::NoStorage))
             }
             Err(status) => {
-                if place.is_some() {
+                if replaced.is_some() {
                     // The previous session is gone. Open another session, or report why that fails.
                     self.return_next();
                 }
@@ -352,50 +426,40 @@ impl Shell {
             self.settle(store);
         }
         self.stage(session, Opening::Fresh);
-        self.enlist(Some(String::new()));
         Ok(Answer::Done)
     }
 
-    /// Creates an empty store under this session number if it is free, or else under a new number.
-    async fn new_store(self: &Rc<Self>, place: Option<u32>) -> Result<Store, StorageStatus> {
+    /// Adds an entry to the list, and creates its empty store.
+    async fn new_store(self: &Rc<Self>, mut entry: Entry) -> Result<Store, StorageStatus> {
         if self.is_embedded.get() {
             let message = say!("a page inside another one stores nothing");
             return Err(StorageStatus::Missing { message });
         }
-        let list = registry::list().await?;
-        let mut taken: Vec<u32> = list.iter().map(|entry| entry.number).collect();
-        let mut number = place.unwrap_or_else(|| sessions::free(&taken));
         loop {
-            // Another tab may have created a session with this number meanwhile.
-            match Box::pin(self.stored_session(number, Ask::IfAvailable)).await {
-                Ok(LoadedSession { store, opening: Opening::Fresh, .. }) => return Ok(store),
-                Ok(_) | Err(StorageStatus::HeldByOtherTab | StorageStatus::Damaged { .. }) => {}
-                Err(status) => return Err(status),
+            let number = registry::add(entry.clone()).await?.number;
+            if let Some(lock) = self.lock(number, Ask::IfAvailable).await {
+                let database =
+                    Database::open(&sessions::database(number), Durability::Relaxed).await?;
+                // A browser that cannot list its databases may have a session without an entry.
+                let is_empty = |records: Records| Ok(records.checkpoint.is_empty());
+                if let (epoch, true) = claim(&database, &[layout::Store::Meta], is_empty).await? {
+                    return Ok(Store { number, database, epoch, _lock: lock });
+                }
             }
-            taken.push(number);
-            number = sessions::free(&taken);
+            entry.number = 0;
         }
     }
 
-    async fn open_database(
-        self: &Rc<Self>,
-        number: u32,
-        ask: Ask,
-    ) -> Result<(Database, Lock), StorageStatus> {
-        let lock = self.lock(number, ask).await.ok_or(StorageStatus::HeldByOtherTab)?;
-        let database = Database::open(&sessions::database(number), Durability::Relaxed).await?;
-        Ok((database, lock))
-    }
-
-    /// Replaces a connection that the browser closed. If that fails, the next slice reports the error.
-    pub(super) async fn reopen(&self) {
-        let Some(number) = self.number() else { return };
-        let opened = Database::open(&sessions::database(number), Durability::Relaxed).await;
-        if let Ok(database) = opened
-            && let Some(store) = self.store.borrow_mut().as_mut()
+    /// Replaces a connection that the browser closed.
+    pub(super) async fn reopen(&self) -> Result<(), StoreError> {
+        let Some(number) = self.number() else { return Ok(()) };
+        let database =
+            Database::open_existing(&sessions::database(number), Durability::Relaxed).await?;
+        if let Some(store) = self.store.borrow_mut().as_mut().filter(|store| store.number == number)
         {
             store.database = database;
         }
+        Ok(())
     }
 
     /// Returns the current session's number, if it is stored.
@@ -437,7 +501,7 @@ impl Shell {
             self.turn();
             pause(TURN_MS).await;
         }
-        self.enlist(None);
+        self.enlist();
     }
 
     /// Closes the session without waiting for the store.
@@ -457,6 +521,7 @@ impl Shell {
 
     fn put(&self, mut session: Session) {
         self.parking.borrow_mut().forget_visited();
+        session.run_mut().set_limits(Limits::of_worker(self.used_memory));
         session.command(Command::Rest(self.is_resting.get()));
         self.run.set(RunId(self.run.get().0 + 1));
         self.say(&session.engine_event(self.run.get()));
@@ -470,7 +535,7 @@ impl Shell {
             session.introduce(nanoseconds(self.now_ms()), &mut self.turn_budget());
         }
         self.renew_at_ms.set(0.0);
-        self.enlist(None);
+        self.enlist();
         self.carry_out();
     }
 }
@@ -491,16 +556,33 @@ fn world_of(welcome: &str) -> World {
     World::of_scenario(&scenario)
 }
 
+/// Becomes the writer of a store, and returns its epoch with the result of `open`.
+async fn claim<Opened>(
+    database: &Database,
+    stores: &[layout::Store],
+    open: impl Fn(Records) -> Result<Opened, StorageStatus>,
+) -> Result<(u64, Opened), StorageStatus> {
+    match database.claim(stores, &open).await {
+        // There is no space to record the new writer. The session opens, and its next slice reports the error.
+        Err(StorageStatus::Full { .. }) => {
+            let records = database.read(stores).await?;
+            let writer = records.writer.as_deref().map(Writer::decode).transpose();
+            Ok((writer.map_err(StoreError::from)?.unwrap_or_default().epoch, open(records)?))
+        }
+        claimed => claimed.map(|(writer, opened)| (writer.epoch, opened)),
+    }
+}
+
 /// The session that the store holds, if there is one.
-fn stored(records: &Records) -> Result<Option<Revived>, StorageStatus> {
+fn stored(records: Records) -> Result<Option<Revived>, StorageStatus> {
     let stored = Stored::from_records(records).map_err(StoreError::from)?;
     Ok(stored.map(revive).transpose()?)
 }
 
 /// Decodes a session file.
-fn read_file(file: &[u8]) -> Result<Revived, Phrase> {
-    let records = file::unpack(file).map_err(|error| error.say())?;
-    let stored = Stored::from_records(&records).map_err(|damage| damage.say())?;
+fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<Revived, Phrase> {
+    let records = file::unpack(file, bytes_max).map_err(|error| error.say())?;
+    let stored = Stored::from_records(records).map_err(|damage| damage.say())?;
     let stored = stored.ok_or(text!("the file is empty"))?;
     revive(stored).map_err(|error| error.say())
 }

@@ -1,38 +1,68 @@
 //! Lists this browser's stored sessions, and operates on them whether or not they are open.
+//!
+//! Each change to the list is announced to the other tabs. A tab can still show an old list, so an operation names its
+//! session by [`SessionId`], and is refused unless the list has it.
 
 use std::rc::Rc;
 
-use phrase::Say;
+use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
+use web_sys::BroadcastChannel;
 
-use super::Shell;
+use super::{IS_DEAD, Shell, files};
 use web_protocol::{
-    Answer, Event, Refusal, SessionAct, SessionLocation, StorageStatus, StoredSession,
+    Answer, Event, Refusal, RequestId, SessionAct, SessionId, SessionLocation, StorageStatus,
+    StoredSession,
 };
 use web_store::database::{Database, Durability, delete};
-use web_store::file::{self, FileError};
+use web_store::file::Packer;
 use web_store::lock::{Ask, held};
 use web_store::sessions::{self, Entry};
-use web_store::{Records, StoreError, registry};
+use web_store::{StoreError, registry};
 
 /// Milliseconds between updates of the current session's list entry.
 const ENLIST_EVERY_MS: f64 = 60_000.0;
 
 impl Shell {
-    /// Updates the current session's list entry. A new session also gets its name.
-    pub(super) fn enlist(self: &Rc<Self>, name: Option<String>) {
+    /// Sends the page the list whenever another tab has changed it.
+    pub(super) fn listen_to_tabs(self: &Rc<Self>) {
+        // A browser that blocks site data may refuse the channel, and then has no list either.
+        let Ok(tabs) = BroadcastChannel::new(sessions::LIST) else { return };
+        let shell = Rc::clone(self);
+        let on_change = Closure::<dyn FnMut()>::new(move || {
+            let shell = Rc::clone(&shell);
+            spawn_local(async move { shell.send_list().await });
+        });
+        tabs.set_onmessage(Some(on_change.into_js_value().unchecked_ref()));
+        self.tabs.replace(Some(tabs));
+    }
+
+    /// If the list cannot be read, the user's next operation on it reports that.
+    pub(super) async fn send_list(&self) {
+        if !IS_DEAD.get()
+            && let Ok(list) = self.list().await
+        {
+            self.say(&Event::Listed(list));
+        }
+    }
+
+    /// Tells the other tabs that the list has changed.
+    fn announce(&self) {
+        if let Some(tabs) = self.tabs.borrow().as_ref() {
+            // It fails only for a closed channel.
+            let _ = tabs.post_message(&JsValue::NULL);
+        }
+    }
+
+    /// Updates the current session's list entry.
+    pub(super) fn enlist(self: &Rc<Self>) {
         let (number, session) = (self.number(), self.session.borrow());
         let Some((number, session)) = number.zip(session.as_ref()) else { return };
         self.list_at_ms.set(self.now_ms() + ENLIST_EVERY_MS);
         let engine = session.run().engine().name;
         let bytes = self.bytes();
         let change = move |entry: &mut Entry| {
-            let now_ms = today_ms();
-            if let Some(name) = name {
-                *entry = Entry { created_ms: now_ms, ..Entry::default() };
-                entry.rename(&name);
-            }
-            (entry.opened_ms, entry.bytes) = (now_ms, bytes);
+            (entry.opened_ms, entry.bytes) = (today_ms(), bytes);
             engine.clone_into(&mut entry.engine);
         };
         // The session is stored even if this update fails.
@@ -47,7 +77,9 @@ impl Shell {
         change: Box<dyn FnOnce(&mut Entry)>,
     ) -> Result<(), StoreError> {
         let entry = registry::change(number, change).await?;
+        self.announce();
         if self.number() == Some(number) {
+            self.entry.replace(entry.clone());
             self.say(&Event::Named(entry));
         }
         Ok(())
@@ -55,18 +87,17 @@ impl Shell {
 
     /// Returns the size of the current session's disks.
     fn bytes(&self) -> u64 {
-        let session = self.session.borrow();
-        let machines = session.as_ref().map_or(&[][..], |it| it.run().world().machines());
-        machines.iter().map(|machine| machine.disk.used_bytes()).sum()
+        self.session.borrow().as_ref().map_or(0, |it| it.run().world().file_bytes())
     }
 
     /// Lists all sessions of this browser.
-    pub(super) async fn list(&self) -> Result<Answer, Refusal> {
+    pub(super) async fn list(&self) -> Result<Vec<StoredSession>, Refusal> {
         let (list, locks) = (registry::list().await.map_err(failed)?, held().await);
         let mut found = Vec::new();
         for mut entry in list {
             let place = if self.number() == Some(entry.number) {
                 entry.bytes = self.bytes();
+                self.entry.replace(entry.clone());
                 SessionLocation::Here
             } else if locks.contains(&sessions::lock(entry.number)) {
                 SessionLocation::OtherTab
@@ -75,36 +106,43 @@ impl Shell {
             };
             found.push(StoredSession { entry, place });
         }
-        Ok(Answer::Sessions(found))
+        Ok(found)
     }
 
     /// Applies an operation to a stored session.
     pub(super) async fn do_with(
         self: &Rc<Self>,
-        number: u32,
+        request: RequestId,
+        id: SessionId,
         act: SessionAct,
     ) -> Result<Answer, Refusal> {
-        let change: Box<dyn FnOnce(&mut Entry)> = match act {
-            SessionAct::Open | SessionAct::TakeOver => {
-                let ask = if act == SessionAct::Open { Ask::IfAvailable } else { Ask::Steal };
-                return self.open_session(number, ask).await;
-            }
+        let list = registry::list().await.map_err(failed)?;
+        let entry = list.into_iter().find(|entry| entry.id() == id);
+        let entry = entry.ok_or_else(|| failed(StoreError::Deleted))?;
+        match act {
+            SessionAct::Open => self.open_session(&entry, Ask::IfAvailable).await?,
+            SessionAct::TakeOver => self.open_session(&entry, Ask::Steal).await?,
             SessionAct::Save => {
-                let records = records(number).await.map_err(failed)?;
-                let file = file::pack_records(&records.into_pairs()).map(Answer::File);
-                let refused = |why: FileError| Refusal::NotPossible { message: why.say() };
-                return file.map_err(refused);
+                let name = sessions::database(id.number);
+                let database = Database::open_existing(&name, Durability::Relaxed).await;
+                let start = |count| Packer::new(files::writer(), count);
+                let packer = database.map_err(failed)?.stream(start, Packer::add).await;
+                let file = packer.map_err(failed)?.finish().and_then(files::finish);
+                return self.attach(request, file);
             }
             SessionAct::Delete => {
-                if self.number() == Some(number) {
+                let has_failed =
+                    self.session.borrow().is_none() && self.home.get() == Some(id.number);
+                if self.number() == Some(id.number) || has_failed {
                     self.return_next();
                 }
-                self.delete(number).await?;
-                Box::new(|entry| *entry = Entry::default())
+                self.delete(id.number).await?;
             }
-            SessionAct::Rename(name) => Box::new(move |entry| entry.rename(&name)),
-        };
-        self.change_entry(number, change).await.map_err(failed)?;
+            SessionAct::Rename(name) => {
+                let rename = Box::new(move |entry: &mut Entry| entry.rename(&name));
+                self.change_entry(id.number, rename).await.map_err(failed)?;
+            }
+        }
         Ok(Answer::Done)
     }
 
@@ -115,15 +153,21 @@ impl Shell {
         }
         let lock = self.lock(number, Ask::IfAvailable).await;
         let _lock = lock.ok_or(StorageStatus::HeldByOtherTab)?;
-        delete(&sessions::database(number)).await.map_err(failed)
+        delete(&sessions::database(number)).await.map_err(failed)?;
+        self.parking.borrow_mut().take_stored(number);
+        self.change_entry(number, Box::new(|entry| *entry = Entry::default())).await.map_err(failed)
     }
 }
 
-async fn records(number: u32) -> Result<Records, StoreError> {
-    Database::open(&sessions::database(number), Durability::Relaxed).await?.read().await
+/// Returns the entry of a session that has no number yet.
+pub(super) fn new_entry(name: &str) -> Entry {
+    let now_ms = today_ms();
+    let mut entry = Entry { created_ms: now_ms, opened_ms: now_ms, ..Entry::default() };
+    entry.rename(name);
+    entry
 }
 
-fn failed(error: StoreError) -> Refusal {
+pub(super) fn failed(error: StoreError) -> Refusal {
     StorageStatus::from(error).into()
 }
 

@@ -6,7 +6,6 @@
 use std::rc::Rc;
 
 use web_protocol::{Answer, Event, MemoryReason, Opening, Refusal, RunId, Unsaved, UnsavedRun};
-use web_store::registry;
 
 use super::Shell;
 use super::home::Parked;
@@ -52,8 +51,7 @@ impl Shell {
 
     /// If this fails, the page warns of unsaved changes, and *Save a copy* reports the reason.
     pub(super) async fn save_copy(self: &Rc<Self>) {
-        let has_cluster = registry::list().await.is_ok_and(|list| !list.is_empty());
-        let previous = if has_cluster { Some(self.find_home().await) } else { None };
+        let previous = self.find_home().await.ok().flatten().map(|entry| entry.id());
         if self.keep().await.is_ok() {
             self.say(&Event::Copied(previous));
         }

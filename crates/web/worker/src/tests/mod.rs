@@ -158,6 +158,10 @@ impl Tab {
                     self.shown_ns = frame.view.cluster.now_ns;
                 }
                 Output::Write { slice, attempt } => self.pending.push_back((slice, attempt)),
+                Output::File { id, slice } => {
+                    let file = file::pack(&slice, Vec::new()).expect("memory takes any file");
+                    self.replies.insert(id, Ok(Answer::File(file)));
+                }
             }
         }
     }

@@ -201,8 +201,8 @@ fn a_saved_session_goes_on_elsewhere_with_its_link() {
     let id = tab.ask(|id| Command::Save { id });
     let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
 
-    let records = file::unpack(&file).expect("our own file");
-    let stored = Stored::from_records(&records).expect("undamaged").expect("a session");
+    let records = file::unpack(&file[..], u64::MAX).expect("our own file");
+    let stored = Stored::from_records(records).expect("undamaged").expect("a session");
     let revived = revive(stored).expect("it goes on");
     let visit = Session::in_memory(revived.run, MemoryReason::Visiting);
     let mut tab = Tab::of(visit, MemoryStore::default());
@@ -227,10 +227,10 @@ fn a_saved_session_that_was_cut_or_changed_is_refused() {
     let id = tab.ask(|id| Command::Save { id });
     let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
     for length in (0..file.len()).step_by(97) {
-        assert!(file::unpack(&file[..length]).is_err(), "cut at {length}");
+        assert!(file::unpack(&file[..length], u64::MAX).is_err(), "cut at {length}");
     }
-    assert_eq!(file::unpack(b"PK").err(), Some(FileError::NotASession));
-    assert_eq!(file::unpack(b"quorarium session 3\n").err(), Some(FileError::Newer));
+    assert_eq!(file::unpack(&b"PK"[..], u64::MAX).err(), Some(FileError::NotASession));
+    assert_eq!(file::unpack(&b"quorarium session 3\n"[..], u64::MAX).err(), Some(FileError::Newer));
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod survey;
 mod template;
 
 use phrase::{Phrase, say};
+use serde::{Deserialize, Serialize};
 use sim::scenario::{Scenario, Statement};
 use sim::view::StepChange;
 use sim::world::World;
@@ -31,11 +32,33 @@ use crate::timeline::Timeline;
 /// The most events in one call of [`WhatIf::advance`], apart from those that find stages.
 const EVENTS_PER_CALL: u32 = 64;
 
+/// A change, tied to its step. A saved cluster stores it with postcard until its replay has ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Edit {
+    change: StepChange,
+    /// The step that the change names. A `chaos` line or a reload can add steps before it.
+    target: Option<StepKey>,
+}
+
+impl Edit {
+    /// Ties a change to the step that has its number now.
+    pub fn new(steps: &Steps, change: StepChange) -> Result<Edit, Phrase> {
+        let target = match change {
+            StepChange::Commands(step, _)
+            | StepChange::Stage(step, _)
+            | StepChange::LeaveOut(step)
+            | StepChange::Insert(step, _) => {
+                Some(steps.key(step).ok_or_else(template::no_such_step)?)
+            }
+            StepChange::PutBack(_) | StepChange::Setting(_) => None,
+        };
+        Ok(Edit { change, target })
+    }
+}
+
 /// A change that is being replayed. The run that it changes stays as it is.
 pub struct WhatIf {
-    change: StepChange,
-    /// The step that the change names. A `chaos` line can add steps before it during the survey.
-    target: Option<StepKey>,
+    edit: Edit,
     /// The scenario without its timed lines.
     frame: Scenario,
     commentary: Commentary,
@@ -50,29 +73,20 @@ impl WhatIf {
         (mut scenario, end_ns): (Scenario, u64),
         groups: &Groups,
         commentary: &Commentary,
-        change: StepChange,
+        edit: Edit,
     ) -> Result<WhatIf, Phrase> {
         if !timeline.newest().remembers_all() {
             return Err(say!(
                 "This run cannot be replayed from its start, so its steps cannot be changed."
             ));
         }
-        let target = match change {
-            StepChange::Commands(step, _)
-            | StepChange::Stage(step, _)
-            | StepChange::LeaveOut(step)
-            | StepChange::Insert(step, _) => {
-                Some(steps.key(step).ok_or_else(template::no_such_step)?)
-            }
-            StepChange::PutBack(_) | StepChange::Setting(_) => None,
-        };
         let mut commentary = commentary.clone();
         if !commentary.is_edit() {
             commentary.set_original(timeline.branch().id, &scenario.cluster);
         }
         let survey = Survey::new(timeline, steps, &scenario, groups.clone(), end_ns);
         scenario.lines.retain(|line| matches!(line.statement, Statement::AtEnd(_)));
-        Ok(WhatIf { change, target, frame: scenario, commentary, survey, replay: None })
+        Ok(WhatIf { edit, frame: scenario, commentary, survey, replay: None })
     }
 
     /// Does a small part of the work, and returns whether all is done. After an error, the change is over.
@@ -81,8 +95,12 @@ impl WhatIf {
             return replay.advance();
         }
         if let Some(mut templates) = self.survey.advance(&self.commentary) {
-            let changed =
-                template::apply(&mut templates, &mut self.frame, &self.change, self.target)?;
+            let changed = template::apply(
+                &mut templates,
+                &mut self.frame,
+                &self.edit.change,
+                self.edit.target,
+            )?;
             self.replay = Some(Replay::new(&self.frame, templates, changed)?);
         }
         Ok(false)
@@ -97,6 +115,12 @@ impl WhatIf {
     /// Returns the changed run, as far as it has replayed.
     pub fn world(&self) -> Option<&World> {
         self.replay.as_ref().map(|replay| replay.timeline.newest())
+    }
+
+    /// Like [`Timeline::free_memory`], for the runs that the change replays.
+    pub fn free_memory(&mut self) -> bool {
+        let has_freed = self.replay.as_mut().is_some_and(|replay| replay.timeline.free_memory());
+        self.survey.free_memory() || has_freed
     }
 
     /// Returns the changed run, once all is done, and the position of the changed step.

@@ -45,6 +45,10 @@ impl Survey {
         percent(self.timeline.newest().now_ns(), self.last_ns)
     }
 
+    pub(super) fn free_memory(&mut self) -> bool {
+        self.timeline.free_memory()
+    }
+
     /// Does a small part of the work, and returns the templates at its end.
     pub(super) fn advance(&mut self, commentary: &Commentary) -> Option<Vec<Template>> {
         if self.timeline.newest().has_action_due(u64::MAX) {

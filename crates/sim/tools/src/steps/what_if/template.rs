@@ -38,7 +38,7 @@ pub(super) struct Version {
 }
 
 impl Template {
-    pub(super) fn runs(&self) -> bool {
+    pub(in crate::steps) fn runs(&self) -> bool {
         !self.now.is_left_out
     }
 
@@ -50,6 +50,10 @@ impl Template {
 
     pub(super) fn is_changed(&self) -> bool {
         self.original.as_ref().map_or(self.runs(), |original| *original != self.now)
+    }
+
+    pub(in crate::steps) fn has_other_commands(&self) -> bool {
+        self.original.as_ref().is_some_and(|original| original.commands != self.now.commands)
     }
 
     /// Takes the timing of another template, because an action has put a new step before this step.

@@ -89,9 +89,11 @@ pub(crate) enum PageEvent {
     /// Copying the link succeeded or failed.
     Copied(bool),
     /// A session deletion awaits confirmation, or was canceled.
-    Doom(Option<u32>),
+    Doom(Option<web_protocol::SessionId>),
     /// A session's deletion was confirmed.
-    Deleting(u32),
+    Deleting(web_protocol::SessionId),
+    /// The user has asked for these sessions, or has changed one.
+    Sessions(Vec<web_protocol::StoredSession>),
     /// The scenarios were loaded.
     Scenarios(Rc<Vec<Scenario>>),
     /// The editor's text changed. `None` resets it to the current run.

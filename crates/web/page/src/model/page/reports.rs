@@ -3,7 +3,9 @@
 use std::rc::Rc;
 
 use sim_view::{Picture, Tone};
-use web_protocol::{Answer, Event, Opening, Refusal, RequestId, StorageStatus, Usage};
+use web_protocol::{
+    Answer, Event, Opening, Refusal, RequestId, StorageStatus, StoredSession, Usage,
+};
 
 use super::{Page, Worker};
 use crate::model::card::{Card, Share, SharedRun};
@@ -37,18 +39,32 @@ impl Page {
             }
             Event::Console(lines) => self.console_mut().heard(lines),
             Event::Named(entry) => {
-                self.copies.own_cluster.take_if(|own| *own == entry.number);
+                self.copies.own_cluster.take_if(|own| *own == entry.id());
                 self.entry = Some(entry);
             }
+            Event::Listed(list) => self.follow_list(list),
             Event::Storage(status) => self.stored(status),
             Event::Unsaved(unsaved) => self.note_unsaved(unsaved),
             Event::Panicked { message, link } => {
                 self.worker = Worker::Stopped { message: message.to_string(), link }
             }
+            Event::OutOfMemory => self.worker = Worker::OutOfMemory,
             // The bridge handles these events.
             Event::Home(_) | Event::Left => {}
         }
         self.show_halt();
+    }
+
+    /// Follows what another tab has done to the saved clusters.
+    fn follow_list(&mut self, list: Vec<StoredSession>) {
+        let find = |id| list.iter().map(|one| &one.entry).find(|entry| entry.id() == id);
+        self.copies.own_cluster.take_if(|own| find(*own).is_none());
+        if let Some(entry) = self.entry.as_ref().and_then(|own| find(own.id())) {
+            self.entry = Some(entry.clone());
+        }
+        if matches!(self.card, Some(Card::Sessions(_))) {
+            self.show_sessions(list);
+        }
     }
 
     /// Once a copy is saved, the address must open it, and no longer the link or file that it came from.
@@ -57,6 +73,10 @@ impl Page {
         if is_copy && self.navigation.layout == Layout::Workbench {
             (self.navigation.origin, self.navigation.recovery) = (Origin::User, Recovery::No);
             self.opening.take_if(|opening| matches!(opening, Opening::Link { .. }));
+        }
+        if status == StorageStatus::Unopened {
+            // The user has asked for the list, which follows.
+            self.card = Some(Card::Sessions(Rc::default()));
         }
         self.storage = Some(status);
     }
@@ -233,9 +253,10 @@ impl Page {
     fn replied(&mut self, id: RequestId, result: Result<Answer, Refusal>) {
         let is_link = matches!(self.card, Some(Card::Share(Share::Asked(asked))) if asked == id);
         match result {
-            Ok(Answer::Link(hash)) if is_link => {
+            Ok(Answer::Shared { link: hash, with_original }) if is_link => {
                 let run = Rc::new(SharedRun::of(self));
-                self.card = Some(Card::Share(Share::Made { hash, copied: None, run }));
+                self.card =
+                    Some(Card::Share(Share::Made { hash, with_original, copied: None, run }));
             }
             Err(refusal) if is_link => {
                 self.card = Some(Card::Share(Share::Refused(refusal.to_string())));

@@ -26,7 +26,8 @@ pub(crate) fn over(actions: &Actions, page: &Page) -> Html {
     html! {
         <>
             if let Some(card) = &page.card { { opened(actions, page, card) } }
-            if let Worker::Stopped { message, link } = &page.worker { { stopped(message, link.as_deref()) } }
+            if let Worker::Stopped { message, link } = &page.worker { { stopped(message, link.as_deref(), page.is_embedded) } }
+            if page.worker == Worker::OutOfMemory { { out_of_memory(page.is_embedded) } }
         </>
     }
 }
@@ -119,7 +120,7 @@ fn take_focus(card: &HtmlElement) -> Option<HtmlElement> {
 }
 
 /// Draws the panic message and a link that reproduces the panic.
-fn stopped(message: &str, link: Option<&str>) -> Html {
+fn stopped(message: &str, link: Option<&str>, is_embedded: bool) -> Html {
     html! {
         <Frame title={words::STOPPED_TITLE}>
             <p role="alert">{ words::STOPPED_TEXT.html() }</p>
@@ -128,7 +129,29 @@ fn stopped(message: &str, link: Option<&str>) -> Html {
                 <p>{ words::STOPPED_LINK.html() }</p>
                 <a href={link.to_owned()}>{ browser::address_of(link) }</a>
             }
-            <div class="card-foot"><button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button></div>
+            { ways_on(is_embedded) }
         </Frame>
+    }
+}
+
+fn out_of_memory(is_embedded: bool) -> Html {
+    html! {
+        <Frame title={words::NO_MEMORY_TITLE}>
+            <p role="alert">{ words::NO_MEMORY_TEXT.html() }</p>
+            <p>{ words::STOPPED_TEXT.html() }</p>
+            { ways_on(is_embedded) }
+        </Frame>
+    }
+}
+
+/// A reload opens the saved cluster, which may stop the worker again. The list of clusters opens without it.
+fn ways_on(is_embedded: bool) -> Html {
+    html! {
+        <div class="card-foot">
+            if !is_embedded {
+                <button onclick={|_| crate::actions::sessions::show_after_stop()}>{ words::OTHER_SESSIONS.html() }</button>
+            }
+            <button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button>
+        </div>
     }
 }

@@ -21,7 +21,7 @@ use web_protocol::{Answer, Caption, Command};
 
 /// Draws the link and its formats, or the error.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
-    if let Share::Made { hash, copied, run } = share
+    if let Share::Made { hash, copied, run, .. } = share
         && !is_link(hash)
     {
         return html! { <Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /> };
@@ -31,8 +31,12 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
         Share::Refused(why) => {
             html! { <><p>{ words::SHARE_REFUSED.html() }</p><pre>{ why }</pre></> }
         }
-        Share::Made { hash, copied, run } => html! {
-            <><p>{ words::SHARE_TEXT.html() }</p><Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /></>
+        Share::Made { hash, with_original, copied, run } => html! {
+            <>
+                <p>{ words::SHARE_TEXT.html() }</p>
+                <Shared hash={hash.clone()} with_original={with_original.clone()} copied={*copied}
+                    report={RunReport::of(run)} />
+            </>
         },
     };
     let save = {
@@ -84,6 +88,9 @@ impl Form {
 struct Props {
     /// `#s1=…`
     hash: AttrValue,
+    /// The link that *Include the original* selects, if it differs.
+    #[prop_or_default]
+    with_original: Option<AttrValue>,
     /// Whether what was copied last is in the clipboard, once that is known.
     copied: Option<bool>,
     /// The description of the linked run.
@@ -98,15 +105,16 @@ fn Shared(props: &Props) -> Html {
         (use_state(|| Form::Link), use_state(|| Some(browser::address_of(&props.hash))));
     let link = use_state(|| (props.hash.to_string(), String::new()));
     let scenario = use_state(|| None::<Rc<str>>);
-    use_effect_with(*form == Form::Issue, {
+    let (hash, title) = &*link;
+    // The text comes from the link, so it has nothing that the link omits.
+    use_effect_with((*form == Form::Issue).then(|| hash.clone()), {
         let (actions, scenario) = (actions.clone(), scenario.clone());
-        move |is_wanted| {
-            if *is_wanted {
-                fetch_text(actions, scenario);
+        move |link| {
+            if let Some(link) = link.clone() {
+                fetch_text(actions, |id| Command::LinkText { id, link }, scenario);
             }
         }
     });
-    let (hash, title) = &*link;
     let title = if title.is_empty() { &props.report.title } else { title }.clone();
     let text = form.text(
         &RunReport { title, ..props.report.clone() },
@@ -124,9 +132,12 @@ fn Shared(props: &Props) -> Html {
         })
     };
     // The link was copied when the dialog opened. A caption changes it.
-    let (again, is_new) = (copy.clone(), **hash != *props.hash);
+    let again = copy.clone();
+    let is_first = use_mut_ref(|| true);
+    // The text of an issue is still that of the previous link.
+    let is_current = *form != Form::Issue;
     use_effect_with(hash.clone(), move |_| {
-        if is_new {
+        if !is_first.replace(false) && is_current {
             again.emit(());
         }
     });
@@ -137,7 +148,7 @@ fn Shared(props: &Props) -> Html {
     };
     html! {
         <>
-            if is_link(&props.hash) { { caption(&actions, &link) } }
+            if is_link(&props.hash) { { caption(&actions, props, &link) } }
             <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().filter(|(one, _)| *one != Form::Issue || is_link(&props.hash)).map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
@@ -149,17 +160,19 @@ fn Shared(props: &Props) -> Html {
 }
 
 /// Draws the fields for the sender's words. `link` has the link and its title, and follows what is typed.
-fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
+fn caption(actions: &Actions, props: &Props, link: &UseStateHandle<(String, String)>) -> Html {
     let steps =
         actions.page().scene.as_ref().and_then(|scene| scene.steps.clone()).unwrap_or_default();
     let (actions, made) = (actions.clone(), link.clone());
+    let plain = props.hash.clone();
+    let with_original = props.with_original.clone();
     let oninput = Callback::from(move |event: InputEvent| {
-        let Some(caption) = typed(&event.target_unchecked_into()) else { return };
+        let Some((caption, has_original)) = typed(&event.target_unchecked_into()) else { return };
+        let link = with_original.as_ref().filter(|_| has_original).unwrap_or(&plain).to_string();
         let (actions, made, title) =
             (actions.clone(), made.clone(), caption.title.trim().to_owned());
         wasm_bindgen_futures::spawn_local(async move {
-            match actions.request(|id| Command::Caption { id, link: made.0.clone(), caption }).await
-            {
+            match actions.request(|id| Command::Caption { id, link, caption }).await {
                 Ok(Answer::Link(hash)) => made.set((hash, title)),
                 Ok(_) => {}
                 Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
@@ -174,19 +187,25 @@ fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
             { field(words::CAPTION_TITLE, &steps.title, Caption::TITLE_MAX) }
             { field(words::CAPTION_SENTENCE, &steps.summary, Caption::SENTENCE_MAX) }
             { drawn(format!("<label><input type=\"checkbox\"> {}</label>", words::FROM_BEGINNING)) }
+            if props.with_original.is_some() {
+                { drawn(format!("<label><input type=\"checkbox\"> {}</label>", words::INCLUDE_ORIGINAL)) }
+                <small>{ words::ORIGINAL_TEXT.html() }</small>
+            }
         </div>
     }
 }
 
-fn typed(field: &Element) -> Option<Caption> {
+/// Returns the caption, and whether the link is to include the original.
+fn typed(field: &Element) -> Option<(Caption, bool)> {
     let fields = field.closest(".caption").ok()??.query_selector_all("input").ok()?;
     let field = |at| fields.get(at).map(JsCast::unchecked_into::<HtmlInputElement>);
-    Some(Caption {
+    let caption = Caption {
         title: field(0)?.value(),
         sentence: field(1)?.value(),
         plays: field(2)?.checked(),
         ..Caption::default()
-    })
+    };
+    Some((caption, field(3).is_some_and(|tick| tick.checked())))
 }
 
 fn shown(form: Form, text: Option<String>) -> Html {

@@ -41,7 +41,7 @@ pub(crate) fn Editor(props: &Props) -> Html {
         let (actions, now) = (actions.clone(), now.clone());
         move |is_written| {
             if !is_written {
-                fetch_text(actions, now);
+                fetch_text(actions, |id| web_protocol::Command::Text { id }, now);
             }
         }
     });

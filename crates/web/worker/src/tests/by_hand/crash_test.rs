@@ -69,7 +69,7 @@ fn crash_test_links_open_the_same_grid_and_the_same_recovery() {
     tab.command(Command::CrashTest(CrashTestAct::Select((4, CrashMode::Torn))));
     let sent = tab.frame().crash_test.expect("it is open");
 
-    let link = tab.link(|id| Command::Share { id, screen: String::new() });
+    let link = tab.shared();
     let mut run = Run::of_scenario(&link.scenario);
     run.travel(None, link.moment);
     run.turn(0, &mut || false);

@@ -3,9 +3,12 @@
 mod branches;
 mod crash_test;
 mod interrupt;
+mod limits;
 mod offers;
+mod secrets;
 mod stages;
 mod steps;
+mod unfinished_edit;
 mod what_if;
 mod work;
 

@@ -51,10 +51,20 @@ impl Tab {
         Tab::visiting(Run::of_scenario(&Scenario::parse(text).expect("well-formed")))
     }
 
-    pub(super) fn shared(&mut self) -> Link {
+    /// Returns the default link, and the link with the original if that differs.
+    pub(super) fn links(&mut self) -> (Link, Option<Link>) {
         let id = self.ask(|id| Command::Share { id, screen: String::new() });
-        let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there should be a link") };
-        Link::decode(&link).expect("our own link")
+        let Ok(Answer::Shared { link, with_original }) = self.answer(id) else {
+            panic!("there should be a link")
+        };
+        let decode = |link: String| Link::decode(&link).expect("our own link");
+        (decode(link), with_original.map(decode))
+    }
+
+    /// Returns the link that has all of the run.
+    pub(super) fn shared(&mut self) -> Link {
+        let (link, with_original) = self.links();
+        with_original.unwrap_or(link)
     }
 
     /// Opens a link as the worker's shell does.

@@ -11,28 +11,28 @@ const TYPED: &str = "cluster etcd nodes=3 seed=1 tick=20ms\n1s put a 1\n2s put a
     3s restart all\n5s get a\n";
 
 impl Tab {
-    fn list(&mut self) -> StepsView {
+    pub(super) fn list(&mut self) -> StepsView {
         self.play(2);
         self.frame().steps.expect("the run has a list")
     }
 
-    fn send_edit(&mut self, act: StepsAct) -> RequestId {
+    pub(super) fn send_edit(&mut self, act: StepsAct) -> RequestId {
         let branch = self.session.run().branch();
         self.ask(|id| Command::EditSteps { id, branch, act })
     }
 
-    fn try_edit(&mut self, act: StepsAct) -> Result<(), String> {
+    pub(super) fn try_edit(&mut self, act: StepsAct) -> Result<(), String> {
         let id = self.send_edit(act);
         let result = self.answer(id);
         self.play(2);
         result.map(drop).map_err(|refusal| refusal.to_string())
     }
 
-    fn edit(&mut self, act: StepsAct) {
+    pub(super) fn edit(&mut self, act: StepsAct) {
         self.try_edit(act).expect("the edit is possible");
     }
 
-    fn change(&mut self, change: StepChange) {
+    pub(super) fn change(&mut self, change: StepChange) {
         self.edit(StepsAct::Change(change));
     }
 

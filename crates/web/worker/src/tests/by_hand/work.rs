@@ -315,8 +315,10 @@ fn file_with_foreign_disks_is_saved_only_on_request() {
     for (mut saved, needs_copy) in
         [(Tab::by_hand("etcd"), true), (without_beginning("etcd"), false)]
     {
-        let file = crate::keeper::pack(saved.session.run_mut()).unwrap();
-        let stored = Stored::from_records(&file::unpack(&file).unwrap()).unwrap().unwrap();
+        let slice = crate::keeper::file_slice(saved.session.run_mut()).unwrap();
+        let file = file::pack(&slice, Vec::new()).unwrap();
+        let stored =
+            Stored::from_records(file::unpack(&file[..], u64::MAX).unwrap()).unwrap().unwrap();
         let session = Session::in_memory(revive(stored).unwrap().run, MemoryReason::Visiting);
         let mut tab = Tab::of(session, MemoryStore::default()).settled();
         tab.session.note_user_command(&Command::Undo);

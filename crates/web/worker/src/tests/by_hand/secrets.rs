@@ -1,0 +1,98 @@
+//! A link has nothing that its sender has taken out of the run, and a recording is not saved unasked.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use sim::view::StepChange;
+use web_protocol::{Caption, StepsAct};
+
+use super::*;
+
+/// Whether any part of a link has the word.
+fn has(link: &Link, word: &str) -> bool {
+    let groups = STANDARD_NO_PAD.decode(Caption::decode(&link.view).groups).expect("our own");
+    format!("{}{}{}", link.scenario, link.view, String::from_utf8_lossy(&groups)).contains(word)
+}
+
+impl Tab {
+    fn link_of_script(&mut self) -> Link {
+        let id = self.ask(|id| Command::Link { id });
+        let Ok(Answer::Link(link)) = self.answer(id) else { panic!("there is a link") };
+        Link::decode(&link).expect("our own link")
+    }
+}
+
+#[test]
+fn only_the_link_with_the_original_has_a_step_that_is_left_out() {
+    let mut tab = Tab::by_hand("etcd");
+    for value in ["SECRET", "cat"] {
+        tab.write(value);
+        tab.watch();
+    }
+    assert_eq!(tab.links().1, None, "nothing is taken out yet");
+    tab.edit(StepsAct::Note(0, "PRIVATE".to_owned()));
+    tab.change(StepChange::LeaveOut(0));
+    let (link, with_original) = tab.links();
+    let with_original = with_original.expect("it differs");
+    for word in ["SECRET", "PRIVATE"] {
+        assert!(!has(&link, word) && !has(&tab.link_of_script(), word), "{word}");
+        assert!(has(&with_original, word), "{word}");
+    }
+    assert_eq!(link.fingerprint, with_original.fingerprint);
+    let mut reader = Tab::of_link(&with_original);
+    assert!(!has(&reader.links().0, "SECRET"), "nor does a reader pass it on");
+}
+
+#[test]
+fn only_the_link_with_the_original_has_a_commented_out_command() {
+    let text = "# Title\ncluster etcd nodes=3 seed=1\n# 1s put pw SECRET\n# A write.\n2s put a 1";
+    let mut tab = Tab::of_text(text);
+    let (link, with_original) = tab.links();
+    assert!(has(&link, "A write.") && !has(&link, "SECRET"));
+    assert!(!has(&tab.link_of_script(), "SECRET"));
+    assert!(has(&with_original.expect("it differs"), "SECRET"));
+}
+
+#[test]
+fn no_link_has_the_value_that_an_edit_has_replaced() {
+    for preset in PRESETS {
+        let mut tab = Tab::by_hand(preset);
+        // The plan of a write to a server that is down gives reasons, so its step keeps its task.
+        tab.perform("crash all");
+        tab.watch();
+        tab.write("SECRET");
+        tab.watch();
+        let step = tab.list().count - 1;
+        let lines = tab.recorded().into_iter().skip(1);
+        tab.change(StepChange::Commands(
+            step,
+            lines.map(|it| it.replace("SECRET", "cat")).collect(),
+        ));
+        assert!(!has(&tab.shared(), "SECRET"), "{preset}");
+    }
+}
+
+#[test]
+fn a_recording_of_real_traffic_is_saved_only_on_request() {
+    for recording in [
+        include_str!("../../../../../../tests/releases/20486b24/etcd-recording.scn"),
+        include_str!("../../../../../../tests/releases/20486b24/zookeeper-recording.scn"),
+    ] {
+        let mut tab = Tab::of_text(recording);
+        tab.session.note_user_command(&Command::Undo);
+        tab.list();
+        tab.edit(StepsAct::Note(0, "mine".to_owned()));
+        assert!(!tab.session.needs_copy() && tab.session.needs_warning());
+
+        // Nor is it saved by way of a file, after all of it has played.
+        let id = tab.ask(|id| Command::Save { id });
+        let Ok(Answer::File(file)) = tab.answer(id) else { panic!("there is a file") };
+        let records = file::unpack(&file[..], u64::MAX).expect("our own file");
+        let stored = Stored::from_records(records).expect("undamaged").expect("a session");
+        let session =
+            Session::in_memory(revive(stored).expect("it opens").run, MemoryReason::Visiting);
+        let mut tab = Tab::of(session, MemoryStore::default()).settled();
+        tab.session.note_user_command(&Command::Undo);
+        tab.perform("crash n1");
+        assert!(!tab.session.needs_copy() && tab.session.needs_warning());
+    }
+}
