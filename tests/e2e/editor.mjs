@@ -33,6 +33,19 @@ async function run(visitor, text) {
   await isAt(visitor.page, "#draft");
 }
 
+async function recordingStaysInTab(visitor) {
+  const { page } = visitor;
+  const recording = `${ETCD}1s client 1 on n1 put pw SECRET\n`;
+  await type(visitor, ETCD);
+  await area(page).fill(recording);
+  await warning(page, "can hold secrets").waitFor();
+  same(await page.evaluate(() => localStorage.getItem("quorarium-scenario")), ETCD, "the draft for the next visit");
+  await until("a question before the tab closes", () => asks(page));
+  page.once("dialog", (dialog) => dialog.accept());
+  await page.reload();
+  await getsText(visitor, "SECRET");
+}
+
 async function replace(visitor, button) {
   await visitor.press(button);
   await visitor.press("Replace your text?");
@@ -281,6 +294,7 @@ export const editor = [
   { claim: "editor: a lesson keeps its address in the workbench", test: at("#stories", lessonInWorkbench) },
   { claim: "editor: an exercise opens again after a reload", test: at("#workbench", exercise) },
   { claim: "editor: two tabs keep their own texts", test: at("#workbench", twoTabs) },
+  { claim: "editor: a recording stays in its tab", test: at("#workbench", recordingStaysInTab) },
   { claim: "editor: a full storage gets a warning, and loses no text", test: at("#workbench", fullStorage) },
   {
     claim: "editor: with blocked storage, the browser asks before a reload",

@@ -2,6 +2,7 @@
 //!
 //! `localStorage` has the text that any tab wrote last, for the next visit. `sessionStorage` has this tab's own text,
 //! so that another tab cannot replace it. While `localStorage` lacks the text, the draft counts as unsaved work.
+//! A recording of real traffic is kept only in `sessionStorage`, which ends with the tab.
 
 use std::rc::Rc;
 
@@ -10,7 +11,7 @@ use web_sys::Storage;
 use yew::prelude::*;
 
 use crate::model::card::Card;
-use crate::model::draft::{Draft, Saved};
+use crate::model::draft::{Draft, Saved, is_recording};
 use crate::model::page::{Page, PageEvent};
 
 use super::Actions;
@@ -27,7 +28,8 @@ pub(crate) fn stored() -> Option<Draft> {
 
 /// Makes a text the draft. It is written before the next render, which a reload might prevent.
 pub(crate) fn save(actions: &Actions, text: &str) {
-    let is_saved = write(storage(), TEXT_KEY, text);
+    let is_recording = is_recording(text);
+    let is_saved = !is_recording && write(storage(), TEXT_KEY, text);
     if !write(tab_storage(), TEXT_KEY, text) && is_saved {
         // A reload would prefer the tab's older text.
         remove(tab_storage(), TEXT_KEY);
@@ -36,7 +38,13 @@ pub(crate) fn save(actions: &Actions, text: &str) {
     if matches!(actions.page().card, Some(Card::Editor)) {
         note_editing(true);
     }
-    let saved = if is_saved { Saved::ThisText } else { Saved::Nothing };
+    let saved = if is_saved {
+        Saved::ThisText
+    } else if is_recording {
+        Saved::NotRecording
+    } else {
+        Saved::Nothing
+    };
     actions.dispatch(PageEvent::Draft(Some(Draft { text: text.into(), is_own: true, saved })));
 }
 
@@ -47,7 +55,8 @@ pub(crate) fn discard(actions: &Actions) {
     if saved == Some(Saved::ThisText) {
         remove(storage(), TEXT_KEY);
     }
-    actions.dispatch(PageEvent::Draft(stored().filter(|_| saved == Some(Saved::OtherText))));
+    let has_other = matches!(saved, Some(Saved::OtherText | Saved::NotRecording));
+    actions.dispatch(PageEvent::Draft(if has_other { stored() } else { None }));
 }
 
 /// Updates the draft when another tab writes to the storage.

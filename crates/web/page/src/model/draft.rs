@@ -23,6 +23,17 @@ pub(crate) enum Saved {
     ThisText,
     OtherText,
     Nothing,
+    /// Not this text, because it is a recording.
+    NotRecording,
+}
+
+/// Whether a text has a `client` line, also a commented-out one. It is then real traffic, which can hold secrets.
+pub(crate) fn is_recording(text: &str) -> bool {
+    text.lines().any(|line| {
+        let mut words = line.trim_start().trim_start_matches('#').split_whitespace();
+        let is_number = |word: &str| word.starts_with(|sign: char| sign.is_ascii_digit());
+        words.find(|word| !is_number(word)) == Some("client") && words.next().is_some_and(is_number)
+    })
 }
 
 impl Draft {
@@ -32,6 +43,7 @@ impl Draft {
         let text = own.or_else(|| shared.clone())?;
         let saved = match shared {
             Some(shared) if shared == text => Saved::ThisText,
+            _ if is_recording(&text) => Saved::NotRecording,
             Some(_) => Saved::OtherText,
             None => Saved::Nothing,
         };

@@ -29,6 +29,9 @@ pub(crate) const DRAFT_SAYS: Text = text!(
 pub(crate) const DRAFT_NOT_SAVED: Text = text!(
     "This draft is not saved. The browser's storage may be full or blocked. Save the draft to a file."
 );
+pub(crate) const RECORDING_NOT_SAVED: Text = text!(
+    "This draft is a recording, which can hold secrets, so only this tab keeps it. Save the draft to a file."
+);
 pub(crate) const OTHER_DRAFT_SAVED: Text = text!(
     "The browser has saved a different draft, so only this tab has this text. Editing or running this text replaces the saved draft."
 );

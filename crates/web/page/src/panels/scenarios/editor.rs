@@ -105,6 +105,7 @@ fn warning(saved: Saved) -> Option<Text> {
     match saved {
         Saved::ThisText => None,
         Saved::OtherText => Some(words::OTHER_DRAFT_SAVED),
+        Saved::NotRecording => Some(words::RECORDING_NOT_SAVED),
         Saved::Nothing => Some(words::DRAFT_NOT_SAVED),
     }
 }
