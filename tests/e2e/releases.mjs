@@ -111,6 +111,9 @@ const LINKS = [
 /** The commits with an edited run as a file and as a link. They have groups of lines, notes and edits. */
 const EDITS = ["df214dbc"];
 
+/** The commits with a file that was saved while `put k old` was being edited to `put k new`. */
+const UNFINISHED_EDITS = ["a6aaf259"];
+
 /** Welcome's shared run, after its first write was left out and its crash was moved one stage later. */
 const EDITED_EXAMPLE = {
   file: "4e047c65/edited-run.bin",
@@ -264,6 +267,16 @@ async function editsOpen({ address }, commit) {
     await hasEdits();
     await visitor.press("Back to the original");
     await shows(".step-outcome", /^gets dog$/);
+  });
+}
+
+async function unfinishedEditEnds({ address }, commit) {
+  const bytes = [...(await readFile(join(FOLDER, commit, "unfinished-edit.bin")))];
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    await visitor.page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await until("the edit", async () => (await visitor.call("marks")).some(({ text }) => text === "put k new"));
+    same(visitor.noise, [], "errors in the browser's console");
   });
 }
 
@@ -476,6 +489,11 @@ async function detailsOpen({ address }, { file, count }) {
 }
 
 export const releases = [
+  ...UNFINISHED_EDITS.map((commit) => ({
+    claim: `the unfinished edit of ${commit} is applied`,
+    journey: true,
+    test: (place) => unfinishedEditEnds(place, commit),
+  })),
   ...EDITS.map((commit) => ({
     claim: `an edited run of ${commit} opens with its notes and its original`,
     test: (place) => editsOpen(place, commit),
