@@ -8,6 +8,8 @@ import { visit } from "./session.mjs";
 const MB = 1e6;
 const PATIENCE_MS = 600_000;
 const HEAVY_LOAD = "load put key=/k/{0..99999} value=900KB rate=1000/s";
+/** With few keys, nearly all of its files are the WAL, which a restart reads into memory. */
+const ONLY_WAL = "cluster etcd nodes=1 seed=1 auto-compaction=100ms";
 
 const button = (place, name) => place.getByRole("button", { name, exact: true });
 const notice = ({ page }, hasText) => page.locator(".notice", { hasText });
@@ -59,7 +61,6 @@ async function needsOneCopy(visitor) {
   const saving = (await peak(visitor)) - before;
   check(saving < 0.2 * CLUSTER_BYTES, `saving took ${saving / MB} MB more`);
 
-  // A hidden tab does not play, so this measures opening alone.
   await visitor.page.reload();
   await visitor.ready();
   await visitor.call("pause");
@@ -76,14 +77,14 @@ async function needsOneCopy(visitor) {
 }
 
 /** A server that never takes a snapshot has the most to replay. */
-const pausesAndReopens = (cluster) => async (visitor) => {
+const pausesAndReopens = (cluster, load) => async (visitor) => {
   await visitor.call("load", cluster);
   await visitor.hurry();
   await visitor.output(cluster.includes("etcd") ? "put /first word" : "create /first word");
   await visitor.choose("cluster", "Save a copy");
-  await session(visitor, "Cluster 2");
+  await visitor.page.locator(".sessions-card [data-on=true]").waitFor();
   await visitor.page.keyboard.press("Escape");
-  await visitor.run(HEAVY_LOAD);
+  await visitor.run(load);
   await notice(visitor, "The run is paused").waitFor({ timeout: PATIENCE_MS });
   same((await visitor.state()).playing, false, "whether it plays");
   await visitor.run("load stop");
@@ -91,6 +92,7 @@ const pausesAndReopens = (cluster) => async (visitor) => {
   await visitor.page.reload();
   await visitor.ready();
   await answers(visitor, "get /first");
+  console.log(`${cluster}: ${Math.round((await peak(visitor)) / MB)} MB after the reload`);
   check((await visitor.output("get /first")).endsWith("word"), "the first write is there");
 };
 
@@ -102,7 +104,8 @@ async function presetLevelsOff(visitor) {
   await visitor.output("create /first word");
   await visitor.run("load put key=/k/{0..9999} value=1KB rate=200/s");
   await visitor.call("play", 10);
-  await until("140 s", async () => (await visitor.state()).virtual_ns > 140e9, 2 * PATIENCE_MS);
+  // By now, the server has written 3 GB of snapshots.
+  await until("all keys", async () => (await visitor.state()).virtual_ns > 55e9, PATIENCE_MS);
   await visitor.call("flushed");
   await visitor.page.reload();
   await visitor.ready();
@@ -201,8 +204,8 @@ export const large = [
   { claim: "large: an edit survives a reload during its replay", test: (place) => visit(place, editSurvives) },
   { claim: "large: lack of memory has its own message, and blocks no other cluster", test: outOfMemory },
   onItsOwn("saving needs no copy of a cluster, and opening needs one", needsOneCopy),
-  onItsOwn("etcd pauses at the limit, and reopens", pausesAndReopens("cluster etcd nodes=1 seed=1")),
-  onItsOwn("ZooKeeper pauses at the limit, and reopens", pausesAndReopens("cluster zookeeper nodes=1 seed=1")),
+  onItsOwn("etcd pauses at the limit, and reopens", pausesAndReopens(ONLY_WAL, HEAVY_LOAD.replace("99999", "9"))),
+  onItsOwn("ZooKeeper pauses at the limit, and reopens", pausesAndReopens("cluster zookeeper seed=1", HEAVY_LOAD)),
   onItsOwn("the ZooKeeper preset reopens after a long load", presetLevelsOff),
   onItsOwn("a cluster that cannot open is saved to a file and deleted", tooLarge),
   onItsOwn("a seek into a heavy load ends at the limit", heavyLink),

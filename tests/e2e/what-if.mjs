@@ -1,6 +1,7 @@
 // Tests that a reader can change a shared run, keeps the change, and can return to the original.
 
-import { Visitor, inWindow, same, until } from "./harness.mjs";
+import { spawnSync } from "node:child_process";
+import { CLI, Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { accessible, fromTopBar, illegible, picture } from "./looks.mjs";
 import { postponeEffects, press } from "./play.mjs";
 import { visit } from "./session.mjs";
@@ -95,6 +96,35 @@ async function byKeyboard(visitor) {
   await page.locator(".run-steps .edit:focus").waitFor();
 }
 
+async function sharesOriginalOnRequest(visitor) {
+  const { page } = visitor;
+  const text = "cluster etcd nodes=3 seed=1\n# 1s put pw COMMENTED\n2s put pet OMITTED\n3s put pet cat";
+  await visitor.call("load", text);
+  await row(page, "OMITTED").click();
+  await visitor.press("Edit");
+  await visitor.press("Leave out");
+  await shows(page, ".left-out", "OMITTED");
+  await fromTopBar(visitor, "Share");
+  const field = page.locator(".link-box input");
+  const plain = await field.inputValue();
+  await page.getByLabel("Include the original").check();
+  await until("another link", async () => (await field.inputValue()) !== plain);
+  await accessible(visitor, "Share");
+  for (const [link, hasOriginal] of [[plain, false], [await field.inputValue(), true]]) {
+    const scenario = spawnSync(CLI, ["open", link], { encoding: "utf8" }).stdout;
+    same([scenario.includes("cat"), scenario.includes("COMMENTED")], [true, hasOriginal], "the link's lines");
+    const reader = await Visitor.arrive(page.context(), link);
+    await shows(reader.page, ".step-text", "cat");
+    same(await reader.page.locator(".left-out").count(), Number(hasOriginal), "rows that are left out");
+  }
+  await page.bringToFront();
+  await page.getByLabel("Include the original").uncheck();
+  await until("the first link", async () => (await field.inputValue()) === plain);
+  await page.locator(".share-card .sides button").nth(2).click();
+  const issue = await until("the issue's text", () => page.locator(".link-box textarea").inputValue());
+  check(issue.includes("put pet cat") && !issue.includes("COMMENTED"), `the issue's text: ${issue}`);
+}
+
 async function unfinishedNote(visitor) {
   const { page } = visitor;
   await page.goto(await share(visitor));
@@ -127,5 +157,6 @@ export const whatIf = [
     },
   ]),
   { claim: "what if: the keyboard keeps its place in a step's form", test: inWorkbench(byKeyboard) },
+  { claim: "what if: a link has what was taken out only on request", test: inWorkbench(sharesOriginalOnRequest) },
   { claim: "what if: a note survives a reload before Done, and changes no outcome", test: inWorkbench(unfinishedNote) },
 ];

@@ -2,7 +2,7 @@
 //!
 //! | Limit | Bytes | Why |
 //! |---|---|---|
-//! | [`Limit::FILES_BYTES`] | 1 GB | A restart also holds a server's log, its data and a new snapshot in memory |
+//! | [`Limit::FILES_BYTES`] | 1 GB | A restart also holds a server's log in memory. ZooKeeper gets half, because it also writes a snapshot of all its data |
 //! | [`Limit::OPEN_BYTES`] | 2.4 GB | A snapshot can take a run past the first limit in one event |
 //! | [`Limit::MEMORY_BYTES`] | 3 GB | The rest is for work that cannot pause, such as saving, and for fragmentation |
 
@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 /// The limit at which a run has paused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Limit {
-    /// The files of all servers.
-    Files,
+    /// The files of all servers, with their limit in bytes.
+    Files(u64),
     /// All that the worker has in memory.
     Memory,
 }
@@ -29,9 +29,9 @@ impl Limit {
     /// Explains why a replay was given up.
     pub fn ended_replay(self) -> Phrase {
         match self {
-            Limit::Files => say!(
+            Limit::Files(bytes) => say!(
                 "The replay was cancelled, because its files reached {} MB, the limit for a cluster.",
-                Self::FILES_BYTES / MB
+                bytes / MB
             ),
             Limit::Memory => say!(
                 "The replay was cancelled, because the page reached its limit of {} MB of memory.",
@@ -46,9 +46,9 @@ const MB: u64 = 1_000_000;
 impl Say for Limit {
     fn say(&self) -> Phrase {
         match self {
-            Limit::Files => say!(
+            Limit::Files(bytes) => say!(
                 "The run is paused: its files have reached {} MB, and a larger cluster might not open again. To go on, type `load stop` or delete old files.",
-                Self::FILES_BYTES / MB
+                bytes / MB
             ),
             Limit::Memory => say!(
                 "The run is paused: the page has reached its limit of {} MB of memory. To free memory, save the cluster and reload, or delete other branches.",

@@ -64,7 +64,8 @@ impl Timeline {
             first.begin_timeline();
             let mut history = History::new(&first, world.event());
             history.keep(&world);
-            recalled = Some(first);
+            // The replay would double the memory that a large run needs to open.
+            recalled = (world.file_bytes() <= COPY_GROWTH_BYTES_MAX).then_some(first);
             history
         } else {
             History::new(&world, world.event())

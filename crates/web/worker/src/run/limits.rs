@@ -4,6 +4,7 @@
 //! from it, stop its load and delete its files. Before a run pauses for lack of memory, it gives up its checkpoints.
 
 use phrase::Say as _;
+use sim::engine::Settings;
 use sim::world::World;
 use web_protocol::{Limit, Refusal};
 
@@ -12,7 +13,7 @@ use super::{Reply, Run};
 /// The limits of a run.
 #[derive(Clone, Copy)]
 pub struct Limits {
-    /// The size of its files at which it pauses.
+    /// The size of its files at which it pauses. ZooKeeper gets half of it.
     pub file_bytes: u64,
     /// The size of its files at which it does not go on.
     pub file_bytes_max: u64,
@@ -47,7 +48,10 @@ pub(super) struct Growth {
 
 impl Run {
     /// Sets the limits. A run has none before.
-    pub fn set_limits(&mut self, limits: Limits) {
+    pub fn set_limits(&mut self, mut limits: Limits) {
+        if matches!(self.world().spec().engine, Settings::Zookeeper(_)) {
+            limits.file_bytes /= 2;
+        }
         self.growth.limits = Some(limits);
         self.growth.accepted_bytes = self.world().file_bytes();
     }
@@ -72,7 +76,8 @@ impl Run {
         let is_over = self.growth.accepted_bytes > limits.file_bytes;
         let tolerated =
             if is_over { self.growth.accepted_bytes + slack_bytes } else { limits.file_bytes };
-        (world.file_bytes() > tolerated.min(limits.file_bytes_max)).then_some(Limit::Files)
+        (world.file_bytes() > tolerated.min(limits.file_bytes_max))
+            .then_some(Limit::Files(limits.file_bytes))
     }
 
     /// Returns the world that the next event changes, unless it replays what has fitted before.

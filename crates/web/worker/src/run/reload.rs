@@ -10,11 +10,17 @@ use super::Run;
 const WAIT_NS: u64 = 2_000_000_000;
 /// The stages need a replay of the whole run. A longer run has them once the user clicks the step.
 const EVENTS_MAX: u64 = 50_000;
+/// So does a larger run, because the replay and the stages each restart their own copy of the servers.
+const FILE_BYTES_MAX: u64 = 32_000_000;
 
 impl Run {
     /// Holds a run that has just been reloaded, until the page selects a server.
     pub fn await_reload_stages(&mut self) {
-        if self.world().remembers_all() && self.world().event() <= EVENTS_MAX {
+        let world = self.world();
+        if world.remembers_all()
+            && world.event() <= EVENTS_MAX
+            && world.file_bytes() <= FILE_BYTES_MAX
+        {
             self.reload_wait_ns = WAIT_NS;
         }
     }

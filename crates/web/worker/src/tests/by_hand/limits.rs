@@ -43,12 +43,14 @@ impl Tab {
 
 #[test]
 fn a_run_pauses_at_the_limit_for_files_and_can_still_be_read_and_reopened() {
-    for (preset, write) in [("etcd", "put /first word"), ("zookeeper", "create /first word")] {
+    for (preset, write, bytes) in
+        [("etcd", "put /first word", 10 * MB), ("zookeeper", "create /first word", 5 * MB)]
+    {
         let mut tab = Tab::by_hand(preset).limited();
         tab.output(write);
         tab.output(LOAD);
-        assert_eq!(tab.play_to_limit(), Some(Limit::Files), "{preset}");
-        assert!((10 * MB..14 * MB).contains(&tab.world().file_bytes()), "{preset}");
+        assert_eq!(tab.play_to_limit(), Some(Limit::Files(bytes)), "{preset}");
+        assert!((bytes..bytes + 4 * MB).contains(&tab.world().file_bytes()), "{preset}");
         tab.output("load stop");
         // The writes that are on their way may pause it again.
         assert!((0..4).any(|_| tab.play_to_limit().is_none()), "{preset}");
@@ -63,7 +65,7 @@ fn play_never_takes_a_run_past_what_can_be_opened() {
     tab.output(LOAD);
     let mut sizes = Vec::new();
     for _ in 0..60 {
-        assert_eq!(tab.play_to_limit(), Some(Limit::Files));
+        assert_eq!(tab.play_to_limit(), Some(Limit::Files(10 * MB)));
         sizes.push(tab.world().file_bytes());
     }
     assert!(sizes[3] < 15 * MB, "each time, it pauses as soon as the files grow: {sizes:?}");
@@ -75,7 +77,7 @@ fn a_seek_ends_at_the_limit_and_the_past_stays_open() {
     let mut tab = Tab::of_text(&format!("cluster etcd nodes=3 seed=1\n1s {LOAD}")).limited();
     let id = tab.ask(|id| Command::Seek { id, event: 10_000_000 });
     assert!(tab.answer(id).is_err());
-    assert_eq!(tab.frame().playback.limit, Some(Limit::Files));
+    assert_eq!(tab.frame().playback.limit, Some(Limit::Files(10 * MB)));
     let id = tab.ask(|id| Command::Seek { id, event: 100 });
     assert_eq!(tab.answer(id), Ok(Answer::Done));
     assert_eq!((tab.world().event(), tab.frame().playback.limit), (100, None));
@@ -93,7 +95,7 @@ fn an_edit_that_outgrows_the_limit_is_refused_and_changes_nothing() {
     let change = StepChange::Commands(0, vec![LOAD.to_owned()]);
     assert_eq!(
         tab.try_edit(StepsAct::Change(change)),
-        Err(Limit::Files.ended_replay().to_string())
+        Err(Limit::Files(10 * MB).ended_replay().to_string())
     );
     assert_eq!(tab.recorded(), before);
     assert!(!tab.reloaded().session.run().journal.has_postponed_edit());
