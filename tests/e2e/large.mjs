@@ -129,13 +129,16 @@ async function tooLarge(visitor, context) {
   await inDatabase(await bystander(context, address), addPages);
   await page.goto(address);
   await button(notice(visitor, "too large"), "Saved clusters").click({ timeout: PATIENCE_MS });
+  await page.locator(".sessions-card").waitFor();
   const file = await download(visitor, button(await session(visitor, "Cluster 1"), "Save to a file"));
   check((await stat(file)).size > 610_000, "the file has every page");
   await button(page, "New cluster…").click();
   await page.locator(".fresh-card .strong").click();
+  await page.locator(".fresh-card").waitFor({ state: "detached" });
   await visitor.hurry();
   await button(await session(visitor, "Cluster 1"), "Open").click();
   await page.getByText("the most that this page can open").waitFor();
+  await page.locator(".sessions-card").waitFor({ state: "detached" });
   same(await visitor.output("put still here"), "OK", "the open cluster");
   await button(await session(visitor, "Cluster 1"), "Delete").click();
   await button(page, "Delete permanently").click();

@@ -400,6 +400,7 @@ async function allListed() {
   const tables = [SAMPLES, SAVED_FILES, ATTEMPTS, SCREENS, DETAILS, CORE_DISKS, WASM_TEST_DISKS];
   const listed = tables.flat().map(({ file }) => file);
   listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
+  listed.push(...UNFINISHED_EDITS.map((commit) => `${commit}/unfinished-edit.bin`));
   listed.push(EDITED_EXAMPLE.file, EDITED_EXAMPLE.linkAndRows);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");

@@ -58,6 +58,7 @@ async function twoTabs(context, address) {
   await christen(a, "A");
   const b = await Visitor.arrive(context, address);
   await button(b.page.locator(".notice"), "Saved clusters").click();
+  await b.page.locator(".sessions-card").waitFor();
   await create(b, "B");
   await create(b, "Scratch");
   await openSession(b, "B");
