@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::directories::{corpus, quorarium, refusal, scratch};
 
@@ -119,13 +119,12 @@ fn proof_is_required_only_on_request_and_can_come_from_another_member() {
 }
 
 #[reference::test]
-fn proof_of_a_zookeeper_tree_after_a_lossy_repair_needs_another_copy() {
+fn zookeeper_tree_after_a_lossy_repair_needs_another_copy_to_match() {
     let Some(cases) = reference::data("corpus/zookeeper/d30-corrupt") else { return };
     let (folder, whole) = (scratch("zookeeper-proof"), cases.join("c02-bitflip-old-log"));
-    for (case, with_whole) in [
-        ("c14-missing-middle-log", "Not proved"),
-        ("c08-zero-length-middle", "Proved: another member"),
-    ] {
+    for (case, with_whole) in
+        [("c14-missing-middle-log", "Not proved"), ("c08-zero-length-middle", "Matches ")]
+    {
         let out = folder.join(case);
         quorarium(&["repair", cases.join(case).to_str().unwrap(), "--out", out.to_str().unwrap()]);
         for (flags, verdict) in [
@@ -139,6 +138,40 @@ fn proof_of_a_zookeeper_tree_after_a_lossy_repair_needs_another_copy() {
             assert!(report.lines().last().unwrap().starts_with(verdict), "{case}: {report}");
         }
     }
+}
+
+/// The path of a directory or a file in an archive of real servers' files.
+fn reported(archive: &str, name: &str) -> Option<String> {
+    let path = reference::data("reports8")?.join(format!("{archive}.tar.gz/{archive}/{name}"));
+    Some(path.display().to_string())
+}
+
+/// The exit code and the JSON of a command.
+fn outcome(arguments: &[&str]) -> (i32, Value) {
+    let output = quorarium(&[arguments, &["--json"]].concat());
+    (output.status.code().unwrap(), serde_json::from_slice(&output.stdout).unwrap())
+}
+
+#[reference::test]
+fn proof_is_not_given_by_a_member_with_the_same_damage() {
+    let [Some(own), Some(other)] = ["m0", "m1"].map(|name| reported("shared-snapshot", name))
+    else {
+        return;
+    };
+    let out = scratch("shared-snapshot").join("out");
+    let (code, report) = outcome(&[
+        "repair",
+        &own,
+        "--with",
+        &other,
+        "--require-proof",
+        "--out",
+        out.to_str().unwrap(),
+    ]);
+    let proof = &report["proof"];
+    assert_eq!((code, &proof["status"]), (1, &"unproved".into()), "{report}");
+    assert_eq!((&proof["matches"], &proof["assumes"]), (&json!([other]), &json!([])));
+    assert_eq!(outcome(&["verify", &own, "--with", &other]).0, 0);
 }
 
 #[reference::test]

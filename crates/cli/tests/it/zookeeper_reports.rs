@@ -49,7 +49,7 @@ fn damage_is_named_with_its_file_and_offset_and_restored_if_it_is_one_bit() {
         "restored flipped bit 0 of byte 978 in version-2/log.a7\n\
          kept 95 znodes, besides ZooKeeper's own\n\
          a server will serve transaction 0xb1\n\
-         Proved: checksums confirm that all data through transaction 0xb1 is as it was saved\n"
+         Proved: the complete log confirms all data through transaction 0xb1\n"
     );
 }
 

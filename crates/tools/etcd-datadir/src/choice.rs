@@ -1,7 +1,7 @@
 //! Chooses the source that replaces a directory's own data. The choice proves nothing.
 //!
-//! An undamaged database gives way only to more members, or to the complete WAL of another member. A backup never
-//! overrules it.
+//! An undamaged database is kept if any source agrees with it, because members can share a damaged copy. Otherwise it
+//! gives way to two members, or to the complete WAL of another member. A backup never overrules it.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ pub(crate) enum Condition {
 
 /// What becomes of such a state.
 pub(crate) enum Decision<'s, 'a> {
-    Proved(Proof),
+    Confirmed(Proof),
     Keep,
     Replace(&'s Source<'a>),
 }
@@ -38,18 +38,18 @@ impl<'a> Checker<'a> {
         let is_better = |best: &&Source<'a>| {
             let is_later = condition > Condition::Served && best.state.index > state.index;
             if proof.is_some() {
-                return is_later && self.prove(best, Some(state)).is_some();
+                return is_later && self.is_sound(best, Some(state));
             }
             let has_database = self.sources.iter().any(Source::is_own_database);
-            let may_replace = !is_served
-                || self.overrules(best)
-                || (!has_database && self.prove(best, None).is_some());
+            let may_replace =
+                !is_served || self.overrules(best) || (!has_database && self.is_sound(best, None));
             let has_end = state.index <= best.state.index.max(self.last_entry());
-            is_later || (may_replace && has_end && self.matches(state, is_served, best).is_none())
+            let differs = || self.matches(state, is_served, best).is_none();
+            is_later || (may_replace && has_end && differs())
         };
         match self.best(condition).filter(is_better) {
             Some(best) => Decision::Replace(best),
-            None => proof.map_or(Decision::Keep, Decision::Proved),
+            None => proof.map_or(Decision::Keep, Decision::Confirmed),
         }
     }
 
@@ -73,7 +73,7 @@ impl<'a> Checker<'a> {
                 && (self.opponent(source).is_none() || self.overrules(source))
         };
         self.sources.iter().rev().filter(is_usable).max_by_key(|source| {
-            let support = (self.prove(source, None).is_some(), self.members_behind(source).max(1));
+            let support = (self.is_sound(source, None), self.members_behind(source).max(1));
             (
                 support,
                 has_history(&source.state),
@@ -96,21 +96,19 @@ impl<'a> Checker<'a> {
     fn overrules(&self, source: &Source<'_>) -> bool {
         let has_checksums =
             source.origin == Origin::Wal && source.fit == Fit::Good && source.doubt.is_none();
-        self.opponent(source).is_some_and(|own| {
-            own.is_own_database()
-                && source.origin != Origin::Backup
-                && self.members_behind(source) + usize::from(has_checksums)
-                    > self.members_behind(own)
-        })
+        source.origin != Origin::Backup
+            && self.members_behind(source) + usize::from(has_checksums) > 1
+            && self
+                .opponent(source)
+                .is_some_and(|own| own.is_own_database() && self.is_alone(own, source))
     }
 
-    /// The directory's undamaged data, if it disagrees with a source.
-    fn opponent(&self, source: &Source<'_>) -> Option<&Source<'a>> {
-        source
-            .disagreeing
-            .iter()
-            .map(|at| &self.sources[*at])
-            .find(|it| it.witness.is_none() && it.member.is_some())
+    /// Whether no third source takes the side of the directory's `own` database. A backup that the WAL does not
+    /// continue can still have its rows where the `rival` has others.
+    fn is_alone(&self, own: &Source<'_>, rival: &Source<'_>) -> bool {
+        let is_ally =
+            |at: &usize| !self.sources[*at].is_own_database() && !own.disagreeing.contains(at);
+        own.agreeing.is_empty() && !rival.disagreeing.iter().any(is_ally)
     }
 
     /// The number of members that have the data of a source.

@@ -319,7 +319,7 @@ impl DataDir {
         self.repair_with(&[], release, bump_revision, store)
     }
 
-    /// Like [`DataDir::repair`], with backups and other members that can prove or supply the data.
+    /// Like [`DataDir::repair`], with backups and other members that can confirm or supply the data.
     pub fn repair_with(
         &self,
         witnesses: &[Witness],

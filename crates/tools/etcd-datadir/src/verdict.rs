@@ -1,13 +1,11 @@
 //! Gives the verdict of `verify` on the data that etcd would serve, and explains why data is not proved.
 
-use files::report::{Basis, Proof, Through};
+use files::report::Proof;
 use phrase::{Phrase, say};
 
 use crate::choice::{Condition, Decision};
 use crate::objections;
-use crate::proof::{
-    Checker, Fit, MARKED, Origin, Replay, Source, Witness, differing_keys, is_marked,
-};
+use crate::proof::{Checker, Fit, MARKED, Replay, Source, Witness, differing_keys, is_marked};
 use crate::read::release::release_of;
 use crate::read::wal::{Contents, log_outline};
 use crate::read::whole_history;
@@ -32,7 +30,7 @@ impl DataDir {
         };
         found.proof = Some(if has_losses {
             proof.with_loss(say!("a server would drop what is marked LOST"))
-        } else if has_repair_losses(self) && !proof.is_proved() {
+        } else if has_repair_losses(self) && !proof.is_confirmed() {
             proof.with_loss(say!("an earlier repair may have lost keys"))
         } else {
             proof
@@ -53,14 +51,15 @@ fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness
         && found.damage.iter().all(|it| !it.file.ends_with("db"));
     let state = is_usable.then(|| directory.state().ok()).flatten();
     let state = state.filter(|state| Some(state.store().revision()) == found.revision());
-    let better = match state.as_ref().map(proposed) {
-        Some(state) => match checker.decide(&state, Condition::Served) {
-            Decision::Proved(proof) => {
+    let state = state.as_ref().map(proposed);
+    let better = match &state {
+        Some(state) => match checker.decide(state, Condition::Served) {
+            Decision::Confirmed(proof) => {
                 found.not_checked = beyond_proof(directory, &found.release);
                 return proof;
             }
             Decision::Replace(source) => {
-                found.damage.extend(wrong_rows(&state, source));
+                found.damage.extend(wrong_rows(state, source));
                 Some(source)
             }
             Decision::Keep => None,
@@ -68,11 +67,15 @@ fn of_member(directory: &DataDir, found: &mut Verification, witnesses: &[Witness
         None => checker.best(Condition::Incomplete),
     };
     found.is_disputed = checker.is_disputed();
-    let Some(source) = better else { return unproved(&checker, found.is_clean()) };
+    let matches = state.map(|state| checker.matching(&state, true)).unwrap_or_default();
+    let Some(source) = better else {
+        return unproved(&checker, found.is_clean(), matches);
+    };
     let (name, index) = (source.name(), source.state.index);
     disagreement(&checker)
         .unwrap_or_else(|| Proof::unproved(say!("{name} does not confirm these files as they are")))
         .advising(say!("`repair` can rebuild the data from {name} through entry {index}"))
+        .matching(matches)
 }
 
 /// Why a replay of the WAL alone is not proved.
@@ -91,22 +94,15 @@ fn wrong_rows(state: &Replay, source: &Source<'_>) -> Option<DamageAt> {
 
 /// Judges a snapshot file or a bare database.
 pub(crate) fn of_file(file: &DataDir, found: &Verification) -> Proof {
-    match file
-        .backend()
-        .and_then(|backend| Ok((backend.consistent_index()?, backend.path().to_owned())))
-    {
-        _ if file.kind() == Kind::Bbolt => {
-            Proof::unproved(say!("a database without a WAL has no checksums"))
-        }
-        _ if rows_of(file).is_some_and(|rows| is_marked(&rows)) => Proof::unproved(MARKED),
-        Ok((index, path)) if found.verdict != Verdict::Refuses && found.damage.is_empty() => {
-            Proof::trusting(&path, Basis::Digest, Through::Entry(index))
-                .noting([say!("Damage from before the save would not show")])
-        }
-        Ok(_) | Err(_) => {
-            Proof::unproved(say!("the snapshot is damaged, and any value may be wrong"))
-                .advising(say!("Prefer an intact backup"))
-        }
+    if file.kind() == Kind::Bbolt {
+        Proof::unproved(say!("a database without a WAL has no checksums"))
+    } else if has_mark(file) {
+        Proof::unproved(MARKED)
+    } else if found.verdict != Verdict::Refuses && found.damage.is_empty() {
+        Proof::confirmed(Vec::new())
+    } else {
+        Proof::unproved(say!("the snapshot is damaged, and any value may be wrong"))
+            .advising(say!("Prefer an intact backup"))
     }
 }
 
@@ -182,59 +178,54 @@ fn disagreement(checker: &Checker<'_>) -> Option<Proof> {
 /// The verdict on a source that replaces the directory's `own` state.
 pub(crate) fn of_source(checker: &Checker<'_>, source: &Source<'_>, own: Option<&Replay>) -> Proof {
     let name = source.name();
-    let disputed =
-        || Some(disagreement(checker)?.advising(say!("The result has the data of {name}")));
-    checker.prove(source, own).or_else(disputed).unwrap_or_else(|| match &source.doubt {
-        Some(doubt) if source.witness.is_none() => doubtful(doubt),
-        Some(doubt) => doubtful(&say!("the data is from {name}, but {doubt}")),
-        None => doubtful(&match own
-            .filter(|_| checker.directory().backend().is_ok())
-            .and_then(|own| differing_keys(own, &source.state))
-        {
-            Some(keys) => {
-                say!("the data is from {name}, but the damaged database differs in {keys}")
-            }
-            None => say!("the data is from {name}, but only part of it has a second copy"),
-        }),
-    })
+    let matches = checker.matching(&source.state, false);
+    let damaged = own.filter(|_| checker.directory().backend().is_ok());
+    let proof = match (disagreement(checker), &source.doubt) {
+        _ if checker.is_sound(source, own) => return source.proof(source.state.index, matches),
+        (Some(proof), _) => proof.advising(say!("The result has the data of {name}")),
+        (None, Some(doubt)) if source.witness.is_none() => doubtful(doubt),
+        (None, Some(doubt)) => doubtful(&say!("the data is from {name}, but {doubt}")),
+        (None, None) => {
+            doubtful(&match damaged.and_then(|own| differing_keys(own, &source.state)) {
+                Some(keys) => {
+                    say!("the data is from {name}, but the damaged database differs in {keys}")
+                }
+                None => say!("the data is from {name}, but only part of it has a second copy"),
+            })
+        }
+    };
+    proof.matching(matches)
 }
 
-/// Explains why the checker has not confirmed a state. A directory that `is_clean` has no finding.
-pub(crate) fn unproved(checker: &Checker<'_>, is_clean: bool) -> Proof {
-    if let Some(proof) = disagreement(checker) {
-        return proof;
-    }
-    let Some(source) =
-        checker.sources.iter().find(|it| it.doubt.is_none() && !it.is_own_database())
-    else {
-        return without_evidence(
+/// The verdict on a state that the checker has not confirmed. A directory that `is_clean` has no finding.
+pub(crate) fn unproved(checker: &Checker<'_>, is_clean: bool, matches: Vec<String>) -> Proof {
+    let source = checker.sources.iter().find(|it| it.doubt.is_none() && !it.is_own_database());
+    let is_match = source.and_then(|it| it.witness).is_some_and(|it| matches.contains(&it.0));
+    let proof = match (disagreement(checker), source.map(Source::name)) {
+        (Some(proof), _) => proof,
+        (None, Some(name)) if !has_mark(checker.directory()) => {
+            // The entries up to a later source can hide a difference, so the checker has not confirmed this match.
+            if is_clean && is_match {
+                Proof::confirmed(matches.clone())
+            } else if checker.sources.iter().any(Source::is_own_database) {
+                ask_for_evidence(say!("{name} confirms only the revisions that both have"))
+            } else {
+                doubtful(&say!("{name} does not confirm the data that is left in the database"))
+            }
+        }
+        (None, _) => without_evidence(
             checker.directory(),
             &checker.doubt.clone().unwrap_or_default(),
             is_clean,
-        );
+        ),
     };
-    let (name, index) = (source.name(), source.state.index);
-    let own = checker.sources.iter().find(|it| it.is_own_database());
-    if source.origin == Origin::Database
-        && rows_of(checker.directory()).is_some_and(|rows| is_marked(&rows))
-    {
-        Proof::unproved(say!(
-            "an earlier repair was not proved, and may have copied the data of {name}"
-        ))
-        .advising(say!("Repair the original with a further `--with`"))
-    } else if own.is_some_and(|own| own.state.index < index) {
-        ask_for_evidence(say!("{name} is ahead, so it confirms only the revisions that both have"))
-    } else if own.is_some() {
-        ask_for_evidence(say!("{name} confirms only the revisions that both have"))
-    } else {
-        doubtful(&say!("{name} does not confirm the data that is left in the database"))
-    }
+    proof.matching(matches)
 }
 
 /// The verdict if the WAL has a `doubt`, and nothing else can confirm the data.
 fn without_evidence(directory: &DataDir, doubt: &Phrase, is_clean: bool) -> Proof {
     match log_outline(directory).first().map(|entry| entry.index) {
-        _ if rows_of(directory).is_some_and(|rows| is_marked(&rows)) => doubtful(&MARKED.into()),
+        _ if has_mark(directory) => doubtful(&MARKED.into()),
         _ if !is_clean => doubtful(doubt),
         Some(1) if !whole_history::is_restored(directory) => doubtful(doubt),
         Some(first @ 2..) => ask_for_evidence(say!(
@@ -267,6 +258,10 @@ pub(crate) fn has_repair_losses(directory: &DataDir) -> bool {
     rows_of(directory).is_some_and(|rows| sequence::has_repair_losses(&rows))
 }
 
-fn rows_of(directory: &DataDir) -> Option<FileBackend> {
+fn has_mark(directory: &DataDir) -> bool {
+    rows_of(directory).is_some_and(|rows| is_marked(&rows))
+}
+
+pub(crate) fn rows_of(directory: &DataDir) -> Option<FileBackend> {
     FileBackend::new(directory.backend().ok()?.file().clone()).ok()
 }

@@ -1,16 +1,19 @@
 //! The checker, which decides whether a tree is proved.
 //!
-//! Every snapshot and record has a checksum, and zxids are consecutive within an epoch. A tree is therefore proved if the
-//! log continues its snapshot without a gap, and every digest matches. Only a digest shows that an epoch has all its
-//! transactions. The older logs must show no [gap](hidden_gap) either.
+//! Every snapshot and record has a checksum, and zxids are consecutive within an epoch. A tree is therefore intact if
+//! the log continues its snapshot without a gap, and every digest matches. Only a digest shows that an epoch has all
+//! its transactions. The older logs must show no [gap](hidden_gap) either.
 //!
-//! Another copy proves a tree that it has at the same zxid, and is taken on trust. Any disagreement prevents a proof.
+//! A server also saves a wrong tree with a valid checksum, and sends it to other members. So only a replay from the
+//! first transaction proves a tree. Another copy confirms a tree that it has at the same zxid. Any disagreement
+//! prevents both.
 
 use files::DataFile;
-use files::report::{Basis, Proof, Served, Status, Through, Verification};
+use files::report::{Basis, DamageKind, Proof, Served, Status, Through, Verification};
 use phrase::{Phrase, Say, say};
 use zookeeper::Zxid;
 use zookeeper::database::Restored;
+use zookeeper::tree::CONFIG;
 use zookeeper::txnlog::Replay;
 
 use super::{DataDir, StateError, diff, hidden_gap};
@@ -18,8 +21,8 @@ use super::{DataDir, StateError, diff, hidden_gap};
 /// A backup or another member's directory, and the name by which reports call it.
 pub type Witness = (String, DataDir);
 
-/// The name of a file beside the snapshots, which ZooKeeper ignores. A snapshot's checksum would otherwise prove a tree that
-/// was written without a proof.
+/// The name of a file beside the snapshots, which ZooKeeper ignores. A snapshot's checksum would otherwise make a
+/// doubtful tree look intact.
 pub const NOT_PROVED: &str = "quorarium-not-proved";
 
 pub(super) fn mark() -> DataFile {
@@ -32,11 +35,13 @@ impl DataDir {
     pub fn prove(&self, found: &mut Verification, witnesses: &[Witness]) {
         let is_served =
             |it: &Restored| found.served == Some(Served::Transaction(it.database.last_processed));
+        // The verdict and the witnesses say more about a digest that does not match.
+        let is_readable = found.damage.iter().all(|it| it.kind == DamageKind::Digest);
         found.proof = Some(match self.state().ok().filter(is_served) {
             _ if !found.lost.is_empty() => {
                 Proof::lost(say!("a server would drop what is marked LOST"))
             }
-            Some(restored) if found.is_clean() => {
+            Some(restored) if is_readable => {
                 let (proof, is_disputed) = self.with_witnesses(
                     self.check(&restored),
                     &restored,
@@ -53,13 +58,35 @@ impl DataDir {
 
     /// Judges the state that was restored from this directory.
     pub(super) fn check(&self, restored: &Restored) -> Proof {
-        let last = restored.last();
         if let Some((after, next)) = restored.gaps.first() {
             return Proof::lost(say!("the transactions between {after} and {next} are missing"));
         }
+        if let Some(doubt) = self.doubt(restored) {
+            return unproved(&doubt);
+        }
+        let Some(whole) = self.replayed_from_the_first(restored.last()) else {
+            return Proof::confirmed(Vec::new());
+        };
+        // A member writes its configuration without the log.
+        match diff(&whole.database.tree, &restored.database.tree).find(|it| it.path != CONFIG) {
+            Some(it) => {
+                Proof::disputed(say!("the snapshot and the complete log differ in {}", it.path))
+                    .advising(say!(
+                        "To get the tree of the log, repair a copy without the snapshots"
+                    ))
+            }
+            // No digest covers the sessions, so a log can lack some of them at the end of an epoch.
+            None if whole.database.sessions != restored.database.sessions => {
+                Proof::confirmed(Vec::new())
+            }
+            None => Proof::proved(Basis::Digest, Through::Transaction(restored.last())),
+        }
+    }
+
+    /// Why a state without a gap may be wrong.
+    fn doubt(&self, restored: &Restored) -> Option<Phrase> {
         let start = restored.complete_until;
-        let crosses_epochs = start.epoch() < last.epoch();
-        let doubt = if let Some(zxid) = restored.mismatches.first() {
+        Some(if let Some(zxid) = restored.mismatches.first() {
             say!("the tree does not match the digest of transaction {zxid}")
         } else if let Some(zxid) = restored.out_of_order {
             say!("transaction {zxid} is out of order")
@@ -67,31 +94,27 @@ impl DataDir {
             || !restored.database.tree.clone().close_without_acl().is_empty()
         {
             say!("the log lacks transactions that the snapshot needs")
-        } else if crosses_epochs && !self.has_last_digest(restored) {
+        } else if start.epoch() < restored.last().epoch() && !self.has_last_digest(restored) {
             say!("no digest shows that each epoch has all its transactions")
         } else if self.is_marked() {
             say!("it comes from a repair or an export that was not proved")
         } else if self.has_doubtful_copies() {
             say!("copies of the log differ")
-        } else if let Some(doubt) = hidden_gap::before(self, start) {
-            doubt
         } else {
-            let limit = crosses_epochs
-                .then(|| say!("Digests do not cover the sessions at the end of an epoch"));
-            let end = self
-                .database
-                .logs
-                .is_empty()
-                .then(|| say!("There is no log, so any later transactions are missing"));
-            return Proof::proved(Basis::Digest, Through::Transaction(last))
-                .noting(end)
-                .noting(limit);
-        };
-        unproved(&doubt)
+            hidden_gap::before(self, start)?
+        })
     }
 
-    /// Compares the tree of this directory, whose verdict is `own`, with each witness whose tree is proved.
-    /// Also returns whether one disagrees and none confirms it.
+    /// The state after `last` that the log gives without a snapshot, if that log is complete.
+    fn replayed_from_the_first(&self, last: Zxid) -> Option<Restored> {
+        let empty = self.plain().begins_with_the_first().then(Restored::default)?;
+        let whole = self.replay_over(empty, last).ok()?;
+        (whole.last() == last && whole.gaps.is_empty() && self.doubt(&whole).is_none())
+            .then_some(whole)
+    }
+
+    /// Compares the state of this directory, whose verdict is `own`, with each witness that is intact.
+    /// Also returns whether the data is disputed: by its own log, or by a witness while none matches.
     pub(super) fn with_witnesses(
         &self,
         own: Proof,
@@ -99,42 +122,48 @@ impl DataDir {
         witnesses: &[Witness],
         warnings: &mut Vec<Phrase>,
     ) -> (Proof, bool) {
-        let (last, mut witnesses) = (restored.last(), Vec::from_iter(witnesses));
+        let last = restored.last();
+        let mut witnesses = Vec::from_iter(witnesses);
         witnesses.sort_by_key(|(name, _)| name);
-        let (mut confirming, mut conflicts) = (None, Vec::new());
+        let mut matches = Vec::new();
+        let mut conflicts = Vec::new();
+        let mut has_complete_log = false;
         for (name, other) in witnesses {
-            match self.compare(restored, other) {
-                Ok((common, Some(path))) => conflicts.push(say!(
-                    "{name} has another tree at transaction {common}, starting with {path}"
-                )),
-                Ok((common, None)) if common == last => confirming = confirming.or(Some(name)),
-                Ok((common, None)) => {
+            match self.compare(restored, name, other) {
+                Ok((_, Some(conflict), _)) => conflicts.push(conflict),
+                Ok((common, None, proof)) if common == last => {
+                    matches.push(name.clone());
+                    has_complete_log |= proof.is_proved();
+                }
+                Ok((common, None, _)) => {
                     warnings.push(say!("{name} is older, and agrees up to transaction {common}"));
                 }
                 Err(reason) => warnings.push(say!("{name} proves nothing: {reason}")),
             }
         }
-        let is_disputed = !conflicts.is_empty() && confirming.is_none();
-        let proof = match (&own.status, confirming) {
-            (Status::Lost { .. }, _) => own,
+        matches.dedup();
+        let is_disputed = own.is_disputed() || (!conflicts.is_empty() && matches.is_empty());
+        let proof = match own.status {
+            Status::Lost { .. } => own,
+            _ if own.is_disputed() => own,
             _ if !conflicts.is_empty() => Proof::disputed(conflicts.remove(0)),
-            (Status::Unproved { .. }, Some(name)) => {
-                Proof::trusting(name, Basis::Member, Through::Transaction(last)).noting([say!(
-                    "The members may share a received or restored snapshot, and any damage in it"
-                )])
+            Status::Unproved { .. } if has_complete_log => {
+                Proof::proved(Basis::Member, Through::Transaction(last))
             }
-            (Status::Proved { .. } | Status::Unproved { .. }, _) => own,
+            Status::Unproved { .. } if !matches.is_empty() => Proof::confirmed(matches.clone()),
+            Status::Proved { .. } | Status::Unproved { .. } => own,
         };
         warnings.extend(conflicts);
-        (proof, is_disputed)
+        (proof.matching(matches), is_disputed)
     }
 
-    /// Returns the last transaction that `other` has too, and the first znode that differs there.
+    /// Returns the last transaction that `other` has too, what differs there, and the verdict on `other`.
     fn compare(
         &self,
         restored: &Restored,
+        name: &str,
         other: &DataDir,
-    ) -> Result<(Zxid, Option<String>), Phrase> {
+    ) -> Result<(Zxid, Option<Phrase>, Proof), Phrase> {
         let (theirs, earlier) = match other.state_at(restored.last()) {
             Err(error @ StateError::Later { last, .. }) => {
                 (other.state_at(last), Some(self.state_at(last).map_err(|_| error.say())?))
@@ -142,12 +171,22 @@ impl DataDir {
             theirs => (theirs, None),
         };
         let theirs = theirs.map_err(|error| error.say())?;
-        if !other.check(&theirs).is_proved() {
-            return Err(say!("its own tree is not proved"));
+        let proof = other.check(&theirs);
+        if !proof.is_confirmed() {
+            return Err(say!("its own tree may be wrong"));
         }
         let own = earlier.as_ref().unwrap_or(restored);
-        let path = diff(&own.database.tree, &theirs.database.tree).next().map(|it| it.path.clone());
-        Ok((own.last(), path))
+        let common = own.last();
+        let difference = match diff(&own.database.tree, &theirs.database.tree).next() {
+            Some(it) => Some(say!(
+                "{name} has another tree at transaction {common}, starting with {}",
+                it.path
+            )),
+            // A server deletes the ephemeral znodes of a session that it lacks.
+            None => (own.database.sessions != theirs.database.sessions)
+                .then(|| say!("{name} has other sessions at transaction {common}")),
+        };
+        Ok((common, difference, proof))
     }
 
     pub(super) fn is_marked(&self) -> bool {

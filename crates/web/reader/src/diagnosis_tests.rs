@@ -11,7 +11,7 @@ use super::dropped::Dropped;
 use super::sample_tests::sample;
 use super::session::Session;
 use web_protocol::element::Element;
-use web_protocol::reader::{Diagnosis, Question, ReaderReply, Rewrite};
+use web_protocol::reader::{Diagnosis, Past, Question, ReaderReply, Rewrite};
 
 fn session(files: &[DataFile]) -> Session {
     let mut session = Session::default();
@@ -236,12 +236,15 @@ fn check(name: &str, files: &[DataFile]) {
     assert!(!(is_promised && has_losses), "{context}");
     // A copy with a very large node starts only with a flag, which a warning of the repair names.
     let starts = session.findings.verdict != Verdict::Refuses;
-    let verdicts = ["Proved: ", "Lost: ", "Not proved: "];
+    let verdicts = ["Proved: ", "Repaired: ", "Lost: ", "Not proved: "];
     assert_eq!(verdicts.iter().any(|it| copy.headline.starts_with(it)), starts, "{context}");
     assert_eq!(copy.needs_repair, !starts, "{context}");
     assert_eq!(copy.explanation.contains("findings remain"), starts && copy.count > 0, "{context}");
     let is_proved = copy.headline.starts_with("Proved");
-    assert!(is_proved || !copy.is_fine, "{context}");
+    let is_intact = copy.headline.starts_with("Repaired");
+    assert!(is_proved || is_intact || !copy.is_fine, "{context}");
+    assert_eq!(copy.explanation.starts_with("Intact since it was saved."), is_intact, "{context}");
+    assert!(!(is_intact && has_losses), "{context}");
     // Only a record at the end of the log can go from a proved copy, and then the verdict says so.
     assert!(
         !(is_proved && has_losses) || copy.explanation.contains("may have had later writes"),
@@ -322,4 +325,22 @@ fn advice_that_asks_for_more_than_a_repair_is_listed() {
     let found = diagnosis(&mut session(&files::archive::unpack(&archive).unwrap()));
     let list = texts(found.findings.as_slice(), "findings").concat();
     assert!(list.contains("Repair every member"), "{list}");
+}
+
+#[reference::test]
+fn an_intact_copy_without_a_complete_log_is_fine_and_not_proved() {
+    let Some(path) = reference::data("reports-zookeeper/damaged-record-tree-names-no-file.tar.gz")
+    else {
+        return;
+    };
+    let archive = DataFile::new("n1.tar.gz", fs::read(path).unwrap(), 0);
+    let mut files = files::archive::unpack(&archive).unwrap();
+    // As a purge does.
+    files.retain(|file| !file.path.ends_with("/log.1") && !file.path.ends_with("/snapshot.0"));
+    let mut session = session(&files);
+    diagnosis(&mut session);
+    let (copy, _) = repair(&mut session).expect("one bit");
+    assert!(copy.headline.starts_with("Repaired: ") && copy.is_fine, "{copy:?}");
+    let verdict = "Intact since it was saved. Not proved: that takes a complete log.";
+    assert!(copy.explanation.starts_with(verdict), "{}", copy.explanation);
 }

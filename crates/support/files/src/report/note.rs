@@ -31,13 +31,15 @@ pub enum NoteKind {
     Lost,
     /// The verdict that the data may be right or wrong.
     Unproved,
+    /// The verdict that the data is not proved, but is intact or matches another copy.
+    Confirmed,
 }
 
 impl NoteKind {
     /// The line's prefix, including its trailing space.
     pub fn label(self) -> Text {
         match self {
-            NoteKind::Done => Text::of(""),
+            NoteKind::Done | NoteKind::Confirmed => Text::of(""),
             NoteKind::NotKept => text!("note" => "not kept: "),
             NoteKind::Served => text!("note" => "a server will serve "),
             NoteKind::Warning => text!("note" => "WARNING: "),

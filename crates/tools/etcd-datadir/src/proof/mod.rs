@@ -2,10 +2,10 @@
 //!
 //! Each complete WAL, backup and database without demonstrated damage is a [`Source`], and is evaluated alone.
 //!
-//! 1. Any disagreement between two sources prevents a proof. They are compared at a common index, or else in the
-//!    revisions that both have.
-//! 2. What the files cannot show is not proved, so a source with a doubt confirms nothing.
-//! 3. A backup is taken on trust, and its proof says so.
+//! 1. Only a complete WAL proves. A backup or a database can have the same damage as the state, so it only confirms it.
+//! 2. Any disagreement between two sources prevents both. They are compared at a common index, or else in the revisions
+//!    that both have.
+//! 3. A source with a doubt confirms nothing.
 
 mod chain;
 mod equal;
@@ -14,6 +14,8 @@ mod member;
 mod remains;
 mod replay;
 mod sources;
+
+use std::collections::BTreeSet;
 
 use files::report::{Basis, Proof, Through};
 use phrase::{Phrase, say};
@@ -116,15 +118,14 @@ impl<'a> Checker<'a> {
         let is_placed = older.fit.min(newer.fit) > Fit::Unplaced;
         let carried =
             is_placed.then(|| self.carried(&older.state, newer.state.index, true)).flatten();
-        let carried = carried.as_ref().map(|(state, _)| state);
-        let agrees = carried.is_some_and(|state| equal::difference(state, &newer.state).is_none());
-        let difference = match carried {
-            _ if agrees => None,
-            Some(state) if !older.may_be_ahead && !newer.may_be_ahead => {
-                equal::difference(state, &newer.state)
-            }
-            _ => equal::differing_keys(&older.state, &newer.state),
+        let at_index = carried.map(|(state, _)| equal::difference(&state, &newer.state));
+        let is_equal = at_index == Some(None);
+        let difference = match at_index {
+            Some(None) => None,
+            Some(found) if !older.may_be_ahead && !newer.may_be_ahead => found,
+            Some(_) | None => equal::differing_keys(&older.state, &newer.state),
         };
+        let agrees = is_equal && difference.is_none();
         let conflict =
             difference.map(|what| say!("{} and {} differ in {what}", first.name(), second.name()));
         for (one, other) in [(pair[0], pair[1]), (pair[1], pair[0])] {
@@ -163,48 +164,49 @@ impl<'a> Checker<'a> {
             .then_some(only_adds)
     }
 
-    /// Proves a state that comes from the directory alone. See [`Checker::matches`] for `is_served`.
+    /// Names the witnesses that have the data of a state.
+    pub(crate) fn matching(&self, state: &Replay, is_served: bool) -> Vec<String> {
+        let name = |source: &Source<'_>| {
+            let (name, _) =
+                source.witness.filter(|_| !is_served || self.opponent(source).is_none())?;
+            self.matches(state, is_served, source).map(|_| name.clone())
+        };
+        Vec::from_iter(self.sources.iter().filter_map(name).collect::<BTreeSet<String>>())
+    }
+
+    /// Proves or confirms a state that comes from the directory alone. See [`Checker::matches`] for `is_served`.
     pub(crate) fn confirm(&self, state: &Replay, is_served: bool) -> Option<Proof> {
-        let mut sources = self.sources.iter().filter(|source| self.may_confirm(state, source));
+        // A repair may have copied a marked state from a witness, so that witness alone does not confirm it.
+        let is_original = self.conflicts.is_empty() && !is_marked(state.store().backend());
+        let mut sources = self.sources.iter().filter(|it| {
+            (is_original && it.witness.is_some() && it.doubt.is_none()) || self.is_sound(it, None)
+        });
         let source = sources.find(|source| self.matches(state, is_served, source) == Some(true))?;
         let is_reached = self.carried(&source.state, state.index, is_served).is_some();
-        // A database can have leases and users from after its index, so a later state does not confirm that index.
-        let earlier = (source.origin != Origin::Database).then_some(source.state.index);
-        Some(source.proof_through(is_reached.then_some(state.index).or(earlier)?))
+        let index = if is_reached { state.index } else { source.state.index };
+        Some(source.proof(index, self.matching(state, is_served)))
     }
 
-    /// A repair may have copied a marked state from a member, so that member alone does not confirm it.
-    fn may_confirm(&self, state: &Replay, source: &Source<'_>) -> bool {
-        let is_second_copy = source.witness.is_some() && !is_marked(state.store().backend());
-        (is_second_copy && source.doubt.is_none() && self.conflicts.is_empty())
-            || self.prove(source, None).is_some()
-    }
-
-    /// Proves a source. A member's database needs a second copy, which can be the directory's `own` state.
-    pub(crate) fn prove(&self, source: &Source<'_>, own: Option<&Replay>) -> Option<Proof> {
-        if source.fit < Fit::Good
-            || source.doubt.is_some()
-            || source.is_own_database()
-            || !self.conflicts.is_empty()
-        {
-            return None;
-        }
-        let index = source.state.index;
+    /// Whether a source confirms its data. A member's database needs a second copy, which can be the directory's `own`
+    /// state.
+    pub(crate) fn is_sound(&self, source: &Source<'_>, own: Option<&Replay>) -> bool {
         let is_copy = |own: &Replay| {
-            own.index <= index
-                && !is_marked(own.store().backend())
-                && self.matches(own, false, source).is_some()
+            !is_marked(own.store().backend()) && self.matches(own, false, source).is_some()
         };
-        if source.origin != Origin::Database || own.is_some_and(is_copy) {
-            return Some(source.proof_through(index));
-        }
         let mut others = source.agreeing.iter().map(|at| &self.sources[*at]);
-        let other = others.find(|it| {
-            it.doubt.is_none() && it.state.index <= index && it.member != source.member
-                // Sources that agree can have other password hashes.
-                && self.matches(&it.state, true, source).is_some()
-        })?;
-        Some(other.proof_through(index))
+        source.fit == Fit::Good
+            && source.doubt.is_none()
+            && !source.is_own_database()
+            && self.conflicts.is_empty()
+            && (source.origin != Origin::Database
+                || others.any(|it| it.doubt.is_none() && it.member != source.member)
+                || own.is_some_and(is_copy))
+    }
+
+    /// The directory's undamaged data, if it disagrees with a source.
+    pub(crate) fn opponent(&self, source: &Source<'_>) -> Option<&Source<'a>> {
+        let mut others = source.disagreeing.iter().map(|at| &self.sources[*at]);
+        others.find(|it| it.witness.is_none() && it.member.is_some())
     }
 
     /// Whether damage follows the last entry in the directory's checksum chain.
@@ -228,16 +230,13 @@ impl<'a> Checker<'a> {
 }
 
 impl Source<'_> {
-    fn proof_through(&self, index: u64) -> Proof {
-        let through = Through::Entry(index);
-        match (self.origin, self.witness) {
-            (Origin::Wal, None) => Proof::proved(Basis::CompleteWal, through),
-            (Origin::Wal, Some(_)) => Proof::proved(Basis::Member, through),
-            (Origin::Database, _) => Proof::proved(Basis::Member, through).noting([say!(
-                "The members may share a received or restored snapshot, and any damage in it"
-            )]),
-            (Origin::Backup, _) => Proof::trusting(&self.name(), Basis::Backup, through)
-                .noting([say!("Damage from before the save would not show")]),
-        }
+    /// The verdict on data that this source confirms through an entry.
+    pub(crate) fn proof(&self, index: u64, matches: Vec<String>) -> Proof {
+        let by = match (self.origin, self.witness) {
+            (Origin::Wal, None) => Basis::CompleteWal,
+            (Origin::Wal, Some(_)) => Basis::Member,
+            (Origin::Database | Origin::Backup, _) => return Proof::confirmed(matches),
+        };
+        Proof::proved(by, Through::Entry(index)).matching(matches)
     }
 }

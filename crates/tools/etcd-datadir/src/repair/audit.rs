@@ -78,7 +78,8 @@ pub(super) fn check(
     if scan.damage.iter().any(is_lost) {
         repaired.loss.get_or_insert(LOST_ENTRIES.into());
     }
-    if repaired.proof.is_proved() && repaired.loss.is_none() && repaired.chosen_history.is_none() {
+    if repaired.proof.is_confirmed() && repaired.loss.is_none() && repaired.chosen_history.is_none()
+    {
         return Ok(());
     }
     let evidence = Evidence::of(corrected, scan, &state);
@@ -132,18 +133,16 @@ fn conclude(
     } else {
         repaired.loss.take()
     };
-    if let Status::Proved { through: Through::Entry(index), assumes, .. } = &repaired.proof.status
-        && assumes.is_empty()
-    {
+    if let Status::Proved { through: Through::Entry(index), .. } = &repaired.proof.status {
         repaired
             .proof
             .notes
             .insert(0, say!("The result is what the server had at entry {}", index));
     }
-    let is_estimate = !repaired.proof.is_proved() && repaired.source.is_none();
+    let is_estimate = !repaired.proof.is_confirmed() && repaired.source.is_none();
     let is_open = evidence.has_lost_authentication;
     let notes = [
-        (!repaired.proof.is_proved() && is_open == Some(true))
+        (!repaired.proof.is_confirmed() && is_open == Some(true))
             .then(|| say!("Authentication is now off, so anyone can read and write all keys")),
         consequences::lost_leases(kept, result),
         consequences::returned(kept, &evidence.rows, &evidence.writes, loss.is_some()),

@@ -87,17 +87,18 @@ pub(super) fn if_clean(
 /// Gives the verdict on a copy. Returns `None` if the checker has a better state.
 pub(super) fn unless_disproved(copy: Repaired, checker: &Checker<'_>) -> Option<Repaired> {
     let is_whole = copy.discarded.is_empty();
+    let mut matches = Vec::new();
     if !checker.sources.is_empty() {
         let state = proposed(&DataDir::from_files(copy.files.clone()).ok()?.state().ok()?);
         let condition = if is_whole { Condition::Served } else { Condition::Behind };
         match checker.decide(&state, condition) {
             // So far, the warnings are the checks that were not possible.
-            Decision::Proved(proof) => {
+            Decision::Confirmed(proof) => {
                 return Some(Repaired { proof, warnings: Vec::new(), ..copy });
             }
             Decision::Replace(_) => return None,
-            Decision::Keep => {}
+            Decision::Keep => matches = checker.matching(&state, true),
         }
     }
-    Some(Repaired { proof: unproved(checker, is_whole), ..copy })
+    Some(Repaired { proof: unproved(checker, is_whole, matches), ..copy })
 }

@@ -287,7 +287,15 @@ fn of_member(
     if let Some((_, proof)) = verdict::rolled_back(&checker) {
         repaired.proof = proof;
     }
-    let is_from_member = matches!(repaired.proof.status, Status::Proved { by: Basis::Member, .. });
+    let is_member = |(name, other): &Witness| {
+        other.kind() == Kind::Etcd && repaired.proof.matches.contains(name)
+    };
+    let is_from_member = match repaired.proof.status {
+        Status::Proved { by, .. } => by == Basis::Member,
+        Status::Lost { .. } | Status::Unproved { .. } => {
+            repaired.proof.is_confirmed() && witnesses.iter().any(is_member)
+        }
+    };
     if repaired.lacks_entries || (checker.ends_at_damage() && !is_from_member) {
         let note = say!("The end of the WAL is damaged or missing, and may have had later writes");
         let in_cluster = say!(
@@ -373,10 +381,10 @@ fn with_known_flaws(mut state: State, has_losses: bool) -> State {
     state
 }
 
-/// Also records that a doubtful state is not proved. A proof clears what earlier repairs have recorded.
+/// Also records that a doubtful state is not proved. A confirmation clears what earlier repairs have recorded.
 fn with_verdict(mut state: State, proof: &Proof, has_losses: bool, is_doubtful: bool) -> State {
     let backend = state.store_mut().backend_mut();
-    if proof.is_proved() {
+    if proof.is_confirmed() {
         backend.delete(Bucket::Meta, KNOWN_FLAWS);
     } else if is_doubtful {
         sequence::mark_unproved(backend);

@@ -81,13 +81,14 @@ impl<'a> Proposal<'a> {
 
     /// Gives the verdict on an inferred state, or replaces it with a better one.
     pub(super) fn checked(mut self, checker: &Checker<'a>) -> Proposal<'a> {
+        let mut matches = Vec::new();
         if !checker.sources.is_empty() {
             let state = proposed(&self.state);
             match checker.decide(&state, self.condition) {
                 Decision::Replace(source) => {
                     return Proposal::of_source(checker, source, Some(&state));
                 }
-                Decision::Proved(proof) => return self.settled(proof),
+                Decision::Confirmed(proof) => return self.settled(proof),
                 Decision::Keep => {}
             }
             let is_equal = |it: &&Source<'_>| checker.matches(&state, false, it).is_some();
@@ -95,8 +96,9 @@ impl<'a> Proposal<'a> {
                 self.report.source = Some(source.name());
                 return self.settled(verdict::of_source(checker, source, None));
             }
+            matches = checker.matching(&state, self.condition == Condition::Behind);
         }
-        self.report.proof = unproved(checker, false);
+        self.report.proof = unproved(checker, false, matches);
         self.earlier(checker).unwrap_or(self)
     }
 

@@ -58,7 +58,7 @@ pub(super) fn rebuilt(
     let (applied, mut report) = (state.applied_index(), report);
     let tail: Vec<raft::Entry> = consecutive(&entries, applied).cloned().collect();
     // The only voter also applies these entries. The checker leaves them out only if its backup lists other voters.
-    if is_lone && !tail.is_empty() && report.proof.is_proved() {
+    if is_lone && !tail.is_empty() && report.proof.is_confirmed() {
         report.proof =
             crate::verdict::doubtful(&say!("nothing confirms the entries after {applied}"));
     }

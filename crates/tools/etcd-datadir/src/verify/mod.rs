@@ -225,7 +225,7 @@ fn log_warning(directory: &DataDir) -> Option<Phrase> {
     mix_warning(directory).map(Phrase::from)
 }
 
-/// What stays unchecked if a member's data is proved.
+/// What stays unchecked if a member's data is proved or confirmed.
 pub(super) fn beyond_proof(directory: &DataDir, release: &str) -> Vec<Phrase> {
     release.parse().ok().and_then(newer).into_iter().chain(ignored::others(directory)).collect()
 }

@@ -130,7 +130,8 @@ pub(crate) fn has_repair_losses(backend: &FileBackend) -> bool {
     recorded(backend).contains(&LOST_KEYS)
 }
 
-/// Records that the data is not proved. A new digest, or the member that it was copied from, would otherwise prove it.
+/// Records that the data is not proved. A new digest, or the member that it was copied from, would otherwise confirm
+/// it.
 pub(crate) fn mark_unproved(backend: &mut FileBackend) {
     let mut known = recorded(backend);
     known.insert(UNPROVED);

@@ -1,10 +1,11 @@
 //! Backups from before and after a restored member's files, and from other clusters.
 
 use etcd::request::{Compact, Request};
-use etcd_datadir::{DataFile, Repaired};
+use etcd_datadir::{DataDir, DataFile, Repaired, Witness};
 
 use crate::earlier_data::without_database;
-use crate::fixtures::{listed, restored, with_db_changed};
+use crate::fixtures::{WAL, listed, restored, with_db_changed};
+use crate::lab::Lab;
 use crate::machine::{Machine, directory};
 use crate::verdicts::backup_of;
 
@@ -31,7 +32,8 @@ fn backups_from_any_time_of_the_same_history_do_not_disagree() {
     for own in 2..all.len() {
         for (time, backup) in all.iter().enumerate() {
             let line = repair(all[own].clone(), &[&all[1], backup]).proof.line().to_string();
-            let expected = if time > own { "Lost: saved.db has later writes" } else { "Proved" };
+            let expected =
+                if time > own { "Lost: saved.db has later writes" } else { "Matches saved.db." };
             assert!(line.starts_with(expected), "files {own}, backup {time}: {line}");
         }
     }
@@ -64,4 +66,39 @@ fn backups_replace_a_database_with_demonstrated_damage() {
     let line = repaired.proof.line().to_string();
     assert!(line.starts_with("Not proved") && line.contains("differs in key/2"), "{line}");
     assert_eq!(listed(&directory(repaired.files), 9), listed(&directory(late), 9));
+}
+
+#[test]
+fn backups_from_before_the_wal_still_keep_two_members_from_overruling_a_database() {
+    let mut lab = Lab::with(3, |config| {
+        config.segment_bytes = 2 << 10;
+        config.snapshot_count = 20;
+    });
+    let leader = lab.elect();
+    let files = |lab: &Lab, member: usize| {
+        DataDir::from_disk(&lab.machines[member].disk, "/var/lib/etcd").unwrap().files().to_vec()
+    };
+    lab.put(leader, "account", "RIGHT").unwrap();
+    lab.ticks(5);
+    let backup = backup_of(&files(&lab, 0));
+    for number in 0..80 {
+        lab.put(leader, &format!("key/{number}"), "value").unwrap();
+    }
+    lab.ticks(5);
+    let purged = |member| files(&lab, member).into_iter().filter(|it| it.path != WAL).collect();
+    let own = directory(purged(0));
+    assert!(
+        own.inspect().wal.unwrap().first_index > Some(backup.state().unwrap().applied_index() + 1)
+    );
+    let with_shared_damage = |member| {
+        let files = with_db_changed(purged(member), b"RIGHT", |value| value[0] ^= 1);
+        (format!("m{member}"), directory(files))
+    };
+    let witnesses = [with_shared_damage(1), with_shared_damage(2), ("old.db".into(), backup)];
+    let value = |witnesses: &[Witness]| {
+        let repaired = own.repair_with(witnesses, None, 0, Vec::new()).unwrap();
+        listed(&directory(repaired.files), 0).swap_remove(0).value
+    };
+    assert_eq!(value(&witnesses[..2]), "SIGHT");
+    assert_eq!(value(&witnesses), "RIGHT");
 }

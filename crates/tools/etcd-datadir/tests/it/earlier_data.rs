@@ -83,7 +83,7 @@ fn earlier_data_in_the_database_or_in_a_backup_is_kept() {
         for (input, witnesses) in [(input, &[][..]), (directory(without_database(&files)), &backup)]
         {
             let repaired = input.repair_with(witnesses, None, 0, Vec::new()).unwrap();
-            assert!(!repaired.proof.is_proved(), "{case}");
+            assert!(!repaired.proof.is_confirmed(), "{case}");
             assert_eq!(listed(&directory(repaired.files), 0), served, "{case}");
         }
     }
@@ -98,7 +98,7 @@ fn earlier_data_is_not_proved_by_the_digest_of_an_export() {
         .export(ExportAs::Snapshot, Vec::new())
         .unwrap();
     assert!(exported.warnings.concat().contains("unknown data"), "{:?}", exported.warnings);
-    assert!(!directory(exported.files).repair(None, 0, Vec::new()).unwrap().proof.is_proved());
+    assert!(!directory(exported.files).repair(None, 0, Vec::new()).unwrap().proof.is_confirmed());
 }
 
 #[test]

@@ -106,10 +106,8 @@ fn power_failure_an_empty_result_is_refused_and_a_backup_gets_the_later_writes()
         assert!(error.to_string().contains("pass the newest backup"), "{error}");
         let backup = corpus::open_file(&reference::data("reports5").unwrap(), "backup.db.gz");
         let advised = input.repair_with(&[("backup".into(), backup)], None, 0, Vec::new()).unwrap();
-        assert_eq!(
-            (advised.keys, advised.served, advised.proof.is_proved()),
-            (102, Some(616), true)
-        );
+        assert_eq!((advised.keys, advised.served), (102, Some(616)));
+        crate::verdicts::assert_matches(&advised.proof, &["backup"]);
     }
     assert_eq!(input.repair(None, 0, Vec::new()).unwrap_err(), RepairError::Empty);
     let (repaired, _) = repaired(&with_backup().unwrap());

@@ -5,11 +5,15 @@ use std::fs::File;
 use etcd::request::{LeaseGrant, Request};
 use etcd_datadir::{DataDir, DataFile, ExportAs, Repaired};
 use files::NewFiles;
+use files::report::Proof;
 use serde_json::{Map, Value, json};
 
 use crate::corpus;
 use crate::fixtures::{DB, as_backup, listed, restored, with_db_changed, without_pages};
 use crate::machine::{Machine, changed, directory};
+
+const NEEDS_LOG: &str = "Not proved: that takes a complete log";
+const INTACT: &str = "Intact since it was saved. Not proved: that takes a complete log";
 
 fn repair(name: &str) -> Option<Repaired> {
     Some(corpus::open(&reference::data("reports6")?, name).repair(None, 0, Vec::new()).unwrap())
@@ -24,6 +28,15 @@ pub(crate) fn checksums(directory: &DataDir) -> Value {
         (String::from_utf8_lossy(&kv.key).into_owned(), fields)
     });
     Value::Object(keys.collect())
+}
+
+/// Asserts the calm verdict on data that these witnesses have too.
+#[track_caller]
+pub(crate) fn assert_matches(proof: &Proof, names: &[&str]) {
+    let reason = format!("Matches {}. {NEEDS_LOG}", names.join(" and "));
+    let expected = json!({"status": "unproved", "reason": reason, "assumes": [], "matches": names});
+    assert_eq!(json!(proof), expected);
+    assert_eq!(proof.line().to_string(), reason);
 }
 
 fn verdict_of_verify(input: &DataDir) -> String {
@@ -41,10 +54,11 @@ fn verdicts_prove_only_what_real_etcd_had() {
     let mut proved = Vec::new();
     for (name, truth) in &expected {
         let input = corpus::open(&folder, name);
-        assert!(!verdict_of_verify(&input).starts_with("Proved"), "{name}");
+        let verdict = verdict_of_verify(&input);
+        assert!(verdict.starts_with("Not proved") || verdict.starts_with("Lost"), "{name}");
         let repaired = input.repair(None, 0, Vec::new()).ok();
         let is_claimed = |it: &Repaired| {
-            it.proof.is_proved() || it.proof.notes.concat().contains("what the server had")
+            it.proof.is_confirmed() || it.proof.notes.concat().contains("what the server had")
         };
         let Some(repaired) = repaired.filter(is_claimed) else { continue };
         assert_eq!(
@@ -119,13 +133,13 @@ pub(crate) fn backup_of(files: &[DataFile]) -> DataDir {
 #[test]
 fn verdicts_do_not_take_the_new_digest_of_a_damaged_backup_for_a_proof() {
     let backup = backup_with("original");
-    assert!(verdict_of_verify(&backup).starts_with("Proved"));
+    assert_eq!(verdict_of_verify(&backup), INTACT);
     let flipped = changed(&backup.files()[0], |bytes| {
         let at = memchr::memmem::rfind(bytes, b"original").unwrap();
         bytes[at] ^= 1;
     });
     let repaired = directory(vec![flipped]).repair(None, 0, Vec::new()).unwrap();
-    assert!(!repaired.proof.is_proved());
+    assert!(!repaired.proof.is_confirmed());
     assert_eq!(
         verdict_of_verify(&directory(repaired.files)),
         "Not proved: it comes from a repair or an export that was not proved"
@@ -140,7 +154,7 @@ fn verdicts_accept_the_backup_of_a_restore_and_name_another() {
     let with = |value| {
         input.repair_with(&[("old.db".into(), backup_with(value))], None, 0, Vec::new()).unwrap()
     };
-    assert!(with("first").proof.is_proved(), "{:?}", with("first").warnings);
+    assert_matches(&with("first").proof, &["old.db"]);
     let other = with("other").proof.line().to_string();
     assert!(other.starts_with("Not proved: the database and old.db differ in a, b, c"), "{other}");
 }
@@ -197,13 +211,10 @@ fn verdicts_survive_an_export_of_damaged_or_unproved_data() {
         machine.put("key", value);
     }
     let files = machine.files();
-    assert!(exported(files.clone()).starts_with("Proved"));
+    assert_eq!(exported(files.clone()), INTACT);
     let damaged = with_db_changed(files, b"original", |value| value[0] ^= 1);
     assert!(exported(damaged.clone()).starts_with("Not proved"));
-    assert!(
-        exported(directory(damaged).repair(None, 0, Vec::new()).unwrap().files)
-            .starts_with("Proved")
-    );
+    assert_eq!(exported(directory(damaged).repair(None, 0, Vec::new()).unwrap().files), INTACT);
     let Some(unproved) = repair("flip-with-intact-copy") else { return };
     assert!(exported(unproved.files).starts_with("Not proved"));
 }
@@ -223,13 +234,14 @@ fn verdicts_tell_the_backup_of_a_restore_from_one_with_the_same_keys() {
     let with = |files, backup| {
         directory(files).repair_with(&[("old.db".into(), backup)], None, 0, Vec::new()).unwrap()
     };
-    assert!(with(files.clone(), after).proof.is_proved());
+    assert_matches(&with(files.clone(), after).proof, &["old.db"]);
     let wrong = with(files.clone(), before);
-    assert!(!wrong.proof.is_proved() && wrong.done.is_empty(), "{:?}", wrong.done);
+    assert!(!wrong.proof.is_confirmed() && wrong.done.is_empty(), "{:?}", wrong.done);
     assert!(wrong.proof.line().text.contains("differ in their leases"), "{:?}", wrong.proof);
     let own = backup_of(&files);
     let rebuilt = with(files.into_iter().filter(|file| file.path != DB).collect(), own);
-    assert_eq!((rebuilt.keys, rebuilt.proof.is_proved()), (2, true));
+    assert_eq!(rebuilt.keys, 2);
+    assert_matches(&rebuilt.proof, &["old.db"]);
 }
 
 #[test]
@@ -245,9 +257,10 @@ fn verdicts_doubt_the_backup_of_a_twin_cluster_with_another_lease() {
     let emptied = directory(own.iter().filter(|file| file.path != DB).cloned().collect());
     let proof =
         |input: &DataDir, backups| input.repair_with(backups, None, 0, Vec::new()).unwrap().proof;
-    assert!(!proof(&directory(own), &backups[..1]).is_proved());
-    assert!(!proof(&emptied, &backups).is_proved());
-    assert!(proof(&emptied, &backups[..1]).line().text.contains("not from a similar cluster"));
+    assert!(!proof(&directory(own), &backups[..1]).is_confirmed());
+    assert!(!proof(&emptied, &backups).is_confirmed());
+    // Nothing is left that could tell the twin's backup from the right one.
+    assert_matches(&proof(&emptied, &backups[..1]), &["old.db"]);
 }
 
 #[test]
@@ -260,6 +273,34 @@ fn verdicts_use_the_backup_of_a_restore_for_lost_pages_without_a_proof() {
     let files = machine.files();
     let damaged = directory(without_pages(files.clone(), b"first"));
     let repaired = damaged.repair_with(&[("old.db".into(), backup)], None, 0, Vec::new()).unwrap();
-    assert!(!repaired.proof.is_proved());
+    assert!(!repaired.proof.is_confirmed());
+    assert_eq!(repaired.proof.matches, ["old.db"]);
     assert_eq!(listed(&directory(repaired.files), 0), listed(&directory(files), 0));
+}
+
+#[test]
+fn verdicts_call_a_healthy_backup_intact_also_after_a_repair() {
+    let backup = backup_with("original");
+    let mut found = backup.verify(None);
+    backup.prove(&mut found, &[]);
+    assert!(found.is_clean() && found.warnings.is_empty(), "{found:?}");
+    let expected = json!({"status": "unproved", "reason": INTACT, "assumes": [], "matches": []});
+    assert_eq!(json!(found.proof), expected);
+    let repaired = backup.repair(None, 0, Vec::new()).unwrap();
+    assert_eq!(json!(repaired.proof), expected);
+    assert_eq!(verdict_of_verify(&directory(repaired.files)), INTACT);
+}
+
+#[test]
+fn verdicts_list_all_backups_that_match_in_the_order_of_their_names() {
+    let mut machine = Machine::boot(&restored(&backup_with("first")));
+    machine.put("d", "later");
+    let mut machine = Machine::boot(&machine.files());
+    let files = machine.files();
+    let input = directory(files.clone());
+    let mut found = input.verify(None);
+    let witnesses = [("new.db".into(), backup_of(&files)), ("a.db".into(), backup_with("first"))];
+    input.prove(&mut found, &witnesses);
+    assert!(found.is_clean(), "{found:?}");
+    assert_matches(&found.proof.unwrap(), &["a.db", "new.db"]);
 }

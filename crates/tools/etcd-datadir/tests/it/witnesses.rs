@@ -5,8 +5,9 @@ use files::report::Proof;
 use serde_json::{Value, json};
 
 use crate::corpus;
+use crate::fixtures::listed;
 use crate::machine::directory;
-use crate::verdicts::checksums;
+use crate::verdicts::{assert_matches, checksums};
 
 struct Case {
     found: Verification,
@@ -17,8 +18,12 @@ struct Case {
 
 /// `line` names an archive, the directory in it, and the witnesses.
 fn case(line: &str) -> Option<Case> {
+    case_in("reports7", line)
+}
+
+fn case_in(folder: &str, line: &str) -> Option<Case> {
     let words: Vec<&str> = line.split(' ').collect();
-    let files = corpus::files(&reference::data("reports7")?, words[0]);
+    let files = corpus::files(&reference::data(folder)?, words[0]);
     let part = |name: &str| -> Vec<DataFile> {
         files.iter().filter(|file| file.path.split('/').nth(1) == Some(name)).cloned().collect()
     };
@@ -49,8 +54,10 @@ fn assert_line(proof: &Proof, start: &str, part: &str) {
 #[reference::test]
 fn witnesses_that_disagree_prevent_a_proof_and_name_the_key() {
     for (line, key, is_exact, is_clean) in [
-        ("flipped-member m1 m0 m2 from-m1.db", "/account/7", true, false),
-        ("flipped-member m1 from-m1.db m2 m0", "/account/7", true, false),
+        ("flipped-member m1 m0 m2", "/account/7", true, false),
+        // The backup has m1's flipped bit, so the files do not show which side is right.
+        ("flipped-member m1 m0 m2 from-m1.db", "/account/7", false, false),
+        ("flipped-member m1 from-m1.db m2 m0", "/account/7", false, false),
         ("flipped-member m0 m1 m2 from-m1.db", "/account/7", true, true),
         ("flipped-member m0 from-m1.db", "/account/7", true, false),
         ("flipped-member m0 m1 m1 from-m1.db", "/account/7", true, false),
@@ -69,7 +76,8 @@ fn witnesses_that_disagree_prevent_a_proof_and_name_the_key() {
 }
 
 #[reference::test]
-fn witnesses_that_are_backups_are_named_as_assumptions() {
+fn witnesses_that_are_backups_match_and_never_prove() {
+    // Only the last backup is right.
     for line in [
         "edited-value dir after.db",
         "same-script dir other.db",
@@ -77,17 +85,12 @@ fn witnesses_that_are_backups_are_named_as_assumptions() {
         "healthy dir old.db backup.db",
     ] {
         let (Some(case), Some((_, backup))) = (case(line), line.rsplit_once(' ')) else { return };
-        assert_line(&case.repaired.proof, "Proved", &format!("assumes that {backup} was right"));
-        assert_eq!(json!(case.repaired.proof)["assumes"], json!([backup]));
+        assert_matches(&case.repaired.proof, &[backup]);
     }
-    assert_eq!(
-        json!(case("edited-value after.db").unwrap().found.proof)["assumes"],
-        json!(["edited-value/after.db"])
-    );
-    assert_eq!(
-        json!(case("flipped-member m2 m0-earlier").unwrap().found.proof)["assumes"],
-        json!([])
-    );
+    let alone = case("edited-value after.db").unwrap().found.proof.unwrap();
+    assert_line(&alone, "Intact since it was saved", "Not proved");
+    let found = case("flipped-member m2 m0-earlier").unwrap().found;
+    assert_matches(&found.proof.unwrap(), &["m0-earlier"]);
 }
 
 #[reference::test]
@@ -98,7 +101,7 @@ fn witnesses_are_needed_for_a_wal_that_may_not_be_complete() {
         let Some(case) = case(line) else { return };
         assert_line(&case.repaired.proof, "Not proved", reason);
         let backup = crate::verdicts::backup_of(&case.repaired.files);
-        assert!(!backup.repair(None, 0, Vec::new()).unwrap().proof.is_proved(), "{line}");
+        assert!(!backup.repair(None, 0, Vec::new()).unwrap().proof.is_confirmed(), "{line}");
     }
 }
 
@@ -123,7 +126,7 @@ fn witnesses_do_not_make_a_healthy_member_look_damaged() {
         ("healthy dir", "normal once etcd has purged old segments"),
         ("healthy dir old.db", "normal once etcd has purged old segments"),
         ("seeded dir", "normal after a restore"),
-        ("flipped-member m0-earlier m2", "m2 is ahead"),
+        ("flipped-member m0-earlier m2", "m2 confirms only the revisions that both have"),
     ] {
         let Some(Case { found, repaired, .. }) = case(line) else { return };
         assert_line(&repaired.proof, "Not proved", reason);
@@ -140,4 +143,24 @@ fn witnesses_with_later_writes_show_a_loss() {
     assert_line(&repaired.proof, "Lost: newer.db has later writes", "Restore newer.db");
     assert!(!found.is_clean() && found.warnings.is_empty(), "{found:?}");
     assert_eq!(found.proof, Some(repaired.proof));
+}
+
+#[reference::test]
+fn witnesses_that_share_a_damaged_database_prove_nothing() {
+    let Some(case) = case_in("reports8", "shared-snapshot m0 m1") else { return };
+    assert_matches(&case.repaired.proof, &["m1"]);
+    assert_eq!(case.found.proof, Some(case.repaired.proof));
+}
+
+#[reference::test]
+fn witnesses_do_not_outvote_a_database_that_a_backup_agrees_with() {
+    let Some(Case { repaired, .. }) = case_in("reports8", "shared-snapshot m2 m0 m1 backup.db")
+    else {
+        return;
+    };
+    assert_line(&repaired.proof, "Not proved", "/account/3");
+    let keys = listed(&directory(repaired.files), 0);
+    let account = keys.iter().find(|kv| kv.key == "/account/3").unwrap();
+    assert!(account.value.ends_with(b"100"), "{account:?}");
+    assert_eq!(json!(repaired.proof)["matches"], json!(["backup.db"]));
 }

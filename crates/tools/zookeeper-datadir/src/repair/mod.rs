@@ -161,7 +161,7 @@ impl DataDir {
         }
         repaired.files.retain(|file| !file.path.ends_with(proof::NOT_PROVED));
         let is_copy = repaired.done.is_empty() && repaired.discarded.is_empty();
-        if !repaired.proof.is_proved() && (!is_copy || self.is_marked()) {
+        if !repaired.proof.is_confirmed() && (!is_copy || self.is_marked()) {
             let mark = proof::mark();
             repaired.files.push(mark.at(self.path_of(&mark.path)));
         }
@@ -187,7 +187,7 @@ impl DataDir {
         let mut repaired = repaired?;
         repaired.done.splice(0..0, strays.done());
         repaired.warnings.extend(strays.doubts());
-        if repaired.proof.is_proved() && self.has_doubtful_copies() {
+        if repaired.proof.is_confirmed() && self.has_doubtful_copies() {
             repaired.proof = proof::unproved(&say!("copies of the log differ"));
         }
         repaired.warnings.extend(strays.toolkit_choice(self, repaired.served));
@@ -220,8 +220,8 @@ impl DataDir {
             match attempt.judge(&directory, release, source) {
                 Ok(mut repaired) => {
                     repaired.done.splice(0..0, flipped);
-                    if source == Source::Tree && repaired.proof.is_proved() {
-                        // The checksum of a new snapshot proves nothing, so check the files that it was made from.
+                    if source == Source::Tree && repaired.proof.is_confirmed() {
+                        // The checksum of a new snapshot confirms nothing, so check the files that it was made from.
                         let made_from =
                             intact.attempt(true)?.directory().map_err(RepairError::ReadBack)?;
                         let restored = made_from
@@ -292,7 +292,7 @@ impl Attempt {
             None => directory.check(&restored),
         };
         // The new files may lack the old logs.
-        let may_hide = proof.is_proved() && source != Source::Directory;
+        let may_hide = proof.is_confirmed() && source != Source::Directory;
         let doubt =
             may_hide.then(|| hidden_gap::before(damaged, restored.complete_until)).flatten();
         let proof = doubt.as_ref().map_or(proof, proof::unproved);

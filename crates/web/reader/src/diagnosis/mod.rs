@@ -97,14 +97,23 @@ pub(super) fn of_copy(copy: &mut Directory, findings: &Findings, repair: &Repair
         _ if *kind == NoteKind::Lost || findings.lost_total > 0 => {
             say!("Lost: {starts}, but data is missing.")
         }
-        _ if *kind != NoteKind::Proved => say!("Not proved: {starts}, but its data may be wrong."),
+        _ if *kind == NoteKind::Unproved => {
+            say!("Not proved: {starts}, but its data may be wrong.")
+        }
+        Some(word) if *kind == NoteKind::Confirmed => {
+            let (found, written) = (word.found(), word.written());
+            say!("Repaired: `{found}` is `{written}` again, and {server} starts.")
+        }
+        None if *kind == NoteKind::Confirmed => say!("Repaired: {starts}, and its data is intact."),
         Some(word) => {
             let (found, written) = (word.found(), word.written());
             say!("Proved: `{found}` is `{written}` again, and {server} starts.")
         }
         None => say!("Proved: {starts}, and its data is right."),
     };
-    let reason = say!("Reason: {text}.");
+    // This verdict is a whole sentence, and the others continue their label.
+    let reason =
+        if *kind == NoteKind::Confirmed { say!("{text}.") } else { say!("Reason: {text}.") };
     let warnings =
         repair.has_warnings.then(|| say!("Read the warnings below before you use the copy."));
     let remains =
@@ -121,7 +130,7 @@ pub(super) fn of_copy(copy: &mut Directory, findings: &Findings, repair: &Repair
         None => intact_log(copy, findings),
     };
     let command = flip.and_then(Flip::command);
-    let is_fine = findings.is_fine() && *kind == NoteKind::Proved;
+    let is_fine = findings.is_fine() && matches!(kind, NoteKind::Proved | NoteKind::Confirmed);
     Diagnosis {
         headline,
         explanation,

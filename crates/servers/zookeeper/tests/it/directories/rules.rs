@@ -5,7 +5,10 @@
 //! 3. What is reported as lost is lost, and what is lost is reported.
 //! 4. An undamaged directory gets no finding, and `verify` accepts the output of `repair` and `export`.
 //! 5. Advice never loses more than `repair` does ([`super::advice`]).
-//! 6. A proved tree is the true tree at its zxid, and an undamaged directory is proved.
+//! 6. A proved or intact tree is the true tree at its zxid. An undamaged directory is intact, and is proved only if its
+//!    log has every transaction.
+
+use std::collections::BTreeSet;
 
 use files::report::{Proof, Served, Status, Through, Verdict, Verification};
 use files::{DataFile, NewFiles};
@@ -61,7 +64,9 @@ pub(super) fn undamaged(history: &History) -> Result<(), Violation> {
     require!(found.damage.is_empty() && found.warnings.is_empty(), "undamaged: {found:?}");
     let repaired = directory.repair(None).map_err(|error| format!("undamaged: {error}"))?;
     let exported = directory.export(None).map_err(|error| format!("undamaged: {error}"))?;
-    require!(repaired.proof.is_proved(), "undamaged: {:?}", repaired.proof);
+    require!(repaired.proof.is_confirmed(), "undamaged: {:?}", repaired.proof);
+    let is_complete = has_complete_log(history, &directory);
+    require!(repaired.proof.is_proved() == is_complete, "undamaged: {:?}", repaired.proof);
     let done = [&repaired.done[..], &exported.done].concat();
     require!(done.is_empty() || lacks_acl, "undamaged: {done:?}");
     for output in [NewFiles::from(repaired), exported.into()] {
@@ -71,6 +76,15 @@ pub(super) fn undamaged(history: &History) -> Result<(), Violation> {
         require!(is_quiet, "undamaged: {:?}", output.notes());
     }
     Ok(())
+}
+
+/// Whether the log has each committed transaction, and no other.
+fn has_complete_log(history: &History, directory: &DataDir) -> bool {
+    let logged = directory.records().map(|record| record.what.unwrap().header.zxid);
+    let logged: BTreeSet<Zxid> = logged.collect();
+    let observed = history.trees.range(..=history.last).map(|(zxid, _)| zxid);
+    let mut committed = observed.filter(|it| it.counter() > 0 && !history.uncommitted.contains(it));
+    committed.all(|zxid| logged.contains(zxid)) && logged.is_disjoint(&history.uncommitted)
 }
 
 pub(super) fn damaged(
@@ -145,6 +159,12 @@ impl Case<'_> {
                 nodes.is_some() && nodes.as_ref() == self.history.trees.get(zxid),
                 "a false proof at {zxid}"
             );
+        }
+        // The verdict on a snapshot is weaker, but no generated damage may pass it either.
+        if proof.is_some_and(Proof::is_confirmed) {
+            let started = Started::from(files).ok_or("no server starts from an intact tree")?;
+            let is_true = self.history.trees.get(&started.last) == Some(&started.nodes);
+            require!(is_true, "a wrong tree at {} is called intact", started.last);
         }
         Ok(())
     }

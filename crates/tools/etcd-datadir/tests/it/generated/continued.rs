@@ -187,7 +187,7 @@ fn judge(mut files: Vec<DataFile>, damage: Option<&Damage>, served: &Rows) -> Ou
     super::keep(&files);
     let Ok(repaired) = directory(files).repair(None, 0, Vec::new()) else { return Ok(false) };
     let is_exact = rows(repaired.files) == *served;
-    if repaired.proof.is_proved() && !is_exact {
+    if repaired.proof.is_confirmed() && !is_exact {
         return Err(format!("{damage:?}: {}", repaired.proof.line()));
     }
     Ok(is_exact)

@@ -99,8 +99,9 @@ fn generated_witnesses_give_no_proof_if_one_disagrees() {
                 .repair_with(&witnesses, None, 0, Vec::new())
                 .is_ok_and(|it| it.done.iter().all(|it| !it.contains("rebuilt")))
         };
-        let holds =
-            !lines.iter().any(|line| line.starts_with("Proved")) && (is_damaged || is_kept());
+        let is_confirmation =
+            |line: &String| line.starts_with("Proved") || line.starts_with("Matches");
+        let holds = !lines.iter().any(is_confirmation) && (is_damaged || is_kept());
         Some(holds.then_some(true).ok_or_else(|| format!("{lines:?}")))
     });
 }

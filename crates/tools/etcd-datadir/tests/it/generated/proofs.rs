@@ -1,4 +1,6 @@
 //! The one rule of verdicts, for all kinds of damage together: a proved result equals the truth at its entry.
+//!
+//! So does a result that a witness confirms, because no generated witness shares the directory's damage.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +15,9 @@ use super::lost_writes::{self, Loss, true_keys};
 use super::rules::main_of;
 use super::tally::{Outcome, Tally};
 use super::{CASES_PER_HISTORY, Choose, Random};
-use crate::fixtures::{DB, as_backup, listed};
+use crate::fixtures::{DB, WAL, as_backup, listed};
 use crate::machine::directory;
+use crate::verdicts::assert_matches;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
@@ -101,8 +104,14 @@ fn is_true(truth: &Truth, result: &DataDir, index: u64) -> bool {
 }
 
 pub(super) fn holds(proof: &Proof, truth: &Truth, result: &DataDir) -> bool {
-    let Status::Proved { through: Through::Entry(index), .. } = proof.status else { return true };
-    is_true(truth, result, index)
+    if let Status::Proved { through: Through::Entry(index), .. } = proof.status {
+        return is_true(truth, result, index);
+    }
+    !proof.is_confirmed() || is_true(truth, result, result.state().unwrap().applied_index())
+}
+
+fn has_first_entry(directory: &DataDir) -> bool {
+    directory.files().iter().any(|file| file.path == WAL)
 }
 
 /// Returns the verdict of a repair and whether it is exact, or a false proof.
@@ -129,12 +138,17 @@ fn outcome(
     if !holds(again.proof.as_ref().unwrap(), truth, &result) {
         return Err(format!("verify after repair: {again:?}"));
     }
+    if !holds(&repaired.proof, truth, &result) {
+        return Err(format!("repair: {:?} {:?}", repaired.proof, repaired.done));
+    }
+    let mut logs = witnesses.iter().map(|it| &it.1).chain([input]);
+    if repaired.proof.is_proved() && !logs.any(has_first_entry) {
+        return Err(format!("proved without a complete WAL: {:?}", repaired.proof));
+    }
     let verdict = match repaired.proof.status {
-        Status::Proved { .. } if holds(&repaired.proof, truth, &result) => "proved",
-        Status::Proved { .. } => {
-            return Err(format!("repair: {:?} {:?}", repaired.proof, repaired.done));
-        }
+        Status::Proved { .. } => "proved",
         Status::Lost { .. } => "lost",
+        Status::Unproved { .. } if repaired.proof.is_confirmed() => "matches",
         Status::Unproved { .. } => "not proved",
     };
     let intact = directory(truth.files.clone()).state().unwrap().applied_index();
@@ -178,8 +192,8 @@ fn generated_proofs_do_not_count_a_copy_of_a_member_as_a_second_member() {
     let verdict = |witnesses| {
         copy.repair_with(witnesses, None, 0, Vec::new()).unwrap().proof.line().to_string()
     };
-    assert!(verdict(&others[..1]).contains("may have copied the data of other"));
-    assert!(input.repair_with(&others, None, 0, Vec::new()).unwrap().proof.is_proved());
+    assert!(verdict(&others[..1]).starts_with("Not proved: it comes from a repair"));
+    assert_matches(&input.repair_with(&others, None, 0, Vec::new()).unwrap().proof, &["other"]);
 }
 
 #[test]
@@ -229,7 +243,7 @@ fn check(seeds: std::ops::Range<u64>) -> Tally {
 
 /// Keeps the checker useful. The damage only destroys rows, because a changed row that stays valid can contradict the WAL.
 #[test]
-fn generated_proofs_follow_from_a_complete_wal_or_a_fitting_backup() {
+fn generated_proofs_follow_from_a_complete_wal_and_matches_from_a_fitting_backup() {
     super::check_histories(0..reference::by_tier(60, 1000), |truth, _, random| {
         let first = directory(truth.files.clone()).inspect().wal?.first_index?;
         let backup = directory(vec![as_backup(&truth.databases[0])]);
@@ -259,7 +273,8 @@ fn generated_proofs_follow_from_a_complete_wal_or_a_fitting_backup() {
             let is_exact = is_true(truth, &result, result.state().unwrap().applied_index());
             is_exact
                 && holds(&it.proof, truth, &result)
-                && (it.proof.is_proved() || truth.needs_database > start)
+                && (it.proof.is_confirmed() || truth.needs_database > start)
+                && it.proof.is_proved() == (first == 1 && it.proof.is_confirmed())
         };
         Some(match directory(files).repair_with(&witnesses, None, 0, Vec::new()) {
             Ok(it) if is_right(&it) => Ok(true),

@@ -82,7 +82,7 @@ fn check_lost_writes(host: &Host, written: &Written) -> Result<(), String> {
             .map_err(|error| error.to_string())?;
         let served = host.serve(&repaired.files);
 
-        let is_reported = !repaired.proof.is_proved();
+        let is_reported = !repaired.proof.is_confirmed();
         require(served == written.truth || is_reported, || {
             let kept = host.keep(&format!("damaged-{}", written.truth.hash), &files);
             format!(

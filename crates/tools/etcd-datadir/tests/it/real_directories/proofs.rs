@@ -1,4 +1,5 @@
-//! Real etcd judges each proved repair: it must serve the same keys, leases, users and roles as before the damage.
+//! Real etcd judges each proved or confirmed repair: it must serve the same keys, leases, users and roles as before the
+//! damage.
 
 use etcd_datadir::DataFile;
 use reference::Etcd;
@@ -65,9 +66,9 @@ fn real_directories_that_are_proved_have_their_keys_leases_users_and_roles() {
                     repaired.as_ref().map(|it| (it.proof.line().to_string(), &it.warnings));
                 let case = format!("{}, seed {seed}, trial {trial}: {verdict:?}", host.release());
                 println!("{case}");
-                let is_proved = repaired.as_ref().is_ok_and(|it| it.proof.is_proved());
+                let is_confirmed = repaired.as_ref().is_ok_and(|it| it.proof.is_confirmed());
                 let must_be_exact = is_plain && trial <= 2;
-                if is_proved || must_be_exact {
+                if is_confirmed || must_be_exact {
                     assert!(contents(&host, &repaired.unwrap().files) == truth, "{case}");
                 }
                 // Only the database shows that a restart has not cut the WAL, and that an unknown key or lease never
@@ -75,7 +76,7 @@ fn real_directories_that_are_proved_have_their_keys_leases_users_and_roles() {
                 let has_doubt = !written.plan.earlier_runs.is_empty()
                     || case.contains("refers to unknown data");
                 let needs_database = trial > 0 && witnesses.is_empty() && has_doubt;
-                assert!(is_proved || !must_be_exact || needs_database, "{case}");
+                assert!(is_confirmed || !must_be_exact || needs_database, "{case}");
             }
         }
     }

@@ -56,7 +56,7 @@ pub(super) fn download(actions: &Actions, class: &'static str, written: &Written
 pub(super) fn notes(written: &Written) -> Html {
     let line = |note: &Note| {
         let class = match note.kind {
-            NoteKind::Done => "",
+            NoteKind::Done | NoteKind::Confirmed => "",
             NoteKind::Served | NoteKind::Proved => "agreed",
             NoteKind::NotKept | NoteKind::Lost => "broken",
             NoteKind::Warning | NoteKind::Unproved => "undecided",
