@@ -175,6 +175,13 @@ fn proof_is_not_given_by_a_member_with_the_same_damage() {
 }
 
 #[reference::test]
+fn a_digest_mismatch_is_damage() {
+    let Some(directory) = reported("zookeeper-partial", "dir") else { return };
+    let (code, report) = outcome(&["verify", &directory]);
+    assert_eq!((code, &report["damage"][0]["kind"]), (1, &json!("digest")), "{report}");
+}
+
+#[reference::test]
 fn causes_are_named_beside_their_symptoms() {
     let Some(reports) = reference::data("reports6") else { return };
     let folder = scratch("causes");

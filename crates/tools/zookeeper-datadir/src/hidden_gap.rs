@@ -9,9 +9,30 @@ use zookeeper::txnlog::{EndKind, Records};
 
 use super::DataDir;
 
+/// What the logs show against the snapshots after them.
+pub(super) struct Signs {
+    /// The transactions before and after the first gap.
+    gap: Option<(Zxid, Zxid)>,
+    /// The first snapshot whose tree does not match the digest in the log.
+    pub(super) wrong_snapshot: Option<Zxid>,
+}
+
 /// Returns the doubt about a snapshot that claims all transactions up to `end`.
 pub(super) fn before(directory: &DataDir, end: Zxid) -> Option<Phrase> {
+    match signs(directory, end) {
+        Signs { gap: Some((after, next)), .. } => Some(say!(
+            "the logs lack the transactions between {after} and {next}, and a later snapshot may lack them too"
+        )),
+        Signs { wrong_snapshot, .. } => {
+            wrong_snapshot.map(|last| say!("snapshot {last} does not match the digest in the log"))
+        }
+    }
+}
+
+/// Reads the logs up to transaction `end`, or up to the first wrong snapshot.
+pub(super) fn signs(directory: &DataDir, end: Zxid) -> Signs {
     let (directory, mut previous) = (directory.plain(), None::<Zxid>);
+    let mut gap = None;
     for log in directory.database.logs.iter().filter(|log| log.zxid <= end.next()) {
         let mut digest = None;
         for record in Records::new(log) {
@@ -24,12 +45,11 @@ pub(super) fn before(directory: &DataDir, end: Zxid) -> Option<Phrase> {
             };
             let next = logged.header.zxid;
             if let Some(after) = previous.filter(|it| *it < end && !it.is_followed_by(next))
+                && gap.is_none()
                 && !may_be_received(directory, after, next)
                 && !has_snapshot_of_each(directory, after, next)
             {
-                return Some(say!(
-                    "the logs lack the transactions between {after} and {next}, and a later snapshot may lack them too"
-                ));
+                gap = Some((after, next));
             }
             (previous, digest) = (Some(next), logged.digest);
         }
@@ -37,10 +57,10 @@ pub(super) fn before(directory: &DataDir, end: Zxid) -> Option<Phrase> {
         if let Some((last, digest)) = previous.zip(digest).filter(|it| it.0 <= end)
             && snapshot_digest(directory, last).is_some_and(|it| it != digest)
         {
-            return Some(say!("snapshot {last} does not match the digest in the log"));
+            return Signs { gap, wrong_snapshot: Some(last) };
         }
     }
-    None
+    Signs { gap, wrong_snapshot: None }
 }
 
 /// Whether a leader may have sent a snapshot instead of the transactions between two zxids. A standalone server has epoch 0.

@@ -193,8 +193,16 @@ fn toolkit_output_in_place_of_the_log_is_kept_with_a_warning_that_names_the_node
     let swapped = [("version-2/log.f", &fixed[..]), ("version-2/log.f.bak", &damaged)];
     for files in [&swapped[..], &swapped[..1], &[("version-2/log.f.fixed", &fixed)]] {
         let directory = edited(&directory, &["log.f"], files);
-        let outputs: [NewFiles; 2] =
-            [repair(&directory).1.into(), directory.export(None).unwrap().into()];
+        let repaired = directory.repair(None).unwrap();
+        let result = DataDir::from_files(repaired.files.clone()).unwrap();
+        assert!(result.inspect().warnings.is_empty(), "no stray file is left");
+        let found = result.verify(None);
+        assert_eq!((found.served, found.lost.len()), (Some(Served::Transaction(Zxid(0x1c))), 0));
+        // A plain copy gets no mark, so `verify` still reports the wrong znode.
+        let damage: Vec<DamageKind> = found.damage.iter().map(|it| it.kind).collect();
+        let expected = repaired.done.is_empty().then_some(DamageKind::Digest);
+        assert_eq!(damage, expected.as_slice());
+        let outputs: [NewFiles; 2] = [repaired.into(), directory.export(None).unwrap().into()];
         for NewFiles { served, warnings, .. } in outputs {
             assert_eq!(served, Some(Served::Transaction(Zxid(0x1c))));
             assert!(warnings.concat().contains("/app/n15"), "{warnings:?}");

@@ -182,7 +182,7 @@ kinds! {
     Element = "element",
     /// Keys out of order.
     KeyOrder = "key_order",
-    /// The digest of a snapshot file does not match its bytes.
+    /// The digest of an etcd snapshot does not match its bytes, or a logged digest does not match ZooKeeper's tree.
     Digest = "digest",
 
     // Database contents.

@@ -143,6 +143,18 @@ fn of_order(directory: &DataDir, found: &Verification) -> Option<Advice> {
     Some(Advice::new(first.cause(), remedy))
 }
 
+/// Returns advice for a tree that does not match a digest, although no file is damaged.
+pub(super) fn of_digest(directory: &DataDir) -> Advice {
+    let compare = say!(
+        "compare the tree with a backup, using `diff`, and correct the znodes or restore that backup. `repair` \
+         keeps the tree as it is"
+    );
+    Advice::new(
+        text!("ZooKeeper only logs a digest mismatch, and serves the wrong tree"),
+        if directory.is_member() { say!("{COPY}. Otherwise {compare}") } else { compare },
+    )
+}
+
 fn never_written(path: &str) -> Phrase {
     say!("{path} was created but never written (often a full disk), so it has no transactions")
 }

@@ -133,7 +133,7 @@ fn first_after(after: Zxid, next: Zxid) -> Zxid {
 }
 
 /// The file that contains a transaction.
-fn file_of(directory: &DataDir, zxid: Zxid) -> String {
+pub(super) fn file_of(directory: &DataDir, zxid: Zxid) -> String {
     let files = directory.database.logs.iter().rev();
     let file = files.clone().find(|log| log.zxid <= zxid).or(files.last());
     file.map_or_else(String::new, |log| log.file.path.clone())

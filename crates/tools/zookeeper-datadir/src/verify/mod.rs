@@ -6,6 +6,7 @@
 mod advice;
 pub(super) mod children;
 mod copies;
+mod digests;
 mod doomed;
 mod epochs;
 mod log_damage;
@@ -98,6 +99,9 @@ impl DataDir {
         if let Some(advice) = found.advice.as_mut().filter(|_| self.repairs_to_nothing(release)) {
             *advice = Advice::new(advice.cause.clone(), without_repair(self));
         }
+        if let Ok(restored) = &restored {
+            digests::add(self, restored, &mut found);
+        }
         found.warnings.extend(membership::missing_id(self));
         let removed = restored.ok().and_then(|restored| membership::removed(self, &restored));
         // A server reads `myid` with its configuration, before any other file.
@@ -108,7 +112,7 @@ impl DataDir {
         found
     }
 
-    /// Like `verify`, but without the checks of stray files, `myid` and membership.
+    /// Like `verify`, but without the checks of stray files, digests, `myid` and membership.
     pub(super) fn verify_files(&self, release: Release) -> Verification {
         self.examine(release).0
     }

@@ -113,6 +113,17 @@ fn generated_witnesses_that_disagree_prevent_a_proof_in_any_order() {
     assert!(disputes > 2, "only {disputes} witnesses disagree");
 }
 
+#[reference::test]
+fn a_real_snapshot_that_contradicts_a_logged_digest_is_damage() {
+    let Some(archive) = reference::data("reports8/zookeeper-partial.tar.gz") else { return };
+    let directory = DataDir::from_files(unpack(&archive)).unwrap();
+    let found = directory.verify(None);
+    let damage: Vec<_> = found.damage.iter().map(|it| (it.kind, &*it.file)).collect();
+    assert_eq!(damage, [(DamageKind::Digest, "version-2/snapshot.87")]);
+    assert!(!found.is_clean() && found.advice.is_some(), "{found:?}");
+    assert!(!verdicts(&directory).iter().any(Proof::is_confirmed));
+}
+
 /// The snapshot of a wrong tree has a valid checksum, and no log is left to show the gap.
 #[test]
 fn generated_snapshots_without_their_logs_are_intact_and_never_proved() {
