@@ -182,6 +182,14 @@ fn a_digest_mismatch_is_damage() {
 }
 
 #[reference::test]
+fn a_revision_bump_is_no_key() {
+    let Some(directory) = reported("bumped", "dir") else { return };
+    let counted = quorarium(&["get", &directory, "--count-only"]);
+    assert_eq!(String::from_utf8(counted.stdout).unwrap().trim(), "12");
+    assert_eq!(outcome(&["inspect", &directory]).1["space"]["live_keys"], 12);
+}
+
+#[reference::test]
 fn causes_are_named_beside_their_symptoms() {
     let Some(reports) = reference::data("reports6") else { return };
     let folder = scratch("causes");

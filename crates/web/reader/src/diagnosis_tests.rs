@@ -344,3 +344,20 @@ fn an_intact_copy_without_a_complete_log_is_fine_and_not_proved() {
     let verdict = "Intact since it was saved. Not proved: that takes a complete log.";
     assert!(copy.explanation.starts_with(verdict), "{}", copy.explanation);
 }
+
+#[reference::test]
+fn the_row_of_a_revision_bump_is_not_listed_as_a_key() {
+    let Some(path) = reference::data("reports8/bumped.tar.gz") else { return };
+    let archive = DataFile::new("n1.tar.gz", fs::read(path).unwrap(), 0);
+    let mut files = files::archive::unpack(&archive).unwrap();
+    files.retain(|file| file.path.contains("/dir/"));
+    let all = Question::Keys {
+        revision: 0,
+        prefix: String::new(),
+        first: 0,
+        rows: 0,
+        past: Past::default(),
+    };
+    let ReaderReply::Keys(keys) = ask(&mut session(&files), &all) else { panic!("no keys") };
+    assert_eq!(keys.store.total, 12);
+}

@@ -110,7 +110,8 @@ struct StoreAtRevision<'a> {
 
 pub(super) fn beginning_with(prefix: &str) -> KeyRange {
     match prefix {
-        "" => KeyRange::all(),
+        // As in etcdctl. It leaves out the row of a revision bump, whose key is empty.
+        "" => KeyRange::From("\0".into()),
         _ => KeyRange::new(&prefix.to_owned().into(), &prefix_end(prefix.as_bytes())),
     }
 }

@@ -124,7 +124,8 @@ impl Count {
     ) -> Result<(), BackendError> {
         contents::each(backend, Bucket::Key.name(), &mut |item| {
             let kv = KeyValue::decode(item.value.clone()).map_err(|error| error.to_string())?;
-            if kv.key.starts_with(prefix) {
+            // The row of a revision bump has no key.
+            if !kv.key.is_empty() && kv.key.starts_with(prefix) {
                 visit(&item.key, &kv.key);
                 let key = masked_name(key_of_row(&item.value, &kv.key));
                 self.take(&key, kv.lease, prefix, (item.key.len() + item.value.len()) as u64);

@@ -96,7 +96,8 @@ impl Remains {
     }
 
     fn take(&mut self, name: &[u8], row: &[u8]) {
-        let Some(at) = Revision::from_bytes(name) else { return };
+        // The row of a revision bump comes from this database, so it is no evidence.
+        let Some(at) = Revision::from_bytes(name).filter(|_| !row.is_empty()) else { return };
         match self.rows.remove(&(at.revision, at.tombstone)) {
             None => self.absent.push(at.revision),
             Some(copies) if copies.contains(&contents(row)) => {

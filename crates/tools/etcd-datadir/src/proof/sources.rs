@@ -7,7 +7,7 @@ use super::remains::Remains;
 use super::{Replay, Witness, last_puts};
 use crate::DataDir;
 use crate::read::wal::Contents;
-use crate::read::{members, whole_history};
+use crate::read::{bump, members, whole_history};
 use etcd::membership::Cluster;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
 
@@ -122,7 +122,8 @@ impl<'a> Member<'a> {
         Ok((Source::new(state, Origin::Wal), remains))
     }
 
-    /// The member's database, and then its complete WAL. A WAL without a doubt stands for both.
+    /// The member's database, and then its complete WAL. A WAL without a doubt stands for both, if they list the same
+    /// members.
     pub(super) fn sources(
         &self,
         wal: Result<Source<'a>, Phrase>,
@@ -175,8 +176,11 @@ impl<'a> Member<'a> {
     pub(super) fn backup(&self, backup: &DataDir) -> Result<Source<'a>, Phrase> {
         let store = intact_store(backup, self.rules)?;
         let cluster = cluster_of(backup)?;
-        let (is_listed, saved) = (self.is_in(&cluster), self.saved_here(&store, cluster));
-        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(&store, is_listed));
+        let is_listed = self.is_in(&cluster);
+        let bumped = bump::repeated(self.directory, &store);
+        let start = bumped.as_ref().unwrap_or(&store);
+        let saved = self.saved_here(&store, start, cluster);
+        let restored = saved.doubt.as_ref().and_then(|_| self.restored_from(start, is_listed));
         let merit = |source: &Source<'_>| (source.fit, source.doubt.is_none());
         Ok(restored.filter(|restored| merit(restored) > merit(&saved)).unwrap_or(saved))
     }
@@ -185,10 +189,15 @@ impl<'a> Member<'a> {
         self.chain.owner.is_some_and(|(id, _)| cluster.member(id).is_some())
     }
 
-    /// Replays the entries after a backup of the same cluster.
-    fn saved_here(&self, store: &Store<FileBackend>, cluster: Cluster) -> Source<'a> {
-        let (index, source) =
-            (store.consistent_index(), Source::new(Replay::of(store.clone()), Origin::Backup));
+    /// Replays the entries after a backup of the same cluster. `start` is that backup after any revision bump.
+    fn saved_here(
+        &self,
+        store: &Store<FileBackend>,
+        start: &Store<FileBackend>,
+        cluster: Cluster,
+    ) -> Source<'a> {
+        let index = store.consistent_index();
+        let source = Source::new(Replay::of(start.clone()), Origin::Backup);
         let is_listed = self.is_in(&cluster);
         if index > self.chain.last() {
             let doubt = if is_listed {
@@ -209,7 +218,7 @@ impl<'a> Member<'a> {
         let (source, [shared, later]) = self.continued(source, cluster);
         let is_linked = (is_listed && has_last_puts)
             || later > 0
-            || (shared > 0 && source.state.store().revision() == store.revision());
+            || (shared > 0 && source.state.store().revision() == start.revision());
         // The only voter applies all its entries. If the replay has stopped earlier, the backup lists other voters.
         let is_short = source.state.index < self.chain.last()
             && Contents::of(self.directory).is_lone(self.directory);

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use super::backend::check_pair;
+use super::bump;
 use super::rows::{compacted, digest, main_of};
 use crate::BackendFile;
 use bolt::Salvaged;
@@ -40,8 +41,11 @@ pub(crate) fn each_whole_row(
     file.file().root_pages().for_each(|root| each_inline_row(&file.with_root(root), &mut take));
     each_inline_row(file, &mut take);
     let Ok(tree) = FileBackend::new(file.file().clone()) else { return false };
+    let compacted = compacted(&tree);
     let mut is_valid = true;
-    tree.each(Bucket::Key, &mut |name, row| is_valid &= take_valid(name, row));
+    tree.each(Bucket::Key, &mut |name, row| {
+        is_valid &= take_valid(name, row) || bump::is_marker(name, row, compacted);
+    });
     is_valid
 }
 

@@ -2,6 +2,7 @@
 //! what it reads.
 
 pub(crate) mod backend;
+pub(crate) mod bump;
 pub(crate) mod detached_log;
 pub(crate) mod differences;
 pub(crate) mod earlier_data;

@@ -442,7 +442,14 @@ impl State {
 
     /// Executes a range request.
     pub fn range(&self, range: &Range) -> Result<RangeReply, RequestError> {
-        self.applier.range(range)
+        // The index has the row of a revision bump under the empty key, which no client of etcd can ask for.
+        let (key, range_end) = match (&range.key[..], &range.range_end[..]) {
+            // This range is empty.
+            (b"", b"") => (Bytes::from_static(b"\x01"), Bytes::from_static(b"\x01")),
+            (b"", _) => (Bytes::from_static(b"\0"), range.range_end.clone()),
+            _ => return self.applier.range(range),
+        };
+        self.applier.range(&Range { key, range_end, ..range.clone() })
     }
 }
 

@@ -9,6 +9,7 @@
 
 mod audit;
 mod backups;
+mod bumped;
 mod corpus;
 mod corpus_apply;
 mod corpus_backend;

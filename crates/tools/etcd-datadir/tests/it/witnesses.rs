@@ -164,3 +164,13 @@ fn witnesses_do_not_outvote_a_database_that_a_backup_agrees_with() {
     assert!(account.value.ends_with(b"100"), "{account:?}");
     assert_eq!(json!(repaired.proof)["matches"], json!(["backup.db"]));
 }
+
+#[reference::test]
+fn witnesses_match_a_restore_with_a_revision_bump() {
+    let Some(Case { found, repaired, .. }) = case_in("reports8", "bumped dir backup.db") else {
+        return;
+    };
+    assert!(found.is_clean() && found.warnings.is_empty(), "{found:?}");
+    assert_matches(&found.proof.unwrap(), &["backup.db"]);
+    assert_eq!(listed(&directory(repaired.files), 0).len(), 12);
+}
