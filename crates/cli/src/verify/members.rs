@@ -33,6 +33,8 @@ struct Member<'a> {
 struct Pair<'a> {
     members: [&'a str; 2],
     detail: String,
+    #[serde(skip)]
+    kind: ConflictKind,
 }
 
 /// Returns whether the members agree and none of them is damaged.
@@ -76,6 +78,7 @@ impl<'a> Report<'a> {
         let pair = |conflict: &Conflict| Pair {
             members: conflict.members.map(|position| names[position].as_str()),
             detail: describe(conflict.kind),
+            kind: conflict.kind,
         };
         Report {
             members: names.iter().zip(&agreement.members).map(member).collect(),
@@ -89,15 +92,16 @@ impl<'a> Report<'a> {
     fn conclusions(&self, path: &Path) -> Vec<String> {
         let within = |member: &str| path.join(member).display().to_string();
         let mut lines = vec![self.verdict()];
-        for Pair { members: [one, other], detail } in &self.conflicts {
+        for Pair { members: [one, other], detail, .. } in &self.conflicts {
             lines.push(format!("  {one} and {other}: {detail}"));
         }
-        if let Some(Pair { members: [one, other], .. }) = self.conflicts.first() {
-            lines.push(format!(
-                "to compare their current values, run: quorarium diff {} {}",
-                within(one),
-                within(other)
-            ));
+        if let Some(Pair { members, kind, .. }) = self.conflicts.first() {
+            let [one, other] = members.map(within);
+            lines.push(if *kind == ConflictKind::State {
+                format!("to name the difference, run: quorarium verify {one} --with {other}")
+            } else {
+                format!("to compare their current values, run: quorarium diff {one} {other}")
+            });
         }
         let newest = self.members.iter().filter_map(|member| member.revision).max();
         let behind = self
@@ -182,6 +186,9 @@ fn describe(kind: ConflictKind) -> String {
         }
         ConflictKind::Revision => {
             "one has a lower revision although it has applied the same log entries".into()
+        }
+        ConflictKind::State => {
+            "they have the same keys, but differ in leases, alarms, authentication, members or history".into()
         }
     }
 }

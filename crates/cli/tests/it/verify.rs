@@ -175,6 +175,14 @@ fn proof_is_not_given_by_a_member_with_the_same_damage() {
 }
 
 #[reference::test]
+fn members_with_another_auth_revision_do_not_agree() {
+    let Some(archive) = reference::data("reports8/auth-revision.tar.gz") else { return };
+    let (code, report) = outcome(&["verify", archive.to_str().unwrap()]);
+    assert_eq!((code, &report["agree"]), (1, &json!(false)), "{report}");
+    assert!(report["best"].as_str().unwrap().ends_with("m1"), "{report}");
+}
+
+#[reference::test]
 fn a_digest_mismatch_is_damage() {
     let Some(directory) = reported("zookeeper-partial", "dir") else { return };
     let (code, report) = outcome(&["verify", &directory]);

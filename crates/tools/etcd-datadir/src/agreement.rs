@@ -2,14 +2,18 @@
 //!
 //! Two members agree if they have the same keys at the lower of their two revisions. A member that is only behind
 //! therefore agrees with the others. If that revision is compacted in one member, only the keys that this member still
-//! has from then are compared.
+//! has from then are compared. The [checker](crate::proof) compares the rest of their state, such as leases and users.
 
 use std::cmp::Reverse;
 
 use files::report::{Verdict, Verification};
 
-use crate::verdict::has_repair_losses;
-use crate::{DataDir, History, Release, StateError};
+use crate::read::release::release_of;
+use crate::read::rows::compacted;
+use crate::verdict::{has_repair_losses, rows_of};
+use crate::verify::scan;
+use crate::{DataDir, History, Release, StateError, objections};
+use etcd::mvcc::Bucket;
 
 /// What a set of members has in common.
 #[derive(Debug, Clone)]
@@ -58,6 +62,8 @@ pub enum ConflictKind {
     },
     /// One member has applied at least as many log entries as the other, but has a lower revision.
     Revision,
+    /// They have the same keys, but differ in other state that decides how later entries apply.
+    State,
 }
 
 impl Agreement {
@@ -73,9 +79,12 @@ impl Agreement {
         let mut conflicts = Vec::new();
         for (first, one) in members.iter().enumerate() {
             for (second, other) in members.iter().enumerate().skip(first + 1) {
-                conflicts.extend(
-                    conflict(one, other)?.map(|kind| Conflict { members: [first, second], kind }),
-                );
+                let is_readable = one.history.is_ok() && other.history.is_ok();
+                let kind = conflict(one, other)?.or_else(|| {
+                    (is_readable && has_other_state(&directories[first], &directories[second]))
+                        .then_some(ConflictKind::State)
+                });
+                conflicts.extend(kind.map(|kind| Conflict { members: [first, second], kind }));
             }
         }
         let best = best(&members, &conflicts);
@@ -112,6 +121,24 @@ fn conflict(one: &MemberReport, other: &MemberReport) -> Result<Option<ConflictK
     } else {
         has_lost_revisions.then_some(ConflictKind::Revision)
     })
+}
+
+/// Whether two undamaged databases differ at a common index.
+fn has_other_state(one: &DataDir, other: &DataDir) -> bool {
+    let besides_keys = |directory| {
+        let rows = rows_of(directory)?;
+        let buckets =
+            Bucket::ALL.into_iter().filter(|it| !matches!(it, Bucket::Key | Bucket::Meta));
+        Some((compacted(&rows), buckets.map(|bucket| rows.bucket(bucket)).collect::<Vec<_>>()))
+    };
+    // This saves a replay of both members.
+    if besides_keys(one) == besides_keys(other) {
+        return false;
+    }
+    let release = release_of(one);
+    let witnesses = [(String::new(), other.clone())];
+    let checker = objections::checker(one, &scan(one.segments()), &witnesses, &release);
+    checker.sources.iter().any(|it| it.witness.is_some() && checker.opponent(it).is_some())
 }
 
 /// Prefers a member that no repair has lost keys of, then the fewest conflicts, no damage and the highest revision. Among

@@ -44,7 +44,10 @@ impl<'a> Checker<'a> {
             let may_replace =
                 !is_served || self.overrules(best) || (!has_database && self.is_sound(best, None));
             let has_end = state.index <= best.state.index.max(self.last_entry());
-            let differs = || self.matches(state, is_served, best).is_none();
+            let differs = || {
+                self.matches(state, is_served, best).is_none()
+                    || self.opponent(best).and_then(|own| self.other_members([own, best])).is_some()
+            };
             is_later || (may_replace && has_end && differs())
         };
         match self.best(condition).filter(is_better) {

@@ -92,6 +92,9 @@ fn conflict(one: &str, other: &str, kind: ConflictKind) -> Phrase {
                 "{one} and {other} have applied the same log entries, but one has a lower revision."
             )
         }
+        ConflictKind::State => say!(
+            "{one} and {other} have the same keys, but differ in leases, alarms, authentication, members or history."
+        ),
     }
 }
 

@@ -109,6 +109,11 @@ impl Cluster {
         self.removed.contains(&id)
     }
 
+    /// The IDs of the removed members, in order.
+    pub fn removed(&self) -> impl Iterator<Item = u64> {
+        self.removed.iter().copied()
+    }
+
     /// The version that the cluster has agreed on, such as `3.4.0`.
     pub fn version(&self) -> Option<&str> {
         self.version.as_deref()

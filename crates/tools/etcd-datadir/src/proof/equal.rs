@@ -1,15 +1,17 @@
-//! Compares all that a proof covers: keys with their history, leases, alarms, users and roles.
+//! Compares the state that decides how later entries apply: keys with their history, the compact revision, leases,
+//! alarms and authentication.
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use phrase::{Phrase, say};
+use phrase::{Phrase, say, text};
 use prost::Message;
 
 use super::Replay;
 use crate::read::masking::key_of_row;
 use crate::read::writes::named;
 use etcd::auth::is_enabled;
+use etcd::mvcc::backend::AUTH_REVISION;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
 use etcd::proto::authpb::{Role, User};
 use etcd::proto::leasepb::Lease;
@@ -28,11 +30,10 @@ pub(super) fn states(one: &Replay, other: &Replay) -> bool {
 pub(super) fn difference(one: &Replay, other: &Replay) -> Option<Phrase> {
     let [first, second] =
         [one, other].map(|it| (it.store().revision(), it.store().compact_revision().max(0)));
-    let has_other_buckets = !small_buckets(one.store().backend(), other.store().backend())
-        || has_altered_hash(one, other);
     differing_keys(one, other)
         .or_else(|| (first != second).then(|| say!("their revision or their compaction")))
-        .or_else(|| has_other_buckets.then(|| say!("their leases, alarms, users or roles")))
+        .or_else(|| other_bucket(one.store().backend(), other.store().backend()))
+        .or_else(|| has_altered_hash(one, other).then(|| say!("their passwords")))
 }
 
 fn has_altered_hash(one: &Replay, other: &Replay) -> bool {
@@ -71,20 +72,31 @@ pub(crate) fn differing_keys(one: &Replay, other: &Replay) -> Option<Phrase> {
     (!keys.is_empty()).then(|| named(&Vec::from_iter(&keys)))
 }
 
-/// Ignores passwords, the remaining TTL of leases, and the order of permissions, which differ between members.
-pub(super) fn small_buckets(one: &FileBackend, other: &FileBackend) -> bool {
-    let contents = |backend: &FileBackend| {
-        let leases = decoded(backend, Bucket::Lease, |it: Lease| (it.id, it.ttl));
-        let users = decoded(backend, Bucket::AuthUsers, |it: User| {
-            (it.name, it.roles, it.options.unwrap_or_default())
-        });
-        let roles = decoded(backend, Bucket::AuthRoles, |mut it: Role| {
+/// Names what differs besides keys. It ignores passwords, the remaining TTL of leases, and the order of permissions,
+/// which differ between members.
+pub(super) fn other_bucket(one: &FileBackend, other: &FileBackend) -> Option<Phrase> {
+    let leases = |backend| decoded(backend, Bucket::Lease, |it: Lease| (it.id, it.ttl));
+    let user = |it: User| (it.name, it.roles, it.options.unwrap_or_default());
+    let users = |backend| decoded(backend, Bucket::AuthUsers, user);
+    let roles = |backend| {
+        decoded(backend, Bucket::AuthRoles, |mut it: Role| {
             ordered::sort_by_key(&mut it.key_permission, Message::encode_to_vec);
             it
-        });
-        (leases, users, roles, backend.bucket(Bucket::Alarm), is_enabled(backend))
+        })
     };
-    contents(one) == contents(other)
+    let parts = [
+        (leases(one) != leases(other), text!("their leases")),
+        (one.bucket(Bucket::Alarm) != other.bucket(Bucket::Alarm), text!("their alarms")),
+        (users(one) != users(other) || roles(one) != roles(other), text!("their users or roles")),
+        (is_enabled(one) != is_enabled(other), text!("whether authentication is on")),
+        (auth_revision(one) != auth_revision(other), text!("their auth revision")),
+    ];
+    parts.into_iter().find(|(differs, _)| *differs).map(|(_, part)| part.into())
+}
+
+/// A server skips a write whose token has a lower auth revision. It stores 1 at its first startup, without an entry.
+fn auth_revision(backend: &FileBackend) -> Option<Bytes> {
+    backend.get(Bucket::Auth, AUTH_REVISION).filter(|value| value[..] != 1_u64.to_be_bytes())
 }
 
 /// Compares the password hashes, except where the replay has only the clear text.

@@ -26,6 +26,7 @@ use self::member::Member;
 pub(crate) use self::member::{MARKED, is_marked};
 pub(crate) use self::replay::Replay;
 pub(crate) use self::sources::{Fit, Origin, Source};
+use crate::read::members;
 use crate::read::request::v3_request;
 use crate::read::unloaded::{Unloaded, is_write};
 use crate::verify::{Scan, scan};
@@ -121,7 +122,7 @@ impl<'a> Checker<'a> {
         let at_index = carried.map(|(state, _)| equal::difference(&state, &newer.state));
         let is_equal = at_index == Some(None);
         let difference = match at_index {
-            Some(None) => None,
+            Some(None) => self.other_members([first, second]),
             Some(found) if !older.may_be_ahead && !newer.may_be_ahead => found,
             Some(_) | None => equal::differing_keys(&older.state, &newer.state),
         };
@@ -133,6 +134,13 @@ impl<'a> Checker<'a> {
             self.sources[one].disagreeing.extend(conflict.is_some().then_some(other));
         }
         self.conflicts.extend(conflict);
+    }
+
+    /// A replay leaves the member list out, so it is compared in the directories. A backup can have another list.
+    pub(crate) fn other_members(&self, pair: [&Source<'_>; 2]) -> Option<Phrase> {
+        let [one, other] = pair.map(|it| it.witness.map_or(self.directory(), |it| &it.1));
+        let differs = pair.iter().all(|it| it.member.is_some()) && members::differ(one, other);
+        differs.then(|| say!("their members or their cluster version"))
     }
 
     /// Applies the entries up to `end`, and tells whether they only add revisions and so hide no difference between two

@@ -151,7 +151,8 @@ impl Remains {
         if let Some(tree) =
             self.tree.as_ref().filter(|tree| !self.has_same_buckets && state.index >= tree.index)
         {
-            self.has_same_buckets = equal::small_buckets(&tree.backend, state.store().backend())
+            self.has_same_buckets = equal::other_bucket(&tree.backend, state.store().backend())
+                .is_none()
                 && equal::hashes(&tree.backend, state);
         }
     }

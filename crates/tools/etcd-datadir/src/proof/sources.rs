@@ -131,7 +131,9 @@ impl<'a> Member<'a> {
         let member = Some(self.chain.owner.map_or(0, |(id, _)| id));
         match (self.database(), wal) {
             (Err(reason), wal) => wal.map(|wal| vec![wal]).map_err(|_| reason),
-            (Ok(_), Ok(wal)) if wal.doubt.is_none() => Ok(vec![Source { member, ..wal }]),
+            (Ok(_), Ok(wal)) if wal.doubt.is_none() && !members::is_altered(self.directory) => {
+                Ok(vec![Source { member, ..wal }])
+            }
             (Ok(state), wal) => {
                 let may_be_ahead = self.may_be_ahead(state.index);
                 let database =

@@ -10,9 +10,10 @@ use raft::{ConfChange, ConfChangeType};
 
 use super::backend::contents;
 use super::snap;
+use super::wal::Contents;
 use crate::read::masking::masked_text;
 use crate::{BackendError, BackendFile, DataDir, DataFile, Release};
-use etcd::membership::{Cluster, VERSION_PATH};
+use etcd::membership::{Cluster, Member, VERSION_PATH};
 use etcd::mvcc::Bucket;
 use etcd::proto::LoggedRequest;
 use etcd::proto::etcdserverpb::Request as V2Request;
@@ -35,6 +36,32 @@ impl Members {
         let database = self.database.as_ref().filter(|_| release.has(Rule::MEMBERS_IN_DATABASE));
         database.unwrap_or(&self.raft)
     }
+}
+
+/// Whether two servers have the same raft membership, but their databases have other peer URLs, removed members or
+/// cluster versions. Healthy databases can lack a member or a promotion, so `verify` only warns about that.
+pub(crate) fn differ(one: &DataDir, other: &DataDir) -> bool {
+    let [Ok(one), Ok(other)] = [one, other].map(|it| Contents::of(it).members(it)) else {
+        return false;
+    };
+    let databases = one.database.zip(other.database);
+    !conflict(&one.raft, &other.raft)
+        && databases.is_some_and(|(one, other)| conflict(&one, &other))
+}
+
+/// Whether a server's database differs from its own raft membership in the same way.
+pub(crate) fn is_altered(directory: &DataDir) -> bool {
+    let members = Contents::of(directory).members(directory);
+    members.is_ok_and(|it| it.database.is_some_and(|database| conflict(&it.raft, &database)))
+}
+
+fn conflict(one: &Cluster, other: &Cluster) -> bool {
+    let has_moved =
+        |own: &Member| other.member(own.id).is_some_and(|it| it.peer_urls != own.peer_urls);
+    let versions = one.version().zip(other.version());
+    one.members().any(has_moved)
+        || one.removed().ne(other.removed())
+        || versions.is_some_and(|(own, theirs)| own != theirs)
 }
 
 /// The cluster in a snapshot of this term and index.
@@ -160,7 +187,7 @@ pub(crate) fn is_listed(directory: &DataDir) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use etcd::membership::{Member, join_context};
+    use etcd::membership::join_context;
 
     fn change(change_type: ConfChangeType, id: u64, url: &str, is_learner: bool) -> raft::Entry {
         let peer_urls = vec![url.to_owned()];

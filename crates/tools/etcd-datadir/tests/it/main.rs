@@ -54,6 +54,7 @@ mod reported;
 mod restored;
 mod running_servers;
 mod small_buckets;
+mod stored_state;
 mod truncated_log;
 mod two_histories;
 mod verdicts;

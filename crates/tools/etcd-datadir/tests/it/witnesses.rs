@@ -146,6 +146,17 @@ fn witnesses_with_later_writes_show_a_loss() {
 }
 
 #[reference::test]
+fn witnesses_show_and_repair_a_wrong_auth_revision() {
+    let Some(Case { found, repaired, .. }) = case_in("reports8", "auth-revision m0 m1 m2") else {
+        return;
+    };
+    assert!(!found.is_clean(), "{found:?}");
+    assert_line(&found.proof.unwrap(), "Not proved", "differ in their auth revision");
+    assert_eq!(json!(repaired.proof)["matches"], json!(["m1", "m2"]));
+    assert_eq!(directory(repaired.files).inspect().auth.unwrap().revision, 8);
+}
+
+#[reference::test]
 fn witnesses_that_share_a_damaged_database_prove_nothing() {
     let Some(case) = case_in("reports8", "shared-snapshot m0 m1") else { return };
     assert_matches(&case.repaired.proof, &["m1"]);
