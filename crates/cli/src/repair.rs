@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     bump: Bump,
     #[command(flatten)]
     with: With,
-    /// Exit with 1 unless the result is proved. It is written in any case.
+    /// Exit with 1 unless a complete log proves the result. It is written in any case.
     #[arg(long = "require-proof")]
     requires_proof: bool,
     /// Print JSON.

@@ -9,7 +9,7 @@ use crate::source::Source;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct With {
-    /// Backup or another member's directory that can prove the data (repeatable).
+    /// Backup or another member's directory to compare the data with (repeatable).
     #[arg(long = "with", value_name = "PATH")]
     pub(crate) paths: Vec<PathBuf>,
 }
