@@ -96,7 +96,8 @@ impl Remains {
     }
 
     fn take(&mut self, name: &[u8], row: &[u8]) {
-        let Some(at) = Revision::from_bytes(name) else { return };
+        // The row of a revision bump comes from this database, so it is no evidence.
+        let Some(at) = Revision::from_bytes(name).filter(|_| !row.is_empty()) else { return };
         match self.rows.remove(&(at.revision, at.tombstone)) {
             None => self.absent.push(at.revision),
             Some(copies) if copies.contains(&contents(row)) => {
@@ -150,7 +151,8 @@ impl Remains {
         if let Some(tree) =
             self.tree.as_ref().filter(|tree| !self.has_same_buckets && state.index >= tree.index)
         {
-            self.has_same_buckets = equal::small_buckets(&tree.backend, state.store().backend())
+            self.has_same_buckets = equal::other_bucket(&tree.backend, state.store().backend())
+                .is_none()
                 && equal::hashes(&tree.backend, state);
         }
     }
