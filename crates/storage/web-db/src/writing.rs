@@ -50,8 +50,7 @@ impl Writing {
         epoch: u64,
         slice: &Slice,
     ) -> Result<Writing, StoreError> {
-        let writer = Writer { epoch, slice: slice.number };
-        let last = Write::Put(Key::Writer, seal(&writer.encode()));
+        let last = Write::Put(Key::Writer, seal(&Writer { epoch, slice: slice.number }.encode()));
         let writes: Box<dyn Iterator<Item = Write>> = Box::new(slice.writes().chain([last]));
         let progress = Rc::new(RefCell::new(Progress {
             transaction: transaction.clone(),

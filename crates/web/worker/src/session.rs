@@ -300,9 +300,7 @@ impl Session {
             Command::Caption { id, link, caption } => self.reply((id, captioned(&link, caption))),
             Command::Select(selection) => self.run.select(&selection),
             Command::Link { id } => self.reply((id, self.run.link().map(Answer::Link))),
-            Command::Share { id, screen } => {
-                self.reply((id, self.run.share(&screen)));
-            }
+            Command::Share { id, screen } => self.reply((id, self.run.share(&screen))),
             Command::LinkText { id, link } => self.reply((id, link_text(&link))),
             Command::Disk { id, node } => self.answer(vec![(id, self.run.disk(node))]),
             Command::Archive { id, node, modified } => {

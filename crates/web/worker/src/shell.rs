@@ -1,14 +1,23 @@
 //! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
-//! A tab has at most one session open. `opening` opens sessions, `home` keeps the user's own while the user is
-//! elsewhere, `unsaved` saves the other runs that the user has changed, and `stored` manages the list. `files` reads and
-//! writes their files, and `failure` reports the worker's end. While a session is
-//! opening or closing, commands are queued in order. A command for a run that has closed meanwhile is dropped.
-//! [`Session`] makes all decisions, and this module only performs its outputs.
+//! A tab has at most one session open. While a session is opening or closing, commands are queued in order. A command
+//! for a run that has closed meanwhile is dropped. [`Session`] makes all decisions, and this module only performs its
+//! outputs.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `opening` | opens and closes sessions |
+//! | `loading` | takes a session's store, and reads it |
+//! | `home` | keeps the user's own session while the user is elsewhere |
+//! | `unsaved` | saves the other runs that the user has changed |
+//! | `stored` | the list of sessions |
+//! | `files` | reads and writes session files |
+//! | `failure` | reports the worker's end |
 
 mod failure;
 mod files;
 mod home;
+mod loading;
 mod opening;
 mod stored;
 mod unsaved;

@@ -339,7 +339,7 @@ impl Inner {
             }
             Event::Left => self.leaving.set(self.leaving.get() - 1),
             Event::Named(_) | Event::Listed(_) | Event::Unsaved(_) => {
-                (self.handler)(WorkerMessage::Event(event))
+                (self.handler)(WorkerMessage::Event(event));
             }
             Event::Reply { id, result } => self.reply(id, result),
             Event::Home(session) => tab::remember(session),

@@ -7,9 +7,10 @@ use sim::link::{Link, LinkError};
 use sim::scenario::Scenario;
 use sim::world::World;
 
-use super::home::{Parked, stamp};
+use super::home::Parked;
+use super::loading::LoadedSession;
 use super::stored::{failed, new_entry};
-use super::{IS_DEAD, Shell, Store, TURN_MS, files, nanoseconds, pause};
+use super::{Shell, Store, TURN_MS, files, nanoseconds, pause};
 use crate::keeper::Keeper;
 use crate::revive::{Revived, revive};
 use crate::run::{Limits, MOMENT_MAX, Run, syntax};
@@ -17,22 +18,10 @@ use crate::session::Session;
 use crate::welcome::{FIRST_VISIT, welcome};
 use web_protocol::{
     Answer, Booted, Caption, Command, Entry, Event, Limit, MemoryReason, Opening, Refusal,
-    RequestId, RunId, StorageStatus, TooLarge,
+    RequestId, RunId, StorageStatus,
 };
-use web_store::database::{Database, Durability};
-use web_store::lock::{Ask, Lock, acquire};
-use web_store::{Backlog, Records, StoreError, Stored, Writer, file, layout, registry, sessions};
-
-/// After a reload, the previous page holds its lock briefly, so retry.
-const LOCK_TRIES: u32 = 20;
-const LOCK_EVERY_MS: u32 = 75;
-
-/// A stored session that is ready to open.
-struct LoadedSession {
-    store: Store,
-    session: Session,
-    opening: Opening,
-}
+use web_store::lock::Ask;
+use web_store::{Backlog, StoreError, Stored, file, registry};
 
 impl Shell {
     pub(super) async fn visit_or_enter(self: &Rc<Self>, text: String) -> Result<Answer, Refusal> {
@@ -228,20 +217,6 @@ impl Shell {
         }
     }
 
-    async fn stored_or_new_session(
-        self: &Rc<Self>,
-        number: Option<u32>,
-        ask: Ask,
-    ) -> Result<LoadedSession, StorageStatus> {
-        if let Some(number) = number
-            && let Some(found) = Box::pin(self.stored_session(number, ask)).await?
-        {
-            return Ok(found);
-        }
-        let store = self.new_store(new_entry("")).await?;
-        Ok(LoadedSession { store, session: fresh_session(FIRST_VISIT), opening: Opening::Fresh })
-    }
-
     /// Finds the stored session that this tab last had open, or else the most recently used session.
     pub(super) async fn find_home(&self) -> Result<Option<Entry>, StoreError> {
         let list = registry::list().await?;
@@ -273,78 +248,6 @@ impl Shell {
         self.close().await;
         self.open_stored(found);
         Ok(())
-    }
-
-    /// Returns the size of the largest session that can be opened now.
-    fn room_bytes(&self) -> u64 {
-        Limit::MEMORY_BYTES.saturating_sub((self.used_memory)()).min(Limit::OPEN_BYTES)
-    }
-
-    /// Loads a stored session, unless it has been deleted.
-    async fn stored_session(
-        self: &Rc<Self>,
-        number: u32,
-        ask: Ask,
-    ) -> Result<Option<LoadedSession>, StorageStatus> {
-        self.parking.borrow_mut().release(number);
-        let lock = self.lock(number, ask).await.ok_or(StorageStatus::HeldByOtherTab)?;
-        let name = sessions::database(number);
-        let database = match Database::open_existing(&name, Durability::Relaxed).await {
-            Err(StoreError::Deleted) => return Ok(None),
-            opened => opened?,
-        };
-        let (epoch, session, opening) = match self.parked_session(number, &database).await? {
-            Some((epoch, parked)) => (epoch, parked.resume(), Opening::Resumed),
-            None => self.read_session(&database).await?,
-        };
-        let store = Store { number, database, epoch, _lock: lock };
-        Ok(Some(LoadedSession { store, session, opening }))
-    }
-
-    /// Takes the session that this tab has left, unless its store has changed since. That needs no page of the store.
-    async fn parked_session(
-        &self,
-        number: u32,
-        database: &Database,
-    ) -> Result<Option<(u64, Parked)>, StorageStatus> {
-        let Some((parked, left)) = self.parking.borrow_mut().take_stored(number) else {
-            return Ok(None);
-        };
-        let is_as_left = |records: Records| Ok(stamp(&records) == left);
-        let (epoch, is_as_left) = claim(database, &[layout::Store::Meta], is_as_left).await?;
-        Ok(is_as_left.then_some((epoch, parked)))
-    }
-
-    async fn read_session(
-        &self,
-        database: &Database,
-    ) -> Result<(u64, Session, Opening), StorageStatus> {
-        let bytes = database.page_count().await? as u64 * disk::PAGE_BYTES as u64;
-        self.make_room(bytes);
-        let bytes_max = self.room_bytes();
-        if bytes > bytes_max {
-            return Err(StorageStatus::TooLarge { message: TooLarge { bytes_max }.say() });
-        }
-        let (epoch, revived) = claim(database, &layout::Store::ALL, stored).await?;
-        let Some(mut revived) = revived else {
-            return Ok((epoch, fresh_session(FIRST_VISIT), Opening::Fresh));
-        };
-        revived.run.await_reload_stages();
-        if self.has_stopped.get() {
-            revived.run.drop_postponed_edit();
-        }
-        Ok((
-            epoch,
-            Session::kept(revived.run, revived.keeper),
-            Opening::Recovered(revived.recovery),
-        ))
-    }
-
-    /// Forgets the parked saved cluster if it would crowd the open session, and one with `bytes` of files.
-    pub(super) fn make_room(&self, bytes: u64) {
-        if (self.used_memory)() + bytes > Limit::MEMORY_BYTES / 2 {
-            self.parking.borrow_mut().forget_stored();
-        }
     }
 
     /// Makes a stored session the current session.
@@ -429,66 +332,9 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// Adds an entry to the list, and creates its empty store.
-    async fn new_store(self: &Rc<Self>, mut entry: Entry) -> Result<Store, StorageStatus> {
-        if self.is_embedded.get() {
-            let message = say!("a page inside another one stores nothing");
-            return Err(StorageStatus::Missing { message });
-        }
-        loop {
-            let number = registry::add(entry.clone()).await?.number;
-            if let Some(lock) = self.lock(number, Ask::IfAvailable).await {
-                let database =
-                    Database::open(&sessions::database(number), Durability::Relaxed).await?;
-                // A browser that cannot list its databases may have a session without an entry.
-                let is_empty = |records: Records| Ok(records.checkpoint.is_empty());
-                if let (epoch, true) = claim(&database, &[layout::Store::Meta], is_empty).await? {
-                    return Ok(Store { number, database, epoch, _lock: lock });
-                }
-            }
-            entry.number = 0;
-        }
-    }
-
-    /// Replaces a connection that the browser closed.
-    pub(super) async fn reopen(&self) -> Result<(), StoreError> {
-        let Some(number) = self.number() else { return Ok(()) };
-        let database =
-            Database::open_existing(&sessions::database(number), Durability::Relaxed).await?;
-        if let Some(store) = self.store.borrow_mut().as_mut().filter(|store| store.number == number)
-        {
-            store.database = database;
-        }
-        Ok(())
-    }
-
     /// Returns the current session's number, if it is stored.
     pub(super) fn number(&self) -> Option<u32> {
         self.store.borrow().as_ref().map(|store| store.number)
-    }
-
-    pub(super) async fn lock(self: &Rc<Self>, number: u32, ask: Ask) -> Option<Lock> {
-        for _ in 0..LOCK_TRIES {
-            let shell = Rc::clone(self);
-            let lost = move || shell.taken_over(number);
-            if let Some(lock) = acquire(&sessions::lock(number), ask, lost).await {
-                return Some(lock);
-            }
-            pause(LOCK_EVERY_MS).await;
-        }
-        None
-    }
-
-    /// Handles another tab stealing a session's lock.
-    fn taken_over(self: &Rc<Self>, number: u32) {
-        if IS_DEAD.get() || self.number() != Some(number) {
-            return;
-        }
-        self.store.take();
-        if let Some(session) = self.session.borrow_mut().as_mut() {
-            session.go_on_in_memory(MemoryReason::TakenOver);
-        }
-        self.carry_out();
     }
 
     /// Pauses the session and stores all its changes.
@@ -556,29 +402,6 @@ fn world_of(welcome: &str) -> World {
     World::of_scenario(&scenario)
 }
 
-/// Becomes the writer of a store, and returns its epoch with the result of `open`.
-async fn claim<Opened>(
-    database: &Database,
-    stores: &[layout::Store],
-    open: impl Fn(Records) -> Result<Opened, StorageStatus>,
-) -> Result<(u64, Opened), StorageStatus> {
-    match database.claim(stores, &open).await {
-        // There is no space to record the new writer. The session opens, and its next slice reports the error.
-        Err(StorageStatus::Full { .. }) => {
-            let records = database.read(stores).await?;
-            let writer = records.writer.as_deref().map(Writer::decode).transpose();
-            Ok((writer.map_err(StoreError::from)?.unwrap_or_default().epoch, open(records)?))
-        }
-        claimed => claimed.map(|(writer, opened)| (writer.epoch, opened)),
-    }
-}
-
-/// The session that the store holds, if there is one.
-fn stored(records: Records) -> Result<Option<Revived>, StorageStatus> {
-    let stored = Stored::from_records(records).map_err(StoreError::from)?;
-    Ok(stored.map(revive).transpose()?)
-}
-
 /// Decodes a session file.
 fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<Revived, Phrase> {
     let records = file::unpack(file, bytes_max).map_err(|error| error.say())?;
@@ -588,7 +411,7 @@ fn read_file(file: impl std::io::Read, bytes_max: u64) -> Result<Revived, Phrase
 }
 
 /// Creates a session for an empty store.
-fn fresh_session(welcome: &str) -> Session {
+pub(super) fn fresh_session(welcome: &str) -> Session {
     let world = world_of(welcome);
     let keeper = Keeper::new(Backlog::fresh(0, world.spec().nodes), &world);
     Session::kept(Run::new(world, true), keeper)
