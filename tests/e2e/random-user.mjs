@@ -198,7 +198,9 @@ async function editAndShare(visitor, dice, address) {
   await page.locator(".step-rows [aria-current] .step-number").getByText(number, { exact: true }).waitFor();
   await visitor.press("Leave out");
   await page.locator(".left-out").first().waitFor();
-  const [told, link] = [await retell(visitor), await visitor.call("link")];
+  // The link has everything but the steps that are left out.
+  const told = (await retell(visitor)).filter((line) => !line.endsWith(": left out"));
+  const link = await visitor.call("link");
   await inWindow(async (context) => {
     const retold = await retell(await Visitor.arrive(context, address + link));
     for (const [at, line] of [...told, undefined].entries()) same(retold[at], line, `line ${at} of the link ${link}`);
