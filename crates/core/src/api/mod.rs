@@ -10,8 +10,10 @@ pub(crate) mod error;
 #[cfg(all(feature = "indexed-db", target_arch = "wasm32"))]
 pub(crate) mod indexed_db;
 mod recovery;
+mod repair;
 pub(crate) mod replica;
 mod reserved;
+mod scan;
 mod space;
 pub(crate) mod store;
 pub(crate) mod wal;

@@ -2,10 +2,11 @@
 
 use prost::Message as _;
 
+use super::scan::{Rest, Scan, scan};
 use super::{reserved, space};
 use crate::proto::walpb;
 use crate::snap::{self, SnapName};
-use crate::wal::{self, Decoder, RecordKind, Segment, SegmentName, SnapshotMark, WalOptions};
+use crate::wal::{self, RecordKind, SegmentName, SnapshotMark, WalOptions};
 use crate::{Disk, Error, Recovered};
 
 /// The folders of the segments and of the snapshots.
@@ -31,7 +32,7 @@ pub(super) fn recover(
     }
     let is_short = space::is_short(disk, directory, 0)?;
     space::with_reserve(disk, |disk| {
-        let (mut log, recovered) = repair_and_replay(disk, directory, options)?;
+        let (mut log, recovered) = cut_and_replay(disk, directory, options)?;
         // A crash may have kept a snapshot from freeing its space. Without a new entry, no later snapshot could.
         let snapshot = recovered.snapshot.as_ref().filter(|it| is_short && !it.is_empty());
         if let Some(snapshot) = snapshot {
@@ -41,7 +42,7 @@ pub(super) fn recover(
     })
 }
 
-fn repair_and_replay(
+fn cut_and_replay(
     disk: &mut Disk,
     directory: &str,
     options: WalOptions,
@@ -99,24 +100,28 @@ pub(super) fn replay(
     Ok((log, replay))
 }
 
-/// Moves what follows the last complete save to a new file, and describes that. Damage can look like a torn record, so
-/// the copy is durable first. `wal::repair` follows etcd, which copies the whole segment and does not sync the copy.
+/// Moves what follows the last complete save to a new file, and describes that. Damage in the last call can look like a
+/// torn record, so the copy is durable first. `wal::repair` follows etcd, which copies the whole segment and does not
+/// sync the copy.
 fn cut_tail(
     disk: &mut Disk,
     segments: &str,
     marks: &[SnapshotMark],
 ) -> Result<Option<String>, Error> {
-    let mut last = None;
-    for name in wal::directory_names(&disk.device, segments)? {
-        last = Some((name, end_of_saves(wal::read_segment(&disk.device, segments, name)?, marks)?));
-    }
-    let Some((name, end)) = last else { return Ok(None) };
+    let Some((name, found)) = scan_segments(disk, segments)? else { return Ok(None) };
+    // A last record that names a snapshot above the commit index is incomplete. A later entry would make it look
+    // installed.
+    let is_unconfirmed = |record: &wal::Record| {
+        record.kind == RecordKind::Snapshot
+            && walpb::Snapshot::decode(record.data.clone().unwrap_or_default())
+                .is_ok_and(|found| marks.iter().all(|mark| mark.index != found.index))
+    };
+    let end = found.last.filter(is_unconfirmed).map_or(found.end, |it| it.position.offset);
     let path = format!("{segments}/{name}");
     let tail = disk.read_range(&path, end..disk.device.data_end(disk.device.open(&path)?))?;
     let Some(last) = tail.iter().rposition(|byte| *byte != 0) else { return Ok(None) };
 
-    let mut copies = (1..u32::MAX).map(|number| format!("{path}.{number}.broken"));
-    let copy = copies.find(|copy| !disk.exists(copy)).ok_or(Error::NoSpace)?;
+    let copy = broken_name(disk, &path)?;
     disk.write(&copy, 0, &tail[..=last])?;
     disk.sync(&copy)?;
     disk.sync(segments)?;
@@ -124,28 +129,25 @@ fn cut_tail(
     Ok(Some(format!("torn record at offset {end}: moved {} bytes to {copy}", last + 1)))
 }
 
-/// A last record that names a snapshot above the commit index is incomplete. A later entry would make it look installed.
-fn end_of_saves(segment: Segment, marks: &[SnapshotMark]) -> Result<u64, Error> {
-    let segments = [segment];
-    let (mut decoder, mut last, mut has_header) = (Decoder::new(&segments), None, false);
-    loop {
-        match decoder.next_record() {
-            Ok(Some(record)) => {
-                has_header |= record.kind == RecordKind::Metadata;
-                last = Some(record);
-            }
-            Err(error) if !error.is_torn() => return Err(error.into()),
-            Ok(None) | Err(_) => break,
+/// Checks all segments, and returns the scan of the last segment. Only that segment can have an unfinished call.
+fn scan_segments(disk: &Disk, segments: &str) -> Result<Option<(SegmentName, Scan)>, Error> {
+    let mut last: Option<(SegmentName, Scan)> = None;
+    for name in wal::directory_names(&disk.device, segments)? {
+        if let Some((earlier, Scan { end, rest: Rest::Torn, .. })) = last {
+            let detail = format!("offset {end}: the record is unreadable, but {name} follows");
+            return Err(Error::damaged(&earlier.to_string(), detail));
         }
+        let found = scan(&wal::read_segment(&disk.device, segments, name)?);
+        if let Rest::Damaged(error) = found.rest {
+            return Err(error);
+        }
+        last = Some((name, found));
     }
-    // A segment gets its name after its header is synced, so no crash tears that.
-    if !has_header {
-        return Err(Error::damaged(&segments[0].name.to_string(), "its header is incomplete"));
-    }
-    let is_unconfirmed = |record: &wal::Record| {
-        record.kind == RecordKind::Snapshot
-            && walpb::Snapshot::decode(record.data.clone().unwrap_or_default())
-                .is_ok_and(|found| marks.iter().all(|mark| mark.index != found.index))
-    };
-    Ok(last.filter(is_unconfirmed).map_or(decoder.end(), |record| record.position).offset)
+    Ok(last)
+}
+
+/// Returns a free name for bytes that are set aside from `path`.
+pub(super) fn broken_name(disk: &Disk, path: &str) -> Result<String, Error> {
+    let mut names = (1..u32::MAX).map(|number| format!("{path}.{number}.broken"));
+    names.find(|name| !disk.exists(name)).ok_or(Error::NoSpace)
 }

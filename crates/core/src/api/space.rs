@@ -5,7 +5,9 @@
 //! records that it still needs to a new segment.
 
 use disk::PAGE_BYTES;
+use raft::{Entry, HardState};
 
+use super::change::copy;
 use super::recovery::{folders, replay};
 use crate::snap::SnapName;
 use crate::wal::{self, Encoder, SegmentName, SnapshotMark, WalOptions};
@@ -52,34 +54,52 @@ pub(super) fn shrink(
 ) -> Result<wal::Wal, Error> {
     let [segments, _] = folders(directory);
     let (mut log, found) = replay(disk, &segments, snapshot, options)?;
-    let frames = encode_segment(&log, snapshot, &found);
+    let encoder = Encoder::new(found.crc);
+    let frames =
+        encode_segment(encoder, log.metadata(), snapshot, &found.entries, found.hard_state);
     let held_bytes = segments_bytes(disk, directory, log.first_held().sequence)?;
     if (frames.len().next_multiple_of(PAGE_BYTES) as u64) < held_bytes {
         // A replay starts at the last segment whose first index is not above the snapshot's.
         let name = log.tail().0.next(snapshot.index - 1).ok_or(Error::NoSpace)?;
-        // Each replay empties this file, so a crash leaves nothing behind.
-        let preallocated = format!("{segments}/0.tmp");
-        disk.write(&preallocated, 0, &frames)?;
-        disk.sync(&preallocated)?;
-        disk.rename(&preallocated, &format!("{segments}/{name}"))?;
-        disk.sync(&segments)?;
+        add_segment(disk, &segments, name, &frames)?;
         (log, _) = replay(disk, &segments, snapshot, options)?;
     }
     purge(disk, directory, log.first_held(), snapshot.index)?;
     Ok(log)
 }
 
-/// Returns a segment that follows the last segment, and has all that a replay from the snapshot has found.
-fn encode_segment(log: &wal::Wal, snapshot: &SnapshotMark, found: &wal::Replay) -> Vec<u8> {
-    let (mut encoder, mut frames) = (Encoder::new(found.crc), Vec::new());
+/// Returns a segment that has a whole log from a snapshot on.
+pub(super) fn encode_segment(
+    mut encoder: Encoder,
+    metadata: &[u8],
+    snapshot: &SnapshotMark,
+    entries: &[Entry],
+    state: HardState,
+) -> Vec<u8> {
+    let mut frames = Vec::new();
     encoder.crc_record(&mut frames);
-    encoder.metadata(log.metadata(), &mut frames);
+    encoder.metadata(&copy(metadata), &mut frames);
     encoder.snapshot(snapshot, &mut frames);
-    for entry in &found.entries {
+    for entry in entries {
         encoder.entry(entry, &mut frames);
     }
-    encoder.hard_state(&found.hard_state, &mut frames);
+    encoder.hard_state(&state, &mut frames);
     frames
+}
+
+/// Adds a segment atomically.
+pub(super) fn add_segment(
+    disk: &mut Disk,
+    segments: &str,
+    name: SegmentName,
+    frames: &[u8],
+) -> Result<(), Error> {
+    // Each replay empties this file, so a crash leaves nothing behind.
+    let preallocated = format!("{segments}/0.tmp");
+    disk.write(&preallocated, 0, frames)?;
+    disk.sync(&preallocated)?;
+    disk.rename(&preallocated, &format!("{segments}/{name}"))?;
+    disk.sync(segments)
 }
 
 /// The size of the segments from a sequence number on, in whole pages and without their preallocated rest.

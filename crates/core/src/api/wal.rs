@@ -9,6 +9,7 @@ use super::change::copy;
 use super::disk::BYTES_MAX;
 use super::error::require;
 use super::recovery::{folders, recover};
+use super::repair::repair;
 use super::space;
 use super::writer::Writer;
 use crate::snap::SaveFile;
@@ -91,11 +92,11 @@ impl Wal {
     /// The names `wal`, `wal.tmp` and `snap/*.snap` in the directory are reserved. If the log would delete a database
     /// there, or any other data in `wal.tmp`, the call returns [`Error::Invalid`].
     ///
-    /// A torn record ends the log, and a wrong checksum is [`Error::Damaged`]. The format has etcd's limits:
+    /// The call cuts off a tail only if that can be the last call, torn by a power cut, and reports it in
+    /// [`Recovered::repairs`]. Other damage is [`Error::Damaged`], and needs [`Wal::repair`]. The format has two limits:
     ///
-    /// - Damage in the last segment can look torn if it changes a length, or if the record has a sector of zeros. See
-    ///   [`Recovered::repairs`].
-    /// - No checksum covers a record's type, and nothing shows that the last records or segments are missing.
+    /// - Damage can look torn if it is in or next to a sector of zeros, and no complete call with later data follows it.
+    /// - Nothing shows that the last records or segments are missing.
     pub fn open(disk: &mut Disk, directory: &str) -> Result<(Wal, Recovered), Error> {
         Wal::open_with_segment_bytes(disk, directory, SEGMENT_BYTES)
     }
@@ -116,6 +117,31 @@ impl Wal {
             recovered.snapshot.as_ref().map(|it| it.metadata.clone()).unwrap_or_default();
         let entries = recovered.entries.clone();
         Ok((Wal { log, writer, options, snapshot, entries }, recovered))
+    }
+
+    /// Makes a damaged log open again, and describes the damage. An intact log stays as it is, and returns `None`.
+    ///
+    /// The log keeps its newest readable snapshot, and the entries after it up to the first damage. **It loses the later
+    /// entries, although they were saved,** and its term and vote can go back. A Raft node must therefore not vote with
+    /// it, which a [`Replica`](crate::Replica) ensures. The old files stay as `.broken` files. After a crash, call it again.
+    ///
+    /// ```
+    /// use quorarium_core::{Disk, Error, Wal};
+    ///
+    /// let mut disk = Disk::new();
+    /// let (mut wal, _) = Wal::open(&mut disk, "/log")?;
+    /// wal.append_batch(&mut disk, [[1; 1000], [2; 1000], [3; 1000]])?;
+    /// disk.write("/log/wal/0000000000000000-0000000000000000.wal", 1500, b"damage")?;
+    /// assert!(matches!(Wal::open(&mut disk, "/log"), Err(Error::Damaged(_))));
+    ///
+    /// assert!(Wal::repair(&mut disk, "/log")?.is_some());
+    /// assert_eq!(Wal::open(&mut disk, "/log")?.0.last_index(), 1);
+    /// # Ok::<(), Error>(())
+    /// ```
+    pub fn repair(disk: &mut Disk, directory: &str) -> Result<Option<String>, Error> {
+        let options = WalOptions { segment_bytes: SEGMENT_BYTES, ..WalOptions::default() };
+        let (_, damage) = Writer::open(disk, directory, |disk| repair(disk, directory, options))?;
+        Ok(damage)
     }
 
     /// The index of the last entry or snapshot, or 0.
@@ -273,9 +299,13 @@ fn save(
     if entries.iter().any(|entry| entry.data.len() > VALUE_BYTES_MAX) {
         log.stage(device, entries)?;
     }
-    log.save(device, entries, state.as_ref())?;
+    if entries.is_empty() && state.is_none() {
+        return Ok(());
+    }
+    // The hard state marks the end of the call, so that recovery can tell a later call from the rest of a torn call.
+    log.save_with_state(device, entries, state.unwrap_or(log.hard_state()))?;
     // etcd does not sync a new commit index.
-    if entries.is_empty() && state.is_some() {
+    if entries.is_empty() {
         log.sync(device)?;
     }
     log.wait(device)?;

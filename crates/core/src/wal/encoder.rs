@@ -48,8 +48,13 @@ impl Encoder {
     /// The hard state; nothing when it is empty.
     pub fn hard_state(&mut self, state: &raft::HardState, out: &mut Vec<u8>) {
         if !state.is_empty() {
-            self.message(RecordKind::State, &raftpb::HardState::from(*state), out);
+            self.state_record(state, out);
         }
+    }
+
+    /// The hard state, even when it is empty.
+    pub(super) fn state_record(&mut self, state: &raft::HardState, out: &mut Vec<u8>) {
+        self.message(RecordKind::State, &raftpb::HardState::from(*state), out);
     }
 
     /// Appends a snapshot record.

@@ -43,6 +43,7 @@ pub use encoder::Encoder;
 pub use error::WalError;
 pub use error::ids;
 pub use event::WalEvent;
+pub(crate) use frame::encode_header;
 pub use frame::{
     FRAME_HEADER_BYTES, Frame, FrameError, RECORD_BYTES_MAX, RecordLimit, flipped_padding,
     frame_after, frame_at, frame_within, frames_but_for_a_bit,

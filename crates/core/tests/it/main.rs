@@ -13,6 +13,7 @@ mod replica;
 mod snapshot;
 mod store;
 mod wal;
+mod wal_damage;
 
 use quorarium_core::Disk;
 
@@ -25,4 +26,10 @@ fn flipped(disk: &Disk, path: &str, offset: u64) -> Disk {
     let byte = disk.read_range(path, offset..offset + 1).unwrap()[0];
     disk.write(path, offset, &[byte ^ 1 << (offset % 7)]).unwrap();
     disk
+}
+
+fn has_in_a_file(disk: &Disk, folder: &str, text: &[u8]) -> bool {
+    let read = |name: &String| disk.read(&format!("{folder}/{name}")).unwrap();
+    let mut files = disk.list(folder).unwrap().into_iter().map(|name| read(&name));
+    files.any(|bytes| bytes.windows(text.len()).any(|window| window == text))
 }

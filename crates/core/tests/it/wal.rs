@@ -154,31 +154,24 @@ fn wal_that_is_new_has_the_snapshot_record_that_a_tool_starts_from() -> Result<(
 #[test]
 fn wal_keeps_the_bytes_that_it_cuts_off_through_any_crash() -> Result<(), Error> {
     const SEGMENT: &str = "/log/wal/0000000000000000-0000000000000000.wal";
-    // A longer length, and a length of zero, in the first entry.
-    for (offset, damage) in [(57, &[16][..]), (56, &[0; 8])] {
-        let mut disk = Disk::new();
-        let (mut wal, _) = Wal::open_with_segment_bytes(&mut disk, "/log", 8192)?;
-        wal.append(&mut disk, [7; 600])?;
-        wal.append(&mut disk, "last")?;
-        disk.write(SEGMENT, offset, damage)?;
-        disk.sync(SEGMENT)?;
-        assert_eq!(wal.append(&mut disk, ""), Err(Error::Closed("/log".into())));
-        let open = |disk: &mut Disk| Wal::open_with_segment_bytes(disk, "/log", 8192);
-        assert_eq!(open(&mut disk.clone())?.1.repairs.len(), 1);
-        crash_test(
-            &disk,
-            |disk, ()| Ok(open(disk).map(drop)?),
-            |disk, ()| {
-                open(disk)?;
-                let read = |name: &String| disk.read(&format!("/log/wal/{name}")).unwrap();
-                assert!(
-                    disk.list("/log/wal")?.iter().map(read).any(|bytes| bytes.ends_with(b"last"))
-                );
-                Ok(())
-            },
-        )
-        .unwrap();
-    }
+    let mut disk = Disk::new();
+    let open = |disk: &mut Disk| Wal::open_with_segment_bytes(disk, "/log", 8192);
+    let (mut wal, _) = open(&mut disk)?;
+    wal.append_batch(&mut disk, [&[7; 1200][..], b"last"])?;
+    disk.write(SEGMENT, 512, &[0; 512])?;
+    disk.sync(SEGMENT)?;
+    assert_eq!(wal.append(&mut disk, ""), Err(Error::Closed("/log".into())));
+    assert_eq!(open(&mut disk.clone())?.1.repairs.len(), 1);
+    crash_test(
+        &disk,
+        |disk, ()| Ok(open(disk).map(drop)?),
+        |disk, ()| {
+            open(disk)?;
+            assert!(super::has_in_a_file(disk, "/log/wal", b"last"));
+            Ok(())
+        },
+    )
+    .unwrap();
     Ok(())
 }
 

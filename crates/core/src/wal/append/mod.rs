@@ -88,7 +88,7 @@ pub struct SaveId(pub u64);
 /// What one save writes.
 #[derive(Debug, Clone)]
 enum Save {
-    Entries { entries: Vec<raft::Entry>, state: raft::HardState },
+    Entries { entries: Vec<raft::Entry>, state: Option<raft::HardState> },
     Snapshot(SnapshotMark),
     Sync,
 }
@@ -240,8 +240,8 @@ impl Wal {
         entries: &[raft::Entry],
         state: Option<&raft::HardState>,
     ) -> Result<SaveId, WalError> {
-        let state = state.copied().unwrap_or_default();
-        if entries.is_empty() && state.is_empty() {
+        let state = state.copied().filter(|state| !state.is_empty());
+        if entries.is_empty() && state.is_none() {
             return Ok(self.last_save);
         }
         if self.phase == Phase::Ready {

@@ -27,18 +27,18 @@ impl Wal {
         disk: &mut Disk,
         save: SaveId,
         entries: &[raft::Entry],
-        state: raft::HardState,
+        state: Option<raft::HardState>,
     ) -> Result<(), WalError> {
-        let is_synced =
-            !entries.is_empty() || (state.term, state.vote) != (self.state.term, self.state.vote);
+        let is_synced = !entries.is_empty()
+            || state.is_some_and(|it| (it.term, it.vote) != (self.state.term, self.state.vote));
         let data: usize = entries.iter().map(|entry| entry.data.len()).sum();
         let mut frames = Vec::with_capacity(data + FRAME_BYTES * (entries.len() + 1));
         for entry in entries {
             self.encoder.entry(entry, &mut frames);
         }
-        self.encoder.hard_state(&state, &mut frames);
         self.last_index = entries.last().map_or(self.last_index, |entry| entry.index);
-        if !state.is_empty() {
+        if let Some(state) = state {
+            self.encoder.state_record(&state, &mut frames);
             self.state = state;
         }
         self.append_save(disk, save, &frames)?;
@@ -50,6 +50,17 @@ impl Wal {
         self.unsaved.push_back(Unsaved { save, ticket, is_cutting: false });
         self.settle();
         Ok(())
+    }
+
+    /// Like [`Wal::save`], but ends with a hard state record even if the state is empty. The WAL must be idle.
+    pub(crate) fn save_with_state(
+        &mut self,
+        disk: &mut Disk,
+        entries: &[raft::Entry],
+        state: raft::HardState,
+    ) -> Result<(), WalError> {
+        let save = self.next_save();
+        self.write_entries(disk, save, entries, Some(state))
     }
 
     /// Writes and syncs the entries of the next save without their first frame header, so that a replay still ends
