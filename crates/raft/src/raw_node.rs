@@ -17,7 +17,9 @@ use crate::ready::{Applied, Stored};
 use crate::status::{BasicStatus, Status};
 use crate::storage::Storage;
 use crate::tracker::Config as GroupConfig;
-use crate::types::{ConfState, Entry, EntryType, HardState, NONE, NodeId, Role, SoftState};
+use crate::types::{
+    ConfState, Entry, EntryId, EntryType, HardState, NONE, NodeId, Role, SoftState,
+};
 use crate::validate;
 
 /// An initial member of a new group.
@@ -235,6 +237,31 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
     pub fn report_snapshot(&mut self, id: NodeId, status: SnapshotStatus) -> Result<()> {
         let reject = status == SnapshotStatus::Failure;
         self.raft.step(&mut Message { from: id, reject, ..Message::new(MessageType::SnapStatus) })
+    }
+
+    /// Makes the leader forget what member `id` has acknowledged, and probe its log again. Use it for a member that may
+    /// have lost entries. Raft stays safe only if the application keeps that member from voting until it has them again.
+    pub fn reset_progress(&mut self, id: NodeId) {
+        let last = self.raft.log.last_index();
+        if let Some(progress) =
+            self.raft.tracker.progress.get_mut(id).filter(|_| id != self.raft.id)
+        {
+            progress.forget_match(last);
+        }
+    }
+
+    /// Reports an entry that another member has committed. If the log has that entry, it is committed here too, and a
+    /// campaign ends, because the entry may change the voters. A leader ignores the report.
+    pub fn report_committed(&mut self, entry: EntryId) -> Result<()> {
+        let raft = &mut self.raft;
+        let is_news = raft.role != Role::Leader && entry.index > raft.log.committed;
+        if is_news && raft.log.matches(entry)? {
+            raft.log.commit_to(entry.index)?;
+            if raft.role != Role::Follower {
+                raft.become_follower(raft.term, NONE);
+            }
+        }
+        Ok(())
     }
 
     /// Returns the storage that holds the stable part of the log.

@@ -1,6 +1,6 @@
 //! Tests the parts of the API that have no upstream equivalent.
 
-use raft::{Config, Entry, Message, MessageType, Ready, SoftState};
+use raft::{Config, Entry, EntryId, Message, MessageType, Ready, Role, SoftState};
 
 use crate::group::{self, Node};
 
@@ -77,4 +77,30 @@ fn each_thing_that_is_new_is_told_alone() {
     assert_eq!(tell(&mut one, MessageType::AppResp, 3), (Some(3), None, 0), "a term");
     assert_eq!(tell(&mut one, MessageType::Heartbeat, 3), (None, Some(2), 1), "a leader");
     assert_eq!(tell(&mut one, MessageType::Vote, 3), (None, None, 1), "a refusal");
+}
+
+#[test]
+fn a_reset_progress_is_probed_from_the_end_and_can_go_back() {
+    let mut leader = group::leader(Config::new(1), &[1, 2, 3]);
+    let last = leader.log().last_index();
+    group::ack(&mut leader, 2, last);
+    for id in [1, 2, 9] {
+        leader.reset_progress(id);
+    }
+    let matched = [1, 2].map(|id| leader.progress(id).unwrap().match_index);
+    assert_eq!(matched, [last, 0], "the leader keeps its own match index");
+    let appends = group::to(&group::refuse(&mut leader, 2, last, 0), 2, MessageType::App);
+    assert_eq!(appends[0].index, 0, "the entries are sent again");
+}
+
+#[test]
+fn a_reported_commit_counts_only_for_a_matching_entry_and_ends_a_campaign() {
+    let mut node = group::node_with_log(Config::new(1), &[1, 2, 3], &[1, 1, 2]);
+    node.campaign().unwrap();
+    for (term, index) in [(2, 2), (2, 4), (0, 4)] {
+        node.report_committed(EntryId { term, index }).unwrap();
+    }
+    assert_eq!((node.log().committed(), group::role(&node)), (0, Role::Candidate), "no match");
+    node.report_committed(EntryId { term: 1, index: 2 }).unwrap();
+    assert_eq!((node.log().committed(), group::role(&node)), (2, Role::Follower), "a match");
 }
