@@ -80,3 +80,43 @@ fn crash_in_a_restore_or_in_its_recovery_leaves_one_whole_store() -> Result<(), 
     assert!(checks.unwrap() > 100);
     Ok(())
 }
+
+#[test]
+fn restored_store_rejects_the_entries_of_a_new_log() -> Result<(), Error> {
+    let disk = &mut Disk::new();
+    let mut original = Store::open(disk, "/db")?;
+    original.apply(disk, 100, &[Change::put("old", "1")])?;
+    let mut copy = Store::restore(disk, "/copy", &original.snapshot())?;
+    let new = [Change::put("new", "1")];
+    assert!(matches!(copy.apply(disk, 1, &new), Err(Error::Invalid(_))));
+    let mut copy = Store::open(disk, "/copy")?;
+    assert!(matches!(copy.apply(disk, 1, &new), Err(Error::Invalid(_))));
+    assert!(matches!(copy.apply(disk, 1, &[Change::delete("old")]), Err(Error::Invalid(_))));
+    assert_eq!(copy.snapshot(), original.snapshot());
+
+    let mut copy = Store::restore_for_new_log(disk, "/copy", &original.snapshot())?;
+    assert_eq!(copy.apply(disk, 1, &new), Ok(3));
+    assert_eq!(Store::open(disk, "/copy")?.applied_index(), 1);
+    Ok(())
+}
+
+#[test]
+fn restored_store_skips_a_replay_of_its_own_log() -> Result<(), Error> {
+    let log =
+        [Change::put("a", "1"), Change::delete("a"), Change::put("a", "1"), Change::put("b", "2")];
+    let replay = |store: &mut Store, disk: &mut Disk, count| {
+        let mut entries = (1..).zip(log.chunks(1)).take(count);
+        entries.try_for_each(|(index, changes)| store.apply(disk, index, changes).map(drop))
+    };
+    let disk = &mut Disk::new();
+    let mut original = Store::open(disk, "/db")?;
+    replay(&mut original, disk, 3)?;
+    let mut copy = Store::restore(disk, "/copy", &original.snapshot())?;
+    replay(&mut copy, disk, 4)?;
+    // After a new entry, a replay needs no history.
+    copy.compact(disk, 5)?;
+    let mut copy = Store::open(disk, "/copy")?;
+    replay(&mut copy, disk, 4)?;
+    assert_eq!(copy.revision(), 5);
+    Ok(())
+}

@@ -86,7 +86,7 @@ impl StateMachine for Store {
     }
 
     fn restore(&mut self, disk: &mut Disk, snapshot: &[u8]) -> Result<(), Error> {
-        *self = Store::restore(disk, self.writer.path(), snapshot)?;
+        *self = Store::install(disk, self.writer.path(), snapshot)?;
         Ok(())
     }
 

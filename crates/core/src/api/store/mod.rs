@@ -12,13 +12,16 @@ pub(crate) mod transaction;
 use super::error::require;
 use super::writer::Writer;
 use crate::mvcc::backend::{BackendOptions, Opening};
-use crate::mvcc::{self, Bucket, DiskBackend, KeyRange, Rules};
+use crate::mvcc::{self, Backend as _, Bucket, DiskBackend, KeyRange, Rules};
 use crate::{Change, Disk, Error, Keys};
 
 pub use reading::KeyValue;
 
 /// The revisions that a compaction visits for one commit, as in etcd.
 const COMPACTION_BATCH: usize = 1000;
+
+/// The key in the bucket `meta` for the applied index of the backup that the store was restored from.
+const RESTORED_INDEX: &[u8] = b"restored_index";
 
 type Mvcc = mvcc::Store<DiskBackend>;
 
@@ -46,6 +49,8 @@ pub struct Store {
     writer: Writer,
     revision: i64,
     applied_index: u64,
+    /// From a restore until the first new entry, the revision up to which skipped entries have matched the history.
+    replayed_revision: Option<i64>,
 }
 
 impl Store {
@@ -56,7 +61,11 @@ impl Store {
     }
 
     fn of((writer, mvcc): (Writer, Mvcc)) -> Store {
-        Store { revision: mvcc.revision(), applied_index: mvcc.consistent_index(), mvcc, writer }
+        let applied_index = mvcc.consistent_index();
+        let restored_index = mvcc.backend().get(Bucket::Meta, RESTORED_INDEX);
+        let is_restored = restored_index.is_some_and(|it| *it == applied_index.to_be_bytes());
+        let replayed_revision = is_restored.then_some(0);
+        Store { revision: mvcc.revision(), applied_index, replayed_revision, mvcc, writer }
     }
 
     /// The revision of the last write.
@@ -112,13 +121,16 @@ impl Store {
     }
 
     /// Like [`Store::write`], for the log entry at `index`. It skips an entry up to [`Store::applied_index`], so a replay of
-    /// the log applies each entry once.
+    /// the log applies each entry once. A [restored](Store::restore) store checks the entry first.
     pub fn apply(&mut self, disk: &mut Disk, index: u64, changes: &[Change]) -> Result<i64, Error> {
         require(index > 0, "indexes start at 1")?;
         if index <= self.applied_index() {
+            self.check_replay(index, changes)?;
             return Ok(self.revision());
         }
-        self.commit_changes(disk, index, changes)
+        let revision = self.commit_changes(disk, index, changes)?;
+        self.replayed_revision = None;
+        Ok(revision)
     }
 
     /// Removes the history before `revision`. Later writes reuse its pages. Compacting a revision again is
@@ -141,6 +153,28 @@ impl Store {
             next.backend_mut().begin_defragmentation(&mut disk.device)?;
             wait(next, disk)
         })
+    }
+
+    /// Skipping an entry of a new log would lose it. A replay of the old log repeats the history in its order.
+    fn check_replay(&mut self, index: u64, changes: &[Change]) -> Result<(), Error> {
+        let Some(replayed) = self.replayed_revision else { return Ok(()) };
+        // Skipping the deletion of a missing key loses nothing.
+        let has_effect =
+            |change: &&Change| change.value.is_some() || self.get(&change.key).is_some();
+        let first_put = changes.iter().find(|change| change.value.is_some());
+        let Some(change) = first_put.or_else(|| changes.iter().find(has_effect)) else {
+            return Ok(());
+        };
+        let from = replayed.max(self.oldest_revision());
+        let found = self.changes_since(from)?.find(|(_, it)| it == change);
+        let Some((revision, _)) = found else {
+            let next = self.applied_index + 1;
+            return Err(Error::Invalid(format!(
+                "entry {index} is not in the restored history: continue at entry {next}, or use restore_for_new_log"
+            )));
+        };
+        self.replayed_revision = Some(revision);
+        Ok(())
     }
 
     fn commit_changes(

@@ -5,14 +5,14 @@ use std::ops::ControlFlow;
 use bolt::{Build, BuildError};
 use sha2::{Digest as _, Sha256};
 
-use super::{Store, load, recover};
+use super::{RESTORED_INDEX, Store, load, recover};
 use crate::api::bolt::replace;
 use crate::api::disk::BYTES_MAX;
 use crate::api::error::require;
 use crate::api::writer::Writer;
 use crate::mvcc::store::CONSISTENT_INDEX;
 use crate::mvcc::{Backend as _, Bucket, Revision};
-use crate::{Disk, Error};
+use crate::{Bolt, Change, Disk, Error};
 
 /// What errors call the bytes of a snapshot.
 const NAME: &str = "/snapshot";
@@ -47,8 +47,47 @@ impl Store {
     ///
     /// The revision goes back to the snapshot's revision, and later writes reuse the numbers after it. A reader of
     /// [`Store::changes_since`] must therefore read all keys again.
+    ///
+    /// The store keeps its [applied index](Store::applied_index), so it continues the same log. Until its first new
+    /// entry, [`Store::apply`] skips only entries whose changes are in its history. Any other old index is
+    /// [`Error::Invalid`], because it may belong to a new log.
     pub fn restore(disk: &mut Disk, path: &str, snapshot: &[u8]) -> Result<Store, Error> {
-        let file = checked(snapshot)?;
+        Store::restore_with(disk, path, snapshot, |index| {
+            Change::put(RESTORED_INDEX, index.to_be_bytes())
+        })
+    }
+
+    /// Like [`Store::restore`], for a log that starts again from index 1. The applied index is 0.
+    pub fn restore_for_new_log(
+        disk: &mut Disk,
+        path: &str,
+        snapshot: &[u8],
+    ) -> Result<Store, Error> {
+        Store::restore_with(disk, path, snapshot, |_| Change::put(CONSISTENT_INDEX, [0; 8]))
+    }
+
+    /// Restores a snapshot that continues the log of a replica.
+    pub(super) fn install(disk: &mut Disk, path: &str, snapshot: &[u8]) -> Result<Store, Error> {
+        Store::replace_file(disk, path, Checked::of(snapshot)?.file)
+    }
+
+    /// If the snapshot has an applied index, first makes one change to its bucket `meta`.
+    fn restore_with(
+        disk: &mut Disk,
+        path: &str,
+        snapshot: &[u8],
+        change: impl FnOnce(u64) -> Change,
+    ) -> Result<Store, Error> {
+        let Checked { file, mut trial, applied_index } = Checked::of(snapshot)?;
+        if applied_index == 0 {
+            return Store::replace_file(disk, path, file);
+        }
+        Bolt::open(&mut trial, NAME)?
+            .write(&mut trial, &[(Bucket::Meta.name(), change(applied_index))])?;
+        Store::replace_file(disk, path, &trial.read(NAME)?)
+    }
+
+    fn replace_file(disk: &mut Disk, path: &str, file: &[u8]) -> Result<Store, Error> {
         let opened = Writer::open(disk, path, |disk| {
             replace(disk, path, |disk, temporary| disk.write(temporary, 0, file))?;
             recover(disk, path)
@@ -65,6 +104,10 @@ impl Store {
             let end = (bucket == Bucket::Key).then_some(&end[..]);
             self.mvcc.backend().scan(bucket, &[], end, &mut |key, value| {
                 let is_index = bucket == Bucket::Meta && key == CONSISTENT_INDEX;
+                // Equal stores must have equal snapshots, whether they were restored or not.
+                if bucket == Bucket::Meta && key == RESTORED_INDEX {
+                    return ControlFlow::Continue(());
+                }
                 result = build.put(key, if is_index { &index } else { value });
                 if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
@@ -74,14 +117,25 @@ impl Store {
     }
 }
 
-/// Returns the database in a snapshot, if its hash is right and it opens.
-fn checked(snapshot: &[u8]) -> Result<&[u8], Error> {
-    require(snapshot.len() as u64 <= BYTES_MAX, "a snapshot has at most 1 GiB")?;
-    let parts = snapshot.split_last_chunk::<32>();
-    let parts =
-        parts.filter(|(file, hash)| !file.is_empty() && Sha256::digest(file)[..] == hash[..]);
-    let (file, _) = parts.ok_or_else(|| Error::damaged(NAME, "its SHA-256 is wrong or missing"))?;
-    let mut trial = Disk::new();
-    trial.write(NAME, 0, file)?;
-    load(&mut trial, NAME).map(|_| file)
+/// A snapshot whose hash is right and whose database opens.
+struct Checked<'a> {
+    file: &'a [u8],
+    /// Has the file as `NAME`.
+    trial: Disk,
+    applied_index: u64,
+}
+
+impl Checked<'_> {
+    fn of(snapshot: &[u8]) -> Result<Checked<'_>, Error> {
+        require(snapshot.len() as u64 <= BYTES_MAX, "a snapshot has at most 1 GiB")?;
+        let parts = snapshot.split_last_chunk::<32>();
+        let parts =
+            parts.filter(|(file, hash)| !file.is_empty() && Sha256::digest(file)[..] == hash[..]);
+        let (file, _) =
+            parts.ok_or_else(|| Error::damaged(NAME, "its SHA-256 is wrong or missing"))?;
+        let mut trial = Disk::new();
+        trial.write(NAME, 0, file)?;
+        let applied_index = load(&mut trial, NAME)?.consistent_index();
+        Ok(Checked { file, trial, applied_index })
+    }
 }
