@@ -182,6 +182,19 @@ impl Disk {
         self.device.arm_crash(operations.saturating_add(1));
     }
 
+    /// Runs `work`. If that fails while the disk has power, the files stay as they were.
+    pub(super) fn undo_on_error<T>(
+        &mut self,
+        work: impl FnOnce(&mut Disk) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let before = self.device.clone();
+        let outcome = work(self);
+        if outcome.is_err() && !self.device.tripped() {
+            self.device = before;
+        }
+        outcome
+    }
+
     /// Runs one operation on these paths. If it succeeds, closes the logs and databases that it affects.
     fn change<const PATHS: usize>(
         &mut self,

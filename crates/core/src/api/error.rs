@@ -57,7 +57,7 @@ pub enum Error {
     /// Only the leader takes requests. This is the leader, if the replica knows it.
     #[error("this replica is not the leader")]
     NotLeader(Option<u64>),
-    /// The leader has too many unfinished requests, or an unfinished change of members. Try again later.
+    /// The leader has too many unfinished requests, or cannot change the members yet. Try again later.
     #[error("the leader is busy: try again later")]
     Busy,
     /// A command has this many bytes, which is above the limit.

@@ -262,6 +262,12 @@ impl Wal {
         self.writer.path()
     }
 
+    /// The last segment's sequence number, and the end of its records. Only a loss makes the pair go back.
+    pub(super) fn end(&self) -> (u64, u64) {
+        let (segment, offset) = self.log.tail();
+        (segment.sequence, offset)
+    }
+
     fn last_term(&self) -> u64 {
         self.entries.last().map_or(self.snapshot.term.max(1), |entry| entry.term)
     }

@@ -43,12 +43,8 @@ impl Writer {
         super::disk::split(path)?;
         let file = disk.device.resolve(path).ok();
         disk.claims.retain(|claim| Some(claim.file) != file);
-        let before = disk.device.clone();
-        let opened = open(disk);
-        if opened.is_err() && !disk.device.tripped() {
-            disk.device = before;
-        }
-        let (writer, opened) = (Writer(path.into()), opened?);
+        let opened = disk.undo_on_error(open)?;
+        let writer = Writer(path.into());
         disk.claims.push(Claim::of(&disk.device, &writer)?);
         Ok((writer, opened))
     }

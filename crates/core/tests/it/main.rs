@@ -5,10 +5,15 @@
     reason = "the comparison is the claim"
 )]
 
+mod clusters;
 mod crash_test;
 mod full_disk;
 mod handles;
+mod lost_log;
+mod members;
+mod network;
 mod ranges;
+mod released;
 mod replica;
 mod snapshot;
 mod store;
@@ -19,6 +24,8 @@ use quorarium_core::Disk;
 
 #[cfg(target_arch = "wasm32")]
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
+
+const FIRST_SEGMENT: &str = "/log/wal/0000000000000000-0000000000000000.wal";
 
 /// Returns a clone of the disk with one flipped bit.
 fn flipped(disk: &Disk, path: &str, offset: u64) -> Disk {

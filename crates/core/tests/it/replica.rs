@@ -160,14 +160,6 @@ fn replica_stops_when_its_disk_has_crashed_or_is_full() -> Result<(), Error> {
 }
 
 #[test]
-fn replica_that_has_lost_its_disk_reports_damage() {
-    let mut nodes = [1, 2].map(|id| node(id, &[1, 2]));
-    let (_, heartbeat) = run(&mut nodes).into_iter().rfind(|(to, _)| *to == 2).unwrap();
-    let (_, mut empty) = node(2, &[1, 2]);
-    assert!(matches!(empty.receive(&heartbeat), Err(Error::Damaged(_))));
-}
-
-#[test]
 fn cluster_starts_from_a_backup() -> Result<(), Error> {
     let (mut disk, mut replica) = node(1, &[1]);
     replica.propose(put("old"))?;

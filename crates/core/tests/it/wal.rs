@@ -6,6 +6,8 @@ use quorarium_core::{Disk, Error, Recovered, Store, Unsynced, Wal, crash_test};
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use crate::FIRST_SEGMENT;
+
 fn open(disk: &mut Disk) -> Result<(Wal, Recovered), Error> {
     Wal::open_with_segment_bytes(disk, "/a/log", 1024)
 }
@@ -153,13 +155,12 @@ fn wal_that_is_new_has_the_snapshot_record_that_a_tool_starts_from() -> Result<(
 
 #[test]
 fn wal_keeps_the_bytes_that_it_cuts_off_through_any_crash() -> Result<(), Error> {
-    const SEGMENT: &str = "/log/wal/0000000000000000-0000000000000000.wal";
     let mut disk = Disk::new();
     let open = |disk: &mut Disk| Wal::open_with_segment_bytes(disk, "/log", 8192);
     let (mut wal, _) = open(&mut disk)?;
     wal.append_batch(&mut disk, [&[7; 1200][..], b"last"])?;
-    disk.write(SEGMENT, 512, &[0; 512])?;
-    disk.sync(SEGMENT)?;
+    disk.write(FIRST_SEGMENT, 512, &[0; 512])?;
+    disk.sync(FIRST_SEGMENT)?;
     assert_eq!(wal.append(&mut disk, ""), Err(Error::Closed("/log".into())));
     assert_eq!(open(&mut disk.clone())?.1.repairs.len(), 1);
     crash_test(

@@ -5,14 +5,14 @@ use quorarium_core::{Disk, Error, Recovered, Unsynced, Wal, crash_test};
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-const SEGMENT: &str = "/log/wal/0000000000000000-0000000000000000.wal";
+use crate::FIRST_SEGMENT;
 
 fn open(disk: &mut Disk) -> Result<(Wal, Recovered), Error> {
     Wal::open_with_segment_bytes(disk, "/log", 32 << 10)
 }
 
 fn written_bytes(disk: &Disk) -> u64 {
-    disk.read(SEGMENT).unwrap().iter().rposition(|byte| *byte != 0).unwrap() as u64 + 1
+    disk.read(FIRST_SEGMENT).unwrap().iter().rposition(|byte| *byte != 0).unwrap() as u64 + 1
 }
 
 /// Flips bits before an offset. Each flip must be harmless or an error.
@@ -20,8 +20,8 @@ fn assert_flips_are_noticed(disk: &Disk, end: u64, stride: usize) {
     let whole = open(&mut disk.clone()).unwrap().1;
     for bit in (0..end * 8).step_by(stride) {
         let mut disk = disk.clone();
-        let byte = disk.read_range(SEGMENT, bit / 8..bit / 8 + 1).unwrap()[0];
-        disk.write(SEGMENT, bit / 8, &[byte ^ 1 << (bit % 8)]).unwrap();
+        let byte = disk.read_range(FIRST_SEGMENT, bit / 8..bit / 8 + 1).unwrap()[0];
+        disk.write(FIRST_SEGMENT, bit / 8, &[byte ^ 1 << (bit % 8)]).unwrap();
         match open(&mut disk) {
             Ok((_, found)) => assert!(found == whole, "bit {bit}: {:?}", found.repairs),
             Err(error) => assert!(matches!(error, Error::Damaged(_)), "bit {bit}: {error}"),
@@ -70,7 +70,7 @@ fn lost_sector_before_later_calls_is_damage() -> Result<(), Error> {
     (0..10).try_for_each(|_| wal.append(disk, [7; 300]).map(drop))?;
     for sector in 1..5 {
         let mut disk = disk.clone();
-        disk.write(SEGMENT, sector * 512, &[0; 512])?;
+        disk.write(FIRST_SEGMENT, sector * 512, &[0; 512])?;
         assert!(matches!(open(&mut disk), Err(Error::Damaged(_))), "sector {sector}");
     }
     Ok(())

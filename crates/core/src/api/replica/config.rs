@@ -19,11 +19,13 @@ use crate::api::error::require;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReplicaConfig {
-    /// A number above 0 that no other replica has ever had. A replica that has lost its disk needs a new ID.
+    /// A number above 0 that no other replica of the cluster has.
     pub id: NodeId,
-    /// The voters of a new cluster, which must all start with this list and with equal states. It is empty for a replica
-    /// that joins later: with a list, it would found a second cluster. After the first start, the members come from the
-    /// disk.
+    /// The voters of a new cluster. The first election waits until all have started with this list and with equal
+    /// [snapshots](crate::StateMachine::snapshot). Keep the list at later starts, or leave it empty: the members then come
+    /// from the disk or from the leader. It is empty for a replica that joins later.
+    ///
+    /// If all of these replicas lose their disks, they found another cluster. With a list of one, a single loss does that.
     pub initial_members: Vec<NodeId>,
     /// A follower campaigns after one to two times this many ticks without a leader. The default is 10, and the minimum 2.
     /// The leader sends a heartbeat at each tick.
@@ -31,13 +33,25 @@ pub struct ReplicaConfig {
     /// The replica takes a snapshot when the log has grown by this many bytes, and by the size of the last snapshot. The
     /// default is 256 KiB.
     pub snapshot_bytes: u64,
+    /// A number above 0 that no other start of any replica has had. It tells responses from old messages, and the first
+    /// leader's nonce becomes the cluster ID. Set it to repeat a test byte for byte.
+    ///
+    /// With the default, `None`, each start draws a random nonce. WebAssembly without the feature `indexed-db` has no
+    /// entropy, so set it there if a message can outlive the program.
+    pub nonce: Option<u64>,
 }
 
 impl ReplicaConfig {
     /// Returns the default settings.
     pub fn new(id: NodeId, initial_members: &[NodeId]) -> ReplicaConfig {
         let initial_members = initial_members.to_vec();
-        ReplicaConfig { id, initial_members, election_ticks: 10, snapshot_bytes: 256 << 10 }
+        ReplicaConfig {
+            id,
+            initial_members,
+            election_ticks: 10,
+            snapshot_bytes: 256 << 10,
+            nonce: None,
+        }
     }
 
     pub(super) fn check(&self) -> Result<(), Error> {
@@ -50,6 +64,7 @@ impl ReplicaConfig {
             members.is_empty() || members.contains(&self.id),
             "the initial members must include this replica, or be empty if it joins later",
         )?;
+        require(self.nonce != Some(0), "a nonce is above 0")?;
         require((2..=1 << 20).contains(&self.election_ticks), "election_ticks is from 2 to 2^20")
     }
 

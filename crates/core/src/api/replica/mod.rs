@@ -1,24 +1,40 @@
 //! Joins Raft, the WAL and a state machine. This file has the inputs, which change only memory. `ready.rs` has the disk
 //! work, and `start.rs` the recovery.
+//!
+//! Raft assumes that a log is never lost. `directory.rs` notices a loss, and `rejoin.rs` makes it harmless.
 
 pub(crate) mod config;
+mod directory;
+mod founding;
+mod identity;
 pub(crate) mod machine;
+mod messages;
 pub(crate) mod output;
+mod peers;
 mod ready;
+mod rejoin;
 mod requests;
 mod start;
+mod state;
 #[cfg(test)]
 mod tests;
 mod wire;
 
-use raft::{ConfChange, ConfChangeType, ConfState, MemoryStorage, NodeId, Proposed, RawNode, Role};
+use raft::{
+    ConfChange, ConfChangeType, ConfState, MemoryStorage, NodeId, Proposed, RawNode, Role, Snapshot,
+};
 
 use self::config::{MEMBERS_MAX, check_id};
+use self::founding::Founding;
+use self::peers::Peers;
 use self::requests::Requests;
+use self::state::{Standing, State, StateFile};
 use super::VALUE_BYTES_MAX;
 use super::change::copy;
 use super::error::require;
-use crate::{ElectionTimeouts, Error, Event, Output, StateMachine, Wal};
+use crate::{ElectionTimeouts, Error, Event, Output, ReplicaConfig, StateMachine, Wal};
+
+type Node = RawNode<MemoryStorage, ElectionTimeouts>;
 
 /// One member of a Raft cluster, with its log, its snapshots and a [`StateMachine`].
 ///
@@ -48,13 +64,25 @@ use crate::{ElectionTimeouts, Error, Event, Output, StateMachine, Wal};
 /// # Ok::<(), Error>(())
 /// ```
 pub struct Replica<M: StateMachine> {
-    node: RawNode<MemoryStorage, ElectionTimeouts>,
+    node: Node,
+    config: ReplicaConfig,
+    /// Identifies this start of the replica.
+    nonce: u64,
     wal: Wal,
+    /// What the next `work` saves in `state_file`.
+    state: State,
+    state_file: StateFile,
     machine: M,
+    founding: Option<Founding>,
+    /// The initial snapshot, from the founding until the next `work`.
+    unsaved_snapshot: Option<Snapshot>,
+    peers: Peers,
     requests: Requests,
     /// What the next successful `work` returns.
     output: Output<M::Response>,
     applied: u64,
+    /// The log's last index when the replica applied the last change of members.
+    last_index_at_change: u64,
     snapshots: ready::Snapshots,
     repairs: Vec<String>,
     /// An error has left a `Ready` unfinished, or Raft unusable.
@@ -66,26 +94,30 @@ pub struct Replica<M: StateMachine> {
 impl<M: StateMachine> Replica<M> {
     /// Advances the clock. Call it at a steady pace, such as every 100 ms.
     pub fn tick(&mut self) -> Result<(), Error> {
-        self.input(RawNode::tick)
+        self.check_running()?;
+        // Without ticks, Raft never campaigns.
+        if self.is_catching_up() {
+            if let Some(founding) = self.founding() {
+                founding.tick();
+            }
+            return Ok(());
+        }
+        self.input(RawNode::tick)?;
+        self.tick_snapshots()
     }
 
     /// Takes a message from the [`Output`] of another replica.
     ///
-    /// Damaged bytes, or a message for another replica, are [`Error::Malformed`] and change nothing. The network must keep
-    /// out other clusters and forged messages.
-    ///
-    /// If the leader expects entries that this replica has lost, the call returns [`Error::Damaged`], and the replica
-    /// stops. Remove it from the cluster, and add a replica with a new ID.
+    /// These are [`Error::Malformed`] and change nothing: damaged bytes, a message for another replica or from another
+    /// cluster, and a message from an initial member with another initial state. The network must keep out forged
+    /// messages.
     pub fn receive(&mut self, message: &[u8]) -> Result<(), Error> {
-        let message = wire::decode(message)?;
-        if message.to != self.id() {
-            return Err(Error::Malformed(format!("it is for replica {}", message.to)));
+        let packet = wire::decode(message)?;
+        if packet.to != self.id() {
+            return Err(Error::Malformed(format!("it is for replica {}", packet.to)));
         }
-        self.input(|node| match node.step(message) {
-            // A late response of a removed member.
-            Err(raft::Error::StepPeerNotFound) => Ok(()),
-            stepped => stepped,
-        })
+        self.check_running()?;
+        self.on_packet(packet)
     }
 
     /// Proposes a command of 1 byte to 8 MiB. It ends with [`Event::Applied`] or [`Event::Interrupted`].
@@ -111,7 +143,8 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Adds a voter, or promotes a learner. It ends with [`Event::MembersChanged`] or [`Event::Interrupted`]. Only one
-    /// change of members can be unfinished.
+    /// change of members can be unfinished. A change is also [`Error::Busy`] while the leader knows of no majority of the
+    /// voters, or of the voters that would remain, that has [caught up](Replica::is_catching_up).
     ///
     /// The new voter counts toward the quorum at once. To keep the cluster available, add it as a learner first, and
     /// promote it when its [`replicated_index`](Replica::replicated_index) is near the leader's applied index.
@@ -158,12 +191,21 @@ impl<M: StateMachine> Replica<M> {
 
     /// The ID of this replica.
     pub fn id(&self) -> NodeId {
-        self.node.basic_status().id
+        self.config.id
     }
 
     /// The leader, as far as this replica knows.
     pub fn leader(&self) -> Option<NodeId> {
         Some(self.node.basic_status().soft_state.lead).filter(|id| *id != raft::NONE)
+    }
+
+    /// Whether this replica neither votes nor campaigns, because its log is new, was gone or was damaged.
+    ///
+    /// That ends, also across restarts, only when it has caught up with a leader that a majority of the voters confirms
+    /// without it. In a new cluster, it ends when all initial members have responded. As an exception, the last added voter
+    /// gives the deciding vote to a candidate that has exactly half of the votes.
+    pub fn is_catching_up(&self) -> bool {
+        self.state.standing != Standing::Current
     }
 
     /// The members after the applied changes, in the fields `voters` and `learners`.
@@ -186,7 +228,8 @@ impl<M: StateMachine> Replica<M> {
         self.snapshots.index
     }
 
-    /// What [`open`](Replica::open) has cut off the log. See [`Recovered::repairs`](crate::Recovered::repairs).
+    /// What [`open`](Replica::open) has cut off the log, or has found missing. See
+    /// [`Recovered::repairs`](crate::Recovered::repairs).
     pub fn repairs(&self) -> &[String] {
         &self.repairs
     }
@@ -203,12 +246,25 @@ impl<M: StateMachine> Replica<M> {
         )?;
         let has_room = self.node.members().count() < MEMBERS_MAX || is_member;
         require(has_room, "a cluster has at most 100 members")?;
+        if !self.keeps_a_current_majority(change_type, id) {
+            return Err(Error::Busy);
+        }
         let change = ConfChange { change_type, node_id: id, ..ConfChange::default() };
         if self.input(|node| node.propose_conf_change(change))? != Proposed::Appended {
             return Err(Error::Busy);
         }
         self.requests.add_proposal(request, self.node.log().last_index());
         Ok(request)
+    }
+
+    /// Voters that have not caught up cannot elect a leader, and without a leader they never catch up. An added voter may
+    /// leave exactly half, because it breaks the tie (`rejoin.rs`).
+    fn keeps_a_current_majority(&self, change_type: ConfChangeType, id: NodeId) -> bool {
+        let has_majority = |voters: &[NodeId]| self.count_current(voters) * 2 > voters.len();
+        let voters = self.members().voters;
+        let remaining: Vec<NodeId> = voters.iter().copied().filter(|it| *it != id).collect();
+        has_majority(&voters)
+            && (change_type == ConfChangeType::AddNode || has_majority(&remaining))
     }
 
     fn admit(&mut self) -> Result<u64, Error> {
@@ -224,6 +280,16 @@ impl<M: StateMachine> Replica<M> {
         self.output.events.extend(interrupted.into_iter().map(Event::Interrupted));
     }
 
+    fn term(&self) -> u64 {
+        self.node.basic_status().hard_state.term
+    }
+
+    /// Whether this replica leads, and has committed an entry of its term.
+    fn has_own_commit(&self) -> bool {
+        let log = self.node.log();
+        self.leading_term().is_some_and(|term| log.term(log.committed()) == Ok(term))
+    }
+
     fn leading_term(&self) -> Option<u64> {
         let status = self.node.basic_status();
         (status.soft_state.role == Role::Leader).then_some(status.hard_state.term)
@@ -233,10 +299,7 @@ impl<M: StateMachine> Replica<M> {
         if self.has_failed { Err(Error::Closed(self.wal.path().to_owned())) } else { Ok(()) }
     }
 
-    fn input<T>(
-        &mut self,
-        call: impl FnOnce(&mut RawNode<MemoryStorage, ElectionTimeouts>) -> raft::Result<T>,
-    ) -> Result<T, Error> {
+    fn input<T>(&mut self, call: impl FnOnce(&mut Node) -> raft::Result<T>) -> Result<T, Error> {
         self.check_running()?;
         call(&mut self.node).map_err(|error| match error {
             raft::Error::ProposalDropped => Error::Busy,
@@ -260,7 +323,7 @@ impl<M: StateMachine> std::fmt::Debug for Replica<M> {
     }
 }
 
-/// Raft fails only if a log contradicts the cluster, as after the loss of a disk.
+/// Raft fails only if a log contradicts the cluster.
 fn broken(error: impl std::fmt::Display) -> Error {
     Error::damaged("the Raft log", error)
 }

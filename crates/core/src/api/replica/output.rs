@@ -12,7 +12,7 @@ use raft::NodeId;
 /// let mut replica = Replica::open(disk, "/log", &ReplicaConfig::new(1, &[1, 2]), store)?;
 /// (0..20).try_for_each(|_| replica.tick())?;
 /// let (to, _bytes) = replica.work(disk)?.messages.remove(0);
-/// assert_eq!(to, 2, "it asks for a vote");
+/// assert_eq!(to, 2, "it looks for the other initial member");
 /// # Ok::<(), quorarium_core::Error>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]

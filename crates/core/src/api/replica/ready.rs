@@ -1,16 +1,16 @@
 //! Handles Raft's `Ready` in the order that a power cut cannot break.
 //!
 //! ```text
-//! save the snapshot → save the entries and the commit index → restore → apply → take a snapshot → release the output
+//! save the snapshot → save the entries and the commit index → restore → apply → take a snapshot
+//!                   → save the standing and the log's end → release the output
 //! ```
 //!
 //! The log is therefore never behind the state machine, or behind anything that the replica has sent or answered.
 
-use raft::{
-    AnyConfChange, Entry, EntryType, Message, MessageType, Ready, Snapshot, SnapshotStatus,
-};
+use raft::{AnyConfChange, Entry, EntryType, Ready, Snapshot};
 
-use super::{Replica, broken, wire};
+use super::state::{Standing, State};
+use super::{Replica, broken};
 use crate::api::error::require;
 use crate::{Disk, Error, Event, Output, StateMachine};
 
@@ -99,13 +99,20 @@ impl<M: StateMachine> Replica<M> {
         self.has_failed = true;
         // Even without a `Ready`, a replica must notice that its disk has crashed.
         self.wal.save(disk, &[], None)?;
+        if let Some(initial) = self.unsaved_snapshot.take() {
+            self.wal.save_snapshot(disk, &initial)?;
+        }
+        self.send_due_hellos();
         while self.node.has_ready() {
             let ready = self.node.ready().map_err(broken)?;
             self.handle(disk, &ready)?;
             self.node.advance().map_err(broken)?;
-            self.send(&ready.messages)?;
+            self.state.identity.is_final |= self.has_own_commit();
+            ready.messages.into_iter().try_for_each(|message| self.send(message))?;
         }
         self.snapshot_and_compact(disk)?;
+        self.admit_replicas()?;
+        self.save_state(disk)?;
         while let Some(request) = self.requests.take_read(self.applied) {
             self.output.events.push(Event::Readable(request));
         }
@@ -117,6 +124,14 @@ impl<M: StateMachine> Replica<M> {
     fn handle(&mut self, disk: &mut Disk, ready: &Ready) -> Result<(), Error> {
         #[cfg(test)]
         self.act_too_early(disk, ready)?;
+        if self.state.identity.cluster == 0 && self.leading_term().is_some() {
+            self.state.identity.cluster = self.nonce;
+        }
+        // A snapshot does not show the last change of voters.
+        if ready.snapshot.is_some() {
+            self.state.newest_voter = raft::NONE;
+        }
+        self.save_state_ahead_of_log(disk)?;
         if let Some(snapshot) = &ready.snapshot {
             self.wal.save_snapshot(disk, snapshot)?;
             self.node.storage_mut().apply_snapshot(snapshot.clone()).map_err(broken)?;
@@ -137,10 +152,7 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn apply(&mut self, disk: &mut Disk, entry: &Entry) -> Result<(), Error> {
         let request = self.requests.take_proposal(entry);
         if entry.entry_type != EntryType::Normal {
-            let change = AnyConfChange::of_entry(entry).map_err(broken)?;
-            self.node.apply_conf_change(change).map_err(broken)?;
-            // A new member accepts only a snapshot that lists it.
-            self.snapshots.is_requested = true;
+            self.apply_change(entry)?;
             self.output.events.extend(request.map(Event::MembersChanged));
         } else if !entry.data.is_empty() && entry.index > self.machine.applied_index() {
             let response = self.machine.apply(disk, entry.index, &entry.data)?;
@@ -151,12 +163,32 @@ impl<M: StateMachine> Replica<M> {
         Ok(())
     }
 
+    fn apply_change(&mut self, entry: &Entry) -> Result<(), Error> {
+        let before = self.members();
+        let change = AnyConfChange::of_entry(entry).map_err(broken)?;
+        let voters = self.node.apply_conf_change(change).map_err(broken)?.voters;
+        self.last_index_at_change = self.node.log().last_index();
+        // A new member accepts only a snapshot that lists it.
+        self.snapshots.is_requested = true;
+        if voters != before.voters {
+            let added = voters.iter().find(|id| !before.voters.contains(id));
+            self.state.newest_voter = added.copied().unwrap_or(raft::NONE);
+        }
+        self.peers.retain(|id| self.node.progress(id).is_some());
+        // Raft confirms a read only on a heartbeat's response, and the only voter may never get another.
+        if voters == [self.id()] && self.has_own_commit() {
+            self.requests.confirm_all_reads(self.node.log().committed());
+        }
+        Ok(())
+    }
+
     /// The entries since the snapshot before stay in memory, so that a slightly slow follower needs no snapshot.
     fn snapshot_and_compact(&mut self, disk: &mut Disk) -> Result<(), Error> {
         let mut dropped = 0;
         if self.snapshots.take_due(self.applied) {
             // The entries do not name the initial members, so a new member must never start from entry 1.
             dropped = self.snapshots.index.max(1);
+            self.save_state_ahead_of_log(disk)?;
             let (members, data) = (Some(self.members()), self.machine.snapshot());
             let snapshot = self
                 .node
@@ -175,14 +207,20 @@ impl<M: StateMachine> Replica<M> {
         Ok(())
     }
 
-    pub(super) fn send(&mut self, messages: &[Message]) -> Result<(), Error> {
-        for message in messages {
-            self.output.messages.push((message.to, wire::encode(message)));
-            // If the snapshot is lost, the follower rejects the next append, and gets it again.
-            if message.msg_type == MessageType::Snap {
-                self.node.report_snapshot(message.to, SnapshotStatus::Finish).map_err(broken)?;
-            }
-        }
-        Ok(())
+    /// Saves what the log's next records depend on: the cluster ID of their leader, and the result of the changes that a
+    /// snapshot replaces.
+    fn save_state_ahead_of_log(&mut self, disk: &mut Disk) -> Result<(), Error> {
+        let State { identity, newest_voter, .. } = self.state;
+        self.state_file.save(disk, State { identity, newest_voter, ..self.state_file.saved() })
+    }
+
+    /// Saves the whole state. The standing depends on the term and the entries, so the log must be saved.
+    fn save_state(&mut self, disk: &mut Disk) -> Result<(), Error> {
+        self.finish_catching_up();
+        let voters = &self.node.config().voters.incoming;
+        let is_alone = voters.len() == 1 && voters.contains(self.id());
+        self.state.is_only_voter = is_alone && self.state.standing == Standing::Current;
+        self.state.log_end = self.wal.end();
+        self.state_file.save(disk, self.state)
     }
 }

@@ -51,6 +51,12 @@ impl Requests {
         }
     }
 
+    pub(super) fn confirm_all_reads(&mut self, committed: u64) {
+        for (_, index) in &mut self.reads {
+            index.get_or_insert(committed);
+        }
+    }
+
     /// Removes a confirmed read whose index is applied.
     pub(super) fn take_read(&mut self, applied: u64) -> Option<u64> {
         let read = self.reads.pop_front_if(|(_, index)| index.is_some_and(|it| it <= applied));

@@ -1,18 +1,28 @@
 //! Starts a replica from its disk: the newest snapshot, and then the committed entries after it.
 
-use raft::{ConfState, MemoryStorage, RawNode, Snapshot, SnapshotMetadata};
+use raft::{ConfState, HardState, MemoryStorage, RawNode, Snapshot, Storage as _, StorageError};
 
+use super::directory::{self, snapshot_of};
+use super::founding::{FOUNDING_TERM, Founding};
+use super::identity::random_nonce;
+use super::peers::Peers;
 use super::ready::Snapshots;
 use super::requests::Requests;
-use super::{Replica, broken};
-use crate::{Disk, ElectionTimeouts, Error, Output, Recovered, ReplicaConfig, StateMachine, Wal};
+use super::state::Standing;
+use super::{Node, Replica, broken};
+use crate::{Disk, ElectionTimeouts, Error, Output, Recovered, ReplicaConfig, StateMachine};
 
 impl<M: StateMachine> Replica<M> {
-    /// Recovers the replica in a directory, or creates it. The directory has a [`Wal`], and the replica's ID in the file `id`.
+    /// Recovers the replica in a directory, or creates it. The directory has a [`Wal`](crate::Wal), and the files `id`
+    /// and `replica.state`.
     ///
     /// Pass `machine` in its initial state, or as it was opened from the disk. The call restores the last snapshot,
     /// which in a new cluster is that initial state. It then applies the commands that this replica knew to be committed.
     /// The only voter of a cluster is its leader at once.
+    ///
+    /// If the log is gone or damaged, the replica keeps what is intact, and [catches up](Replica::is_catching_up) with
+    /// a leader. The only voter has no leader to ask, so it returns [`Error::Damaged`] until you call
+    /// [`Wal::repair`](crate::Wal::repair). So does a damaged log without an intact `replica.state`.
     pub fn open(
         disk: &mut Disk,
         directory: &str,
@@ -20,44 +30,57 @@ impl<M: StateMachine> Replica<M> {
         mut machine: M,
     ) -> Result<Replica<M>, Error> {
         config.check()?;
-        let (wal, recovered) = open_log(disk, directory, config, &machine)?;
+        let (wal, recovered, state_file) =
+            disk.undo_on_error(|disk| directory::open(disk, directory, config, &machine))?;
+        let state = state_file.saved();
+        let founding = founding(&recovered, config, &machine);
         let Recovered { snapshot, entries, hard_state, repairs } = recovered;
-        if machine.applied_index() > hard_state.commit {
-            let (applied, commit) = (machine.applied_index(), hard_state.commit);
+        let stored = machine.applied_index();
+        if state.standing == Standing::Current && stored > hard_state.commit {
+            let commit = hard_state.commit;
             let detail =
-                format!("the state machine has entry {applied}, but only {commit} are committed");
+                format!("the state machine has entry {stored}, but only {commit} are committed");
             return Err(Error::damaged(directory, detail));
         }
         let mut snapshots = Snapshots::every(config.snapshot_bytes);
-        // Only a log that another program has written has entries and no snapshot.
-        let mut storage = MemoryStorage::with_conf_state(initial_members(config));
-        if let Some(snapshot) = snapshot {
-            if machine.applied_index() < snapshot.metadata.index {
+        let mut storage = if let Some(snapshot) = snapshot {
+            if stored < snapshot.metadata.index {
                 machine.restore(disk, &snapshot.data)?;
             }
             snapshots.note(&snapshot);
-            storage.apply_snapshot(snapshot).map_err(broken)?;
-        }
-        storage.set_hard_state(hard_state);
+            storage_of(snapshot, hard_state).map_err(broken)?
+        } else {
+            // The log is empty, or another program has written it.
+            let members = ConfState::of_voters(config.initial_members.clone());
+            let mut storage = MemoryStorage::with_conf_state(members);
+            storage.set_hard_state(hard_state);
+            storage
+        };
         storage.append(entries).map_err(broken)?;
-        let applied = snapshots.index;
-        let node =
-            RawNode::new(config.for_raft(applied), storage, ElectionTimeouts::new(config.id));
         let mut replica = Replica {
-            node: node.map_err(broken)?,
+            node: new_node(config, storage)?,
+            config: config.clone(),
+            nonce: config.nonce.unwrap_or_else(random_nonce),
             wal,
+            state,
+            state_file,
             machine,
+            founding,
+            unsaved_snapshot: None,
+            peers: Peers::default(),
             requests: Requests::default(),
             output: Output::default(),
-            applied,
+            applied: snapshots.index,
+            last_index_at_change: 0,
             snapshots,
             repairs,
             has_failed: false,
             #[cfg(test)]
             bug: None,
         };
+        replica.found_if_welcomed()?;
         replica.drain(disk)?;
-        if replica.members().voters == [config.id] {
+        if replica.state.is_only_voter {
             replica.input(RawNode::campaign)?;
             replica.drain(disk)?;
         }
@@ -65,40 +88,33 @@ impl<M: StateMachine> Replica<M> {
     }
 }
 
-/// The file `id` keeps a replica from voting with the log of another. A new cluster starts with a snapshot,
-/// which stores its members. Its state can come from a backup.
-fn open_log(
-    disk: &mut Disk,
-    directory: &str,
+/// Returns `None` unless this is a founder whose log has no trace of an election.
+fn founding(
+    log: &Recovered,
     config: &ReplicaConfig,
     machine: &impl StateMachine,
-) -> Result<(Wal, Recovered), Error> {
-    let path = format!("{directory}/id");
-    let owner = disk
-        .read_range(&path, 0..32)
-        .ok()
-        .and_then(|it| str::from_utf8(&it).ok()?.strip_suffix('\n')?.parse().ok());
-    if let Some(owner) = owner.filter(|owner: &u64| *owner != config.id) {
-        return Err(Error::Invalid(format!("{directory} belongs to replica {owner}")));
+) -> Option<Founding> {
+    if log.hard_state.term > FOUNDING_TERM || !log.entries.is_empty() {
+        return None;
     }
-    let (mut wal, mut recovered) = Wal::open(disk, directory)?;
-    if owner.is_none() {
-        disk.write(&path, 0, format!("{}\n", config.id).as_bytes())?;
-        disk.sync(&path)?;
-        disk.sync(directory)?;
-    }
-    let is_new = wal.last_index() == 0 && recovered.hard_state.term == 0;
-    if is_new && !config.initial_members.is_empty() {
-        let (conf_state, index) = (initial_members(config), machine.applied_index().max(1));
-        let metadata = SnapshotMetadata { conf_state, index, term: 1 };
-        let snapshot = Snapshot { data: machine.snapshot().into(), metadata };
-        wal.save_snapshot(disk, &snapshot)?;
-        recovered.hard_state = raft::HardState { term: 1, vote: raft::NONE, commit: index };
-        recovered.snapshot = Some(snapshot);
-    }
-    Ok((wal, recovered))
+    let founders = &config.initial_members;
+    let new = || (!founders.is_empty()).then(|| snapshot_of(machine, founders, FOUNDING_TERM));
+    log.snapshot.clone().or_else(new).map(Founding::of)
 }
 
-fn initial_members(config: &ReplicaConfig) -> ConfState {
-    ConfState::of_voters(config.initial_members.clone())
+pub(super) fn storage_of(
+    snapshot: Snapshot,
+    hard_state: HardState,
+) -> Result<MemoryStorage, StorageError> {
+    let mut storage = MemoryStorage::new();
+    storage.apply_snapshot(snapshot)?;
+    storage.set_hard_state(hard_state);
+    Ok(storage)
+}
+
+/// The state machine must have applied the storage's snapshot.
+pub(super) fn new_node(config: &ReplicaConfig, storage: MemoryStorage) -> Result<Node, Error> {
+    let applied = storage.first_index().map_err(broken)? - 1;
+    RawNode::new(config.for_raft(applied), storage, ElectionTimeouts::new(config.id))
+        .map_err(broken)
 }

@@ -19,7 +19,9 @@ impl<M: StateMachine> Replica<M> {
         ready: &Ready,
     ) -> Result<(), Error> {
         match (self.bug, &ready.snapshot) {
-            (Some(Bug::SendBeforeSave), _) => self.send(&ready.messages),
+            (Some(Bug::SendBeforeSave), _) => {
+                ready.messages.iter().try_for_each(|message| self.send(message.clone()))
+            }
             (Some(Bug::ApplyBeforeSave), None) => {
                 let entries = ready.committed_entries.iter();
                 let mut commands = entries.take_while(|it| it.entry_type == EntryType::Normal);

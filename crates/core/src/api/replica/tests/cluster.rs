@@ -8,73 +8,123 @@ use raft::Randomness as _;
 use super::bugs::Bug;
 use super::history::{self, Operation};
 use crate::{
-    Change, Disk, ElectionTimeouts, Error, Event, Replica, ReplicaConfig, Store, Unsynced,
+    Change, Disk, ElectionTimeouts, Error, Event, Replica, ReplicaConfig, Store, Unsynced, Wal,
 };
 
 pub(super) type Failure = String;
 
+/// The sender, the recipient and the bytes.
+type Message = (u64, u64, Bytes);
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Faults {
     None,
+    /// A replica loses its log only while a majority of the voters has caught up, so the cluster must recover.
     All,
+    /// Any replicas lose their logs. The cluster may stop, but must not contradict itself.
+    AnyLoss,
 }
 
 const KEY: &str = "key";
-const MACHINES_MAX: u64 = 6;
+pub(super) const MACHINES_MAX: u64 = 6;
 
 #[derive(Default)]
-struct Machine {
-    disk: Disk,
-    replica: Option<Replica<Store>>,
+#[allow(clippy::struct_excessive_bools, reason = "they change independently")]
+pub(super) struct Machine {
+    pub(super) disk: Disk,
+    pub(super) replica: Option<Replica<Store>>,
     /// The start time of each unfinished request, and the value of a write.
     requests: BTreeMap<u64, (u64, Option<Bytes>)>,
     /// The operations before the power cut of each later start.
-    planned_cuts: Vec<u32>,
+    pub(super) planned_cuts: Vec<u32>,
     /// The power cuts up to the first start that has succeeded after one.
     early_cuts: usize,
     has_recovered: bool,
+    /// For this many steps, the replica receives messages but does not work.
+    pub(super) stalled_steps: u32,
+    /// Whether its disk has a log that has caught up.
+    pub(super) is_current: bool,
+    /// Whether its disk has a log that has caught up and seen an election.
+    pub(super) has_history: bool,
+    /// Whether it has not caught up since a fault has hit its log.
+    pub(super) has_lost: bool,
+    pub(super) omits_founders: bool,
+}
+
+/// What the seeds have reached.
+#[derive(Debug, Default, Clone, Copy)]
+pub(super) struct Counts {
+    pub(super) writes: usize,
+    pub(super) reads: usize,
+    pub(super) interruptions: usize,
+    pub(super) snapshots: usize,
+    pub(super) changes: usize,
+    pub(super) leader_removals: usize,
+    pub(super) wipes: usize,
+    pub(super) damages: usize,
+    pub(super) catch_ups: usize,
+}
+
+impl Counts {
+    pub(super) fn all(self) -> [(&'static str, usize); 9] {
+        [
+            ("writes", self.writes),
+            ("reads", self.reads),
+            ("interruptions", self.interruptions),
+            ("snapshots", self.snapshots),
+            ("changes", self.changes),
+            ("leader removals", self.leader_removals),
+            ("wipes", self.wipes),
+            ("damages", self.damages),
+            ("catch-ups", self.catch_ups),
+        ]
+    }
 }
 
 pub(super) struct Cluster {
-    dice: ElectionTimeouts,
-    bug: Option<Bug>,
-    machines: BTreeMap<u64, Machine>,
-    /// The sender, the recipient and the bytes of each message.
-    network: Vec<(u64, u64, Vec<u8>)>,
+    pub(super) dice: ElectionTimeouts,
+    pub(super) bug: Option<Bug>,
+    /// The initial members are 1 to this ID.
+    pub(super) founders: u64,
+    pub(super) machines: BTreeMap<u64, Machine>,
+    pub(super) network: Vec<Message>,
+    /// Every message so far.
+    pub(super) archive: Vec<Message>,
     /// One side of a partition.
-    isolated: BTreeSet<u64>,
-    unsynced: Unsynced,
+    pub(super) isolated: BTreeSet<u64>,
+    pub(super) unsynced: Unsynced,
+    /// Each set of voters that a member may have now, or may get from a proposed change.
+    pub(super) possible_voters: Vec<Vec<u64>>,
     now: u64,
     operations: Vec<Operation>,
-    leaders: BTreeMap<u64, u64>,
-    /// Received snapshots, changes of members, and interrupted requests.
-    counts: [usize; 3],
+    /// The longest sequence of writes that a store has had.
+    order: Vec<Bytes>,
+    /// The leader of each term.
+    pub(super) leaders: BTreeMap<u64, u64>,
+    pub(super) counts: Counts,
     /// A client's mistake, which the check must notice.
     pub(super) reads_at_once: bool,
 }
 
 impl Cluster {
-    pub(super) fn new(seed: u64, bug: Option<Bug>) -> Cluster {
+    pub(super) fn new(seed: u64, founders: u64) -> Cluster {
         Cluster {
             dice: ElectionTimeouts::new(seed),
-            bug,
-            machines: (1..=3).map(|id| (id, Machine::default())).collect(),
+            bug: None,
+            founders,
+            machines: (1..=founders).map(|id| (id, Machine::default())).collect(),
             network: Vec::new(),
+            archive: Vec::new(),
             isolated: BTreeSet::new(),
             unsynced: Unsynced::Lost,
+            possible_voters: vec![(1..=founders).collect()],
             now: 0,
             operations: Vec::new(),
+            order: Vec::new(),
             leaders: BTreeMap::new(),
-            counts: [0; 3],
+            counts: Counts::default(),
             reads_at_once: false,
         }
-    }
-
-    /// Counts the writes, reads, received snapshots, changes of members, and interrupted requests.
-    pub(super) fn coverage(&self) -> [usize; 5] {
-        let writes = self.operations.iter().filter(|it| it.is_write).count();
-        let [snapshots, changes, interrupted] = self.counts;
-        [writes, self.operations.len() - writes, snapshots, changes, interrupted]
     }
 
     pub(super) fn plan_power_cuts(&mut self, id: u64, cuts: &[u32], unsynced: Unsynced) {
@@ -95,33 +145,18 @@ impl Cluster {
         self.isolated.clear();
     }
 
-    /// Asks each leader to add a new machine, to promote a learner, or to remove a voter.
-    pub(super) fn change_members(&mut self) {
-        for id in self.leading() {
-            let (members, roll) = (self.replica(id).members(), self.roll(3));
-            let newest = *members.voters.iter().chain(&members.learners).max().unwrap();
-            let victim = members.voters[self.roll(members.voters.len())];
-            let replica = self.replica(id);
-            let requested = match members.learners.first() {
-                Some(learner) => replica.add_voter(*learner),
-                None if members.voters.len() > 3 || newest == MACHINES_MAX => {
-                    replica.remove_member(victim)
-                }
-                None if roll == 0 => replica.add_voter(newest + 1),
-                None => replica.add_learner(newest + 1),
-            };
-            assert!(
-                matches!(requested, Ok(_) | Err(Error::Busy | Error::Invalid(_))),
-                "{requested:?}"
-            );
-            self.machines.entry((newest + 1).min(MACHINES_MAX)).or_default();
+    pub(super) fn add_learner(&mut self, id: u64) {
+        self.machines.entry(id).or_default();
+        for leader in self.leading() {
+            let requested = self.replica(leader).add_learner(id);
+            assert!(matches!(requested, Ok(_) | Err(Error::Busy)), "{requested:?}");
         }
     }
 
     /// Ticks each replica, sends a request to each leader, and delivers messages.
     pub(super) fn step(&mut self, faults: Faults) -> Result<(), Failure> {
-        if faults == Faults::All {
-            self.inject_fault();
+        if faults != Faults::None {
+            self.inject_fault(faults)?;
         }
         self.tick()?;
         for id in self.leading() {
@@ -131,69 +166,70 @@ impl Cluster {
         (0..4).try_for_each(|_| self.exchange(faults))
     }
 
-    /// Ends all faults, waits until the members agree, and checks the history.
+    /// Ends all faults, and checks the history. A new write and a new read must finish, and all members must catch up.
     pub(super) fn finish(&mut self) -> Result<(), Failure> {
         self.heal();
         for machine in self.machines.values_mut() {
             machine.planned_cuts.clear();
+            machine.stalled_steps = 0;
             if !machine.disk.device.tripped() {
                 machine.disk.device.disarm_crash();
             }
         }
-        let ended = self.operations.len();
+        let healed = self.now;
         for _ in 0..300 {
-            let has_answered = self.operations.len() > ended;
-            if !has_answered {
-                self.leading().into_iter().for_each(|id| self.request(id, true));
+            let new = self.operations.iter().filter(|it| it.began > healed);
+            let finished: Vec<bool> = new.map(|it| it.is_write).collect();
+            let missing = [true, false].into_iter().find(|kind| !finished.contains(kind));
+            if let Some(is_write) = missing {
+                self.leading().into_iter().for_each(|id| self.request(id, is_write));
             }
             self.tick()?;
             (0..4).try_for_each(|_| self.exchange(Faults::None))?;
-            if let Some(order) = self.agreed_order().filter(|_| has_answered) {
-                let proposed = |value: &Bytes| u64::from_be_bytes(*value.first_chunk().unwrap());
-                return history::check(&self.operations, &order, proposed);
+            if missing.is_none() && self.members_agree() {
+                return self.check_history();
             }
         }
-        Err("the members never agree".to_owned())
+        let replicas = self.machines.values().filter_map(|machine| machine.replica.as_ref());
+        let lines: Vec<String> = replicas.map(describe).collect();
+        Err(format!("the cluster never recovers:\n{}", lines.join("\n")))
     }
 
-    fn agreed_order(&mut self) -> Option<Vec<Bytes>> {
-        let [leader] = self.leading()[..] else { return None };
+    pub(super) fn check_history(&mut self) -> Result<(), Failure> {
+        self.ids().into_iter().try_for_each(|id| self.observe(id))?;
+        let proposed = |value: &Bytes| u64::from_be_bytes(*value.first_chunk().unwrap());
+        history::check(&self.operations, &self.order, proposed)
+    }
+
+    /// Checks that the store on a disk continues the writes of all other stores, or is behind them.
+    pub(super) fn observe(&mut self, id: u64) -> Result<(), Failure> {
+        let mut disk = self.machine(id).disk.clone();
+        disk.crash(Unsynced::Kept);
+        let store = Store::open(&mut disk, "/db").map_err(|error| error.to_string())?;
+        let changes = store.changes_since(1).unwrap();
+        let order: Vec<Bytes> = changes.map(|(_, change)| change.value.unwrap()).collect();
+        if order.starts_with(&self.order) {
+            self.order = order;
+        } else if !self.order.starts_with(&order) {
+            return Err(format!("replica {id} has applied other writes"));
+        }
+        Ok(())
+    }
+
+    fn members_agree(&mut self) -> bool {
+        let [leader] = self.leading()[..] else { return false };
         let members = self.replica(leader).members();
-        let order = |id: &u64| {
+        let applied = self.replica(leader).applied_index();
+        members.voters.iter().chain(&members.learners).all(|id| {
             let machine = &self.machines[id];
-            let changes = machine.replica.as_ref()?.machine().changes_since(1).unwrap();
-            let values = changes.map(|(_, change)| change.value.unwrap());
-            machine.requests.is_empty().then(|| values.collect::<Vec<_>>())
-        };
-        let agreed = order(&leader)?;
-        let mut all = members.voters.iter().chain(&members.learners);
-        all.all(|id| order(id).as_ref() == Some(&agreed)).then_some(agreed)
-    }
-
-    fn inject_fault(&mut self) {
-        let id = 1 + self.roll(self.machines.len()) as u64;
-        match self.roll(100) {
-            0..=2 => self.isolated = self.leading().into_iter().collect(),
-            3 | 4 => _ = self.isolated.insert(id),
-            5..=9 => self.heal(),
-            10..=19 => {
-                let operations = [self.dice.below(40), self.dice.below(40)];
-                let bits = u64::from(self.dice.below(u32::MAX)) * 0x1_0000_0001;
-                self.unsynced =
-                    [Unsynced::Lost, Unsynced::Kept, Unsynced::Torn(bits)][self.roll(3)];
-                let machine = self.machines.get_mut(&id).unwrap();
-                machine.disk.lose_power_after(operations[0]);
-                machine.planned_cuts =
-                    operations[1..].iter().copied().filter(|it| *it < 20).collect();
-            }
-            20 | 21 => self.change_members(),
-            _ => {}
-        }
+            let has_applied = machine.replica.as_ref().is_some_and(|it| it.applied == applied);
+            has_applied && machine.is_current && machine.requests.is_empty()
+        })
     }
 
     fn tick(&mut self) -> Result<(), Failure> {
         for id in self.ids() {
-            let ticked = match &mut self.machines.get_mut(&id).unwrap().replica {
+            let ticked = match &mut self.machine(id).replica {
                 Some(replica) => replica.tick(),
                 None => self.start(id),
             };
@@ -203,29 +239,63 @@ impl Cluster {
     }
 
     fn start(&mut self, id: u64) -> Result<(), Error> {
+        let is_founder = id <= self.founders && !self.machine(id).omits_founders;
+        let founders: Vec<u64> = (1..=self.founders).filter(|_| is_founder).collect();
+        let mut config = ReplicaConfig::new(id, &founders);
+        config.election_ticks = 5;
+        config.snapshot_bytes = 2000;
+        self.now += 1;
+        config.nonce = Some(self.now);
         let machine = self.machines.get_mut(&id).unwrap();
+        let disk = &mut machine.disk;
         if let Some(operations) = machine.planned_cuts.pop() {
-            machine.disk.lose_power_after(operations);
+            disk.lose_power_after(operations);
         }
-        let mut config = ReplicaConfig::new(id, if id <= 3 { &[1, 2, 3] } else { &[] });
-        (config.election_ticks, config.snapshot_bytes) = (5, 2000);
-        let store = Store::open(&mut machine.disk, "/db")?;
-        let replica = Replica::open(&mut machine.disk, "/log", &config, store)?;
+        let store = Store::open(disk, "/db")?;
+        let replica = match Replica::open(disk, "/log", &config, store) {
+            // An operator repairs a log whose state file is damaged too, but never accepts the only voter's loss.
+            Err(Error::Damaged(_)) if machine.has_lost => {
+                if !self.possible_voters.contains(&vec![id]) {
+                    Wal::repair(disk, "/log")?;
+                }
+                return Ok(());
+            }
+            opened => opened?,
+        };
         machine.replica = Some(Replica { bug: self.bug, ..replica });
         machine.has_recovered |= machine.early_cuts > 0;
+        self.note_standing(id);
         Ok(())
+    }
+
+    fn note_standing(&mut self, id: u64) {
+        let is_current = !self.replica(id).is_catching_up();
+        let has_election = self.replica(id).term() > 1;
+        let machine = self.machine(id);
+        machine.is_current = is_current;
+        machine.has_history = is_current && has_election;
+        if is_current && std::mem::take(&mut machine.has_lost) {
+            self.counts.catch_ups += 1;
+        }
     }
 
     /// Only a power cut may stop a replica.
     fn survive(&mut self, id: u64, result: Result<(), Error>) -> Result<(), Failure> {
-        let machine = self.machines.get_mut(&id).unwrap();
+        let machine = self.machine(id);
         if !machine.disk.device.tripped() {
             return result.map_err(|error| format!("replica {id}: {error}"));
         }
-        machine.disk.crash(self.unsynced);
         machine.early_cuts += usize::from(!machine.has_recovered);
-        (machine.replica, machine.requests) = (None, BTreeMap::new());
+        self.stop(id);
         Ok(())
+    }
+
+    pub(super) fn stop(&mut self, id: u64) {
+        let unsynced = self.unsynced;
+        let machine = self.machine(id);
+        machine.disk.crash(unsynced);
+        machine.replica = None;
+        machine.requests.clear();
     }
 
     /// A value spans two sectors, so that a power cut can tear it. It starts with the time of its proposal.
@@ -253,7 +323,7 @@ impl Cluster {
             self.survive(id, worked)?;
         }
         for (from, to, bytes) in std::mem::take(&mut self.network) {
-            let fate = if faults == Faults::All { self.roll(20) } else { 19 };
+            let fate = if faults == Faults::None { 19 } else { self.roll(20) };
             // The first three stay in the network, so that they arrive late or twice.
             if fate < 3 {
                 self.network.push((from, to, bytes.clone()));
@@ -264,7 +334,11 @@ impl Cluster {
             if let Some(replica) =
                 self.machines.get_mut(&to).and_then(|it| it.replica.as_mut()).filter(|_| arrives)
             {
-                let received = replica.receive(&bytes);
+                let received = match replica.receive(&bytes) {
+                    // A store that has outlived its log looks like a founder's other initial state.
+                    Err(Error::Malformed(_)) if replica.founding.is_some() => Ok(()),
+                    received => received,
+                };
                 self.survive(to, received)?;
             }
         }
@@ -272,7 +346,8 @@ impl Cluster {
     }
 
     fn work(&mut self, id: u64) -> Result<(), Error> {
-        let Machine { disk, replica: Some(replica), .. } = self.machines.get_mut(&id).unwrap()
+        let Machine { disk, replica: Some(replica), stalled_steps: 0, .. } =
+            self.machines.get_mut(&id).unwrap()
         else {
             return Ok(());
         };
@@ -281,8 +356,13 @@ impl Cluster {
         if let Some(term) = replica.leading_term() {
             assert_eq!(*self.leaders.entry(term).or_insert(id), id, "term {term} has two leaders");
         }
-        self.counts[0] += usize::from(has_snapshot);
-        self.network.extend(output.messages.into_iter().map(|(to, bytes)| (id, to, bytes)));
+        self.counts.snapshots += usize::from(has_snapshot);
+        self.note_standing(id);
+        for (to, bytes) in output.messages {
+            let message = (id, to, Bytes::from(bytes));
+            self.archive.push(message.clone());
+            self.network.push(message);
+        }
         output.events.into_iter().for_each(|event| self.answer(id, event));
         Ok(())
     }
@@ -298,9 +378,9 @@ impl Cluster {
                 let (began, _) = requests.remove(&request).expect("a request has one event");
                 self.record(id, began, None);
             }
-            Event::MembersChanged(_) => self.counts[1] += 1,
+            Event::MembersChanged(_) => self.counts.changes += 1,
             Event::Interrupted(request) => {
-                self.counts[2] += usize::from(requests.remove(&request).is_some());
+                self.counts.interruptions += usize::from(requests.remove(&request).is_some());
             }
         }
     }
@@ -309,26 +389,38 @@ impl Cluster {
     fn record(&mut self, id: u64, began: u64, written: Option<(Bytes, i64)>) {
         self.now += 1;
         let is_write = written.is_some();
+        self.counts.writes += usize::from(is_write);
+        self.counts.reads += usize::from(!is_write);
         let seen =
             written.or(self.replica(id).machine().get(KEY).map(|it| (it.value, it.mod_revision)));
         self.operations.push(Operation { began, ended: self.now, seen, is_write });
     }
 
-    fn ids(&self) -> Vec<u64> {
+    pub(super) fn machine(&mut self, id: u64) -> &mut Machine {
+        self.machines.get_mut(&id).unwrap()
+    }
+
+    pub(super) fn ids(&self) -> Vec<u64> {
         self.machines.keys().copied().collect()
     }
 
     /// The replicas that consider themselves the leader.
-    fn leading(&self) -> Vec<u64> {
+    pub(super) fn leading(&self) -> Vec<u64> {
         let replicas = self.machines.values().filter_map(|machine| machine.replica.as_ref());
         replicas.filter(|it| it.leader() == Some(it.id())).map(Replica::id).collect()
     }
 
-    fn replica(&mut self, id: u64) -> &mut Replica<Store> {
+    pub(super) fn replica(&mut self, id: u64) -> &mut Replica<Store> {
         self.machines.get_mut(&id).and_then(|machine| machine.replica.as_mut()).unwrap()
     }
 
-    fn roll(&mut self, sides: usize) -> usize {
+    pub(super) fn roll(&mut self, sides: usize) -> usize {
         self.dice.below(u32::try_from(sides).unwrap()) as usize
     }
+}
+
+fn describe(replica: &Replica<Store>) -> String {
+    let raft::ConfState { voters, learners, .. } = replica.members();
+    let last = replica.node.log().last_id();
+    format!("{replica:?}, {voters:?} and {learners:?}, {last:?}, {:?}", replica.state)
 }

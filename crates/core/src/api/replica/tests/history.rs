@@ -30,15 +30,16 @@ pub(super) fn check(
         let is_right = found.is_some_and(|(_, at)| at == *revision);
         if is_right { Ok(*revision) } else { Err(format!("{operation:?} is lost or has moved")) }
     };
-    for earlier in operations {
-        let at = position(earlier)?;
+    let positions = operations.iter().map(position).collect::<Result<Vec<i64>, String>>()?;
+    let placed = operations.iter().zip(positions);
+    for (earlier, at) in placed.clone() {
         // This covers the writes that have no response.
         let mut before = order.iter().zip(2..=at).map(|(value, _)| value);
         if let Some(value) = before.find(|value| proposed(value) > earlier.ended) {
             return Err(format!("{earlier:?} follows {value:?}, which was proposed later"));
         }
-        for later in operations.iter().filter(|later| later.began > earlier.ended) {
-            if position(later)? < at + i64::from(later.is_write) {
+        for (later, later_at) in placed.clone().filter(|(later, _)| later.began > earlier.ended) {
+            if later_at < at + i64::from(later.is_write) {
                 return Err(format!("{later:?} goes back before {earlier:?}"));
             }
         }

@@ -1,31 +1,59 @@
-//! Runs clusters of replicas under seeded faults. `tests/it/replica.rs` has the cases that need no faults.
+//! Runs clusters of replicas under seeded faults. `tests/it` has the scripted cases.
+//!
+//! ```sh
+//! SEEDS=0..20000 cargo test --profile long -p quorarium-core --lib recovers_from_all_faults
+//! ```
 
 pub(super) mod bugs;
 mod cluster;
+mod faults;
 mod history;
 
 use self::bugs::Bug;
-use self::cluster::{Cluster, Failure, Faults};
+use self::cluster::{Cluster, Counts, Failure, Faults};
 use crate::Unsynced;
 
 const CRASHES: [Unsynced; 3] =
     [Unsynced::Lost, Unsynced::Kept, Unsynced::Torn(0x9e37_79b9_7f4a_7c15)];
 
-fn chaos(seed: u64, bug: Option<Bug>) -> Result<Cluster, Failure> {
-    let mut cluster = Cluster::new(seed, bug);
-    (0..400).try_for_each(|_| cluster.step(Faults::All))?;
-    cluster.finish()?;
-    Ok(cluster)
+/// Runs 400 steps of a cluster that starts with one to five founders.
+fn run(seed: u64, faults: Faults, prepare: impl Fn(&mut Cluster)) -> Result<Counts, Failure> {
+    let founders = [3, 1, 3, 2, 3, 4, 3, 5][usize::try_from(seed % 8).unwrap()];
+    let mut cluster = Cluster::new(seed, founders);
+    prepare(&mut cluster);
+    (0..400).try_for_each(|_| cluster.step(faults))?;
+    if faults == Faults::AnyLoss { cluster.check_history() } else { cluster.finish() }?;
+    Ok(cluster.counts)
+}
+
+/// Runs each seed, and requires that they reach each counted event.
+fn run_seeds(faults: Faults, default: std::ops::Range<u64>) {
+    let mut sums = [0; 9];
+    let mut failed = Vec::new();
+    for seed in reference::range("SEEDS", default) {
+        match run(seed, faults, |_| {}) {
+            Ok(counts) => sums.iter_mut().zip(counts.all()).for_each(|(sum, it)| *sum += it.1),
+            Err(failure) => {
+                println!("seed {seed}: {failure}");
+                failed.push(seed);
+            }
+        }
+    }
+    assert!(failed.is_empty(), "these seeds fail: {failed:?}");
+    let names = Counts::default().all().map(|(name, _)| name);
+    let sums: Vec<_> = names.into_iter().zip(sums).collect();
+    println!("{sums:?}");
+    assert!(sums.iter().all(|(_, sum)| *sum > 0), "the seeds must reach each event");
 }
 
 #[test]
-fn history_is_linearizable_under_partitions_bad_networks_crashes_and_new_members() {
-    let mut counts = [0; 5];
-    for seed in reference::range("SEEDS", 0..reference::by_tier(40, 1500)) {
-        let cluster = chaos(seed, None).unwrap_or_else(|failure| panic!("seed {seed}: {failure}"));
-        std::iter::zip(&mut counts, cluster.coverage()).for_each(|(sum, count)| *sum += count);
-    }
-    assert!(counts.iter().all(|count| *count > 0), "the seeds must reach each event: {counts:?}");
+fn history_is_linearizable_and_the_cluster_recovers_from_all_faults() {
+    run_seeds(Faults::All, 0..reference::by_tier(40, 1500));
+}
+
+#[test]
+fn history_is_linearizable_even_if_a_majority_loses_its_logs() {
+    run_seeds(Faults::AnyLoss, 0..reference::by_tier(20, 1500));
 }
 
 /// A follower misses some writes and gets a snapshot, and a fourth replica joins.
@@ -34,7 +62,7 @@ fn script(cluster: &mut Cluster) -> Result<(), Failure> {
         match step {
             22 => cluster.isolate_a_follower(),
             32 => cluster.heal(),
-            38 => cluster.change_members(),
+            38 => cluster.add_learner(4),
             _ => cluster.step(Faults::None)?,
         }
     }
@@ -42,13 +70,8 @@ fn script(cluster: &mut Cluster) -> Result<(), Failure> {
 }
 
 /// Cuts the power of one replica after this many of its disk operations, and again during its recovery.
-fn cut(
-    id: u64,
-    [first, second]: [u32; 2],
-    unsynced: Unsynced,
-    bug: Option<Bug>,
-) -> Result<usize, Failure> {
-    let mut cluster = Cluster::new(1, bug);
+fn cut(id: u64, [first, second]: [u32; 2], unsynced: Unsynced) -> Result<usize, Failure> {
+    let mut cluster = Cluster::new(1, 3);
     cluster.plan_power_cuts(id, &[first, second], unsynced);
     script(&mut cluster)?;
     let cuts = cluster.power_cuts_before_start(id);
@@ -57,7 +80,7 @@ fn cut(
 }
 
 /// Tries each operation of each replica, and returns the number of crashes.
-fn cut_everywhere(in_recovery: bool, stride: usize, bug: Option<Bug>) -> Result<usize, Failure> {
+fn cut_everywhere(in_recovery: bool, stride: usize) -> Result<usize, Failure> {
     let mut crashes = 0;
     for id in 1..=4 {
         'replica: for first in (0..u32::MAX).step_by(stride) {
@@ -66,7 +89,7 @@ fn cut_everywhere(in_recovery: bool, stride: usize, bug: Option<Bug>) -> Result<
                     let second = if in_recovery { second } else { u32::MAX };
                     let place =
                         |it| format!("replica {id}, {first} then {second}, {unsynced:?}: {it}");
-                    let cuts = cut(id, [first, second], unsynced, bug).map_err(place)?;
+                    let cuts = cut(id, [first, second], unsynced).map_err(place)?;
                     crashes += usize::from(cuts > 0);
                     match cuts {
                         0 => break 'replica,
@@ -82,34 +105,32 @@ fn cut_everywhere(in_recovery: bool, stride: usize, bug: Option<Bug>) -> Result<
 
 #[test]
 fn power_cut_at_each_disk_operation_loses_nothing() {
-    let mut plain = Cluster::new(1, None);
+    let mut plain = Cluster::new(1, 3);
     script(&mut plain).unwrap();
-    let [writes, reads, snapshots, changes, _] = plain.coverage();
-    assert!(writes > 5 && reads > 0 && snapshots > 1 && changes > 0, "{:?}", plain.coverage());
+    let Counts { writes, reads, snapshots, changes, .. } = plain.counts;
+    assert!(writes > 5 && reads > 0 && snapshots > 1 && changes > 0, "{:?}", plain.counts);
     let stride = reference::by_tier(7, 1);
-    assert!(cut_everywhere(false, stride, None).unwrap() > 1000 / stride, "the cuts hit");
+    assert!(cut_everywhere(false, stride).unwrap() > 1000 / stride, "the cuts hit");
 }
 
 #[test]
 #[ignore = "long tier: each crash is followed by each crash of its recovery"]
 fn power_cut_at_each_disk_operation_of_a_recovery_loses_nothing() {
-    assert!(cut_everywhere(true, 1, None).unwrap() > 10_000, "the cuts hit");
+    assert!(cut_everywhere(true, 1).unwrap() > 10_000, "the cuts hit");
 }
 
 #[test]
 fn each_ordering_bug_fails() {
     for bug in [Bug::SendBeforeSave, Bug::ApplyBeforeSave, Bug::RestoreBeforeSnapshot] {
-        let failure = (0..200).find_map(|seed| chaos(seed, Some(bug)).err());
+        let failure =
+            (0..200).find_map(|seed| run(seed, Faults::All, |it| it.bug = Some(bug)).err());
         println!("{bug:?}: {}", failure.unwrap_or_else(|| panic!("no seed finds {bug:?}")));
     }
 }
 
 #[test]
 fn read_that_skips_the_quorum_is_not_linearizable() {
-    let stale = (0..200).find_map(|seed| {
-        let mut cluster = Cluster::new(seed, None);
-        cluster.reads_at_once = true;
-        (0..400).try_for_each(|_| cluster.step(Faults::All)).and_then(|()| cluster.finish()).err()
-    });
+    let stale =
+        (0..200).find_map(|seed| run(seed, Faults::All, |it| it.reads_at_once = true).err());
     assert!(stale.as_ref().is_some_and(|it| it.contains("goes back")), "{stale:?}");
 }

@@ -1,0 +1,160 @@
+//! Opens a replica's directory, and decides whether its log still has everything that the replica has promised.
+
+use raft::{ConfState, EntryType, HardState, Snapshot, SnapshotMetadata};
+
+use super::founding::FOUNDING_TERM;
+use super::identity::Identity;
+use super::state::{self, Found, Standing, State, StateFile};
+use crate::api::repair::note_path;
+use crate::{Disk, Error, Recovered, ReplicaConfig, StateMachine, Wal};
+
+pub(super) fn open(
+    disk: &mut Disk,
+    directory: &str,
+    config: &ReplicaConfig,
+    machine: &impl StateMachine,
+) -> Result<(Wal, Recovered, StateFile), Error> {
+    let is_owned = check_owner(disk, directory, config.id)?;
+    let found = state::read(disk, directory)?;
+    let note = note_path(directory);
+    let caller_has_repaired = disk.exists(&note);
+    // A leader can replace what a repair drops.
+    let may_repair = matches!(found, Found::State(state) if !state.is_only_voter);
+    let (mut wal, mut recovered) = match Wal::open(disk, directory) {
+        Err(Error::Damaged(_)) if may_repair => {
+            Wal::repair(disk, directory)?;
+            Wal::open(disk, directory)?
+        }
+        opened => opened?,
+    };
+    if !is_owned {
+        write_owner(disk, directory, config.id)?;
+    }
+    complete_hard_state(disk, &mut wal, &mut recovered)?;
+
+    let mut state = stored_or_new(&found, config, &recovered);
+    if let Some(loss) = find_loss(disk, directory, &found, &wal)? {
+        if !state.is_only_voter {
+            state.standing = Standing::Lost;
+            state.newest_voter = raft::NONE;
+        } else if caller_has_repaired {
+            snapshot_if_ahead(disk, &mut wal, &mut recovered, config, machine)?;
+            // The log may differ from a learner's log, so this is a new cluster.
+            state = stored_or_new(&Found::Nothing, config, &recovered);
+        } else {
+            let detail =
+                format!("{loss}; no other voter has the log: Wal::repair accepts the loss");
+            return Err(Error::damaged(directory, detail));
+        }
+        recovered.repairs.push(loss);
+    }
+    state.log_end = wal.end();
+    let file = StateFile::create(disk, directory, state)?;
+    // The standing now records the loss.
+    if disk.exists(&note) {
+        disk.remove(&note)?;
+        disk.sync(bolt::directory_of(&note))?;
+    }
+    Ok((wal, recovered, file))
+}
+
+/// The file `id` keeps a replica from voting with the log of another. Returns whether the file names an owner.
+fn check_owner(disk: &Disk, directory: &str, id: u64) -> Result<bool, Error> {
+    let owner = disk
+        .read_range(&format!("{directory}/id"), 0..32)
+        .ok()
+        .and_then(|it| str::from_utf8(&it).ok()?.strip_suffix('\n')?.parse::<u64>().ok());
+    match owner {
+        Some(owner) if owner != id => {
+            Err(Error::Invalid(format!("{directory} belongs to replica {owner}")))
+        }
+        _ => Ok(owner.is_some()),
+    }
+}
+
+fn write_owner(disk: &mut Disk, directory: &str, id: u64) -> Result<(), Error> {
+    let path = format!("{directory}/id");
+    disk.write(&path, 0, format!("{id}\n").as_bytes())?;
+    disk.sync(&path)?;
+    disk.sync(directory)
+}
+
+/// A torn save can keep its entries and lose its hard state. This restores what the entries imply.
+fn complete_hard_state(disk: &mut Disk, wal: &mut Wal, log: &mut Recovered) -> Result<(), Error> {
+    let mut state = log.hard_state;
+    if let Some(last) = log.entries.last().filter(|last| last.term > state.term) {
+        state = HardState { term: last.term, vote: raft::NONE, ..state };
+    }
+    // A leader proposes a change of members only after the change before it is committed. A replica that is two changes
+    // behind could find a quorum that shares no voter with the real quorum.
+    let mut changes = log.entries.iter().filter(|entry| entry.entry_type != EntryType::Normal);
+    if let Some(last_but_one) = changes.nth_back(1) {
+        state.commit = state.commit.max(last_but_one.index);
+    }
+    if state != log.hard_state {
+        wal.save(disk, &[], Some(state))?;
+        log.hard_state = state;
+    }
+    Ok(())
+}
+
+fn stored_or_new(found: &Found, config: &ReplicaConfig, log: &Recovered) -> State {
+    if let Found::State(state) = found {
+        return *state;
+    }
+    if log.hard_state.term == 0 {
+        return State {
+            identity: Identity::of_founders(&config.initial_members),
+            ..State::default()
+        };
+    }
+    let voters = log.snapshot.as_ref().map(|snapshot| &snapshot.metadata.conf_state.voters);
+    let is_only_voter = *voters.unwrap_or(&config.initial_members) == [config.id];
+    State { standing: Standing::Current, is_only_voter, ..State::default() }
+}
+
+/// Describes why the log may lack something that was saved.
+fn find_loss(
+    disk: &Disk,
+    directory: &str,
+    found: &Found,
+    wal: &Wal,
+) -> Result<Option<String>, Error> {
+    let note = note_path(directory);
+    if disk.exists(&note) && disk.len(&note)? > 0 {
+        let damage = disk.read(&note)?;
+        return Ok(Some(format!("repaired {}", String::from_utf8_lossy(&damage))));
+    }
+    Ok(match found {
+        Found::Damage => Some(format!("{} is damaged", state::path(directory))),
+        Found::State(state) if wal.end() < state.log_end => {
+            let (segment, offset) = state.log_end;
+            Some(format!("the log no longer reaches offset {offset} of segment {segment}"))
+        }
+        Found::State(_) | Found::Nothing => None,
+    })
+}
+
+/// A state machine on the disk still has the commands that the only voter's log has lost.
+fn snapshot_if_ahead(
+    disk: &mut Disk,
+    wal: &mut Wal,
+    log: &mut Recovered,
+    config: &ReplicaConfig,
+    machine: &impl StateMachine,
+) -> Result<(), Error> {
+    if machine.applied_index() > log.hard_state.commit {
+        let term = log.hard_state.term.max(FOUNDING_TERM);
+        wal.save_snapshot(disk, &snapshot_of(machine, &[config.id], term))?;
+        let directory = wal.path().to_owned();
+        (*wal, *log) = Wal::open(disk, &directory)?;
+    }
+    Ok(())
+}
+
+/// Returns the snapshot from which a cluster starts. Its state can come from a backup.
+pub(super) fn snapshot_of(machine: &impl StateMachine, voters: &[u64], term: u64) -> Snapshot {
+    let conf_state = ConfState::of_voters(voters.to_vec());
+    let metadata = SnapshotMetadata { conf_state, index: machine.applied_index().max(1), term };
+    Snapshot { data: machine.snapshot().into(), metadata }
+}

@@ -1,0 +1,175 @@
+//! The seeded faults: partitions, power cuts, lost and damaged logs, and changes of members.
+
+use raft::Randomness as _;
+
+use super::cluster::{Cluster, Failure, Faults, MACHINES_MAX};
+use crate::{Disk, Error, Unsynced};
+
+impl Cluster {
+    pub(super) fn inject_fault(&mut self, faults: Faults) -> Result<(), Failure> {
+        self.forget_old_voters();
+        let id = 1 + self.roll(self.machines.len()) as u64;
+        match self.roll(100) {
+            0..=2 => self.isolated = self.leading().into_iter().collect(),
+            3 | 4 => _ = self.isolated.insert(id),
+            5..=11 => self.heal(),
+            12..=19 => self.plan_power_cut(id),
+            20..=23 => self.change_members(),
+            24 | 25 => self.machine(id).stalled_steps = 2 + self.dice.below(8),
+            26..=28 if faults == Faults::AnyLoss || self.can_spare(id) => self.lose_log(id)?,
+            29..=32 => self.repeat_old_messages(id),
+            _ => {}
+        }
+        // A stalled replica collects several changes of members, and then saves them at once.
+        for id in self.ids() {
+            match self.machine(id).stalled_steps {
+                0 => continue,
+                1 => self.tear_next_save(id),
+                _ => self.change_members(),
+            }
+            self.machine(id).stalled_steps -= 1;
+        }
+        Ok(())
+    }
+
+    fn plan_power_cut(&mut self, id: u64) {
+        let operations = [self.dice.below(40), self.dice.below(40)];
+        let bits = u64::from(self.dice.below(u32::MAX)) * 0x1_0000_0001;
+        self.unsynced = [Unsynced::Lost, Unsynced::Kept, Unsynced::Torn(bits)][self.roll(3)];
+        let machine = self.machine(id);
+        machine.disk.lose_power_after(operations[0]);
+        machine.planned_cuts = operations[1..].iter().copied().filter(|it| *it < 20).collect();
+    }
+
+    /// Keeps the first sectors of the save, and so loses its hard state.
+    fn tear_next_save(&mut self, id: u64) {
+        self.unsynced = Unsynced::Torn((2 << self.roll(8)) - 1);
+        self.machine(id).disk.lose_power_after(1);
+    }
+
+    /// Asks each leader for a random change. A third of the changes are about the leader itself.
+    fn change_members(&mut self) {
+        for leader in self.leading() {
+            let any = 1 + self.roll(self.machines.len() + 1) as u64;
+            let id = if self.roll(3) == 0 { leader } else { any.min(MACHINES_MAX) };
+            let before = self.replica(leader).members().voters;
+            let mut voters = before.clone();
+            voters.retain(|voter| *voter != id);
+            let is_added = voters == before && self.roll(4) > 0;
+            // A leader learns of a loss too late to reject the change itself.
+            let has_loss = self.machines.values().any(|machine| machine.has_lost);
+            let is_safe = |voters| self.has_current_majority(voters, raft::NONE);
+            if has_loss && !(is_safe(&before) && is_safe(&voters)) {
+                continue;
+            }
+            let requested = if is_added {
+                voters.push(id);
+                self.replica(leader).add_voter(id)
+            } else if self.roll(2) == 0 {
+                self.replica(leader).add_learner(id)
+            } else {
+                self.replica(leader).remove_member(id)
+            };
+            match requested {
+                Ok(_) => {
+                    self.machines.entry(id).or_default();
+                    self.counts.leader_removals += usize::from(id == leader);
+                    self.possible_voters.push(voters);
+                }
+                Err(error) => assert!(matches!(error, Error::Busy | Error::Invalid(_)), "{error}"),
+            }
+        }
+    }
+
+    /// Whether the cluster must recover if this replica loses its log now.
+    fn can_spare(&self, id: u64) -> bool {
+        let is_founding = self.machines.values().all(|it| !it.is_current && !it.has_lost);
+        is_founding || self.possible_voters.iter().all(|it| self.has_current_majority(it, id))
+    }
+
+    fn has_current_majority(&self, voters: &[u64], without: u64) -> bool {
+        let current = voters.iter().filter(|id| **id != without && self.machines[id].is_current);
+        current.count() * 2 > voters.len()
+    }
+
+    /// Earlier and proposed voters no longer matter once all members have applied the leader's whole log.
+    fn forget_old_voters(&mut self) {
+        let [leader] = self.leading()[..] else { return };
+        let leader = self.replica(leader);
+        let last = leader.node.log().last_id();
+        let voters = leader.members().voters;
+        let has_applied = |id: &u64| {
+            let replica = self.machines[id].replica.as_ref();
+            replica.is_some_and(|it| it.applied == last.index && it.node.log().last_id() == last)
+        };
+        if voters.iter().all(has_applied) {
+            self.possible_voters = vec![voters];
+        }
+    }
+
+    /// Cuts the power, and then wipes or damages the disk.
+    fn lose_log(&mut self, id: u64) -> Result<(), Failure> {
+        self.stop(id);
+        self.observe(id)?;
+        let mut disk = std::mem::take(&mut self.machine(id).disk);
+        let mut files = disk.device.files();
+        files.retain(|(path, file)| {
+            path.starts_with("/log/") && path != "/log/id" && disk.device.data_end(file.file) > 0
+        });
+        let kind = if files.is_empty() { 0 } else { self.roll(8) };
+        match kind {
+            0 | 1 => disk = Disk::new(),
+            2 => remove_log(&mut disk, self.roll(2) == 0).map_err(|error| error.to_string())?,
+            _ => {
+                let (path, file) = &files[self.roll(files.len())];
+                let written = disk.read_range(path, 0..disk.device.data_end(file.file)).unwrap();
+                let len = written.iter().rposition(|byte| *byte != 0).map_or(1, |last| last + 1);
+                // The last records are the most likely to have only one other copy.
+                let reach = if self.roll(2) == 0 { len } else { len.min(1000) };
+                let offset = (len - 1 - self.roll(reach)) as u64;
+                if kind == 3 {
+                    disk.set_len(path, offset).and_then(|()| disk.sync(path)).unwrap();
+                } else {
+                    disk.device.corrupt(path, offset, 1 << self.roll(8)).unwrap();
+                }
+            }
+        }
+        *(if kind < 3 { &mut self.counts.wipes } else { &mut self.counts.damages }) += 1;
+
+        // With their list, wiped founders found another cluster if no founder remembers an election.
+        let has_begun = self.machines.values().any(|it| it.is_current || it.has_lost);
+        let is_remembered =
+            (1..=self.founders).any(|it| it != id && self.machines[&it].has_history);
+        let omits_founders = !self.leaders.is_empty() && (!is_remembered || self.roll(2) == 0);
+        let machine = self.machine(id);
+        machine.disk = disk;
+        machine.is_current = false;
+        machine.has_history = false;
+        machine.has_lost = has_begun;
+        machine.omits_founders = omits_founders;
+        Ok(())
+    }
+
+    /// Sends a replica a run of its earlier messages again, however old they are.
+    fn repeat_old_messages(&mut self, id: u64) {
+        let first = if self.roll(3) == 0 { 0 } else { self.roll(self.archive.len() + 1) };
+        let old = self.archive[first..].iter().filter(|(_, to, _)| *to == id);
+        self.network.extend(old.take(20).cloned());
+    }
+}
+
+/// Leaves the store and the ID.
+fn remove_log(disk: &mut Disk, removes_state: bool) -> Result<(), Error> {
+    if removes_state && disk.exists("/log/replica.state") {
+        disk.remove("/log/replica.state")?;
+    }
+    for folder in ["/log/wal", "/log/snap"] {
+        if disk.exists(folder) {
+            for name in disk.list(folder)? {
+                disk.remove(&format!("{folder}/{name}"))?;
+            }
+            disk.remove(folder)?;
+        }
+    }
+    disk.sync("/log")
+}

@@ -1,0 +1,67 @@
+//! Opens the disks that replicas of the release at 4e047c65 have stored. Never regenerate them.
+
+use quorarium_core::{Disk, Error, Wal};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use crate::network::Network;
+
+/// Each file is a line with its replica, path, length and the length of its data, and then that data.
+///
+/// Replicas 1 to 3 wrote `a`, added 4, removed 3 and wrote `b`. Replica 4 missed `c`. A power cut tore the next write on
+/// replica 2.
+const SAMPLE: &[u8] = include_bytes!("replicas-4e047c65.bin");
+
+fn released_disks() -> Result<Network, Error> {
+    let mut network = Network::default();
+    let mut rest = SAMPLE;
+    while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
+        let fields: Vec<&str> = str::from_utf8(&rest[..end]).unwrap().split(' ').collect();
+        let [id, path, len, data_len] = fields[..] else { panic!("{fields:?}") };
+        let data;
+        (data, rest) = rest[end + 1..].split_at(data_len.parse().unwrap());
+        let disk: &mut Disk = network.disks.entry(id.parse().unwrap()).or_default();
+        disk.create_dir(bolt::directory_of(path))?;
+        disk.write(path, 0, data)?;
+        disk.set_len(path, len.parse().unwrap())?;
+        for synced in [path, bolt::directory_of(path), "/"] {
+            disk.sync(synced)?;
+        }
+    }
+    Ok(network)
+}
+
+#[test]
+fn any_two_of_three_released_replicas_elect_a_leader_and_have_every_write() -> Result<(), Error> {
+    for (first, late) in [([1, 2], 4), ([2, 4], 1), ([1, 4], 2)] {
+        let mut network = released_disks()?;
+        let founders = |id| if id == 4 { &[][..] } else { &[1, 2, 3] };
+        for id in first {
+            network.start(id, founders(id));
+            assert_eq!(network.replica(id).repairs().len(), usize::from(id == 2));
+        }
+        network.assert_recovers(&["a", "b", "c"]);
+        network.start(late, founders(late));
+        network.assert_recovers(&["a", "b", "c"]);
+        // The cluster now has an ID, and restores a wiped member.
+        network.wipe(2, founders(2));
+        network.assert_recovers(&["a", "b", "c"]);
+    }
+    Ok(())
+}
+
+#[test]
+fn released_replica_whose_log_needs_a_repair_waits_for_a_leader() -> Result<(), Error> {
+    let mut network = released_disks()?;
+    let damaged = super::flipped(network.disk(2), super::FIRST_SEGMENT, 100);
+    *network.disk(2) = damaged;
+    assert!(matches!(network.try_start(2, &[]), Err(Error::Damaged(_))));
+    Wal::repair(network.disk(2), "/log")?;
+    network.start(2, &[]);
+    network.start(4, &[]);
+    network.run_all();
+    assert_eq!(network.leaders(), [0; 0]);
+    network.start(1, &[]);
+    network.assert_recovers(&["a", "b", "c"]);
+    Ok(())
+}
