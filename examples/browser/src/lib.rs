@@ -22,20 +22,6 @@ struct Machine {
     replica: Replica<Map>,
 }
 
-impl Machine {
-    /// Replica 1 begins alone, and then adds the others.
-    async fn start(id: u64) -> Result<Machine, Error> {
-        let (name, members) = if id == 1 {
-            ("raftexample".to_owned(), &[1][..])
-        } else {
-            (format!("raftexample-{id}"), &[][..])
-        };
-        let mut db = IndexedDb::open(&name).await?;
-        let replica = raftexample::start(id, members, db.disk())?;
-        Ok(Machine { db, replica })
-    }
-}
-
 #[derive(Default)]
 struct Cluster {
     machines: Vec<Machine>,
@@ -57,8 +43,8 @@ fn start() {
 /// Handles one input at a time, because a flush borrows its disk until it ends.
 async fn serve() -> Result<(), Error> {
     let mut cluster = Cluster { is_starting: true, ..Cluster::default() };
-    for id in IDS {
-        cluster.machines.push(Machine::start(id).await?);
+    for id in IDS.into_iter().rev() {
+        cluster.start(id).await?;
     }
     show("status", "Electing a leader…");
     let (sender, mut inputs) = page::listen(&IDS);
@@ -77,6 +63,18 @@ async fn serve() -> Result<(), Error> {
 }
 
 impl Cluster {
+    /// Replica 1 begins alone, and then adds the others. If they have entries, it must not found another cluster, even if
+    /// the browser has deleted its disk.
+    async fn start(&mut self, id: u64) -> Result<(), Error> {
+        let empty = self.machines.iter().filter(|it| it.replica.applied_index() == 0).count();
+        let members: &[u64] = if id == 1 && empty == IDS.len() - 1 { &[1] } else { &[] };
+        let name = if id == 1 { "raftexample".to_owned() } else { format!("raftexample-{id}") };
+        let mut db = IndexedDb::open(&name).await?;
+        let replica = raftexample::start(id, members, db.disk())?;
+        self.machines.push(Machine { db, replica });
+        Ok(())
+    }
+
     fn machine(&mut self, id: u64) -> Option<&mut Machine> {
         self.machines.iter_mut().find(|machine| machine.replica.id() == id)
     }
@@ -94,7 +92,7 @@ impl Cluster {
                 self.machines.retain(|it| it.replica.id() != id);
                 show("status", &format!("Replica {id} has lost power."));
             }
-            Input::Power(id) => self.machines.push(Machine::start(id).await?),
+            Input::Power(id) => self.start(id).await?,
         }
         Ok(())
     }

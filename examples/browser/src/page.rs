@@ -65,7 +65,8 @@ pub(crate) fn draw(id: u64, cluster: &mut Cluster) -> Result<(), Error> {
         return Ok(());
     };
     let (applied, snapshot) = (replica.applied_index(), replica.snapshot_index());
-    part("role", if replica.leader() == Some(id) { "leader" } else { "follower" });
+    let role = if replica.leader() == Some(id) { "leader" } else { "follower" };
+    part("role", if replica.is_catching_up() { "catching up" } else { role });
     part("log", &format!("Applied up to entry {applied}, snapshot at {snapshot}"));
     let keys = replica.machine().0.iter().map(|(key, value)| format!("{key} = {value}"));
     part("keys", &keys.collect::<Vec<_>>().join("\n"));

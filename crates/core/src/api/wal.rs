@@ -95,7 +95,8 @@ impl Wal {
     /// The call cuts off a tail only if that can be the last call, torn by a power cut, and reports it in
     /// [`Recovered::repairs`]. Other damage is [`Error::Damaged`], and needs [`Wal::repair`]. The format has two limits:
     ///
-    /// - Damage can look torn if it is in or next to a sector of zeros, and no complete call with later data follows it.
+    /// - Damage looks torn if its record has a sector of zeros, and no intact hard state with later data follows it. Each
+    ///   call ends with a hard state record.
     /// - Nothing shows that the last records or segments are missing.
     pub fn open(disk: &mut Disk, directory: &str) -> Result<(Wal, Recovered), Error> {
         Wal::open_with_segment_bytes(disk, directory, SEGMENT_BYTES)

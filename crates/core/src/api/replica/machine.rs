@@ -43,7 +43,7 @@ pub trait StateMachine {
         command: &[u8],
     ) -> Result<Self::Response, Error>;
 
-    /// Returns the whole state.
+    /// Returns the whole state. The initial members compare their first snapshots, so those must have equal bytes.
     fn snapshot(&self) -> Vec<u8>;
 
     /// Replaces the whole state by a snapshot, which can come from another replica.
