@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use raft::Randomness as _;
+use raft::{EntryType, Randomness as _};
 
 use super::bugs::Bug;
 use super::history::{self, Operation};
+use crate::api::replica::state::Standing;
 use crate::{
     Change, Disk, ElectionTimeouts, Error, Event, Replica, ReplicaConfig, Store, Unsynced, Wal,
 };
@@ -26,7 +27,6 @@ pub(super) enum Faults {
 }
 
 const KEY: &str = "key";
-pub(super) const MACHINES_MAX: u64 = 6;
 
 #[derive(Default)]
 #[allow(clippy::struct_excessive_bools, reason = "they change independently")]
@@ -42,13 +42,27 @@ pub(super) struct Machine {
     has_recovered: bool,
     /// For this many steps, the replica receives messages but does not work.
     pub(super) stalled_steps: u32,
+    /// For this many ticks, its clock stands still.
+    pub(super) frozen_ticks: u32,
     /// Whether its disk has a log that has caught up.
     pub(super) is_current: bool,
     /// Whether its disk has a log that has caught up and seen an election.
     pub(super) has_history: bool,
     /// Whether it has not caught up since a fault has hit its log.
     pub(super) has_lost: bool,
+    pub(super) last_loss: Loss,
     pub(super) omits_founders: bool,
+}
+
+/// How far the cluster had come when a replica lost its log.
+#[derive(Debug, Default, Clone, Copy)]
+pub(super) struct Loss {
+    /// The highest term with a leader, and the highest applied index.
+    pub(super) term: u64,
+    pub(super) applied: u64,
+    pub(super) messages: usize,
+    /// A fault can miss everything that a start reads.
+    pub(super) is_noticed: bool,
 }
 
 /// What the seeds have reached.
@@ -87,6 +101,7 @@ pub(super) struct Cluster {
     /// The initial members are 1 to this ID.
     pub(super) founders: u64,
     pub(super) machines: BTreeMap<u64, Machine>,
+    pub(super) machines_max: u64,
     pub(super) network: Vec<Message>,
     /// Every message so far.
     pub(super) archive: Vec<Message>,
@@ -99,6 +114,8 @@ pub(super) struct Cluster {
     operations: Vec<Operation>,
     /// The longest sequence of writes that a store has had.
     order: Vec<Bytes>,
+    /// The highest index that any replica has applied.
+    pub(super) applied: u64,
     /// The leader of each term.
     pub(super) leaders: BTreeMap<u64, u64>,
     pub(super) counts: Counts,
@@ -113,6 +130,7 @@ impl Cluster {
             bug: None,
             founders,
             machines: (1..=founders).map(|id| (id, Machine::default())).collect(),
+            machines_max: founders + seed / 8 % 4,
             network: Vec::new(),
             archive: Vec::new(),
             isolated: BTreeSet::new(),
@@ -121,6 +139,7 @@ impl Cluster {
             now: 0,
             operations: Vec::new(),
             order: Vec::new(),
+            applied: 0,
             leaders: BTreeMap::new(),
             counts: Counts::default(),
             reads_at_once: false,
@@ -166,12 +185,13 @@ impl Cluster {
         (0..4).try_for_each(|_| self.exchange(faults))
     }
 
-    /// Ends all faults, and checks the history. A new write and a new read must finish, and all members must catch up.
-    pub(super) fn finish(&mut self) -> Result<(), Failure> {
+    /// Ends all faults. A new write and a new read must finish, and all members must catch up.
+    pub(super) fn recover(&mut self) -> Result<(), Failure> {
         self.heal();
         for machine in self.machines.values_mut() {
             machine.planned_cuts.clear();
             machine.stalled_steps = 0;
+            machine.frozen_ticks = 0;
             if !machine.disk.device.tripped() {
                 machine.disk.device.disarm_crash();
             }
@@ -187,7 +207,7 @@ impl Cluster {
             self.tick()?;
             (0..4).try_for_each(|_| self.exchange(Faults::None))?;
             if missing.is_none() && self.members_agree() {
-                return self.check_history();
+                return Ok(());
             }
         }
         let replicas = self.machines.values().filter_map(|machine| machine.replica.as_ref());
@@ -229,11 +249,15 @@ impl Cluster {
 
     fn tick(&mut self) -> Result<(), Failure> {
         for id in self.ids() {
-            let ticked = match &mut self.machine(id).replica {
+            let machine = self.machine(id);
+            machine.frozen_ticks = machine.frozen_ticks.saturating_sub(1);
+            let ticked = match &mut machine.replica {
+                Some(_) if machine.frozen_ticks > 0 => Ok(()),
                 Some(replica) => replica.tick(),
                 None => self.start(id),
             };
             self.survive(id, ticked)?;
+            self.check_replica(id)?;
         }
         Ok(())
     }
@@ -264,19 +288,34 @@ impl Cluster {
         };
         machine.replica = Some(Replica { bug: self.bug, ..replica });
         machine.has_recovered |= machine.early_cuts > 0;
-        self.note_standing(id);
         Ok(())
     }
 
-    fn note_standing(&mut self, id: u64) {
-        let is_current = !self.replica(id).is_catching_up();
-        let has_election = self.replica(id).term() > 1;
-        let machine = self.machine(id);
-        machine.is_current = is_current;
-        machine.has_history = is_current && has_election;
-        if is_current && std::mem::take(&mut machine.has_lost) {
-            self.counts.catch_ups += 1;
+    /// Checks what a replica has saved. A violation shows in the history only if more faults follow it.
+    fn check_replica(&mut self, id: u64) -> Result<(), Failure> {
+        let machine = self.machines.get_mut(&id).unwrap();
+        let Some(replica) = &machine.replica else { return Ok(()) };
+        let term = replica.term();
+        let log = replica.node.log();
+        let uncommitted = log.entries(log.committed() + 1, log.last_index() + 1, raft::NO_LIMIT);
+        let changes =
+            uncommitted.unwrap().into_iter().filter(|it| it.entry_type != EntryType::Normal);
+        if changes.count() > 1 {
+            return Err(format!("two changes are uncommitted: {}", describe(replica)));
         }
+        self.applied = self.applied.max(replica.applied);
+        let standing = replica.state_file.saved().standing;
+        machine.last_loss.is_noticed |= standing == Standing::Lost;
+        machine.is_current = standing == Standing::Current;
+        machine.has_history = machine.is_current && term > 1;
+        if machine.is_current && std::mem::take(&mut machine.has_lost) {
+            self.counts.catch_ups += 1;
+            let loss = machine.last_loss;
+            if loss.is_noticed && (replica.applied < loss.applied || term < loss.term) {
+                return Err(format!("a voter is behind {loss:?}: {}", describe(replica)));
+            }
+        }
+        Ok(())
     }
 
     /// Only a power cut may stop a replica.
@@ -321,6 +360,7 @@ impl Cluster {
         for id in self.ids() {
             let worked = self.work(id);
             self.survive(id, worked)?;
+            self.check_replica(id)?;
         }
         for (from, to, bytes) in std::mem::take(&mut self.network) {
             let fate = if faults == Faults::None { 19 } else { self.roll(20) };
@@ -357,7 +397,6 @@ impl Cluster {
             assert_eq!(*self.leaders.entry(term).or_insert(id), id, "term {term} has two leaders");
         }
         self.counts.snapshots += usize::from(has_snapshot);
-        self.note_standing(id);
         for (to, bytes) in output.messages {
             let message = (id, to, Bytes::from(bytes));
             self.archive.push(message.clone());

@@ -2,7 +2,7 @@
 
 use raft::Randomness as _;
 
-use super::cluster::{Cluster, Failure, Faults, MACHINES_MAX};
+use super::cluster::{Cluster, Failure, Faults, Loss};
 use crate::{Disk, Error, Unsynced};
 
 impl Cluster {
@@ -10,14 +10,17 @@ impl Cluster {
         self.forget_old_voters();
         let id = 1 + self.roll(self.machines.len()) as u64;
         match self.roll(100) {
-            0..=2 => self.isolated = self.leading().into_iter().collect(),
+            0..=2 => self.isolate_leaders(),
             3 | 4 => _ = self.isolated.insert(id),
             5..=11 => self.heal(),
             12..=19 => self.plan_power_cut(id),
             20..=23 => self.change_members(),
             24 | 25 => self.machine(id).stalled_steps = 2 + self.dice.below(8),
             26..=28 if faults == Faults::AnyLoss || self.can_spare(id) => self.lose_log(id)?,
-            29..=32 => self.repeat_old_messages(id),
+            29..=32 => {
+                let first = self.roll(self.archive.len() + 1);
+                self.repeat_messages(id, first);
+            }
             _ => {}
         }
         // A stalled replica collects several changes of members, and then saves them at once.
@@ -30,6 +33,14 @@ impl Cluster {
             self.machine(id).stalled_steps -= 1;
         }
         Ok(())
+    }
+
+    /// A leader whose clock stands still does not notice that it is deposed.
+    fn isolate_leaders(&mut self) {
+        self.isolated = self.leading().into_iter().collect();
+        for id in self.leading() {
+            self.machine(id).frozen_ticks = self.dice.below(40);
+        }
     }
 
     fn plan_power_cut(&mut self, id: u64) {
@@ -51,7 +62,7 @@ impl Cluster {
     fn change_members(&mut self) {
         for leader in self.leading() {
             let any = 1 + self.roll(self.machines.len() + 1) as u64;
-            let id = if self.roll(3) == 0 { leader } else { any.min(MACHINES_MAX) };
+            let id = if self.roll(3) == 0 { leader } else { any.min(self.machines_max) };
             let before = self.replica(leader).members().voters;
             let mut voters = before.clone();
             voters.retain(|voter| *voter != id);
@@ -141,6 +152,16 @@ impl Cluster {
         let is_remembered =
             (1..=self.founders).any(|it| it != id && self.machines[&it].has_history);
         let omits_founders = !self.leaders.is_empty() && (!is_remembered || self.roll(2) == 0);
+        let term = self.leaders.last_key_value().map_or(0, |(term, _)| *term);
+        let loss =
+            Loss { term, applied: self.applied, messages: self.archive.len(), is_noticed: false };
+        // The replica may get the messages of its last catching up again, and may meet a deposed leader.
+        let before = std::mem::replace(&mut self.machine(id).last_loss, loss);
+        match self.roll(3) {
+            0 => self.repeat_messages(id, before.messages),
+            1 if !self.isolated.is_empty() => _ = self.isolated.insert(id),
+            _ => {}
+        }
         let machine = self.machine(id);
         machine.disk = disk;
         machine.is_current = false;
@@ -151,10 +172,9 @@ impl Cluster {
     }
 
     /// Sends a replica a run of its earlier messages again, however old they are.
-    fn repeat_old_messages(&mut self, id: u64) {
-        let first = if self.roll(3) == 0 { 0 } else { self.roll(self.archive.len() + 1) };
+    fn repeat_messages(&mut self, id: u64, first: usize) {
         let old = self.archive[first..].iter().filter(|(_, to, _)| *to == id);
-        self.network.extend(old.take(20).cloned());
+        self.network.extend(old.take(40).cloned());
     }
 }
 

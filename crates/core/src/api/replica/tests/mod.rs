@@ -16,13 +16,18 @@ use crate::Unsynced;
 const CRASHES: [Unsynced; 3] =
     [Unsynced::Lost, Unsynced::Kept, Unsynced::Torn(0x9e37_79b9_7f4a_7c15)];
 
-/// Runs 400 steps of a cluster that starts with one to five founders.
+/// Runs four rounds of faults on a cluster with one to five founders, and up to three more machines.
 fn run(seed: u64, faults: Faults, prepare: impl Fn(&mut Cluster)) -> Result<Counts, Failure> {
     let founders = [3, 1, 3, 2, 3, 4, 3, 5][usize::try_from(seed % 8).unwrap()];
     let mut cluster = Cluster::new(seed, founders);
     prepare(&mut cluster);
-    (0..400).try_for_each(|_| cluster.step(faults))?;
-    if faults == Faults::AnyLoss { cluster.check_history() } else { cluster.finish() }?;
+    for _ in 0..4 {
+        (0..100).try_for_each(|_| cluster.step(faults))?;
+        if faults != Faults::AnyLoss {
+            cluster.recover()?;
+        }
+    }
+    cluster.check_history()?;
     Ok(cluster.counts)
 }
 
@@ -75,7 +80,8 @@ fn cut(id: u64, [first, second]: [u32; 2], unsynced: Unsynced) -> Result<usize, 
     cluster.plan_power_cuts(id, &[first, second], unsynced);
     script(&mut cluster)?;
     let cuts = cluster.power_cuts_before_start(id);
-    cluster.finish()?;
+    cluster.recover()?;
+    cluster.check_history()?;
     Ok(cuts)
 }
 
