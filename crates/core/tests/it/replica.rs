@@ -130,13 +130,18 @@ fn forged_message_never_panics() {
     let mut malformed = 0;
     for (to, bytes) in messages {
         let body = &bytes[..bytes.len() - 4];
-        for (at, mask) in (0..body.len().min(40)).flat_map(|at| [(at, 1), (at, 4), (at, 0x80)]) {
+        let ends = (0..body.len()).filter(|at| *at < 40 || at + 40 >= body.len());
+        for (at, mask) in ends.flat_map(|at| [(at, 1), (at, 4), (at, 0x80)]) {
             let mut forged = body.to_vec();
             forged[at] ^= mask;
             forged.extend(paged::checksum::crc32c(&forged).to_le_bytes());
-            let (mut disk, mut replica) = node(to, &[1, 2]);
-            let handled = replica.receive(&forged).and_then(|()| replica.work(&mut disk));
-            malformed += usize::from(matches!(handled, Err(Error::Malformed(_))));
+            // Only a replica that has caught up passes most messages on to Raft.
+            let (member, _) = nodes.iter().find(|(_, replica)| replica.id() == to).unwrap();
+            for mut disk in [member.clone(), Disk::new()] {
+                let mut replica = open(&mut disk, to, &[]).unwrap();
+                let handled = replica.receive(&forged).and_then(|()| replica.work(&mut disk));
+                malformed += usize::from(matches!(handled, Err(Error::Malformed(_))));
+            }
         }
     }
     assert!(malformed > 100);

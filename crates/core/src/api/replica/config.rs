@@ -25,7 +25,8 @@ pub struct ReplicaConfig {
     /// [snapshots](crate::StateMachine::snapshot). Keep the list at later starts, or leave it empty: the members then come
     /// from the disk or from the leader. It is empty for a replica that joins later.
     ///
-    /// If all of these replicas lose their disks, they found another cluster. With a list of one, a single loss does that.
+    /// These replicas found another cluster if none of their disks shows an election any more. With a list of one, a
+    /// single lost disk causes that.
     pub initial_members: Vec<NodeId>,
     /// A follower campaigns after one to two times this many ticks without a leader. The default is 10, and the minimum 2.
     /// The leader sends a heartbeat at each tick.

@@ -22,7 +22,7 @@ pub(super) enum Faults {
     None,
     /// A replica loses its log only while a majority of the voters has caught up, so the cluster must recover.
     All,
-    /// Any replicas lose their logs. The cluster may stop, but must not contradict itself.
+    /// Any replicas but one founder lose their logs. The cluster may stop, but must not contradict itself.
     AnyLoss,
 }
 

@@ -16,7 +16,8 @@ impl Cluster {
             12..=19 => self.plan_power_cut(id),
             20..=23 => self.change_members(),
             24 | 25 => self.machine(id).stalled_steps = 2 + self.dice.below(8),
-            26..=28 if faults == Faults::AnyLoss || self.can_spare(id) => self.lose_log(id)?,
+            26..=28 if self.can_spare(id) => self.lose_log(id)?,
+            26..=28 if faults == Faults::AnyLoss && self.is_remembered(id) => self.lose_log(id)?,
             29..=32 => {
                 let first = self.roll(self.archive.len() + 1);
                 self.repeat_messages(id, first);
@@ -98,6 +99,11 @@ impl Cluster {
         is_founding || self.possible_voters.iter().all(|it| self.has_current_majority(it, id))
     }
 
+    /// Whether another founder has seen an election. Otherwise founders with their list would found another cluster.
+    fn is_remembered(&self, without: u64) -> bool {
+        (1..=self.founders).any(|id| id != without && self.machines[&id].has_history)
+    }
+
     fn has_current_majority(&self, voters: &[u64], without: u64) -> bool {
         let current = voters.iter().filter(|id| **id != without && self.machines[id].is_current);
         current.count() * 2 > voters.len()
@@ -147,11 +153,9 @@ impl Cluster {
         }
         *(if kind < 3 { &mut self.counts.wipes } else { &mut self.counts.damages }) += 1;
 
-        // With their list, wiped founders found another cluster if no founder remembers an election.
         let has_begun = self.machines.values().any(|it| it.is_current || it.has_lost);
-        let is_remembered =
-            (1..=self.founders).any(|it| it != id && self.machines[&it].has_history);
-        let omits_founders = !self.leaders.is_empty() && (!is_remembered || self.roll(2) == 0);
+        let omits_founders =
+            !self.leaders.is_empty() && (!self.is_remembered(id) || self.roll(2) == 0);
         let term = self.leaders.last_key_value().map_or(0, |(term, _)| *term);
         let loss =
             Loss { term, applied: self.applied, messages: self.archive.len(), is_noticed: false };
