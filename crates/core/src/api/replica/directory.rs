@@ -1,4 +1,4 @@
-//! Opens a replica's directory, and decides whether its log still has everything that the replica has promised.
+//! Opens a replica's directory, and decides whether its log still has every entry, term and vote that the replica has saved.
 
 use raft::{ConfState, EntryType, HardState, Snapshot, SnapshotMetadata};
 

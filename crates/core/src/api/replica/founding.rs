@@ -2,7 +2,7 @@
 //!
 //! It sends `Hello` to each other founder. A founder that has seen no election responds with `Welcome`, which repeats
 //! the sender's nonce, so an old response counts for nothing. If all respond, no election has begun, and the founder can
-//! have forgotten no promise. Only then does it store its initial state and vote. A founder that gets too few
+//! have forgotten no vote or entry. Only then does it store its initial state and vote. A founder that gets too few
 //! responses has missed the founding, and waits for a leader (`rejoin.rs`).
 
 use paged::checksum::{crc32c, crc32c_append};

@@ -1,5 +1,5 @@
 //! Brings back a replica whose log is new, gone or cut. It cannot tell which, so it assumes that it has forgotten
-//! entries, a term and a vote, and that the messages which promised them are still in the network.
+//! entries, a term and a vote, and that its acknowledgments and votes are still in the network.
 //!
 //! ```text
 //!        Rejoin                                     Admit(index)                  applies index
@@ -7,7 +7,7 @@
 //!                 and commits it without the replica              acknowledges                  also votes
 //! ```
 //!
-//! The barrier is an empty entry, which is newer than each forgotten promise, and every quorum has a member that stores
+//! The barrier is an empty entry, which is newer than all of those, and every quorum has a member that stores
 //! it. That gives three guarantees:
 //!
 //! - The leader was not deposed before the loss, so its term is high enough for the replica.

@@ -25,7 +25,7 @@ use crate::{Disk, Error};
 const VERSION: u64 = 1;
 const FILE_BYTES: u64 = 9 * 8 + 4;
 
-/// Whether the log has everything that this replica has ever promised. `rejoin.rs` has the transitions.
+/// Whether the log has every entry, term and vote that this replica has ever saved. `rejoin.rs` has the transitions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Standing {
     /// The log is new, or may have lost entries, a term or a vote. The replica neither votes nor acknowledges.

@@ -95,7 +95,7 @@ impl Cluster {
 
     /// Whether the cluster must recover if this replica loses its log now.
     fn can_spare(&self, id: u64) -> bool {
-        let is_founding = self.machines.values().all(|it| !it.is_current && !it.has_lost);
+        let is_founding = self.applied == 0;
         is_founding || self.possible_voters.iter().all(|it| self.has_current_majority(it, id))
     }
 
@@ -153,7 +153,6 @@ impl Cluster {
         }
         *(if kind < 3 { &mut self.counts.wipes } else { &mut self.counts.damages }) += 1;
 
-        let has_begun = self.machines.values().any(|it| it.is_current || it.has_lost);
         let omits_founders =
             !self.leaders.is_empty() && (!self.is_remembered(id) || self.roll(2) == 0);
         let term = self.leaders.last_key_value().map_or(0, |(term, _)| *term);
@@ -170,7 +169,7 @@ impl Cluster {
         machine.disk = disk;
         machine.is_current = false;
         machine.has_history = false;
-        machine.has_lost = has_begun;
+        machine.has_lost = true;
         machine.omits_founders = omits_founders;
         Ok(())
     }
