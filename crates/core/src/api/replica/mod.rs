@@ -109,7 +109,8 @@ impl<M: StateMachine> Replica<M> {
     /// Takes a message from the [`Output`] of another replica.
     ///
     /// These are [`Error::Malformed`] and change nothing: damaged bytes, a message for another replica or from another
-    /// cluster, and a message from an initial member with another initial state. The network must keep out forged
+    /// cluster, and a message from an initial member with another initial state. Until a leader has reached this replica
+    /// with a committed entry, only the list of initial members tells clusters apart. The network must keep out forged
     /// messages.
     pub fn receive(&mut self, message: &[u8]) -> Result<(), Error> {
         let packet = wire::decode(message)?;
