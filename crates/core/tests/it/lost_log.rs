@@ -234,3 +234,24 @@ fn only_voter_with_a_loss_is_damaged_until_the_caller_repairs_it() {
         network.assert_recovers(&["saved"]);
     }
 }
+
+#[test]
+fn founders_that_are_empty_at_different_times_found_no_cluster() -> Result<(), Error> {
+    let mut network = Network::led_by_first(THREE);
+    for id in [4, 5] {
+        network.start(id, &[]);
+        network.replica(1).add_voter(id)?;
+        network.run(&[1], 3);
+    }
+    // Founder 3 reaches each other founder only while that founder is empty.
+    network.wipe(3, THREE);
+    for other in [2, 1] {
+        network.wipe(other, THREE);
+        network.isolated = vec![3, other];
+        network.run(&[3], 3);
+        network.isolated = vec![3];
+        network.run(&[1, 2, 4, 5], 5);
+    }
+    assert!(network.replica(3).is_catching_up());
+    Ok(())
+}

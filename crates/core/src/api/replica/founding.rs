@@ -1,12 +1,13 @@
 //! Starts a new cluster. A founder's empty disk looks like a disk that was wiped, so the founder asks the others.
 //!
-//! It sends `Hello` to each other founder. A founder that has seen no election responds with `Welcome`, which repeats
-//! the sender's nonce, so an old response counts for nothing. If all respond, no election has begun, and the founder can
-//! have forgotten no vote or entry. Only then does it store its initial state and vote. A founder that gets too few
-//! responses has missed the founding, and waits for a leader (`rejoin.rs`).
+//! In each round, it sends `Hello` to the other founders. A founder that has seen no election responds with `Welcome`,
+//! which repeats the round and the sender's nonce, so an old response counts for nothing. If all respond in two rounds
+//! without a restart, there was a moment at which no founder had a trace of an election. One round is too few, because
+//! the others could be wiped in turn. Only then does the founder store its initial state and vote. A founder that gets
+//! too few responses has missed the founding, and waits for a leader (`rejoin.rs`).
 
 use paged::checksum::{crc32c, crc32c_append};
-use raft::{IdSet, Message, MessageType, NodeId, RawNode, Snapshot};
+use raft::{Message, MessageType, NodeId, RawNode, Snapshot};
 
 use super::start::{new_node, storage_of};
 use super::state::Standing;
@@ -21,7 +22,10 @@ pub(super) const FOUNDING_TERM: u64 = 1;
 pub(super) struct Founding {
     initial: Snapshot,
     checksum: u32,
-    welcomed_by: IdSet,
+    round: u64,
+    /// The ID and nonce of each founder that has responded in this round, and in the round before.
+    welcomes: Vec<(NodeId, u64)>,
+    earlier_welcomes: Vec<(NodeId, u64)>,
     is_hello_due: bool,
     /// The ticks and the last pre-vote request that arrived too early. Raft gets them afterward, so that the founding
     /// does not delay the first election.
@@ -32,8 +36,16 @@ pub(super) struct Founding {
 impl Founding {
     pub(super) fn of(initial: Snapshot) -> Founding {
         let checksum = crc32c_append(crc32c(&initial.data), &initial.metadata.index.to_le_bytes());
-        let welcomed_by = IdSet::default();
-        Founding { initial, checksum, welcomed_by, is_hello_due: false, ticks: 0, pre_vote: None }
+        Founding {
+            initial,
+            checksum,
+            round: 0,
+            welcomes: Vec::new(),
+            earlier_welcomes: Vec::new(),
+            is_hello_due: false,
+            ticks: 0,
+            pre_vote: None,
+        }
     }
 
     pub(super) fn tick(&mut self) {
@@ -50,7 +62,22 @@ impl Founding {
     /// The founders that have not responded.
     fn missing(&self, own: NodeId) -> Vec<NodeId> {
         let founders = self.initial.metadata.conf_state.voters.iter().copied();
-        founders.filter(|id| *id != own && !self.welcomed_by.contains(*id)).collect()
+        let has_responded = |id| self.welcomes.iter().any(|(from, _)| *from == id);
+        founders.filter(|id| *id != own && !has_responded(*id)).collect()
+    }
+
+    /// Returns whether two complete rounds agree. After any other complete round, starts the next round.
+    fn end_round(&mut self, own: NodeId) -> bool {
+        if !self.missing(own).is_empty() {
+            return false;
+        }
+        if self.welcomes.iter().all(|welcome| self.earlier_welcomes.contains(welcome)) {
+            return true;
+        }
+        self.earlier_welcomes = std::mem::take(&mut self.welcomes);
+        self.round += 1;
+        self.is_hello_due = true;
+        false
     }
 }
 
@@ -67,6 +94,7 @@ impl<M: StateMachine> Replica<M> {
         &mut self,
         from: NodeId,
         nonce: u64,
+        round: u64,
         checksum: u32,
     ) -> Result<(), Error> {
         let Some(founding) = self.founding() else { return Ok(()) };
@@ -75,14 +103,15 @@ impl<M: StateMachine> Replica<M> {
         }
         // One founder's clock is enough to start the cluster.
         founding.is_hello_due = true;
-        self.send_body(from, Body::Welcome { nonce });
+        self.send_body(from, Body::Welcome { nonce, round });
         Ok(())
     }
 
-    pub(super) fn on_welcome(&mut self, from: NodeId, nonce: u64) -> Result<(), Error> {
-        let is_fresh = nonce == self.nonce;
-        if let Some(founding) = self.founding().filter(|_| is_fresh) {
-            founding.welcomed_by.insert(from);
+    pub(super) fn on_welcome(&mut self, from: NodeId, nonce: u64, round: u64) -> Result<(), Error> {
+        let id = self.id();
+        let is_awaited = |it: &&mut Founding| it.round == round && it.missing(id).contains(&from);
+        if let Some(founding) = self.founding().filter(is_awaited) {
+            founding.welcomes.push((from, nonce));
         }
         self.found_if_welcomed()
     }
@@ -92,9 +121,9 @@ impl<M: StateMachine> Replica<M> {
         let is_lost = self.state.standing == Standing::Lost;
         let Some(founding) = self.founding().filter(|_| is_lost) else { return };
         if std::mem::take(&mut founding.is_hello_due) {
-            let checksum = founding.checksum;
+            let Founding { round, checksum, .. } = *founding;
             for founder in founding.missing(id) {
-                self.send_body(founder, Body::Hello { checksum });
+                self.send_body(founder, Body::Hello { round, checksum });
             }
         }
     }
@@ -103,10 +132,10 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn found_if_welcomed(&mut self) -> Result<(), Error> {
         let id = self.id();
         let is_lost = self.state.standing == Standing::Lost;
-        let Some(founding) = self.founding().filter(|it| is_lost && it.missing(id).is_empty())
-        else {
+        let Some(founding) = self.founding().filter(|_| is_lost) else { return Ok(()) };
+        if !founding.end_round(id) {
             return Ok(());
-        };
+        }
         let initial = founding.initial.clone();
         let ticks = founding.ticks;
         let pre_vote = founding.pre_vote.take();

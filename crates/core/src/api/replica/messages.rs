@@ -16,15 +16,19 @@ impl<M: StateMachine> Replica<M> {
         self.note_sender(packet.from, packet.nonce, packet.is_current);
         match packet.body {
             Body::Raft(message, election) => self.on_raft_message(message, election),
-            Body::Hello { checksum } => self.on_hello(packet.from, packet.nonce, checksum),
-            Body::Welcome { nonce } => self.on_welcome(packet.from, nonce),
+            Body::Hello { round, checksum } => {
+                self.on_hello(packet.from, packet.nonce, round, checksum)
+            }
+            Body::Welcome { nonce, round } if nonce == self.nonce => {
+                self.on_welcome(packet.from, packet.nonce, round)
+            }
             Body::Rejoin => self.on_rejoin(packet.from, packet.nonce),
             Body::Admit { nonce, term, index } if nonce == self.nonce => {
                 self.state.identity.founders = packet.identity.founders;
                 self.on_admit(packet.from, term, index)
             }
             // It is for an earlier start of this replica.
-            Body::Admit { .. } => Ok(()),
+            Body::Welcome { .. } | Body::Admit { .. } => Ok(()),
         }
     }
 

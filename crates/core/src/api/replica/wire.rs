@@ -50,8 +50,8 @@ pub(super) struct Packet {
 /// A `nonce` here repeats the recipient's nonce. `founding.rs` and `rejoin.rs` explain the messages.
 pub(super) enum Body {
     Raft(Message, Election),
-    Hello { checksum: u32 },
-    Welcome { nonce: u64 },
+    Hello { round: u64, checksum: u32 },
+    Welcome { nonce: u64, round: u64 },
     Rejoin,
     Admit { nonce: u64, term: u64, index: u64 },
 }
@@ -150,8 +150,10 @@ fn encode_body(body: &Body) -> Encoded {
             committed_index: election.committed.index,
             ..of_type(message.msg_type as u32)
         },
-        Body::Hello { checksum } => Encoded { checksum, ..of_type(HELLO) },
-        Body::Welcome { nonce } => Encoded { recipient_nonce: nonce, ..of_type(WELCOME) },
+        Body::Hello { round, checksum } => Encoded { index: round, checksum, ..of_type(HELLO) },
+        Body::Welcome { nonce, round } => {
+            Encoded { recipient_nonce: nonce, index: round, ..of_type(WELCOME) }
+        }
         Body::Rejoin => of_type(REJOIN),
         Body::Admit { nonce, term, index } => {
             Encoded { recipient_nonce: nonce, term, index, ..of_type(ADMIT) }
@@ -173,8 +175,8 @@ fn parse(bytes: &[u8]) -> Result<Packet, String> {
     let Encoded { from, to, nonce, founders, cluster, is_final, is_current, .. } = encoded;
     let identity = Identity { founders, cluster, is_final };
     let body = match encoded.msg_type {
-        HELLO => Body::Hello { checksum: encoded.checksum },
-        WELCOME => Body::Welcome { nonce: encoded.recipient_nonce },
+        HELLO => Body::Hello { round: encoded.index, checksum: encoded.checksum },
+        WELCOME => Body::Welcome { nonce: encoded.recipient_nonce, round: encoded.index },
         REJOIN => Body::Rejoin,
         ADMIT => {
             Body::Admit { nonce: encoded.recipient_nonce, term: encoded.term, index: encoded.index }
