@@ -95,7 +95,8 @@ impl Cluster {
 
     /// Whether the cluster must recover if this replica loses its log now.
     fn can_spare(&self, id: u64) -> bool {
-        let is_founding = self.applied == 0;
+        // The only founder is the only voter from the start.
+        let is_founding = self.applied == 0 && self.founders > 1;
         is_founding || self.possible_voters.iter().all(|it| self.has_current_majority(it, id))
     }
 
