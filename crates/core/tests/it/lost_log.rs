@@ -255,3 +255,18 @@ fn founders_that_are_empty_at_different_times_found_no_cluster() -> Result<(), E
     assert!(network.replica(3).is_catching_up());
     Ok(())
 }
+
+#[test]
+fn log_that_is_behind_its_store_is_damaged_until_the_caller_repairs_it() -> Result<(), Error> {
+    let mut network = Network::led_by_first(THREE);
+    let mut older = network.disk(2).clone();
+    assert!(network.write(1, "saved"));
+    older.write("/db", 0, &network.stop(2).read("/db")?)?;
+    *network.disk(2) = older;
+    assert!(matches!(network.try_start(2, THREE), Err(Error::Damaged(_))));
+    Wal::repair(network.disk(2), "/log")?;
+    network.start(2, THREE);
+    assert!(network.replica(2).is_catching_up());
+    network.assert_recovers(&["saved"]);
+    Ok(())
+}

@@ -33,7 +33,10 @@ pub(super) fn open(
     complete_hard_state(disk, &mut wal, &mut recovered)?;
 
     let mut state = stored_or_new(&found, config, &recovered);
-    if let Some(loss) = find_loss(disk, directory, &found, &wal)? {
+    // A state machine that is ahead of its log can also be the wrong one, so the caller must confirm the loss.
+    let is_behind = caller_has_repaired && machine.applied_index() > recovered.hard_state.commit;
+    let behind = is_behind.then(|| "the log is behind the state machine".to_owned());
+    if let Some(loss) = find_loss(disk, directory, &found, &wal)?.or(behind) {
         if !state.is_only_voter {
             state.standing = Standing::Lost;
             state.newest_voter = raft::NONE;

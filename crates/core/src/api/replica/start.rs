@@ -22,7 +22,8 @@ impl<M: StateMachine> Replica<M> {
     ///
     /// If the log is gone or damaged, the replica keeps what is intact, and [catches up](Replica::is_catching_up) with
     /// a leader. The only voter has no leader to ask, so it returns [`Error::Damaged`] until you call
-    /// [`Wal::repair`](crate::Wal::repair). So does a damaged log without an intact `replica.state`.
+    /// [`Wal::repair`](crate::Wal::repair). So does a damaged log without an intact `replica.state`, and a log that
+    /// is behind its state machine.
     pub fn open(
         disk: &mut Disk,
         directory: &str,
