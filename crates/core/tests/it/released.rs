@@ -1,4 +1,4 @@
-//! Opens the disks that replicas of the release at 4e047c65 have stored. Never regenerate them.
+//! Opens the disks that replicas have stored at earlier commits. Never regenerate them.
 
 use quorarium_core::{Disk, Error, Wal};
 #[cfg(target_arch = "wasm32")]
@@ -10,11 +10,12 @@ use crate::network::Network;
 ///
 /// Replicas 1 to 3 wrote `a`, added 4, removed 3 and wrote `b`. Replica 4 missed `c`. A power cut tore the next write on
 /// replica 2.
-const SAMPLE: &[u8] = include_bytes!("replicas-4e047c65.bin");
+const WITHOUT_STATE_FILE: &[u8] = include_bytes!("replicas-4e047c65.bin");
+/// The same history, with `replica.state`.
+const WITH_STATE_FILE: &[u8] = include_bytes!("replicas-3c6bf66a.bin");
 
-fn released_disks() -> Result<Network, Error> {
+fn released_disks(mut rest: &[u8]) -> Result<Network, Error> {
     let mut network = Network::default();
-    let mut rest = SAMPLE;
     while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
         let fields: Vec<&str> = str::from_utf8(&rest[..end]).unwrap().split(' ').collect();
         let [id, path, len, data_len] = fields[..] else { panic!("{fields:?}") };
@@ -33,8 +34,12 @@ fn released_disks() -> Result<Network, Error> {
 
 #[test]
 fn any_two_of_three_released_replicas_elect_a_leader_and_have_every_write() -> Result<(), Error> {
+    [WITHOUT_STATE_FILE, WITH_STATE_FILE].into_iter().try_for_each(start_in_each_order)
+}
+
+fn start_in_each_order(sample: &[u8]) -> Result<(), Error> {
     for (first, late) in [([1, 2], 4), ([2, 4], 1), ([1, 4], 2)] {
-        let mut network = released_disks()?;
+        let mut network = released_disks(sample)?;
         let founders = |id| if id == 4 { &[][..] } else { &[1, 2, 3] };
         for id in first {
             network.start(id, founders(id));
@@ -43,7 +48,7 @@ fn any_two_of_three_released_replicas_elect_a_leader_and_have_every_write() -> R
         network.assert_recovers(&["a", "b", "c"]);
         network.start(late, founders(late));
         network.assert_recovers(&["a", "b", "c"]);
-        // The cluster now has an ID, and restores a wiped member.
+        // The cluster has an ID by now, and restores a wiped member.
         network.wipe(2, founders(2));
         network.assert_recovers(&["a", "b", "c"]);
     }
@@ -52,7 +57,7 @@ fn any_two_of_three_released_replicas_elect_a_leader_and_have_every_write() -> R
 
 #[test]
 fn released_replica_whose_log_needs_a_repair_waits_for_a_leader() -> Result<(), Error> {
-    let mut network = released_disks()?;
+    let mut network = released_disks(WITHOUT_STATE_FILE)?;
     let damaged = super::flipped(network.disk(2), super::FIRST_SEGMENT, 100);
     *network.disk(2) = damaged;
     assert!(matches!(network.try_start(2, &[]), Err(Error::Damaged(_))));

@@ -1,8 +1,4 @@
 //! Runs clusters of replicas under seeded faults. `tests/it` has the scripted cases.
-//!
-//! ```sh
-//! SEEDS=0..20000 cargo test --profile long -p quorarium-core --lib recovers_from_all_faults
-//! ```
 
 pub(super) mod bugs;
 mod cluster;
