@@ -3,6 +3,7 @@
 import { stat } from "node:fs/promises";
 import { Profile, SCREEN, Visitor, bystander, check, inDatabase, launchBrowser, same, until } from "./harness.mjs";
 import { session } from "./keeping.mjs";
+import { picture } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const MB = 1e6;
@@ -87,6 +88,7 @@ const pausesAndReopens = (cluster, load) => async (visitor) => {
   await visitor.run(load);
   await notice(visitor, "The run is paused").waitFor({ timeout: PATIENCE_MS });
   same((await visitor.state()).playing, false, "whether it plays");
+  await picture(visitor, "laptop", "at-the-limit");
   await visitor.run("load stop");
   await visitor.call("flushed");
   await visitor.page.reload();
@@ -128,7 +130,9 @@ async function tooLarge(visitor, context) {
   await page.goto("about:blank");
   await inDatabase(await bystander(context, address), addPages);
   await page.goto(address);
-  await button(notice(visitor, "too large"), "Saved clusters").click({ timeout: PATIENCE_MS });
+  await notice(visitor, "too large").waitFor({ timeout: PATIENCE_MS });
+  await picture(visitor, "laptop", "too-large");
+  await button(notice(visitor, "too large"), "Saved clusters").click();
   await page.locator(".sessions-card").waitFor();
   const file = await download(visitor, button(await session(visitor, "Cluster 1"), "Save to a file"));
   check((await stat(file)).size > 610_000, "the file has every page");

@@ -98,10 +98,9 @@ async function byKeyboard(visitor) {
 
 async function sharesOriginalOnRequest(visitor) {
   const { page } = visitor;
-  const text = "cluster etcd nodes=3 seed=1\n# 1s put pw COMMENTED\n2s put pet OMITTED\n3s put pet cat";
+  const text = "# 1s put pw COMMENTED\ncluster etcd nodes=3 seed=1\n2s put pet OMITTED\n3s put pet cat";
   await visitor.call("load", text);
   await row(page, "OMITTED").click();
-  await visitor.press("Edit");
   await visitor.press("Leave out");
   await shows(page, ".left-out", "OMITTED");
   await fromTopBar(visitor, "Share");
@@ -110,6 +109,7 @@ async function sharesOriginalOnRequest(visitor) {
   await page.getByLabel("Include the original").check();
   await until("another link", async () => (await field.inputValue()) !== plain);
   await accessible(visitor, "Share");
+  await picture(visitor, "laptop", "share-original");
   for (const [link, hasOriginal] of [[plain, false], [await field.inputValue(), true]]) {
     const scenario = spawnSync(CLI, ["open", link], { encoding: "utf8" }).stdout;
     same([scenario.includes("cat"), scenario.includes("COMMENTED")], [true, hasOriginal], "the link's lines");

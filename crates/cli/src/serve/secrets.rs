@@ -33,26 +33,17 @@ const NAMING_SCHEMES: [&str; 4] = ["world", "ip", "x509", "sasl"];
 pub(super) fn in_scenario(scenario: &Scenario) -> bool {
     let cluster = &scenario.cluster;
     matches!(&cluster.engine, Settings::Zookeeper(settings) if settings.super_digest.is_some())
-        || scenario.heading.iter().any(|comment| in_comment(comment, cluster))
         || scenario.lines.iter().any(|line| in_statement(&line.statement, cluster))
 }
 
 fn in_statement(statement: &Statement, cluster: &ClusterSpec) -> bool {
     match statement {
-        Statement::Comment(comment) => in_comment(comment, cluster),
         Statement::At(_, action) => in_action(action, cluster),
         Statement::Say(_, cue, _) => cue.when.iter().any(|when| in_condition(&when.what, cluster)),
         Statement::AtEnd(expectation) => in_condition(&expectation.what, cluster),
-        Statement::End(_) => false,
+        // A link has no commented-out command.
+        Statement::Comment(_) | Statement::End(_) => false,
     }
-}
-
-/// A comment may be a `cluster` line or a command that was commented out.
-fn in_comment(comment: &str, cluster: &ClusterSpec) -> bool {
-    let line = comment.trim_start_matches(|letter: char| letter == '#' || letter.is_whitespace());
-    Scenario::parse(line)
-        .or_else(|_| Scenario::parse(&format!("{cluster}\n{line}")))
-        .is_ok_and(|scenario| in_scenario(&scenario))
 }
 
 fn in_action(action: &Action, cluster: &ClusterSpec) -> bool {

@@ -28,7 +28,3 @@ pub mod tasks;
 pub mod timeline;
 pub mod transcript;
 pub mod viewer;
-
-/// A copy of a run that only finds stages, plans or outcomes ends once its files have grown by this much. Its limit in
-/// events would let a load of large values fill the memory.
-const COPY_GROWTH_BYTES_MAX: u64 = 256_000_000;

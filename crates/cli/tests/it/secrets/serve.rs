@@ -121,8 +121,6 @@ fn zookeeper_commands_with_credentials_withhold_the_link() {
 #[test]
 fn secrets_outside_a_scenario_s_requests_withhold_the_link() {
     let lines = [
-        format!("# 1s put {KEY} {SECRET}"),
-        format!("## put {KEY} {SECRET}"),
         format!("expect value {KEY} {SECRET}"),
         format!("0s expect holds n1 {KEY} {SECRET}"),
         format!("0s expect watch put {KEY} {SECRET}"),
@@ -131,12 +129,30 @@ fn secrets_outside_a_scenario_s_requests_withhold_the_link() {
     ];
     assert_each_withholds("scenario", ETCD, &lines);
     let with_digest = format!("{ZOOKEEPER} superDigest=super:{DIGEST}");
-    for scenario in [
-        format!("# {with_digest}\n{ZOOKEEPER}"),
-        format!("{ZOOKEEPER}\nexpect answer 'addauth digest ann:{PASSWORD}' OK"),
-        with_digest,
-    ] {
+    for scenario in
+        [format!("{ZOOKEEPER}\nexpect answer 'addauth digest ann:{PASSWORD}' OK"), with_digest]
+    {
         assert!(is_withheld(&served("scenario", &scenario)), "{scenario}");
+    }
+}
+
+#[test]
+fn printed_link_has_no_secret_that_was_commented_out() {
+    for scenario in [
+        format!("{ETCD}\n# 1s put {KEY} {SECRET}"),
+        format!("{ETCD}\n## put {KEY} {SECRET}"),
+        format!("{ETCD}\n# expect value {KEY} {SECRET}"),
+        format!("{ETCD}\n# 0s expect answer 'get {KEY}' {SECRET}"),
+        format!("{ETCD}\n# 0s when value {KEY} {SECRET} note Stored."),
+        format!("{ETCD}\n# 0s {}", put(KEY, SECRET.as_bytes())),
+        format!("# {ZOOKEEPER} superDigest=super:{DIGEST}\n{ZOOKEEPER}"),
+        format!("{ZOOKEEPER}\n# 1s as ann addauth digest ann:{PASSWORD}"),
+    ] {
+        let ended = served("comment", &scenario);
+        let link = ended.output.lines().find(|line| line.contains("#s1=")).expect(&scenario);
+        let linked = sim::link::Link::decode(link).unwrap().scenario.to_string();
+        let comment = scenario.lines().find(|line| line.starts_with('#')).unwrap();
+        assert!(!linked.contains(comment.trim_start_matches(['#', ' '])), "{linked}");
     }
 }
 

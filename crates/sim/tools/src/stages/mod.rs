@@ -28,8 +28,8 @@ use sim::world::World;
 
 use self::narrator::narrator;
 use self::observer::Observer;
-use crate::COPY_GROWTH_BYTES_MAX;
 use crate::tasks::Step;
+use crate::timeline::COPY_GROWTH_BYTES_MAX;
 
 pub use self::faults::remedies;
 pub(crate) use self::faults::slowed;

@@ -5,8 +5,7 @@ use sim::scenario::{AFTERMATH_NS, LoadCommand, LoadEnd};
 use sim::world::World;
 
 use super::{Steps, timed};
-use crate::COPY_GROWTH_BYTES_MAX;
-use crate::timeline::{Mark, MarkKind, Timeline, violation_mark};
+use crate::timeline::{COPY_GROWTH_BYTES_MAX, Mark, MarkKind, Timeline, violation_mark};
 
 /// Later steps get their outcomes when they play.
 const EVENTS_MAX: u64 = 2_000_000;

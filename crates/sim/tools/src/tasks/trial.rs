@@ -12,7 +12,7 @@ use sim::scenario::{Action, parse_command};
 use sim::world::World;
 
 use super::{SideEffect, Step};
-use crate::COPY_GROWTH_BYTES_MAX;
+use crate::timeline::COPY_GROWTH_BYTES_MAX;
 
 /// The most events that one plan may run. Planning blocks the web app's worker.
 const EVENTS_MAX: u64 = 60_000;

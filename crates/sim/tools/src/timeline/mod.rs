@@ -22,9 +22,11 @@ use sim::activity::Outcomes;
 use sim::scenario::Statement;
 use sim::world::World;
 
-use crate::COPY_GROWTH_BYTES_MAX;
-
 pub use sim::view::timeline::{MAIN, Mark, MarkKind, RequestRow};
+
+/// A copy of a run that only finds stages, plans or outcomes ends once its files have grown by this much. Its limit in
+/// events would let a load of large values fill the memory.
+pub(crate) const COPY_GROWTH_BYTES_MAX: u64 = 256_000_000;
 
 /// One run in a timeline.
 #[derive(Clone)]
