@@ -23,6 +23,11 @@ impl Scenario {
     }
 }
 
+/// Returns a heading's first line, unless that is a commented-out command. *Share* puts the title next to the link.
+pub fn title_in(heading: &[String], context: Context) -> Option<&str> {
+    heading.first().map(String::as_str).filter(|first| !is_command(first, context))
+}
+
 fn is_command(comment: &str, context: Context) -> bool {
     let text = comment.trim_start_matches(|sign: char| sign == '#' || sign.is_whitespace());
     let mut words = text.split_whitespace();
@@ -87,6 +92,12 @@ mod tests {
             assert!(!is_kept("cluster etcd nodes=3", comment), "{comment}");
         }
         assert!(!is_kept("cluster zookeeper", " addauth digest me:SECRET"));
+    }
+
+    #[test]
+    fn a_commented_out_command_is_no_title() {
+        let scenario = Scenario::parse("# 1s put pw SECRET\ncluster etcd").unwrap();
+        assert_eq!(scenario.title(), None);
     }
 
     #[test]

@@ -58,6 +58,7 @@ pub use challenge::{Challenge, Goal, Move, SHELL_LINES_MAX, ShellLines};
 pub use client::ClientAction;
 pub use cluster::{ClusterSpec, Count, NODES_MAX};
 pub use cluster::{small, time_or_milliseconds, yes_or_no};
+pub use commented::title_in;
 pub use cue::{Condition, Cue, Highlight, PARTS, Runs};
 pub use error::ParseError;
 pub use expect::{Expectation, Expected, Received, Write};
@@ -202,7 +203,7 @@ impl Scenario {
 
     /// Returns the first comment, which lists of scenarios show as the title.
     pub fn title(&self) -> Option<&str> {
-        self.heading.first().map(String::as_str)
+        title_in(&self.heading, self.cluster.context())
     }
 }
 

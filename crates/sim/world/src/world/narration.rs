@@ -13,6 +13,7 @@ use super::stops::{self, Due, Stop};
 use crate::base::Node;
 use crate::scenario::{
     Condition, Expected, Highlight, Line, PARTS, Question, Scenario, Statement, is_translation,
+    title_in,
 };
 use crate::view::{HighlightView, NarrationView, Staging};
 
@@ -151,7 +152,7 @@ impl Narration {
         let meanwhile = |place| self.meanwhile(place).map(|it| it.1.clone()).unwrap_or_default();
         let introduced = |stop: &Stop| Some((stop.staging.word.clone()?, stop.text.clone()));
         Some(NarrationView {
-            title: heading.first().map_or("", |title| title.trim()).to_owned(),
+            title: title_in(heading, world.spec().context()).unwrap_or_default().trim().to_owned(),
             text: stop.map_or_else(about, |stop| stop.text.clone()),
             number: count(number),
             of: count(self.stops.len()),
