@@ -228,6 +228,8 @@ pub enum ClientOutput {
     WatchEnded(u64, ClientError),
     /// State that the stream's client library must remember. It is delivered without latency.
     Note(u64, Arc<WatchAnswer>),
+    /// The server has responded to a request that this command needs or waits for, and the command goes on.
+    Progress(u64),
 }
 
 impl Effects {

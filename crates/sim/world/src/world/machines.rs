@@ -185,6 +185,7 @@ impl World {
                 ClientOutput::Watch(stream, answer) => self.take_watch_answer(stream, answer),
                 ClientOutput::WatchEnded(stream, why) => self.watch_ended(stream, Some(why)),
                 ClientOutput::Note(stream, state) => self.clients.note(stream, &state),
+                ClientOutput::Progress(_) => {}
             }
         }
     }

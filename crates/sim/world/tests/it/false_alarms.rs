@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sim::World;
+use sim::base::Outcome;
 use sim::check::{Invariant, State};
 use sim::scenario::Node;
 
@@ -155,5 +156,26 @@ fn zookeeper_may_replay_a_new_log_file_after_a_power_cut_took_the_end_of_the_old
         let reasons: Vec<_> = world.checks().results().inconclusive_invariants().collect();
         let [(Invariant::Z1, reason)] = reasons[..] else { panic!("{reasons:?}") };
         assert!(reason.contains(gap), "{reason}");
+    }
+}
+
+#[test]
+fn command_with_many_requests_may_time_out_in_a_healthy_ensemble() {
+    let path = "/a".repeat(1_000);
+    let text =
+        format!("cluster zookeeper nodes=3 seed=1\n2s set -p {path} x\n2001ms get /a\n9s end\n");
+    let world = assert_holds(&text, &[]);
+    let outcomes: Vec<_> = world.clients().console_ended().map(|ended| ended.outcome).collect();
+    // The read was never sent, because zkCli runs one command at a time.
+    assert_eq!(outcomes, [Outcome::Unknown, Outcome::Failed]);
+}
+
+#[test]
+fn path_with_too_many_parents_is_rejected() {
+    let path = "/a".repeat(100_000);
+    for command in [format!("set -p {path} x"), format!("setquota -n 1 {path}")] {
+        let text = format!("cluster zookeeper\n1s {command}\n");
+        let error = sim::scenario::Scenario::parse(&text).expect_err("it is past the limit");
+        assert!(error.to_string().contains("too many levels"), "{error}");
     }
 }

@@ -31,13 +31,13 @@ use ::zookeeper::server::quorum::{
     ExitReason, Members, Packet, PeerState, PeerView, QuorumEvent, ServerId, ZabState,
 };
 use ::zookeeper::server::{Phase, ServerEvent};
-use ordered::Map;
+use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim_core::base::Node;
 use sim_core::engine::zookeeper::difference::{Difference, difference};
 use sim_core::engine::{Operation, PATIENCE_NS};
 use sim_core::invariant::Invariant;
-use sim_core::machine::{Answer, Blame, Fatal, Machine};
+use sim_core::machine::{Answer, Blame, ClientOutput, Fatal, Machine};
 
 pub(super) use self::answers::Answered;
 use self::answers::{ExpectedState, is_same};
@@ -67,6 +67,8 @@ pub(super) struct Ensemble {
     acknowledged: Zxid,
     /// The last committed transaction when each pending request was sent.
     asked: Map<u64, Zxid>,
+    /// The pending commands that have had a response. Many quick requests can add up to a timeout.
+    progressed: Set<u64>,
     pub(super) liveness: Liveness,
     /// `forceSync=false`.
     skips_syncs: bool,
@@ -233,6 +235,13 @@ impl Ensemble {
     pub(super) fn stepped(&mut self, step: &Step<'_>, shared: &mut Shared) {
         let (Some(peer), Some(database)) = (step.view.peer(), step.view.database()) else { return };
         let (node, results) = (step.node, &mut shared.results);
+        for output in &step.effects.to_clients {
+            if let ClientOutput::Progress(request) = output
+                && self.asked.contains_key(request)
+            {
+                self.progressed.insert(*request);
+            }
+        }
         for (stream, session) in step.accepted_sessions() {
             self.moves.connected(session, stream);
         }
@@ -417,7 +426,8 @@ impl Ensemble {
     ) {
         let Operation { request, node, started_ns, .. } = *operation;
         let is_late = answer.revision.is_none() && results.now_ns >= started_ns + PATIENCE_NS;
-        if self.asked.remove(&request).is_some() && is_late {
+        let has_progressed = self.progressed.remove(&request);
+        if self.asked.remove(&request).is_some() && is_late && !has_progressed {
             self.liveness.timed_out(node, request, started_ns, results);
         }
     }

@@ -282,9 +282,13 @@ impl Clients {
                 Arc::new(engine::WatchAnswer::Zookeeper(update)),
             ));
         }
-        match asked.steps.answered(result) {
+        let next = asked.steps.answered(result);
+        let waiting = connection.waiting.iter().map(|(request, _)| *request);
+        effects.to_clients.extend(waiting.map(ClientOutput::Progress));
+        match next {
             Next::Ask(request) => {
                 let mut asked = connection.asked.remove(at);
+                effects.to_clients.push(ClientOutput::Progress(asked.request));
                 asked.last = request.clone();
                 vec![connection.ask(now_ns, asked)]
             }

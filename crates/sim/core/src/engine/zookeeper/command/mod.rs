@@ -213,6 +213,16 @@ fn path(word: &Word) -> Result<String, Problem> {
     }
 }
 
+/// Parses a path for which the client builds a request per level. Each has its own copy of a part of the path.
+fn path_with_parents(word: &Word) -> Result<String, Problem> {
+    const BYTES_MAX: usize = 4_000_000;
+    if word.text.matches('/').count().saturating_mul(word.text.len()) > BYTES_MAX {
+        let expected = text!("a path whose levels times its bytes are at most 4,000,000");
+        return Err(word.problem(text!("too many levels in"), expected));
+    }
+    path(word)
+}
+
 /// Parses the path, which must be the only positional argument.
 fn only_path(arguments: &Arguments) -> Result<String, Problem> {
     arguments.at_most(1)?;

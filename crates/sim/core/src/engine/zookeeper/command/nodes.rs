@@ -148,8 +148,9 @@ fn create(words: &mut Words) -> Result<Ask, Problem> {
 fn set(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &["-p", "-s"], &["-v"])?;
     arguments.at_most(2)?;
+    let parse = if arguments.has("-p") { super::path_with_parents } else { path };
     Ok(Ask::Set {
-        path: path(arguments.required(0, text!("expected" => "a path"))?)?,
+        path: parse(arguments.required(0, text!("expected" => "a path"))?)?,
         data: arguments.required(1, text!("the new data"))?.text.clone(),
         version: version(&arguments)?,
         stat: arguments.has("-s"),

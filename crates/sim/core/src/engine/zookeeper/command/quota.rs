@@ -3,7 +3,7 @@
 use phrase::text;
 
 use super::nodes::only;
-use super::{Ask, client, only_path};
+use super::{Ask, client, path_with_parents};
 use crate::scenario::arguments::Arguments;
 use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
@@ -104,5 +104,7 @@ fn set(words: &mut Words) -> Result<Ask, Problem> {
     })?;
     let most =
         most.number_in(0, i64::MAX.unsigned_abs(), text!("expected" => "a number"))?.cast_signed();
-    Ok(Ask::SetQuota { path: only_path(&arguments)?, limit, most })
+    arguments.at_most(1)?;
+    let path = path_with_parents(arguments.required(0, text!("expected" => "a path"))?)?;
+    Ok(Ask::SetQuota { path, limit, most })
 }
