@@ -9,7 +9,7 @@ use sim::client::Ended;
 use sim::judge::Judgement;
 use sim::scenario::{Question, Remark, Scenario};
 use sim::{World, console};
-use sim_tools::transcript::{Entry, EntryKind, Transcript, remarks};
+use sim_tools::transcript::{Entry, EntryKind, Purge, Transcript, remarks};
 
 use crate::run::{Incident, Summary, Verdict};
 use crate::{violation, watches};
@@ -30,6 +30,10 @@ pub(crate) struct Report {
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) more_incidents: u64,
     exits: Vec<Exit>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    purges: Vec<PurgeRow>,
+    #[serde(skip_serializing_if = "is_default")]
+    more_purges: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<FirstWarning>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -75,6 +79,20 @@ struct Exit {
     at_ns: u64,
     node: String,
     reason: String,
+}
+
+/// Old files that a server has deleted.
+#[derive(Debug, Serialize)]
+struct PurgeRow {
+    at_ns: u64,
+    node: String,
+    files: Vec<String>,
+}
+
+impl PurgeRow {
+    fn of(Purge { at_ns, node, files }: &Purge) -> PurgeRow {
+        PurgeRow { at_ns: *at_ns, node: node.to_string(), files: files.clone() }
+    }
 }
 
 /// The first warning of one kind in a server's log, and the number of occurrences.
@@ -143,6 +161,8 @@ impl Report {
             incidents: Vec::new(),
             more_incidents: 0,
             exits: entries().filter_map(Exit::of).collect(),
+            purges: transcript.purges().listed.iter().map(PurgeRow::of).collect(),
+            more_purges: transcript.purges().more,
             warnings: entries().filter_map(FirstWarning::of).collect(),
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
             unreached: None,

@@ -308,3 +308,28 @@ fn a_hunt_passes_over_promises_that_the_scenario_expects_to_be_broken() {
     let search = ["hunt", &path, "--seeds", &seeds, "--check", "R8"];
     assert_eq!(code(&quorarium(&search)), 1, "whoever looks for it finds it");
 }
+
+#[test]
+fn text_json_and_trace_report_the_purges_of_both_engines() {
+    for (cluster, purged) in [
+        ("zookeeper snapCount=10 autopurge.purgeInterval=30s", "snapshot.0"),
+        (
+            "etcd nodes=1 segment=32KiB max-wals=2 snapshot-count=50",
+            "0000000000000000-0000000000000000.wal",
+        ),
+    ] {
+        let text = format!("cluster {cluster}\n1s load put value=1KB rate=50/s count=200\n31s end");
+        let path = file("purges.scn", &text).display().to_string();
+        let trace = file("purges.trace", "").display().to_string();
+        let printed = out(&quorarium(&["run", &path, "--trace", &trace]));
+        assert!(printed.contains(&format!("n1 purges {purged}")), "{printed}");
+        assert!(std::fs::read_to_string(&trace).unwrap().contains(purged));
+        let report = json(&["run", &path, "--json"]);
+        let purges = report["purges"].as_array().expect("a list");
+        let purge = purges.iter().find(|purge| purge["files"][0] == purged).expect("its row");
+        assert!(
+            purge["node"] == "n1" && purge["at_ns"].as_u64() >= Some(30_000_000_000),
+            "{purge}"
+        );
+    }
+}

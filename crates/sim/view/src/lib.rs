@@ -22,11 +22,14 @@ mod extents;
 mod external;
 mod history;
 mod logs;
+mod outcome;
 mod pages;
 mod raft_log;
 mod recovery;
+mod response;
 mod server;
 mod side;
+mod stage_name;
 mod stages;
 mod steps;
 mod storage;
@@ -67,6 +70,7 @@ pub use history::{
     KeyIndexView, Lifeline,
 };
 pub use logs::{Content, LogView};
+pub use outcome::{StepOutcome, StepResult};
 pub use pages::{
     MetaPage, OpenedPage, PagePick, PageRow, PageStrip, PageTree, TreeLevel, TreePage,
 };
@@ -75,10 +79,12 @@ pub use raft_log::{
     StorageMethod, Unstable,
 };
 pub use recovery::{Rebuilt, RebuiltLog, RebuiltTree, Recovered, RecoveryView, StepKind, StepView};
+pub use response::{Items, List, Response};
 pub use server::{
     EntryState, EntryView, EtcdView, Inside, KeyRevision, KeyView, ServerView, StoreView,
 };
 pub use side::SideView;
+pub use stage_name::StageName;
 pub use stages::{ActionView, Call, Offer, Picture, Place, Remedy, Scope, StageView};
 pub use steps::{RunRow, StepsView};
 pub use storage::{

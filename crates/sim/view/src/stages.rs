@@ -1,16 +1,16 @@
 //! The stages of a step: the moments at which playback holds, and what it says there.
 
-use phrase::{Phrase, Text};
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::base::Node;
-use crate::{Claim, Label, Stage, Task};
+use crate::{Claim, Label, Stage, StageName, Task};
 
 /// One moment of an action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StageView {
-    /// A name of one to four words.
-    pub name: Phrase,
+    /// Its kind.
+    pub name: StageName,
     /// What has happened and why, in at most 20 words.
     pub sentence: Phrase,
     /// What the sentence claims.
@@ -95,14 +95,13 @@ pub enum Picture {
 impl StageView {
     /// Creates a stage that happens inside a server.
     #[must_use]
-    pub fn inside(node: Node, name: Text, sentence: Phrase) -> StageView {
+    pub fn inside(node: Node, name: StageName, sentence: Phrase) -> StageView {
         StageView { picture: Picture::Server, ..StageView::of_cluster(Some(node), name, sentence) }
     }
 
     /// Creates a stage that the cluster picture shows.
     #[must_use]
-    pub fn of_cluster(node: Option<Node>, name: Text, sentence: Phrase) -> StageView {
-        let (name, picture) = (name.into(), Picture::Cluster);
+    pub fn of_cluster(node: Option<Node>, name: StageName, sentence: Phrase) -> StageView {
         StageView {
             name,
             sentence,
@@ -110,7 +109,7 @@ impl StageView {
             label: None,
             call: None,
             node,
-            picture,
+            picture: Picture::Cluster,
             places: Vec::new(),
             scope: Scope::Everywhere,
             needs_cluster: false,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::Tone;
 use crate::{Comparison, StepsForm};
 
-/// A step, or something that the cluster does unasked after one.
+/// A step, something that the cluster does unasked after one, or a changed setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunRow {
     /// The step's position from 0. A consequence has none, nor has a step that is left out.
@@ -23,7 +23,9 @@ pub struct RunRow {
     pub event: Option<u64>,
     /// What the user or a link's author has written about the step.
     pub note: Option<String>,
-    /// The outcome in the original run, if it differs.
+    /// Why the consequence happens, as a sentence.
+    pub reason: Option<Phrase>,
+    /// The outcome or the setting in the original run, if it differs. Different outcomes can have the same words.
     pub was: Option<Phrase>,
     /// Says that the step was edited or added.
     pub mark: Option<Phrase>,
@@ -36,6 +38,11 @@ pub struct RunRow {
 impl RunRow {
     /// The most characters in a note.
     pub const NOTE_MAX: usize = 280;
+
+    /// Whether the row shows a changed setting.
+    pub fn is_setting(&self) -> bool {
+        self.step.is_none() && self.was.is_some()
+    }
 }
 
 /// The rows around the current step. A frame has only these, however long the run is.

@@ -61,6 +61,22 @@ pub enum Task {
     Replace(Node),
     /// Starts the servers that are not running.
     RestartAll,
+    /// Watches a key or znode, until the client ends the watch.
+    Watch(String),
+    /// Writes a key with a lease that no client renews, or creates an ephemeral znode in a session of its own.
+    WriteOwned {
+        /// The key or path, as the user typed it.
+        key: String,
+        /// The value, as the user typed it.
+        value: String,
+    },
+    /// Writes two keys or znodes in one transaction.
+    WriteTwo {
+        /// The start of both names, as the user typed it.
+        key: String,
+        /// The value of both.
+        value: String,
+    },
 }
 
 impl Task {
@@ -72,6 +88,9 @@ impl Task {
             | Task::Delete(_)
             | Task::WriteMany(_)
             | Task::WriteDistinct(_)
+            | Task::Watch(_)
+            | Task::WriteOwned { .. }
+            | Task::WriteTwo { .. }
             | Task::DefragmentAll
             | Task::AddServer
             | Task::RestartAll => None,
@@ -102,6 +121,9 @@ impl Task {
                 | Task::Delete(_)
                 | Task::WriteMany(_)
                 | Task::WriteDistinct(_)
+                | Task::Watch(_)
+                | Task::WriteOwned { .. }
+                | Task::WriteTwo { .. }
         )
     }
 }

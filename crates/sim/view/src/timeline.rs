@@ -22,6 +22,8 @@ pub struct Mark {
     pub node: Option<Node>,
     /// A description, without the server's name.
     pub text: Phrase,
+    /// Why a server has done this unasked, as a sentence.
+    pub reason: Option<Phrase>,
 }
 
 impl Mark {

@@ -24,7 +24,7 @@ pub enum StepChange {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Anchor {
     /// The stage's name.
-    pub stage: Phrase,
+    pub stage: crate::StageName,
     /// Whether it is among the finer stages of the opened database.
     pub is_in_database: bool,
     /// The time since the stage, unless the next stage comes earlier.
@@ -68,6 +68,8 @@ pub struct Comparison {
     pub edits: usize,
     /// The number of outcomes that differ, once all are known.
     pub outcomes: Option<usize>,
+    /// Whether the original was too large to find its outcomes again.
+    pub lacks_original: bool,
     /// Whether actions have added or removed steps, apart from those edits.
     pub has_other_steps: bool,
     /// The last request of the client, whose outcome is most likely the answer to the user's question.

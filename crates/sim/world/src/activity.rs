@@ -5,6 +5,7 @@
 mod level;
 mod outcomes;
 mod storage;
+mod streams;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,13 +13,15 @@ use std::sync::Arc;
 use ordered::Map;
 
 pub use self::level::{Level, Levels};
-pub use self::outcomes::{LineOutcome, LineResult, LoadTally, Outcomes};
+pub use self::outcomes::{LineOutcome, LoadTally, Outcomes, Started};
 pub use self::storage::{PowerCut, StoragePast};
+pub(crate) use self::streams::Arrival;
+pub use self::streams::{News, StreamTally, stream_response};
 use crate::base::{ClientId, MILLISECOND_NS, Node, Role};
 use crate::engine::{Ballot, Command, Ended};
 use crate::scenario::{Action, ClientCall, ExternalAction};
 use crate::trace::{Record, TraceEvent};
-use crate::view::{Client, ClientName};
+use crate::view::{Client, ClientName, Response, StepResult};
 
 /// The number of role changes kept for each server, of partitions, and of clients.
 const KEPT: usize = 32;
@@ -158,11 +161,16 @@ impl Activity {
                 self.outcomes.skip(record.event);
             }
             TraceEvent::HostRefused(why) => {
-                self.outcomes.set_at(record.event, LineResult::Refused(why.clone()));
+                if let Some(line) = self.outcomes.acting(record.event) {
+                    line.outcome.result = StepResult::Answered(Response::failed(why));
+                }
             }
             TraceEvent::Reported(node, event) => {
                 if let Some(role) = event.role() {
                     self.take_role(record.at_ns, *node, Some(role));
+                }
+                if let Some(step) = event.snapshot_step() {
+                    self.outcomes.follow_snapshot(*node, record.event, step);
                 }
             }
             TraceEvent::Sent { flight, message, .. } => {

@@ -106,7 +106,7 @@ async fn a_slice_of_several_batches_is_written_whole_or_not_at_all() {
     assert_eq!(before.disks.iter().map(|disk| disk.pages.len()).sum::<usize>(), PAGES as usize);
     assert_eq!(before.damaged_pages().count(), 0);
 
-    // This slice starts by clearing all pages, and is given up in its third batch.
+    // This slice starts by clearing all pages, and is cancelled in its third batch.
     let mut slice = next(&mut Backlog::fresh(slice.number, 3), 2, 0..PAGES);
     let is_reached = Rc::new(Cell::new(false));
     let note = Rc::clone(&is_reached);

@@ -50,7 +50,7 @@ pub(super) struct AutoCompaction {
     /// When the next periodic compaction is due.
     due_ns: u64,
     /// The revision of the last requested compaction.
-    requested: i64,
+    pub(super) requested: i64,
     /// The revision of the last successful compaction.
     last: i64,
 }

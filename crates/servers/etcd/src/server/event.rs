@@ -200,6 +200,16 @@ pub enum ServerEvent {
         /// The lowest revision that stays readable.
         revision: i64,
     },
+    /// The leader has proposed to revoke an expired lease. It is not part of the fingerprint.
+    LeaseExpired {
+        /// The lease's ID.
+        lease: i64,
+    },
+    /// The server has applied its own automatic compaction. It is not part of the fingerprint.
+    AutoCompacted {
+        /// The lowest revision that stays readable.
+        revision: i64,
+    },
     /// The server took a branch. It is not part of the fingerprint.
     #[serde(skip)]
     Decided(Decision),

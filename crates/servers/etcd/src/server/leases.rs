@@ -146,7 +146,7 @@ impl Running {
     }
 
     /// Looks for leases that have expired and for checkpoints that are due.
-    pub(super) fn check_leases(&mut self, now_ns: u64) {
+    pub(super) fn check_leases(&mut self, now_ns: u64, effects: &mut Effects) {
         if now_ns >= self.lease_work.next_check_ns {
             self.lease_work.next_check_ns = now_ns + CHECK_NS;
             let lessor = self.applier.lessor_mut();
@@ -160,10 +160,10 @@ impl Running {
                 self.propose_checkpoints(now_ns, checkpoints);
             }
         }
-        self.propose_revocations(now_ns);
+        self.propose_revocations(now_ns, effects);
     }
 
-    fn propose_revocations(&mut self, now_ns: u64) {
+    fn propose_revocations(&mut self, now_ns: u64, effects: &mut Effects) {
         if self.lease_work.expired.is_empty() {
             return;
         }
@@ -173,7 +173,9 @@ impl Running {
             let lease_revoke = Some(LeaseRevokeRequest { id });
             let request = InternalRaftRequest { lease_revoke, ..InternalRaftRequest::default() };
             // If the proposal is rejected, the lessor reports the lease again later.
-            let _refused = self.propose_v3(now_ns, request, Proposer::Expiry);
+            if self.propose_v3(now_ns, request, Proposer::Expiry).is_ok() {
+                effects.report(super::ServerEvent::LeaseExpired { lease: id });
+            }
             pending += 1;
         }
     }

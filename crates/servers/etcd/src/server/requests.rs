@@ -340,6 +340,10 @@ impl Running {
                 return self.reply(client, Err(RequestError::NoSpace), effects);
             }
             Some(Proposer::Compaction) => {
+                if answer.is_ok() {
+                    let revision = self.auto_compaction.requested;
+                    effects.report(super::ServerEvent::AutoCompacted { revision });
+                }
                 if matches!(answer, Ok(_) | Err(RequestError::Compacted)) {
                     self.compacted_in_time(now_ns);
                 }

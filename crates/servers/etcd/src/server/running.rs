@@ -310,7 +310,7 @@ impl Running {
     ) -> Result<(), Fatal> {
         self.stop_if_removed(now_ns, disk)?;
         self.expire(now_ns, effects);
-        self.check_leases(now_ns);
+        self.check_leases(now_ns, effects);
         self.end_leaderless_watches(now_ns, effects);
         self.applier.tick_watches(now_ns);
         self.expire_transfers(now_ns, effects)?;

@@ -198,6 +198,9 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, results: &mut C
     };
     let holds = every_quorum_has_one(shadows, conf, |shadow| holds_it(shadow) || is_gone(shadow));
     results.check(Invariant::R6, holds, &[node], index, || {
+        if !shadows.iter().any(holds_it) {
+            return say!("entries up to {index} are committed, but no server stores all of them");
+        }
         say!("entries up to {index} are committed but stored only on {}", list(shadows, holds_it))
     });
 }

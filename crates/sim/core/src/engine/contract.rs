@@ -308,6 +308,14 @@ pub trait Event {
     /// The event's description, if it is shown to users.
     fn describe(&self) -> Option<(Tone, Phrase)>;
 
+    /// A sentence that says why a timer has caused the event. Such an event has a mark, and a row in the list of steps.
+    fn reason(&self) -> Option<Phrase>;
+
+    /// The name of the old file that the server has deleted.
+    fn purged_file(&self) -> Option<&str> {
+        None
+    }
+
     /// The message's key in the table of upstream functions (`www/sources.txt`); empty if it has none.
     fn source(&self) -> &'static str;
 

@@ -46,7 +46,7 @@ pub use self::stream::{compacted, digest, is_compacted};
 pub use self::zookeeper::Sessions;
 use crate::base::{Node, Outcome};
 use crate::machine::Process;
-use crate::view::Reply;
+use crate::view::Response;
 
 /// Why a request or a stream failed. The messages are those that the real client libraries print.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -66,11 +66,13 @@ pub enum ClientError {
 }
 
 impl ClientError {
-    fn reply(&self, outcome: Outcome) -> Reply {
+    fn response(&self, outcome: Outcome) -> Response {
         match outcome {
-            _ if matches!(self, ClientError::Etcd(error) if error.is_timeout()) => Reply::TimedOut,
-            Outcome::Unknown => Reply::Lost,
-            Outcome::Acknowledged | Outcome::Failed => Reply::Failed,
+            _ if matches!(self, ClientError::Etcd(error) if error.is_timeout()) => {
+                Response::TimedOut
+            }
+            Outcome::Unknown => Response::Lost,
+            Outcome::Acknowledged | Outcome::Failed => Response::failed(&self.to_string()),
         }
     }
 }
@@ -256,11 +258,10 @@ macro_rules! engines {
         }
 
         impl AnswerBody {
-            /// Returns what the pictures show of the response. A value has no color yet.
-            pub fn reply(&self, outcome: Outcome) -> Reply {
+            fn response(&self, command: &Command, revision: i64, outcome: Outcome) -> Response {
                 match self {
-                    $(AnswerBody::$variant(reply) => $module::reply(reply),)*
-                    AnswerBody::Error(error) | AnswerBody::Unavailable(error) => error.reply(outcome),
+                    $(AnswerBody::$variant(reply) => $module::response(command.$module(), reply, revision),)*
+                    AnswerBody::Error(error) | AnswerBody::Unavailable(error) => error.response(outcome),
                 }
             }
 

@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
+use xxhash_rust::xxh3::xxh3_64;
+
 use super::Command;
 use crate::base::{ClientId, Node, Outcome, SECOND_NS};
 use crate::event_key::Key;
 use crate::machine::Answer;
+use crate::view::Response;
 
 /// etcdctl's `--command-timeout`.
 pub const PATIENCE_NS: u64 = 5 * SECOND_NS;
@@ -77,6 +80,22 @@ pub struct Ended {
 }
 
 impl Ended {
+    /// Returns the gist of what the client has got.
+    pub fn response(&self) -> Response {
+        let revision = self.answer.revision.unwrap_or_default();
+        self.answer.body.response(&self.operation.command, revision, self.outcome)
+    }
+
+    /// Hashes all that the engine's real client would print. A command that only the simulator has prints our own words.
+    pub fn printed_digest(&self) -> u64 {
+        let Operation { command, node, .. } = &self.operation;
+        if command.is_simulator_only() {
+            return 0;
+        }
+        let printed = self.answer.body.print(command, *node);
+        xxh3_64(printed.as_deref().unwrap_or_else(|error| error).as_bytes())
+    }
+
     /// Returns the last line of what the engine's real client would print, be it output or an error.
     pub fn last_line(&self) -> String {
         let Operation { command, node, .. } = &self.operation;

@@ -92,6 +92,9 @@ pub trait Change {
     /// The event's revision, and a digest of the key and its new value.
     fn mark(&self) -> (i64, u64);
 
+    /// The event in a few words, on one line.
+    fn summary(&self) -> String;
+
     /// The event as the client prints it.
     fn print(&self) -> String;
 }

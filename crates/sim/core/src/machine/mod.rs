@@ -125,7 +125,7 @@ pub struct Machine {
     /// When the process started.
     pub started_ns: u64,
     /// When autopurge last ran in this process.
-    pub autopurged_ns: Option<u64>,
+    autopurged_ns: Option<u64>,
     /// The queued event for the process's next timer.
     pub alarm: Option<Key>,
     syncs: u32,

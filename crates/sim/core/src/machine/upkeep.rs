@@ -60,22 +60,24 @@ impl Machine {
         (self.engine.old_files)(&self.disk, Autopurge::SNAPSHOTS_MIN)
     }
 
-    /// Deletes the old files.
-    pub fn purge(&mut self) -> Result<(), DiskError> {
-        self.remove_durably(&self.old_files())
+    /// Deletes the old files, and returns their names.
+    pub fn purge(&mut self) -> Result<Vec<String>, DiskError> {
+        let names = self.old_files();
+        self.remove_durably(&names)?;
+        Ok(names)
     }
 
-    /// Runs autopurge if it is due, and returns whether it has deleted files.
-    pub fn autopurge(&mut self, now_ns: u64, rule: Autopurge) -> Result<bool, DiskError> {
+    /// Runs autopurge if it is due, and returns the names of the deleted files.
+    pub fn autopurge(&mut self, now_ns: u64, rule: Autopurge) -> Result<Vec<String>, DiskError> {
         if self.autopurged_ns.is_some_and(|last_ns| now_ns - last_ns < rule.interval_ns) {
-            return Ok(false);
+            return Ok(Vec::new());
         }
         self.autopurged_ns = Some(now_ns);
         let names = (self.engine.old_files)(&self.disk, rule.snapshots);
         if !names.is_empty() {
             self.remove_durably(&names)?;
         }
-        Ok(!names.is_empty())
+        Ok(names)
     }
 
     /// Deletes files in the log directory. The sync stands for the file system's next journal commit.

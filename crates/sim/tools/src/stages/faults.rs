@@ -1,6 +1,6 @@
 //! The stages of faults: what was injected, and why a server has stopped.
 
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::engine::Settings;
 use sim::fault::{Crash, Delay, Fault};
@@ -8,7 +8,7 @@ use sim::machine::{Blame, Machine, Power};
 use sim::rule::{self, Links, Selector};
 use sim::scenario::{Action, Target};
 use sim::trace::TraceEvent;
-use sim::view::{Claim, Place, Remedy, StageView};
+use sim::view::{Claim, Remedy, StageName, StageView};
 use sim::world::World;
 
 use super::durability::{are_all_reliable, is_reliable};
@@ -25,25 +25,24 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
         let sentence = say!(
             "One bit on the disk of {node} is flipped. The server notices only if it reads and checks it."
         );
-        StageView::inside(node, text!("stage" => "Bit flipped"), sentence)
+        StageView::inside(node, StageName::BitFlipped, sentence)
     };
     let needs_cluster =
         matches!(fault, Fault::Isolate(_) | Fault::Partition(_) | Fault::Campaign(_));
     let of_cluster =
         |name, sentence| StageView { needs_cluster, ..StageView::of_cluster(node, name, sentence) };
     Some(match fault {
-        _ if has(|what| matches!(what, TraceEvent::Skipped(_))) => of_cluster(
-            text!("stage" => "Skipped"),
-            say!("{} cannot do that in its current state.", node?),
-        ),
+        _ if has(|what| matches!(what, TraceEvent::Skipped(_))) => {
+            of_cluster(StageName::Skipped, say!("{} cannot do that in its current state.", node?))
+        }
         _ if has(is_miss) => of_cluster(
-            text!("stage" => "Skipped"),
+            StageName::Skipped,
             say!("The disk has no such place, so nothing is damaged."),
         ),
         Fault::Crash(Crash { at_disk_operation: Some(_), .. }) | Fault::CrashDuring(_) => {
             StageView::inside(
                 node?,
-                text!("stage" => "Armed"),
+                StageName::Armed,
                 say!("{} loses power when it reaches that point. Give it something to do.", node?),
             )
         }
@@ -51,7 +50,7 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
             if restart.target != Target::All && world.machine(node?).is_up() =>
         {
             of_cluster(
-                text!("stage" => "Skipped"),
+                StageName::Skipped,
                 say!("{} is already running, so nothing happens.", node?),
             )
         }
@@ -62,50 +61,38 @@ pub(super) fn injected(world: &World, fault: &Fault, node: Option<Node>) -> Opti
         | Fault::Restart(_)
         | Fault::RestartExisting(_)
         | Fault::RestartAlone(_)
-        | Fault::Snapshot(_) => return None,
-        Fault::Campaign(_) => {
-            of_cluster(text!("stage" => "Timeout"), narrator(world).timeout(world, node?))
-        }
-        Fault::Purge(_) => StageView::inside(
-            node?,
-            text!("stage" => "Purged"),
-            say!(
-                "{} keeps its three newest snapshots and the logs that they need. Older files are deleted.",
-                node?
-            ),
-        )
-        .at(&[Place::Wal, Place::Snapshots]),
+        | Fault::Snapshot(_)
+        | Fault::Purge(_) => return None,
+        Fault::Campaign(_) => of_cluster(StageName::Timeout, narrator(world).timeout(world, node?)),
         Fault::RepairFiles(_) => repaired(world, node?),
         Fault::Flip(flip) => flipped(flip.node),
         Fault::DiskRot(rot) => flipped(rot.node),
-        Fault::Wipe(_) => StageView::inside(
-            node?,
-            text!("stage" => "Disk erased"),
-            say!("{} gets an empty disk.", node?),
-        ),
+        Fault::Wipe(_) => {
+            StageView::inside(node?, StageName::DiskErased, say!("{} gets an empty disk.", node?))
+        }
         Fault::Isolate(_) if !world.is_running(node?) => of_cluster(
-            text!("stage" => "Isolated"),
+            StageName::Isolated,
             say!("No message can pass between {} and the others.", node?),
         ),
         Fault::Isolate(_) => of_cluster(
-            text!("stage" => "Isolated"),
+            StageName::Isolated,
             say!("{} keeps running, but no message passes between it and the others.", node?),
         ),
         Fault::Partition(_) => of_cluster(
-            text!("stage" => "Partition"),
+            StageName::Partition,
             say!("The network is split. Only a side with a majority can commit writes."),
         ),
         Fault::Delay(delay) if let Some((slowed, time)) = slowed(delay) => StageView::of_cluster(
             None,
-            text!("stage" => "Slowed down"),
+            StageName::SlowedDown,
             say!("Every message between {slowed} and another server now takes {time} longer."),
         ),
         Fault::Heal(_) => {
-            of_cluster(text!("stage" => "Healed"), say!("The network delivers all messages again."))
+            of_cluster(StageName::Healed, say!("The network delivers all messages again."))
         }
         _ => disk_fault(world, fault, node).unwrap_or_else(|| {
             of_cluster(
-                text!("stage" => "Command"),
+                StageName::Command,
                 say!("The simulator runs: {}", quoted(&fault.to_string())),
             )
         }),
@@ -129,7 +116,7 @@ fn repaired(world: &World, node: Node) -> StageView {
     let sentence = say!(
         "Quorarium's repair tool, which is not part of {product}, rewrites the files of {node}. The console lists the changes."
     );
-    StageView::inside(node, text!("stage" => "Repaired"), sentence)
+    StageView::inside(node, StageName::Repaired, sentence)
 }
 
 /// Describes a fault that changes what later disk operations do.
@@ -141,14 +128,14 @@ fn disk_fault(world: &World, fault: &Fault, node: Option<Node>) -> Option<StageV
     let sentence = match fault {
         Fault::SkipSync(skip) if skip.names.is_empty() => {
             let sentence = say!("The servers make every fsync again.");
-            return Some(StageView::of_cluster(None, text!("stage" => "fsync on"), sentence));
+            return Some(StageView::of_cluster(None, StageName::FsyncOn, sentence));
         }
         Fault::SkipSync(_) => {
             let names = world.skipped_syncs().join(", ");
             let sentence = say!(
                 "All servers skip these fsyncs: {names}. Only a power cut or a reload shows the difference."
             );
-            return Some(StageView::of_cluster(None, text!("stage" => "fsync off"), sentence));
+            return Some(StageView::of_cluster(None, StageName::FsyncOff, sentence));
         }
         Fault::DiskLie(_) => {
             say!("The next fsync of a file on {} will report success, and write nothing.", servers?)
@@ -161,7 +148,7 @@ fn disk_fault(world: &World, fault: &Fault, node: Option<Node>) -> Option<StageV
         }
         _ => return None,
     };
-    Some(StageView::of_cluster(node, text!("stage" => "Disk fault"), sentence))
+    Some(StageView::of_cluster(node, StageName::DiskFault, sentence))
 }
 
 fn is_miss(record: &TraceEvent) -> bool {
@@ -199,7 +186,7 @@ pub(super) fn outage(
         Blame::Removed => {
             return Some(StageView::of_cluster(
                 None,
-                text!("stage" => "Exit"),
+                StageName::Exit,
                 say!("{node} learns that it is no longer a member, and exits."),
             ));
         }
@@ -214,7 +201,7 @@ pub(super) fn outage(
         ),
         _ => say!("{node} exits: {}", quoted(&fatal.reason)),
     };
-    Some(StageView::inside(node, text!("stage" => "Exit"), sentence))
+    Some(StageView::inside(node, StageName::Exit, sentence))
 }
 
 fn power_cut(world: &World, node: Node, hits_all: bool) -> StageView {
@@ -231,8 +218,7 @@ fn power_cut(world: &World, node: Node, hits_all: bool) -> StageView {
         }
         (None, false) => say!("{node} loses power. Its memory is gone."),
     };
-    StageView::inside(node, text!("stage" => "Power cut"), sentence)
-        .claiming(claims.into_iter().flatten())
+    StageView::inside(node, StageName::PowerCut, sentence).claiming(claims.into_iter().flatten())
 }
 
 pub(super) fn may_cost_quorum(record: &TraceEvent) -> bool {
@@ -250,7 +236,7 @@ pub(super) fn no_quorum(world: &World) -> Option<StageView> {
         "No server reaches a majority. Without a quorum, no leader is elected and no new write commits."
     );
     Some(
-        StageView::of_cluster(Some(first), text!("stage" => "No quorum"), sentence)
+        StageView::of_cluster(Some(first), StageName::NoQuorum, sentence)
             .claiming([Claim::NoQuorum]),
     )
 }

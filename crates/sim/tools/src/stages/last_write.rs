@@ -1,12 +1,14 @@
 //! What a fault does to the user's last write, according to the servers' disks and data.
 
 use disk::Purpose;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::{ClientId, Node, RequestKind};
 use sim::machine::Machine;
 use sim::network::Flight;
 use sim::trace::TraceEvent;
-use sim::view::{Claim, Label, LoggedWrite, Outcome, StageView, Trail, TrailKind, TrailStep};
+use sim::view::{
+    Claim, Label, LoggedWrite, Outcome, StageName, StageView, Trail, TrailKind, TrailStep,
+};
 use sim::world::World;
 
 use super::durability::{
@@ -300,11 +302,11 @@ impl Interrupted {
             trail.outcome?;
             match detour {
                 Detour::Error => stage(
-                    text!("stage" => "Failed"),
+                    StageName::Failed,
                     say!("The leader has rejected {label}, and logged only an error."),
                 ),
                 Detour::Parent => stage(
-                    text!("stage" => "Left out"),
+                    StageName::LeftOut,
                     say!("The client was still creating parents, so {label} got no transaction."),
                 ),
             }
@@ -319,7 +321,7 @@ impl Interrupted {
             } else {
                 say!("The write {label} goes on, and is committed.")
             };
-            stage(text!("stage" => "Committed"), sentence).claiming([Claim::Committed(write)])
+            stage(StageName::Committed, sentence).claiming([Claim::Committed(write)])
         } else if is_lost(world, trail, &write) {
             // A ZooKeeper server that leaves its ensemble applies the rest of its log, and the picture shows that value.
             let has_it = |server| narrator(world).shows(server, &write);
@@ -335,10 +337,10 @@ impl Interrupted {
             } else {
                 say!("{label} is lost: the new leader does not have it. The client never got OK.")
             };
-            stage(text!("stage" => "Write lost"), sentence).claiming([Claim::Lost(write)])
+            stage(StageName::WriteLost, sentence).claiming([Claim::Lost(write)])
         } else {
             stage(
-                text!("stage" => "Left out"),
+                StageName::LeftOut,
                 say!("The new leader goes on without {label}. The client never got OK."),
             )
         };

@@ -1,11 +1,11 @@
 //! The stages of a load: what it does to one server's files, and its result.
 
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::{ClientId, Node, SECOND_NS};
 use sim::console::answer_of;
 use sim::engine::ServerEvent;
 use sim::trace::TraceEvent;
-use sim::view::{Outcome, StageView};
+use sim::view::{Outcome, StageName, StageView};
 use sim::world::World;
 
 use super::narrator::narrator;
@@ -96,7 +96,7 @@ impl Load {
         };
         let kept = self.has_new_log_file.then(|| narrator(world).retention(world, node)).flatten();
         kept.into_iter()
-            .chain([StageView::of_cluster(Some(node), text!("stage" => "Result"), sentence)])
+            .chain([StageView::of_cluster(Some(node), StageName::Result, sentence)])
             .collect()
     }
 }

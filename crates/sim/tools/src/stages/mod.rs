@@ -12,12 +12,15 @@ mod autopurge;
 mod consequences;
 mod durability;
 mod etcd;
+mod expectation;
 mod faults;
 mod last_write;
 mod load;
 mod narrator;
 mod observer;
 mod request;
+mod response;
+mod watches;
 mod write;
 mod zookeeper;
 
@@ -33,6 +36,7 @@ use crate::timeline::COPY_GROWTH_BYTES_MAX;
 
 pub use self::faults::remedies;
 pub(crate) use self::faults::slowed;
+pub(crate) use self::response::{list_words, response_words};
 
 /// How far the copy runs after the last step. It blocks its caller meanwhile.
 const EVENTS_MAX: u64 = 20_000;
@@ -189,7 +193,7 @@ pub(crate) fn entry_name(world: &World, index: u64) -> Phrase {
 }
 
 /// Names the state after a write: `revision 2`.
-pub(crate) fn revision_name(world: &World, revision: i64) -> Phrase {
+fn revision_name(world: &World, revision: i64) -> Phrase {
     narrator(world).revision(revision)
 }
 

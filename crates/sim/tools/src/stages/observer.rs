@@ -1,23 +1,23 @@
 //! Steps a copy of the world, and collects the stages of what an action has started: a request, an election, or a
 //! server's way back into its cluster.
 
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::{ClientId, Node};
 use sim::engine::Operation;
 use sim::scenario::{Action, Fault};
 use sim::trace::TraceEvent;
-use sim::view::{StageView, StorageChange};
+use sim::view::{StageName, StageView, StorageChange};
 use sim::workload::LoadCommand;
 use sim::world::World;
 
-use super::autopurge::BeforePurge;
 use super::consequences::Consequences;
 use super::durability::are_all_reliable;
 use super::last_write::{Interrupted, LastWrite, last_written, missing};
 use super::load::Load;
 use super::narrator::{Startup, Topic, narrator};
 use super::request::Request;
-use super::{Stage, faults};
+use super::watches::Watches;
+use super::{Stage, autopurge, expectation, faults};
 use crate::tasks::Step;
 use crate::viewer::power_cut;
 
@@ -43,6 +43,9 @@ pub(super) struct Observer {
     preparations: Vec<(Phrase, usize)>,
     consequences: Consequences,
     request: Option<Request>,
+    watches: Watches,
+    /// The position of the current line's expectation, until it has a verdict.
+    expectation: Option<usize>,
     interrupted: Option<Interrupted>,
     joining: Option<Joining>,
     last_write: Option<LastWrite>,
@@ -85,6 +88,8 @@ impl Observer {
             preparations: Vec::new(),
             consequences: Consequences::default(),
             request: None,
+            watches: Watches::default(),
+            expectation: None,
             interrupted: Interrupted::of(&world),
             joining: None,
             last_write: None,
@@ -132,6 +137,8 @@ impl Observer {
         };
         self.awaits_action
             || self.request.is_some()
+            || self.watches.is_busy(world)
+            || self.expectation.is_some()
             || self.joining.is_some()
             || self.load.is_some()
             || self.has_begun() && (is_electing(world) || is_unsettled())
@@ -150,11 +157,7 @@ impl Observer {
             self.line_start = at + 1;
         } else {
             self.preparations.push((reason.clone(), self.stages.len()));
-            self.add(StageView::of_cluster(
-                self.selected,
-                text!("stage" => "Prerequisite"),
-                reason.clone(),
-            ));
+            self.add(StageView::of_cluster(self.selected, StageName::Prerequisite, reason.clone()));
         }
     }
 
@@ -170,14 +173,14 @@ impl Observer {
     /// Adds the stages whose names the current line does not have yet. Servers retry, and several do the same.
     fn add_new(&mut self, views: impl IntoIterator<Item = StageView>) {
         for view in views {
-            if !self.has_stage(&view.name) {
+            if !self.has_stage(view.name) {
                 self.add(view);
             }
         }
     }
 
-    fn has_stage(&self, name: &Phrase) -> bool {
-        self.stages[self.line_start..].iter().any(|known| known.view.name == *name)
+    fn has_stage(&self, name: StageName) -> bool {
+        self.stages[self.line_start..].iter().any(|known| known.view.name == name)
     }
 
     /// Runs one event. Returns false if there is none.
@@ -185,7 +188,7 @@ impl Observer {
         let loads = self.world.clients().workloads().count();
         // An action can add a machine.
         self.world.report_decisions();
-        let unpurged = self.selected.and_then(|node| BeforePurge::of(&self.world, node));
+        self.watches.prepare(&self.world);
         let Some(event) = self.world.step() else { return false };
         let records: Vec<TraceEvent> = self
             .world
@@ -203,7 +206,7 @@ impl Observer {
             .as_ref()
             .and_then(|stage| narrator(&self.world).interrupted_work(&self.world, stage.node?));
         self.add_new(outage.into_iter().chain(work));
-        self.add_new(unpurged.and_then(|before| before.stage(&self.world)));
+        self.follow_expectation();
         self.follow_interrupted();
         self.follow_joining();
         self.follow_load();
@@ -222,6 +225,15 @@ impl Observer {
         match record {
             TraceEvent::Acted(action) => self.acted(action, loads),
             TraceEvent::Booted(node, _) => self.booted(*node),
+            TraceEvent::WatchReceived { stream, answer } => {
+                let stage = self.watches.received(*stream, answer);
+                self.add_new(stage);
+            }
+            TraceEvent::Purged { node, files, retained }
+                if retained.is_none() || self.selected == Some(*node) =>
+            {
+                self.add_new([autopurge::stage(*node, files, *retained)]);
+            }
             TraceEvent::Reported(node, event) => {
                 if let Some(joining) = self.joining.as_mut().filter(|joining| joining.node == *node)
                 {
@@ -263,8 +275,14 @@ impl Observer {
             {
                 self.joining = Some(Joining::new(node, None));
             }
-        } else if matches!(action, Action::Client(_)) {
+        } else if let Action::Client(request) = action {
+            if !self.is_preparation {
+                let stage = self.watches.begin(&self.world, &request.command);
+                self.add_new(stage);
+            }
             self.requested();
+        } else if matches!(action, Action::Expect(_)) {
+            self.expectation = self.world.judgements().len().checked_sub(1);
         } else if self.world.clients().workloads().count() > loads {
             let is_told =
                 !self.is_preparation && matches!(action, Action::Load(LoadCommand::Start(_)));
@@ -368,6 +386,9 @@ impl Observer {
     fn follow_request(&mut self) {
         let Some(mut request) = self.request.take() else { return };
         self.add_new(request.new_stages(&self.world));
+        if !self.is_preparation {
+            self.add_new(request.reply(&self.world));
+        }
         if request.is_over(&self.world) {
             let is_silent = self.stages.len() == self.line_start;
             self.add_new(request.ending(&self.world, is_silent && !self.is_preparation));
@@ -375,6 +396,14 @@ impl Observer {
             self.extend_to_now();
         } else {
             self.request = Some(request);
+        }
+    }
+
+    fn follow_expectation(&mut self) {
+        if let Some(verdict) = self.expectation.and_then(|at| expectation::verdict(&self.world, at))
+        {
+            self.expectation = None;
+            self.add_new([verdict]);
         }
     }
 
@@ -393,11 +422,7 @@ impl Observer {
         let status = server.status();
         if !status.is_booting && !world.reaches_majority(node) {
             let sentence = say!("{node} is running, but it reaches no majority.");
-            return self.add_new([StageView::inside(
-                node,
-                text!("stage" => "No quorum"),
-                sentence,
-            )]);
+            return self.add_new([StageView::inside(node, StageName::NoQuorum, sentence)]);
         }
         let leader = world.leader().filter(|leader| status.leader == Some(*leader));
         joining.target =
@@ -442,7 +467,7 @@ impl Observer {
         StageView {
             label: write.map(|write| write.label.clone()),
             claims: claims.unwrap_or_default(),
-            ..StageView::inside(node, text!("stage" => "Ready"), sentence)
+            ..StageView::inside(node, StageName::Ready, sentence)
         }
     }
 

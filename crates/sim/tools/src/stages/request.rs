@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use phrase::{say, text};
+use phrase::say;
 use sim::base::{MILLISECOND_NS, Node, RequestKind};
 use sim::console::answer_of;
 use sim::engine::{AnswerBody, Command, Ended, Operation, Progress};
 use sim::rule::MessageKind;
 use sim::trace::TraceEvent;
-use sim::view::{Call, Claim, Outcome, Picture, Reply, StageView, Trail, TrailKind};
+use sim::view::{Call, Claim, Outcome, Picture, Response, StageName, StageView, Trail, TrailKind};
 use sim::world::World;
 
 use super::narrator::{Work, narrator};
-use super::shortened;
 use super::write::Write;
+use super::{response_words, shortened};
 
 /// A request that has made no progress for this long is waiting for something.
 const OVERDUE_NS: u64 = 200 * MILLISECOND_NS;
@@ -75,7 +75,7 @@ impl Request {
                 say!("The client sends {label} to {contact}.")
             }
         };
-        let sent = StageView::inside(leader.unwrap_or(contact), text!("stage" => "Sent"), sentence);
+        let sent = StageView::inside(leader.unwrap_or(contact), StageName::Sent, sentence);
         let request = Request {
             id,
             command: Arc::clone(command),
@@ -211,7 +211,7 @@ impl Request {
         if !is_overdue || trail.outcome.is_some() || trail.is_committed() {
             return None;
         }
-        let (name, node) = (text!("stage" => "Waiting"), self.contact);
+        let (name, node) = (StageName::Waiting, self.contact);
         if let Some(write) = self.write(world, trail) {
             let (counted, call) =
                 narrator(world).acknowledgments(&write, world.machine(write.node).server()?)?;
@@ -244,7 +244,7 @@ impl Request {
         let sentence = say!(
             "{node} has forwarded the request to {leader}, but no WAL has it yet. {node} does not send it again."
         );
-        StageView::inside(node, text!("stage" => "Waiting"), sentence)
+        StageView::inside(node, StageName::Waiting, sentence)
             .claiming([Claim::NotLoggedAfter(self.command.label(), self.last_index)])
     }
 
@@ -269,32 +269,48 @@ impl Request {
         }
     }
 
-    /// Says what the client has learned. A plain success is worth a stage only if the request `is_silent` otherwise.
+    /// Says what the client has learned, unless the stages of its write or its work say that.
+    pub(super) fn reply(&self, world: &World) -> Option<StageView> {
+        let ended = self.ended(world).filter(|ended| ended.outcome == Outcome::Acknowledged)?;
+        let response = ended.response();
+        let is_told = matches!(
+            response,
+            Response::Written(_) | Response::Compacted(_) | Response::Defragmented
+        );
+        (!is_told && !self.command.is_simulator_only()).then(|| reply(ended, &response, world))
+    }
+
+    /// Says how the request has ended. A success is worth this stage only if the request `is_silent` otherwise.
     pub(super) fn ending(&self, world: &World, is_silent: bool) -> Option<StageView> {
         let ended = self.ended(world)?;
-        let stage =
-            |name, sentence| StageView::of_cluster(Some(ended.operation.node), name, sentence);
-        let reply = text!("stage" => "Reply");
-        Some(match (ended.answer.body.reply(ended.outcome), answer_of(ended).error) {
-            _ if ended.outcome == Outcome::Unknown => stage(
-                text!("stage" => "No reply"),
+        let (name, sentence) = match ended.outcome {
+            Outcome::Unknown => (
+                StageName::NoReply,
                 say!(
                     "The client gets no reply, so it cannot tell whether its request took effect."
                 ),
             ),
-            (_, Some(error)) => {
-                stage(text!("stage" => "Failed"), say!("The request fails: {}", quoted(&error)))
+            Outcome::Failed => match answer_of(ended).error {
+                Some(error) => (StageName::Failed, say!("The request fails: {}", quoted(&error))),
+                None => return Some(reply(ended, &ended.response(), world)),
+            },
+            Outcome::Acknowledged => {
+                return is_silent.then(|| reply(ended, &ended.response(), world));
             }
-            (Reply::Read(Some(value)), _) => {
-                stage(reply, say!("The client gets the value {}.", value.text))
-            }
-            (Reply::Read(None), _) => {
-                stage(reply, say!("The client learns that the key does not exist."))
-            }
-            _ if is_silent => stage(reply, say!("{} replies to the client.", ended.operation.node)),
-            _ => return None,
-        })
+        };
+        Some(StageView::of_cluster(Some(ended.operation.node), name, sentence))
     }
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the row's words describe the others")]
+fn reply(ended: &Ended, response: &Response, world: &World) -> StageView {
+    let sentence = match response {
+        Response::Value(value) if !value.is_empty() => say!("The client gets the value {value}."),
+        Response::Value(_) => say!("The client gets an empty value."),
+        Response::Missing => say!("The client learns that the key does not exist."),
+        _ => say!("The reply says “{}”.", response_words(response, world)),
+    };
+    StageView::of_cluster(Some(ended.operation.node), StageName::Reply, sentence)
 }
 
 /// Returns the start of an error message.

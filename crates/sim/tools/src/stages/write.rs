@@ -1,10 +1,10 @@
 //! The stages of a write that claim something about the disks. They are the same for both engines.
 
 use disk::Purpose;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::engine::Server;
-use sim::view::{Claim, LoggedWrite, Picture, Place, StageView, Trail};
+use sim::view::{Claim, LoggedWrite, Picture, Place, StageName, StageView, Trail};
 use sim::world::World;
 
 use super::durability::{Found, after_power_cut, has_synced, is_log_damaged};
@@ -43,13 +43,9 @@ impl Write<'_> {
         } else {
             say!("The fsync is switched off, so a power cut can lose it.")
         };
-        StageView::inside(
-            self.node,
-            text!("stage" => "Written"),
-            Phrase::sentences([sentence, risk]),
-        )
-        .at(&[Place::Wal])
-        .claiming([Claim::NotInLog(self.node, self.entry.clone())])
+        StageView::inside(self.node, StageName::Written, Phrase::sentences([sentence, risk]))
+            .at(&[Place::Wal])
+            .claiming([Claim::NotInLog(self.node, self.entry.clone())])
     }
 
     /// Describes the end of the leader's fsync. `survives` is the sentence for one that has done its job.
@@ -90,11 +86,7 @@ impl Write<'_> {
                 Claim::DoesNotStart(node),
             ),
         };
-        let name = if found.is_kept() {
-            text!("stage" => "Synced")
-        } else {
-            text!("stage" => "Not durable")
-        };
+        let name = if found.is_kept() { StageName::Synced } else { StageName::NotDurable };
         StageView::inside(node, name, sentence)
             .at(&[Place::Wal])
             .claiming([claim])
@@ -127,7 +119,7 @@ impl Write<'_> {
         };
         StageView {
             call,
-            ..StageView::inside(node, text!("stage" => "Committed"), sentence).at(&[Place::Log])
+            ..StageView::inside(node, StageName::Committed, sentence).at(&[Place::Log])
         }
         .claiming([
             Claim::Committed(entry.clone()),

@@ -12,6 +12,7 @@
 mod commentary;
 mod forecast;
 mod group;
+mod later;
 mod narration;
 mod outcome;
 mod rows;
@@ -22,7 +23,7 @@ use std::cell::OnceCell;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sim::scenario::{Action, Line, Statement};
+use sim::scenario::{AFTERMATH_NS, Action, Line, Statement};
 use sim::view::Comparison;
 use sim::world::World;
 
@@ -32,7 +33,7 @@ use self::forecast::Forecast;
 pub use self::group::{Group, Groups};
 use self::title::Title;
 pub use self::title::is_routine;
-pub use self::what_if::{Edit, WhatIf, is_fault, settings};
+pub use self::what_if::{Edit, Migration, WhatIf, is_fault, settings};
 use crate::tasks;
 use crate::timeline::Timeline;
 
@@ -119,6 +120,11 @@ impl Steps {
     fn line(&self, position: u64) -> (u64, &Action) {
         let index = usize::try_from(position - self.first_line).expect("it is in memory");
         timed(&self.lines[index])
+    }
+
+    /// Returns the time up to which every forecast of these lines runs.
+    fn aftermath_end_ns(&self) -> u64 {
+        self.lines.last().map_or(0, |line| timed(line).0) + AFTERMATH_NS
     }
 
     /// Returns the world that has run the most lines.

@@ -1,9 +1,9 @@
 //! Finds the stages of one step.
 
-use phrase::{say, text};
+use phrase::say;
 use sim::base::Node;
 use sim::scenario::{Action, ClientAction, Fault, Target};
-use sim::view::StageView;
+use sim::view::{StageName, StageView};
 use sim::world::World;
 
 use super::{Group, Step, Steps};
@@ -56,7 +56,7 @@ pub(super) fn preview(
     let planned = plan.map_or_else(|| plan_again(group, start), <[_]>::to_vec);
     let watched = group.map_or_else(|| usual_server(start, first), |group| group.watched);
     let watched = watched.filter(|node| is_machine(start, *node));
-    let command = StageView::of_cluster(None, text!("stage" => "Command"), sentence);
+    let command = StageView::of_cluster(None, StageName::Command, sentence);
     Preview::until(start, with_reasons(own, planned), watched, until_ns, Some(command))
 }
 

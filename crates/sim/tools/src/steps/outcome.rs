@@ -1,129 +1,172 @@
-//! Puts the result of a line into a few words. `sim/world/tests/it/claims/outcomes.rs` checks them by experiments.
+//! Finds the outcome of a line as a value, and puts it into a few words.
+//!
+//! `sim/world/tests/it/claims/outcomes.rs` checks the words by experiments.
 
 use phrase::{Phrase, say};
-use sim::activity::{LineResult, LoadTally};
+use sim::activity::{LineOutcome, Outcomes, Started};
 use sim::base::{ClientId, Node, Tone};
-use sim::scenario::Action;
-use sim::view::{Label, Reply};
+use sim::view::{Response, StepOutcome, StepResult};
 use sim::world::World;
 
-use crate::stages::{entry_name, revision_name};
+use crate::stages::{entry_name, list_words, response_words};
 
 /// A row has room for the names of this many servers.
 const NAMES_MAX: usize = 2;
 
-/// An outcome and its tone.
-pub(super) type Said = (Phrase, Tone);
+/// A line's outcome in the world that has run furthest.
+pub(super) struct Found {
+    pub(super) outcome: StepOutcome,
+    /// When a watch last had a message. Other outcomes do not depend on how long the run goes on, once they have ended.
+    pub(super) changed_ns: u64,
+}
 
-/// Describes a result in the world that has run furthest. `has_one_key` is false for a range of keys.
-pub(super) fn describe(
-    result: &LineResult,
-    action: &Action,
-    has_one_key: bool,
-    world: &World,
-    tally: &dyn Fn(u32) -> LoadTally,
-) -> Said {
-    match result {
-        LineResult::Done => (say!("outcome" => "done"), Tone::Plain),
-        LineResult::Skipped => (say!("outcome" => "skipped"), Tone::Undecided),
-        LineResult::Refused(why) => failure(why),
-        LineResult::Waiting => (say!("outcome" => "waiting"), Tone::Undecided),
-        LineResult::Dropped => no_reply(),
-        LineResult::Answered { reply, printed, .. } if !has_one_key => of_reply(reply, printed),
-        LineResult::Answered { reply, revision, printed } => {
-            of_key(action, reply, *revision, printed, world)
-        }
-        LineResult::Load(client) => of_load(*client, tally(*client), world),
-        LineResult::Unsynced { entry, only_on } => unsynced(&entry_name(world, *entry), only_on),
-        LineResult::PowerCut => (say!("outcome" => "down"), Tone::Plain),
-        LineResult::Starting => (say!("outcome" => "not serving yet"), Tone::Undecided),
-        LineResult::Serving => (say!("outcome" => "serving"), Tone::Agreed),
-        LineResult::Exited(node) => (say!("outcome" => "{node} exits"), Tone::Broken),
-        LineResult::Expectation(at) => match world.judgements().get(*at).and_then(|it| it.ok) {
-            Some(true) => (say!("outcome" => "passed"), Tone::Agreed),
-            Some(false) => (say!("outcome" => "failed"), Tone::Broken),
-            None => (say!("outcome" => "waiting"), Tone::Undecided),
-        },
+impl Found {
+    /// `parts` has the outcomes since the line, oldest first. Loads and watches go on after a reload.
+    pub(super) fn of(line: &LineOutcome, parts: &[&Outcomes], world: &World) -> Found {
+        let result = match line.started {
+            None => return Found { outcome: line.outcome.clone(), changed_ns: 0 },
+            Some(Started::Stream(watcher)) => return of_stream(watcher, parts),
+            Some(Started::Load(client)) => of_load(client, parts, world),
+            Some(Started::Expectation(at)) => {
+                let verdict = world.judgements().get(at).and_then(|it| it.ok);
+                verdict.map_or(StepResult::Waiting, StepResult::Judged)
+            }
+        };
+        Found { outcome: result.into(), changed_ns: 0 }
+    }
+
+    /// Whether the outcome is the same for every run that lasts until this time.
+    pub(super) fn is_final(&self, until_ns: u64) -> bool {
+        let result = &self.outcome.result;
+        !matches!(result, StepResult::Waiting | StepResult::Load { total: None, .. })
+            && self.changed_ns <= until_ns
     }
 }
 
-fn unsynced(entry: &Phrase, only_on: &[Node]) -> Said {
-    let text = match only_on.len() {
-        0 => say!("outcome" => "{entry} not synced"),
-        1..=NAMES_MAX => {
-            let nodes = Phrase::list(only_on.iter().map(Node::to_string));
-            say!("outcome" => "{entry} not synced on {nodes}")
-        }
-        count => say!("outcome" => "{entry} not synced on {count} servers"),
-    };
-    (text, Tone::Broken)
-}
-
-fn failure(why: &str) -> Said {
-    (say!("outcome" => "failed: {}", why.trim_start_matches("Error: ")), Tone::Broken)
-}
-
-fn no_reply() -> Said {
-    (say!("outcome" => "no reply"), Tone::Undecided)
-}
-
-#[expect(clippy::wildcard_enum_match_arm, reason = "only the pictures make the other replies")]
-fn of_reply(reply: &Reply, printed: &str) -> Said {
-    match reply {
-        Reply::Ok | Reply::Read(_) => (say!("outcome" => "OK"), Tone::Agreed),
-        Reply::CompareFailed => (say!("outcome" => "comparison failed"), Tone::Plain),
-        Reply::TimedOut => (say!("outcome" => "timeout"), Tone::Undecided),
-        Reply::Lost => no_reply(),
-        _ => failure(printed),
+fn of_stream(watcher: u64, parts: &[&Outcomes]) -> Found {
+    let mut found = Found { outcome: StepResult::Waiting.into(), changed_ns: 0 };
+    let mut events = 0;
+    for tally in parts.iter().filter_map(|part| part.streams.tally(watcher)) {
+        events += tally.events;
+        found.outcome.digest = found.outcome.digest.wrapping_add(tally.digest);
+        found.changed_ns = tally.changed_ns;
+        let response = match &tally.response {
+            Some(Response::Watching(_)) => Response::Watching(events),
+            // A session that has expired since was still opened.
+            Some(_)
+                if matches!(found.outcome.result, StepResult::Answered(Response::Connected(_))) =>
+            {
+                continue;
+            }
+            Some(response) => response.clone(),
+            None => continue,
+        };
+        found.outcome.result = StepResult::Answered(response);
     }
+    found
 }
 
-fn of_key(
-    action: &Action,
-    reply: &Reply,
-    revision: Option<i64>,
-    printed: &str,
-    world: &World,
-) -> Said {
-    let label =
-        if let Action::Client(request) = action { Some(request.command.label()) } else { None };
-    let missing = || (say!("outcome" => "no such key"), Tone::Plain);
-    match (reply, revision) {
-        (Reply::Read(Some(value)), _) => (say!("outcome" => "gets {}", value.text), Tone::Agreed),
-        (Reply::Read(None), _) => missing(),
-        // etcdctl prints the number of deleted keys.
-        (Reply::Ok, _) if label.as_ref().is_some_and(Label::is_deletion) && printed == "0" => {
-            missing()
-        }
-        (Reply::Ok, Some(revision)) => {
-            (say!("outcome" => "OK, {}", revision_name(world, revision)), Tone::Agreed)
-        }
-        _ => of_reply(reply, printed),
-    }
-}
-
-/// Whether a result is still open, so that it depends on how long the run goes on.
-#[expect(clippy::wildcard_enum_match_arm, reason = "the others have ended")]
-pub(super) fn is_open(result: &LineResult, world: &World) -> bool {
-    match result {
-        LineResult::Waiting => true,
-        LineResult::Load(client) => is_running(*client, world),
-        LineResult::Expectation(at) => world.judgements().get(*at).is_none_or(|it| it.ok.is_none()),
-        _ => false,
-    }
-}
-
-fn is_running(load: u32, world: &World) -> bool {
+fn of_load(client: u32, parts: &[&Outcomes], world: &World) -> StepResult {
     let clients = world.clients();
-    clients.workloads.first_of(load).is_some() || clients.under_way(ClientId::Simulated(load)) > 0
+    let is_running = clients.workloads.first_of(client).is_some()
+        || clients.under_way(ClientId::Simulated(client)) > 0;
+    let tallies = || parts.iter().map(|part| part.load(client));
+    StepResult::Load {
+        acknowledged: tallies().map(|tally| tally.acknowledged).sum(),
+        total: (!is_running).then(|| tallies().map(|tally| tally.ended).sum()),
+    }
 }
 
-fn of_load(client: u32, LoadTally { acknowledged, ended }: LoadTally, world: &World) -> Said {
-    if is_running(client, world) {
-        (say!("outcome" => "running, {acknowledged} OK"), Tone::Plain)
-    } else if acknowledged == ended {
-        (say!("outcome" => "{acknowledged} OK"), Tone::Agreed)
-    } else {
-        (say!("outcome" => "{acknowledged} of {ended} OK"), Tone::Undecided)
+/// Describes a result.
+pub(super) fn words(result: &StepResult, world: &World) -> Phrase {
+    match result {
+        StepResult::Done => say!("outcome" => "done"),
+        StepResult::Skipped => say!("outcome" => "skipped"),
+        StepResult::Waiting => say!("outcome" => "waiting"),
+        StepResult::Answered(response) => response_words(response, world),
+        StepResult::Sent => say!("outcome" => "sent on the stream"),
+        StepResult::Vanished => say!("outcome" => "client gone"),
+        StepResult::Load { acknowledged, total } => match total {
+            None => say!("outcome" => "running, {acknowledged} OK"),
+            Some(ended) if ended == acknowledged => say!("outcome" => "{acknowledged} OK"),
+            Some(ended) => say!("outcome" => "{acknowledged} of {ended} OK"),
+        },
+        StepResult::Unsynced { entry, only_on } => unsynced(&entry_name(world, *entry), only_on),
+        StepResult::PowerCut => say!("outcome" => "down"),
+        StepResult::Starting => say!("outcome" => "not serving yet"),
+        StepResult::Serving => say!("outcome" => "serving"),
+        StepResult::Exited(node) => say!("outcome" => "{node} exits"),
+        StepResult::Judged(true) => say!("outcome" => "passed"),
+        StepResult::Judged(false) => say!("outcome" => "failed"),
+        StepResult::Commands(count) => say!("outcome" => "commands: {count}"),
+        StepResult::Saving => say!("outcome" => "not written yet"),
+        StepResult::Saved => say!("outcome" => "snapshot written"),
+        StepResult::Interrupted => say!("outcome" => "interrupted"),
+        StepResult::Purged(files) => say!("outcome of a purge" => "deleted {}", list_words(files)),
+        StepResult::Copied => say!("outcome" => "copied"),
+        StepResult::Moved => say!("outcome" => "moved"),
+        StepResult::Removed => say!("outcome" => "removed"),
+        StepResult::Made => say!("outcome" => "directory made"),
+        StepResult::Restored => say!("outcome" => "restored"),
     }
+}
+
+/// Describes two different outcomes of one step. If a fault has hit other servers, the words name them.
+pub(super) fn contrast(both: [&StepOutcome; 2], world: &World) -> [Phrase; 2] {
+    let has_other_servers = both[0].servers != both[1].servers;
+    both.map(|outcome| match words(&outcome.result, world) {
+        words if has_other_servers && !outcome.servers.is_empty() => {
+            say!("outcome" => "{words} ({})", names(&outcome.servers))
+        }
+        words => words,
+    })
+}
+
+#[expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "most results are what their line has asked for"
+)]
+pub(super) fn tone(result: &StepResult) -> Tone {
+    match result {
+        StepResult::Answered(response) => match response {
+            Response::Failed(_)
+            | Response::RolledBack(_)
+            | Response::WatchCompacted(_)
+            | Response::Cancelled(_) => Tone::Broken,
+            Response::TimedOut | Response::Lost => Tone::Undecided,
+            Response::Missing
+            | Response::NoLease
+            | Response::Deleted(0)
+            | Response::Transaction { holds: Some(false), .. } => Tone::Plain,
+            _ => Tone::Agreed,
+        },
+        StepResult::Unsynced { .. } | StepResult::Exited(_) | StepResult::Judged(false) => {
+            Tone::Broken
+        }
+        StepResult::Load { acknowledged, total: Some(ended) } if ended != acknowledged => {
+            Tone::Undecided
+        }
+        StepResult::Skipped
+        | StepResult::Waiting
+        | StepResult::Starting
+        | StepResult::Saving
+        | StepResult::Interrupted => Tone::Undecided,
+        StepResult::Load { total: Some(_), .. }
+        | StepResult::Serving
+        | StepResult::Saved
+        | StepResult::Judged(true) => Tone::Agreed,
+        _ => Tone::Plain,
+    }
+}
+
+fn unsynced(entry: &Phrase, only_on: &[Node]) -> Phrase {
+    match only_on.len() {
+        0 => say!("outcome" => "{entry} not synced"),
+        1..=NAMES_MAX => say!("outcome" => "{entry} not synced on {}", names(only_on)),
+        count => say!("outcome" => "{entry} not synced on {count} servers"),
+    }
+}
+
+fn names(nodes: &[Node]) -> Phrase {
+    Phrase::list(nodes.iter().map(Node::to_string))
 }

@@ -41,10 +41,7 @@ const FILLER: &str = "0000";
 impl Trial {
     pub(super) fn write(&mut self, server: Option<Node>, key: &str, value: &str) -> Planned {
         let key = self.checked_key(key)?;
-        check_text(value)?;
-        if value.len() > VALUE_BYTES_MAX {
-            return Err(say!("The value has more than {VALUE_BYTES_MAX} bytes. Shorten it."));
-        }
+        check_value(value)?;
         let to = server.or_else(|| self.leader_if_any());
         self.send(to, &request(self.write_verb(&key), &[&key, value]))
     }
@@ -128,18 +125,18 @@ impl Trial {
         Err(self.obstacle(node).unwrap_or_else(cut_off))
     }
 
-    fn send_for_key(&mut self, server: Option<Node>, verb: &str, key: &str) -> Planned {
+    pub(super) fn send_for_key(&mut self, server: Option<Node>, verb: &str, key: &str) -> Planned {
         let key = self.checked_key(key)?;
         let to = server.or_else(|| self.leader_if_any());
         self.send(to, &request(verb, &[&key]))
     }
 
-    fn send(&mut self, to: Option<Node>, request: &str) -> Planned {
+    pub(super) fn send(&mut self, to: Option<Node>, request: &str) -> Planned {
         self.act(&to.map_or_else(|| request.to_owned(), |node| self.addressed(node, request)))
     }
 
     /// Waits only for an election that will succeed. The user wants to watch a request fail without a quorum.
-    fn leader_if_any(&mut self) -> Option<Node> {
+    pub(super) fn leader_if_any(&mut self) -> Option<Node> {
         let current = self.world.leader().filter(|leader| self.world.is_serving(*leader));
         current.or_else(|| self.attempt(Trial::await_leader).ok())
     }
@@ -160,7 +157,7 @@ impl Trial {
         }
     }
 
-    fn value(&self, key: &str) -> Option<Vec<u8>> {
+    pub(super) fn value(&self, key: &str) -> Option<Vec<u8>> {
         self.world.machine(self.world.leader()?).server()?.value(key.as_bytes())
     }
 
@@ -178,7 +175,7 @@ impl Trial {
         key
     }
 
-    fn checked_key(&self, key: &str) -> Planned<String> {
+    pub(super) fn checked_key(&self, key: &str) -> Planned<String> {
         check_text(key)?;
         if key.is_empty() {
             return Err(say!("The key is empty. Type a key first."));
@@ -203,6 +200,14 @@ fn has_finished(world: &World, client: u32) -> bool {
         && clients.under_way(sim::base::ClientId::Simulated(client)) == 0
 }
 
+pub(super) fn check_value(value: &str) -> Planned {
+    check_text(value)?;
+    if value.len() > VALUE_BYTES_MAX {
+        return Err(say!("The value has more than {VALUE_BYTES_MAX} bytes. Shorten it."));
+    }
+    Ok(())
+}
+
 fn check_text(text: &str) -> Planned {
     if text.chars().any(|letter| letter.is_control() && letter != '\t') {
         return Err(say!(
@@ -212,7 +217,7 @@ fn check_text(text: &str) -> Planned {
     Ok(())
 }
 
-fn request(verb: &str, arguments: &[&str]) -> String {
+pub(super) fn request(verb: &str, arguments: &[&str]) -> String {
     let has_dash = arguments.iter().any(|word| word.starts_with('-'));
     let words: Vec<String> = arguments.iter().map(|word| argument(word)).collect();
     format!("{verb} {}{}", if has_dash { "-- " } else { "" }, words.join(" "))

@@ -14,6 +14,7 @@ mod fill;
 mod keys;
 mod members;
 mod offer;
+mod requests;
 mod snapshots;
 mod trial;
 mod waits;
@@ -66,6 +67,12 @@ pub fn plan_at(world: &World, task: &Task, server: Option<Node>) -> Result<Vec<S
         Task::Delete(key) => trial.delete(server, key),
         Task::WriteMany(key) => trial.write_many(server, key, &keys::REPEATED),
         Task::WriteDistinct(key) => trial.write_many(server, key, &keys::DISTINCT),
+        Task::Watch(key) => trial.watch(server, key),
+        Task::WriteOwned { key, value } if trial.is_etcd() => {
+            trial.write_leased(server, key, value)
+        }
+        Task::WriteOwned { key, value } => trial.create_ephemeral(server, key, value),
+        Task::WriteTwo { key, value } => trial.write_two(server, key, value),
         Task::ReadRevision(node, revision) => trial.read_revision(*node, *revision),
         Task::FillLog(node) => trial.fill_log(*node),
         Task::FillQuota(node) => trial.fill_quota(*node),

@@ -213,5 +213,6 @@ pub(crate) fn violation_mark(violation: &Violation) -> Mark {
         kind: MarkKind::Violation,
         node: violation.nodes.first().copied(),
         text: say!("violates {}: {}", violation.invariant.id(), violation.detail),
+        reason: None,
     }
 }

@@ -12,9 +12,10 @@
 //! them. `quorarium run` and the golden tests both use it.
 //!
 //! The text stays short for any length of run. It omits routine server work and workload operations. A recurring fault,
-//! compaction or snapshot is printed three times and then only counted. The same applies to each step of a retry loop,
-//! until the next fault or repair.
+//! compaction, snapshot, purge or expiry is printed three times and then only counted. The same applies to each step of
+//! a retry loop, until the next fault or repair.
 
+mod purges;
 mod snapshots;
 mod text;
 
@@ -27,6 +28,7 @@ use sim::scenario::{Action, ClientCall, ExternalAction};
 use sim::trace::{Record, TraceEvent, describe_record};
 use sim::world::{Delivery, World};
 
+pub use purges::{Purge, Purges};
 pub use text::remarks;
 
 /// The number of events of one kind that are printed. Later events are only counted.
@@ -43,6 +45,7 @@ pub struct Transcript {
     /// The entries of each step of a retry loop since the last fault or repair, by server and retry key.
     retries: Map<(Node, String), Vec<usize>>,
     snapshots: snapshots::Snapshots,
+    purges: Purges,
 }
 
 /// One event in a transcript.
@@ -89,6 +92,11 @@ impl Transcript {
     /// Returns all entries in time order.
     pub fn entries(&self) -> &[Entry] {
         &self.entries
+    }
+
+    /// Returns the purges with all their files, which the entries shorten.
+    pub fn purges(&self) -> &Purges {
+        &self.purges
     }
 
     /// Records the world's last event.
@@ -158,6 +166,7 @@ impl Transcript {
     )]
     fn take_record(&mut self, world: &World, record: &Record) {
         let at_ns = record.at_ns;
+        self.purges.take(record);
         if matches!(&record.what, TraceEvent::Acted(action) if matches!(**action, Action::Fault(_)))
         {
             self.retries.clear();
@@ -274,7 +283,7 @@ fn is_skipped_snapshot(event: &ServerEvent) -> bool {
     event.snapshot_step() == Some(SnapshotStep::Skipped)
 }
 
-/// Returns the kind of a repeatable event: a fault, a compaction or a snapshot.
+/// Returns the kind of a repeatable event: a fault, a compaction, a snapshot, a purge or an expiry.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the rest is printed each time")]
 fn counted(what: &TraceEvent) -> Option<&'static str> {
     match what {
@@ -284,9 +293,16 @@ fn counted(what: &TraceEvent) -> Option<&'static str> {
         },
         TraceEvent::Reported(_, event) if is_skipped_snapshot(event) => Some("skipped snapshot"),
         TraceEvent::Reported(_, event) => match event.mark() {
-            Some(mark @ (MarkKind::Compaction | MarkKind::Snapshot)) => Some(mark.name()),
+            Some(MarkKind::Compaction) if event.reason().is_some() => Some("auto-compaction"),
+            Some(
+                mark @ (MarkKind::Compaction
+                | MarkKind::Snapshot
+                | MarkKind::Purge
+                | MarkKind::Expiry),
+            ) => Some(mark.name()),
             _ => None,
         },
+        TraceEvent::Purged { .. } => Some("purged"),
         TraceEvent::Flipped { .. } | TraceEvent::DiskTouched { .. } => Some("disk"),
         TraceEvent::Skipped(_) => Some("skipped"),
         _ => None,

@@ -109,9 +109,9 @@ fn colored(text: String) -> Value {
 
 /// Returns what a client knows about a request that has ended.
 pub(super) fn reply(ended: &Ended) -> Reply {
-    let reply = ended.answer.body.reply(ended.outcome);
+    let reply = ended.response().into_reply();
     let Reply::Read(Some(value)) = reply else { return reply };
-    // `--keys-only` returns no value.
+    // An empty value has no picture.
     if value.text.is_empty() {
         return Reply::Ok;
     }

@@ -35,6 +35,10 @@ pub enum MarkKind {
     Snapshot,
     /// An invariant was violated.
     Violation,
+    /// A server deleted old snapshots or log files.
+    Purge,
+    /// A lease, a session or a container expired.
+    Expiry,
 }
 
 impl MarkKind {
@@ -49,6 +53,8 @@ impl MarkKind {
             MarkKind::Compaction => "compaction",
             MarkKind::Snapshot => "snapshot",
             MarkKind::Violation => "violation",
+            MarkKind::Purge => "purge",
+            MarkKind::Expiry => "expiry",
         }
     }
 }

@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use ordered::Map;
 
+use super::streams::Streams;
 use crate::base::{Node, Outcome};
-use crate::view::Reply;
+use crate::engine::SnapshotStep;
+use crate::view::{Response, StepOutcome, StepResult};
 
 /// What became of one line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,53 +16,23 @@ pub struct LineOutcome {
     pub event: u64,
     /// The leader at that time.
     pub leader: Option<Node>,
-    /// The result so far.
-    pub result: LineResult,
+    /// The outcome so far, unless the line has started something.
+    pub outcome: StepOutcome,
+    /// What the line has started.
+    pub started: Option<Started>,
     pub(crate) action: u64,
     /// The number of its servers that have not skipped it.
     pub(crate) targets: usize,
 }
 
-/// The result of a line.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum LineResult {
-    /// The line has run, and has no result of its own.
-    Done,
-    /// It could not act in that state.
-    Skipped,
-    /// The host has refused it with this message.
-    Refused(String),
-    /// Its request has no response yet.
-    Waiting,
-    /// A reload has dropped its request.
-    Dropped,
-    /// Its request has ended.
-    Answered {
-        /// What the client has learned.
-        reply: Reply,
-        /// The revision or zxid in the response.
-        revision: Option<i64>,
-        /// The start of the last line that the client prints.
-        printed: String,
-    },
-    /// It has started the load with this first client.
+/// Something that goes on after its line, and after a reload. Its state is the line's outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Started {
+    /// The load with this first client.
     Load(u32),
-    /// It has cut the power, and every server had synced the user's last write or had not logged it.
-    PowerCut,
-    /// It has cut the power of a server that had logged the user's last write and not synced it.
-    Unsynced {
-        /// The entry of that write.
-        entry: u64,
-        /// The servers that had not synced it, if the line has also cut the power of one that had.
-        only_on: Vec<Node>,
-    },
-    /// It starts servers, and not all of them have served since.
-    Starting,
-    /// All servers that it starts serve clients.
-    Serving,
-    /// This server has exited during its start.
-    Exited(Node),
-    /// It is the expectation at this position.
+    /// The watch or session of this watcher.
+    Stream(u64),
+    /// The expectation at this position.
     Expectation(usize),
 }
 
@@ -81,6 +53,8 @@ pub struct Outcomes {
     /// The positions of the lines whose servers may still come to serve, with those servers.
     pub(crate) starting: Vec<(usize, Vec<Node>)>,
     loads: Map<u32, LoadTally>,
+    /// What the console's watches and sessions have received.
+    pub streams: Streams,
 }
 
 impl Outcomes {
@@ -100,43 +74,60 @@ impl Outcomes {
         tally.acknowledged += u64::from(outcome == Outcome::Acknowledged);
     }
 
-    pub(crate) fn set(&mut self, line: usize, result: LineResult) {
-        Arc::make_mut(&mut self.lines[line]).result = result;
+    pub(crate) fn of_line(&mut self, line: usize) -> &mut StepOutcome {
+        &mut Arc::make_mut(&mut self.lines[line]).outcome
     }
 
-    /// Sets the result of the line that runs in this event, if there is one.
-    pub(crate) fn set_at(&mut self, event: u64, result: LineResult) {
-        if let Some(line) = self.lines.last_mut().filter(|line| line.event == event) {
-            Arc::make_mut(line).result = result;
-        }
+    /// Returns the line that runs in this event, if there is one.
+    pub(crate) fn acting(&mut self, event: u64) -> Option<&mut LineOutcome> {
+        self.lines.last_mut().filter(|line| line.event == event).map(Arc::make_mut)
     }
 
     pub(crate) fn drop_requests(&mut self) {
-        for line in self.lines.iter_mut().filter(|line| line.result == LineResult::Waiting) {
-            Arc::make_mut(line).result = LineResult::Dropped;
+        self.replace(&StepResult::Waiting, None, &StepResult::Answered(Response::Lost));
+    }
+
+    /// Changes a result in all lines, or in those of one server.
+    fn replace(&mut self, old: &StepResult, node: Option<Node>, new: &StepResult) {
+        let is_it = |line: &&mut Arc<LineOutcome>| {
+            line.outcome.result == *old && node.is_none_or(|it| line.outcome.servers.contains(&it))
+        };
+        for line in self.lines.iter_mut().filter(is_it) {
+            Arc::make_mut(line).outcome.result = new.clone();
         }
     }
 
     /// Notes that the line of this event could not act on one of its servers.
     pub(crate) fn skip(&mut self, event: u64) {
-        if let Some(line) = self.lines.last_mut().filter(|line| line.event == event) {
-            let line = Arc::make_mut(line);
+        if let Some(line) = self.acting(event) {
             line.targets = line.targets.saturating_sub(1);
             if line.targets == 0 {
-                line.result = LineResult::Skipped;
+                line.outcome.result = StepResult::Skipped;
             }
         }
     }
 
-    /// Ends the starts of a server that has stopped. A reload stops its servers before it starts them.
+    /// Follows the snapshot that a line has asked a server for.
+    pub(crate) fn follow_snapshot(&mut self, node: Node, event: u64, step: SnapshotStep) {
+        match step {
+            SnapshotStep::Begun => {}
+            SnapshotStep::Skipped => self.skip(event),
+            SnapshotStep::Written => {
+                self.replace(&StepResult::Saving, Some(node), &StepResult::Saved);
+            }
+        }
+    }
+
+    /// Ends the starts and snapshots of a server that has stopped. A reload stops its servers before it starts them.
     pub(crate) fn stopped(&mut self, node: Node, event: u64, has_exited: bool) {
         let is_fault = self.lines.last().is_some_and(|line| line.event == event);
         for (line, nodes) in std::mem::take(&mut self.starting) {
             if !nodes.contains(&node) || self.lines[line].event == event {
                 self.starting.push((line, nodes));
             } else if has_exited && !is_fault {
-                self.set(line, LineResult::Exited(node));
+                self.of_line(line).result = StepResult::Exited(node);
             }
         }
+        self.replace(&StepResult::Saving, Some(node), &StepResult::Interrupted);
     }
 }

@@ -130,7 +130,7 @@ impl Watcher {
     }
 
     /// Whether the watcher is active and belongs to this client, and to `session` if one is given.
-    pub(super) fn is_in(&self, client: ClientId, session: Option<&Session>) -> bool {
+    pub(crate) fn is_in(&self, client: ClientId, session: Option<&Session>) -> bool {
         self.client == client
             && self.ended.is_none()
             && session.is_none_or(|session| self.client_name() == session.client_name())

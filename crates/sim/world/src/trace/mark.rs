@@ -1,5 +1,7 @@
 //! Marks: notable events in a run, which users can jump to on the timeline.
 
+use phrase::{Phrase, say};
+
 use super::{Record, TraceEvent};
 use crate::scenario::{Action, Fault};
 use crate::view::timeline::{Mark, MarkKind};
@@ -12,7 +14,26 @@ pub(super) fn of(record: &Record) -> Option<Mark> {
     } else {
         super::describe_record(&record.what)?
     };
-    Some(Mark { event: record.event, at_ns: record.at_ns, kind, node, text })
+    Some(Mark {
+        event: record.event,
+        at_ns: record.at_ns,
+        kind,
+        node,
+        text,
+        reason: reason(&record.what),
+    })
+}
+
+/// Says why a timer has caused an event.
+#[expect(clippy::wildcard_enum_match_arm, reason = "no timer causes the other marks")]
+fn reason(what: &TraceEvent) -> Option<Phrase> {
+    match what {
+        TraceEvent::Reported(_, event) => event.reason(),
+        TraceEvent::Purged { retained: Some(count), .. } => Some(say!(
+            "Autopurge keeps the {count} newest snapshots and their logs. One older log stays: it may have later transactions."
+        )),
+        _ => None,
+    }
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "most of what happens is worth no mark")]
@@ -24,6 +45,7 @@ fn kind(what: &TraceEvent) -> Option<MarkKind> {
             _ => MarkKind::Act,
         },
         TraceEvent::Reported(_, event) => event.mark()?,
+        TraceEvent::Purged { .. } => MarkKind::Purge,
         TraceEvent::Booted(_, boots) if *boots > 1 => MarkKind::Start,
         TraceEvent::PowerCut { .. } | TraceEvent::Died(..) => MarkKind::Crash,
         _ => return None,

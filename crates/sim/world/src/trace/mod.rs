@@ -188,6 +188,23 @@ pub enum TraceEvent {
     HostRefused(String),
     /// A command such as `campaign` or `repair-files` could not act on this server.
     Skipped(Node),
+    /// A task beside a ZooKeeper server has deleted its old files. The fingerprint does not cover it.
+    Purged {
+        /// The server.
+        node: Node,
+        /// The names of the deleted snapshots and logs.
+        files: Vec<String>,
+        /// The number of snapshots that autopurge keeps. The command `purge` has none.
+        retained: Option<u32>,
+    },
+}
+
+impl TraceEvent {
+    /// Whether the fingerprint covers the event.
+    fn is_of_run(&self) -> bool {
+        !matches!(self, TraceEvent::Reported(_, event) if !event.is_of_run())
+            && !matches!(self, TraceEvent::Purged { .. })
+    }
 }
 
 /// Collects a record's postcard encoding. This is the fastest postcard flavor that reuses a buffer.
@@ -286,7 +303,7 @@ impl Trace {
     }
 
     pub(crate) fn push(&mut self, record: Record) {
-        if !matches!(&record.what, TraceEvent::Reported(_, event) if !event.is_of_run()) {
+        if record.what.is_of_run() {
             self.fingerprint = self.chained(&record);
         }
         if self.keeps == Keeps::Nothing {

@@ -8,6 +8,9 @@ use crate::engine::Engine;
 use crate::scenario::{Action, Fault};
 use crate::view::LogLine;
 
+/// The most deleted files that a line names. The trace has all.
+const FILES_NAMED: usize = 8;
+
 /// Returns the latest notable events, oldest first.
 pub fn log_lines(trace: &Trace, lines: usize, engine: &Engine) -> Vec<LogLine> {
     let notable = trace.notable();
@@ -73,6 +76,7 @@ fn describe(what: &TraceEvent, stream: Text) -> Option<Description> {
         TraceEvent::Skipped(node) => {
             of(*node, Tone::Plain, say!("command skipped: not possible in this state"))
         }
+        TraceEvent::Purged { node, files, .. } => of(*node, Tone::Plain, purged(files)),
         TraceEvent::DiskTouched { node, ok: false } => {
             of(*node, Tone::Plain, say!("disk fault skipped: no such location"))
         }
@@ -109,6 +113,15 @@ fn describe(what: &TraceEvent, stream: Text) -> Option<Description> {
         | TraceEvent::DiskTouched { ok: true, .. }
         | TraceEvent::WatchOpened { .. }
         | TraceEvent::WatchReceived { .. } => None,
+    }
+}
+
+fn purged(files: &[String]) -> Phrase {
+    let names = Phrase::list(files.iter().take(FILES_NAMED));
+    match files.len().saturating_sub(FILES_NAMED) {
+        _ if files.is_empty() => say!("has no files to purge"),
+        0 => say!("purges {names}"),
+        more => say!("purges {names} and {more} more"),
     }
 }
 

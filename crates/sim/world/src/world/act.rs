@@ -6,13 +6,14 @@
 use std::sync::Arc;
 
 use super::{RequestOptions, World};
-use crate::activity::LineResult;
+use crate::activity::Started;
 use crate::base::{ClientId, Node};
 use crate::engine::{Command, PATIENCE_NS, Subscription};
 use crate::fault::Chaos;
 use crate::queue::Scheduled;
 use crate::scenario::{Action, ClientAction, Fault, Line, Statement, Target};
 use crate::trace::TraceEvent;
+use crate::view::{Response, StepResult};
 
 impl World {
     pub(super) fn act(&mut self, scheduled: Scheduled) {
@@ -51,10 +52,19 @@ impl World {
                 // A client has one session.
                 self.unwatch(Some(session));
             }
-            self.subscribe(ClientId::CONSOLE, action, node, subscription);
+            let watcher = self.subscribe(ClientId::CONSOLE, action, node, subscription);
+            self.set_started(watcher.map(Started::Stream));
         } else if command.ends_watches() {
-            self.unwatch(command.session().as_ref());
+            let session = command.session();
+            if self.clients.watchers().any(|one| one.is_in(ClientId::CONSOLE, session.as_ref())) {
+                self.set_result(match session {
+                    Some(_) => StepResult::Vanished,
+                    None => StepResult::Answered(Response::Unwatched),
+                });
+            }
+            self.unwatch(session.as_ref());
         } else if command.is_on_stream() {
+            self.set_result(StepResult::Sent);
             self.send_on_stream(ClientId::CONSOLE, node, command);
         } else {
             if let Some(kept) = command.keeps_alive() {
@@ -66,7 +76,7 @@ impl World {
                 retry_of: None,
                 patience_ns: PATIENCE_NS,
             };
-            self.set_result(LineResult::Waiting);
+            self.set_result(StepResult::Waiting);
             let named = on.and_then(|target| self.targets(target).first().copied());
             self.ask_of(options, node, on.is_some(), command);
             if let Some(operation) = self.clients.latest_mut() {

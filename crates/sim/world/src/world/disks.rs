@@ -6,6 +6,7 @@ use phrase::say;
 use super::World;
 use crate::activity::Flipped;
 use crate::base::Node;
+use crate::engine::digest;
 use crate::fault::{KINDS, Survival};
 use crate::machine::{Excuse, Machine, Survivors};
 use crate::trace::TraceEvent;
@@ -34,6 +35,9 @@ impl World {
             .and_then(|file| disk.read_range(file, offset..offset.saturating_add(1)));
         let flipped = disk.corrupt(&path, offset, 1 << bit);
         if flipped.is_ok() {
+            if let Some(line) = self.acting_line() {
+                line.outcome.digest = digest(path.as_bytes(), before.as_deref().ok());
+            }
             if let (Some(activity), Ok(&[before])) = (&mut self.activity, before.as_deref()) {
                 let disk = self.machines[node.index()].disk.clone().into();
                 activity.flipped(Flipped { node, path, offset, before, disk });

@@ -2,16 +2,15 @@
 
 use std::sync::Arc;
 
-use super::World;
-use crate::activity::{LineOutcome, LineResult, Outcomes};
-use crate::base::{ClientId, Node};
-use crate::engine::Ended;
-use crate::fault::{Crash, Fault, Reload};
-use crate::scenario::{Action, LoadCommand, Statement};
-use crate::view::{Client, TrailKind};
+use xxhash_rust::xxh3::xxh3_64;
 
-/// A row of the list has room for a short error.
-const PRINTED_MAX: usize = 120;
+use super::World;
+use crate::activity::{Arrival, LineOutcome, Outcomes, Started};
+use crate::base::{ClientId, Node};
+use crate::engine::{Ended, WatchAnswer};
+use crate::fault::{Chosen, Crash, Fault, Reload};
+use crate::scenario::{Action, HostAction, LoadCommand, Statement};
+use crate::view::{Client, Response, StepOutcome, StepResult, TrailKind};
 
 impl World {
     /// Returns the outcomes of the last lines. A resumed world has none for its earlier lines.
@@ -36,9 +35,19 @@ impl World {
             return;
         }
         let (result, starting) = self.first_result(action);
-        let targets = if let Action::Fault(fault) = action { self.named(fault).len() } else { 0 };
-        let (event, leader) = (self.event, self.leader());
-        let line = LineOutcome { event, leader, result, action: id, targets };
+        let mut outcome = StepOutcome::from(result);
+        if let Action::Fault(fault) = action {
+            outcome.servers = self.named(fault);
+        }
+        let line = LineOutcome {
+            event: self.event,
+            leader: self.leader(),
+            targets: outcome.servers.len(),
+            outcome: self.of_message(action).unwrap_or(outcome),
+            started: matches!(action, Action::Expect(_))
+                .then_some(Started::Expectation(self.judgements.len())),
+            action: id,
+        };
         let Some(outcomes) = self.outcomes_mut() else { return };
         if !starting.is_empty() {
             outcomes.starting.push((outcomes.lines.len(), starting));
@@ -60,9 +69,9 @@ impl World {
 
     /// Returns what is known before a line acts, and the servers that it starts.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others get a result as they act")]
-    fn first_result(&self, action: &Action) -> (LineResult, Vec<Node>) {
+    fn first_result(&self, action: &Action) -> (StepResult, Vec<Node>) {
         let starting = |nodes: Vec<Node>| {
-            (if nodes.is_empty() { LineResult::Skipped } else { LineResult::Starting }, nodes)
+            (if nodes.is_empty() { StepResult::Skipped } else { StepResult::Starting }, nodes)
         };
         let result = match action {
             Action::Fault(Fault::Reload(_)) => return starting(self.members()),
@@ -74,18 +83,47 @@ impl World {
                 return starting(nodes);
             }
             Action::Fault(fault) if !fault.targets().is_empty() && self.named(fault).is_empty() => {
-                LineResult::Skipped
+                StepResult::Skipped
             }
             Action::Fault(fault @ Fault::Crash(Crash { at_disk_operation: None, .. })) => {
-                self.unsynced_write(&self.named(fault)).unwrap_or(LineResult::PowerCut)
+                self.unsynced_write(&self.named(fault)).unwrap_or(StepResult::PowerCut)
             }
-            Action::Load(LoadCommand::Stop) => LineResult::Done,
-            // A load that finds room gets its result when it starts.
-            Action::Load(_) => LineResult::Skipped,
-            Action::Expect(_) => LineResult::Expectation(self.judgements.len()),
-            _ => LineResult::Done,
+            Action::Load(LoadCommand::Stop) => StepResult::Done,
+            // A load or a command gets its result if it can act.
+            Action::Load(_) | Action::Client(_) => StepResult::Skipped,
+            Action::Host(HostAction::Start(node, _)) => {
+                return starting(Vec::from_iter((!self.machine(*node).is_up()).then_some(*node)));
+            }
+            Action::Host(HostAction::Copy(..)) => StepResult::Copied,
+            Action::Host(HostAction::Move(..)) => StepResult::Moved,
+            Action::Host(HostAction::Remove(_)) => StepResult::Removed,
+            Action::Host(HostAction::MakeDirectory(_)) => StepResult::Made,
+            Action::Host(HostAction::Defragment(_)) => StepResult::Answered(Response::Defragmented),
+            Action::Host(HostAction::Restore(..)) => StepResult::Restored,
+            _ => StepResult::Done,
         };
         (result, Vec::new())
+    }
+
+    /// Returns the outcome of a fault that hits one message. In another run, its number can be another message's.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other faults name no message")]
+    fn of_message(&self, action: &Action) -> Option<StepOutcome> {
+        let chosen = match action {
+            Action::Fault(Fault::Hold(hold)) => Chosen::Number(hold.message),
+            Action::Fault(Fault::Twin(twin)) => Chosen::Number(twin.message),
+            Action::Fault(Fault::Deliver(deliver)) => deliver.message,
+            Action::Fault(Fault::Lose(lose)) => lose.message,
+            _ => return None,
+        };
+        let Some(flight) = self.chosen(chosen).and_then(|number| self.network.flight(number))
+        else {
+            return Some(StepResult::Skipped.into());
+        };
+        Some(StepOutcome {
+            result: StepResult::Done,
+            servers: vec![flight.from, flight.to],
+            digest: xxh3_64(&postcard::to_allocvec(&flight.message).expect("plain data")),
+        })
     }
 
     fn named(&self, fault: &Fault) -> Vec<Node> {
@@ -93,7 +131,7 @@ impl World {
     }
 
     /// Returns a power cut's result, if one of these servers has logged the user's last write and not synced it.
-    fn unsynced_write(&self, nodes: &[Node]) -> Option<LineResult> {
+    fn unsynced_write(&self, nodes: &[Node]) -> Option<StepResult> {
         let trail = self.trails.changes().last().filter(|trail| trail.overwritten_in.is_none())?;
         let has = |node: Node, kind| {
             let since_ns = self.machine(node).started_ns;
@@ -107,15 +145,36 @@ impl World {
         let entry = trail.index.filter(|_| nodes.iter().any(waits))?;
         let is_mixed = nodes.iter().any(|node| has(*node, TrailKind::Synced));
         let only_on = nodes.iter().copied().filter(|node| is_mixed && waits(node)).collect();
-        Some(LineResult::Unsynced { entry, only_on })
+        Some(StepResult::Unsynced { entry, only_on })
+    }
+
+    /// Returns the line that is acting.
+    pub(super) fn acting_line(&mut self) -> Option<&mut LineOutcome> {
+        let event = self.event;
+        self.outcomes_mut()?.acting(event)
     }
 
     /// Sets the result of the line that is acting.
-    pub(super) fn set_result(&mut self, result: LineResult) {
-        let event = self.event;
-        if let Some(outcomes) = self.outcomes_mut() {
-            outcomes.set_at(event, result);
+    pub(super) fn set_result(&mut self, result: StepResult) {
+        if let Some(line) = self.acting_line() {
+            line.outcome.result = result;
         }
+    }
+
+    /// Notes what the acting line has started, unless there was no room for it.
+    pub(super) fn set_started(&mut self, started: Option<Started>) {
+        if let Some(line) = self.acting_line() {
+            line.started = started;
+        }
+    }
+
+    /// Notes a message for a watcher that has not handled it yet.
+    pub(super) fn note_message(&mut self, watcher: u64, answer: &WatchAnswer) {
+        let watcher = self.clients.watcher(watcher).filter(|it| it.client == ClientId::CONSOLE);
+        let (Some(watcher), Some(activity)) = (watcher, &mut self.activity) else { return };
+        let lines = activity.outcomes.lines.len();
+        let arrival = Arrival { event: self.event, at_ns: self.now_ns, lines };
+        activity.outcomes.streams.receive(watcher, answer, &arrival);
     }
 
     /// Notes the end of a request of the console or of a load.
@@ -130,12 +189,9 @@ impl World {
             && let Some(line) =
                 activity.outcomes.lines.iter().rposition(|line| line.action == operation.action)
         {
-            let result = LineResult::Answered {
-                reply: ended.answer.body.reply(ended.outcome),
-                revision: ended.answer.revision,
-                printed: ended.last_line().chars().take(PRINTED_MAX).collect(),
-            };
-            activity.outcomes.set(line, result);
+            let outcome = activity.outcomes.of_line(line);
+            outcome.result = StepResult::Answered(ended.response());
+            outcome.digest = ended.printed_digest();
         }
     }
 
@@ -148,7 +204,7 @@ impl World {
         };
         if let Some(outcomes) = self.outcomes_mut() {
             let (line, _) = outcomes.starting.remove(at);
-            outcomes.set(line, LineResult::Serving);
+            outcomes.of_line(line).result = StepResult::Serving;
         }
         self.follow_starts();
     }

@@ -169,7 +169,7 @@ impl World {
         }
     }
 
-    fn chosen(&self, message: Chosen) -> Option<u64> {
+    pub(super) fn chosen(&self, message: Chosen) -> Option<u64> {
         match message {
             Chosen::Number(flight) => Some(flight),
             Chosen::OldestHeld(of) => self.network.oldest_held(of),

@@ -7,6 +7,7 @@ use super::World;
 use crate::base::{Node, Role};
 use crate::machine::{Excuse, Input};
 use crate::trace::TraceEvent;
+use crate::view::{Items, List, StepResult};
 
 impl World {
     pub(super) fn campaign(&mut self, node: Node) {
@@ -30,6 +31,7 @@ impl World {
 
     pub(super) fn take_snapshot(&mut self, node: Node) {
         if self.is_serving(node) {
+            self.set_result(StepResult::Saving);
             self.feed(node, Input::Snapshot);
         } else {
             self.record(TraceEvent::Skipped(node));
@@ -37,11 +39,12 @@ impl World {
     }
 
     pub(super) fn purge(&mut self, node: Node) {
-        if self.machine_mut(node).purge().is_ok() {
-            self.checks.synced(&self.machines[node.index()], true);
-        } else {
-            self.record(TraceEvent::Skipped(node));
-        }
+        let Ok(files) = self.machine_mut(node).purge() else {
+            return self.record(TraceEvent::Skipped(node));
+        };
+        self.checks.synced(&self.machines[node.index()], true);
+        self.set_result(StepResult::Purged(List::of(Items::Files, files.iter())));
+        self.record(TraceEvent::Purged { node, files, retained: None });
     }
 
     /// Runs at each tick. As in ZooKeeper, a purge that fails does not stop the server.
@@ -50,8 +53,11 @@ impl World {
         let Some(rule) = rule.filter(|_| self.is_running(node)) else { return };
         let now_ns = self.now_ns;
         match self.machine_mut(node).autopurge(now_ns, rule) {
-            Ok(true) => self.checks.synced(&self.machines[node.index()], true),
-            Ok(false) => {}
+            Ok(files) if files.is_empty() => {}
+            Ok(files) => {
+                self.checks.synced(&self.machines[node.index()], true);
+                self.record(TraceEvent::Purged { node, files, retained: Some(rule.snapshots) });
+            }
             Err(_) => self.record(TraceEvent::Skipped(node)),
         }
     }

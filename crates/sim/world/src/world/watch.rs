@@ -117,6 +117,7 @@ impl World {
         let Some((watcher, node)) = listening else {
             return self.external_receives(stream, answer);
         };
+        self.note_message(watcher, &answer);
         self.clients.receive(stream, &answer);
         self.checks.watch_received(stream, &answer);
         self.record(TraceEvent::WatchReceived { stream, answer: Arc::clone(&answer) });
@@ -130,6 +131,11 @@ impl World {
         }
         let payload = StreamInput::Taken(1);
         self.queue.push(self.now_ns + 1, Due::WatchArrival { stream, node, payload });
+    }
+
+    /// Whether a server's message is in flight to a stream.
+    pub fn has_message_for(&self, stream: u64) -> bool {
+        self.queue.on_stream(stream).next().is_some()
     }
 
     /// Breaks all streams to a server that went down.

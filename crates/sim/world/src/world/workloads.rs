@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{RequestOptions, World};
-use crate::activity::LineResult;
+use crate::activity::Started;
 use crate::base::{ClientId, Node, Outcome};
 use crate::engine::{Command, Ended, Server, Subscription, Watch};
 use crate::machine::{Machine, Start};
@@ -22,7 +22,7 @@ impl World {
             if let Some(activity) = &mut self.activity {
                 activity.loads.insert(client, command.clients());
             }
-            self.set_result(LineResult::Load(client));
+            self.set_started(Some(Started::Load(client)));
             if let Some(workload) = command.start(self, client) {
                 self.clients.workloads.insert(workload);
             }

@@ -48,7 +48,7 @@ impl User {
         self.stages.clear();
         for stage in &preview.stages {
             self.world = preview.world_at(stage.event);
-            self.compare(&stage.view.name);
+            self.compare(stage.view.name.words().english());
             assert!(stage.view.sentence.split(' ').count() <= 20, "{}", stage.view.sentence);
             self.stages.push((
                 stage.view.name.to_string(),

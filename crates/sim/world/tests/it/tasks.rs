@@ -79,7 +79,8 @@ fn tasks_keep_any_key_and_value_as_text_or_refuse() {
             refusal(&world, &write(key, text));
         }
         refusal(&world, &Task::WriteMany("k{0..9}".to_owned()));
-        for task in [Node(0), Node(9)].iter().flat_map(|node| all_tasks(*node).split_off(5)) {
+        let tasks = [Node(0), Node(9)].into_iter().flat_map(all_tasks);
+        for task in tasks.filter(|task| task.node().is_some()) {
             refusal(&world, &task);
         }
         assert_sound(world);

@@ -91,7 +91,7 @@ pub(crate) fn install(
     call(&api, bridge, "steps", |bridge, _| async move {
         let answer = bridge.request(|id| Command::Steps { id }).await.map_err(refused)?;
         let Answer::Steps(rows) = answer else { return Err(unexpected()) };
-        to_js(&rows.iter().map(StepRow::of).collect::<Vec<_>>())
+        to_js(&rows.iter().filter(|row| !row.is_setting()).map(StepRow::of).collect::<Vec<_>>())
     })?;
     call(&api, bridge, "scenarios", |_, _| async move {
         let scenarios = scenarios::load().await.map_err(|why| Error::new(&why))?;

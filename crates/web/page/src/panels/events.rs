@@ -95,7 +95,12 @@ fn tone(kind: MarkKind) -> Tone {
     match kind {
         MarkKind::Leader => Tone::Agreed,
         MarkKind::Crash | MarkKind::Cut | MarkKind::Violation => Tone::Broken,
-        MarkKind::Act | MarkKind::Start | MarkKind::Compaction | MarkKind::Snapshot => Tone::Plain,
+        MarkKind::Act
+        | MarkKind::Start
+        | MarkKind::Compaction
+        | MarkKind::Snapshot
+        | MarkKind::Purge
+        | MarkKind::Expiry => Tone::Plain,
     }
 }
 
@@ -134,6 +139,7 @@ mod tests {
             event,
             at_ns: event,
             kind: MarkKind::Crash,
+            reason: None,
             node: None,
             text: format!("mark {event}").into(),
         };

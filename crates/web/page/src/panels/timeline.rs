@@ -103,9 +103,9 @@ fn weight(kind: MarkKind) -> u8 {
         MarkKind::Leader => 5,
         MarkKind::Cut => 4,
         MarkKind::Act => 3,
-        MarkKind::Start => 2,
+        MarkKind::Start | MarkKind::Expiry => 2,
         MarkKind::Compaction => 1,
-        MarkKind::Snapshot => 0,
+        MarkKind::Snapshot | MarkKind::Purge => 0,
     }
 }
 
@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     fn mark(event: u64, kind: MarkKind) -> Mark {
-        Mark { event, at_ns: event * 1_000, kind, node: None, text: "".into() }
+        Mark { event, at_ns: event * 1_000, kind, node: None, text: "".into(), reason: None }
     }
 
     #[test]

@@ -237,6 +237,8 @@ pub(crate) fn mark(kind: MarkKind) -> &'static str {
         MarkKind::Compaction => "▾",
         MarkKind::Snapshot => "■",
         MarkKind::Violation => "▲",
+        MarkKind::Purge => "□",
+        MarkKind::Expiry => "◇",
     }
 }
 

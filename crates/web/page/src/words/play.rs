@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use phrase::{Phrase, Text, text};
-use sim_view::Node;
+use sim_view::{Node, StageName};
 
 use crate::model::engine::Consensus;
 use crate::model::situation::Situation;
@@ -42,19 +42,33 @@ pub(crate) fn fields(consensus: Consensus) -> [Text; 2] {
     }
 }
 
+/// Names the requests that watch a key, give it an owner, and write two keys.
+pub(crate) fn requests(consensus: Consensus) -> [Text; 3] {
+    match consensus {
+        Consensus::Raft => {
+            [text!("Watch this key"), text!("Write with a lease"), text!("Write two keys at once")]
+        }
+        Consensus::Standalone | Consensus::Zab => [
+            text!("Watch this znode"),
+            text!("Create ephemeral"),
+            text!("Write two znodes at once"),
+        ],
+    }
+}
+
 /// Names the stages of a write that meets no fault.
 pub(crate) fn write_stages(consensus: Consensus) -> Vec<Text> {
     let is_raft = consensus == Consensus::Raft;
     let all = [
-        Some(text!("stage" => "Sent")),
-        Some(if is_raft { text!("stage" => "Appended") } else { text!("stage" => "Prepared") }),
-        Some(text!("stage" => "Written")),
-        Some(text!("stage" => "Synced")),
-        (consensus != Consensus::Standalone).then_some(text!("stage" => "Committed")),
-        Some(text!("stage" => "Applied")),
-        is_raft.then_some(text!("stage" => "In the database")),
+        Some(StageName::Sent),
+        Some(if is_raft { StageName::Appended } else { StageName::Prepared }),
+        Some(StageName::Written),
+        Some(StageName::Synced),
+        (consensus != Consensus::Standalone).then_some(StageName::Committed),
+        Some(StageName::Applied),
+        is_raft.then_some(StageName::InTheDatabase),
     ];
-    all.into_iter().flatten().collect()
+    all.into_iter().flatten().map(StageName::words).collect()
 }
 
 pub(crate) fn situation(situation: Situation) -> String {

@@ -48,11 +48,14 @@ pub(crate) fn follow(node: Node) -> String {
 }
 
 pub(crate) fn changed(was: &Phrase, now: &Phrase) -> String {
+    if was == now {
+        return said!("outcome" => "“{now}” again, but the details differ");
+    }
     said!("outcome" => "was “{was}”, now “{now}”")
 }
 
 pub(crate) fn comparison(
-    &Comparison { edits, outcomes, has_other_steps, .. }: &Comparison,
+    &Comparison { edits, outcomes, has_other_steps, lacks_original, .. }: &Comparison,
 ) -> String {
     let edits = match edits {
         0 if has_other_steps => return said!("The steps differ from the original."),
@@ -61,6 +64,7 @@ pub(crate) fn comparison(
         _ => said!("{edits} edits"),
     };
     match outcomes {
+        _ if lacks_original => said!("{edits}. The original is too large to compare."),
         None => said!("{edits}. Comparing the outcomes…"),
         Some(0) => said!("{edits} changed no final outcome."),
         Some(1) => said!("{edits} changed 1 outcome."),

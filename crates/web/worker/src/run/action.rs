@@ -271,7 +271,7 @@ impl Run {
         ActionView {
             is_replayed: *is_replayed,
             line: if *is_replayed { purpose } else { &self.actions.line }.clone(),
-            names: stages.iter().map(|stage| stage.view.name.clone()).collect(),
+            names: stages.iter().map(|stage| stage.view.name.words().into()).collect(),
             stage: self.shown_stage().map(|at| (at, stages[at].view.clone())),
             is_over,
             can_test: self.live.is_none() && is_offered(purpose, world),

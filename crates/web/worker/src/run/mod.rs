@@ -126,6 +126,8 @@ pub struct Run {
     step_requests: Vec<RequestId>,
     /// The open form of the list.
     form: Option<sim::view::StepsForm>,
+    /// The replay that finds the original outcomes of an edit of 0.9.0.
+    migration: Option<Box<sim_tools::steps::Migration>>,
     /// The branch that the user has left last for its counterpart.
     switched_from: Option<u32>,
     /// The real time for which the clock still waits at a reload.
@@ -183,6 +185,7 @@ impl Run {
             listed: None,
             step_requests: Vec::new(),
             form: None,
+            migration: None,
             switched_from: None,
             reload_wait_ns: 0,
             crash_test: None,

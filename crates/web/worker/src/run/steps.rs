@@ -262,7 +262,10 @@ impl Run {
 
     /// Whether outcomes of earlier or later steps are still being found.
     pub fn is_surveying(&self) -> bool {
-        self.timeline.is_recalling() || self.is_looking_ahead() || !self.step_requests.is_empty()
+        self.timeline.is_recalling()
+            || self.is_looking_ahead()
+            || !self.step_requests.is_empty()
+            || self.commentary().needs_migration()
     }
 
     fn is_looking_ahead(&self) -> bool {
@@ -279,6 +282,9 @@ impl Run {
         }
         if !self.is_travelling() && self.is_looking_ahead() {
             self.steps.look_ahead(&self.timeline, self.end_ns, out_of_time);
+        }
+        if !self.is_travelling() {
+            self.migrate_edit(out_of_time);
         }
         if self.step_requests.is_empty() || self.timeline.is_recalling() || self.is_looking_ahead()
         {

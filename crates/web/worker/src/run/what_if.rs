@@ -9,7 +9,7 @@
 use phrase::{Phrase, say};
 use sim::view::{StepChange, StepsForm};
 use sim::world::World;
-use sim_tools::steps::{Commentary, Edit, WhatIf, settings};
+use sim_tools::steps::{Commentary, Edit, Migration, WhatIf, settings};
 use sim_tools::timeline::Wanted;
 use web_protocol::{Answer, ConsoleLine, Refusal, RequestId, StepsAct};
 
@@ -122,6 +122,25 @@ impl Run {
             );
             self.unanswered.push(refusal(UNASKED, why));
         }
+    }
+
+    /// Finds the original outcomes of an edit that an earlier release has saved.
+    pub(super) fn migrate_edit(&mut self, out_of_time: &mut dyn FnMut() -> bool) {
+        let started = self.migration.take();
+        let commentary = self.commentary();
+        if !commentary.needs_migration() {
+            return;
+        }
+        let started = started.filter(|migration| migration.is_for(commentary));
+        let mut migration = started.unwrap_or_else(|| Box::new(Migration::new(commentary)));
+        while !migration.advance() {
+            if out_of_time() {
+                self.migration = Some(migration);
+                return;
+            }
+        }
+        migration.finish(self.journal.commentary_mut(self.branch()));
+        self.steps.compare_again();
     }
 
     fn start_rerun(&mut self, id: RequestId, edit: Edit, keeps_form: bool) -> Result<(), Phrase> {

@@ -508,7 +508,11 @@ pub(crate) fn view(machine: &Machine) -> Option<View<'_>> {
 pub(crate) fn list(shadows: &Shadows, is: impl Fn(&Shadow) -> bool) -> Phrase {
     let names: Vec<String> =
         shadows.iter().filter(|shadow| is(shadow)).map(|shadow| shadow.node.to_string()).collect();
-    if names.is_empty() { say!("no server" => "nobody") } else { names.join(" ").into() }
+    if names.is_empty() {
+        say!("in a list of servers" => "no server")
+    } else {
+        names.join(" ").into()
+    }
 }
 
 #[cfg(test)]

@@ -102,7 +102,7 @@ impl Answered<'_> {
     pub(in super::super) fn written_path(&self) -> Option<&str> {
         let has_succeeded = match self.reply {
             Reply::Answer(answer) => !has_failed(answer),
-            Reply::Text(_) => true,
+            Reply::Text(_) | Reply::Paths(_) | Reply::Deleted(_) | Reply::Quota { .. } => true,
             Reply::Failed(_) | Reply::Refused(_) => false,
         };
         let asks =

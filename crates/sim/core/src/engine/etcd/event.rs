@@ -54,7 +54,39 @@ impl engine::Event for Event {
     }
 
     fn is_of_run(&self) -> bool {
-        !matches!(self, Event::Warned(_) | Event::CompactionResumed { .. } | Event::Decided(_))
+        !matches!(
+            self,
+            Event::Warned(_)
+                | Event::CompactionResumed { .. }
+                | Event::LeaseExpired { .. }
+                | Event::AutoCompacted { .. }
+                | Event::Decided(_)
+        )
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "no timer causes the other events")]
+    fn reason(&self) -> Option<Phrase> {
+        Some(match self {
+            Event::LeaseExpired { .. } => {
+                say!(
+                    "No client has renewed the lease within its TTL. Its revocation deletes its keys."
+                )
+            }
+            Event::AutoCompacted { .. } => say!(
+                "The leader compacts on a timer. Older revisions are no longer readable, and the file keeps its size."
+            ),
+            Event::FilePurged { file } if SegmentName::parse(file).is_some() => say!(
+                "The server has more than `max-wals` segments, and a snapshot covers the oldest."
+            ),
+            Event::FilePurged { .. } => {
+                say!("The server keeps only its newest snapshot files, and deletes the others.")
+            }
+            _ => return None,
+        })
+    }
+
+    fn purged_file(&self) -> Option<&str> {
+        if let Event::FilePurged { file } = self { Some(file) } else { None }
     }
 
     fn describe(&self) -> Option<(Tone, Phrase)> {
@@ -69,7 +101,11 @@ impl engine::Event for Event {
     fn mark(&self) -> Option<MarkKind> {
         match self {
             Event::BecameRole { role: Role::Leader, .. } => Some(MarkKind::Leader),
-            Event::CompactionFinished { .. } => Some(MarkKind::Compaction),
+            Event::CompactionFinished { .. } | Event::AutoCompacted { .. } => {
+                Some(MarkKind::Compaction)
+            }
+            Event::FilePurged { .. } => Some(MarkKind::Purge),
+            Event::LeaseExpired { .. } => Some(MarkKind::Expiry),
             Event::SnapshotSaved { .. } | Event::SnapshotInstalled { .. } => {
                 Some(MarkKind::Snapshot)
             }
@@ -126,6 +162,12 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         }
         Event::CompactionResumed { revision } => {
             (Tone::Plain, say!("resumes the scheduled compaction at revision {revision}"))
+        }
+        Event::AutoCompacted { revision } => {
+            (Tone::Plain, say!("compacts keys at revision {revision} automatically"))
+        }
+        Event::LeaseExpired { lease } => {
+            (Tone::Plain, say!("proposes to revoke the expired lease {lease:x}"))
         }
         Event::Applied { change: Some(change), .. } => (Tone::Agreed, describe_change(change)),
         Event::CompactionBatch { .. }

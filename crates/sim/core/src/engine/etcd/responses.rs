@@ -5,18 +5,6 @@ use ::etcd::request::{KeyValue, OperationReply, RangeReply, Reply};
 use crate::engine::AnswerBody;
 use crate::engine::etcd::{Command, Keys, TxnRequest, Until};
 use crate::machine::Answer;
-use crate::view::{self, Label, Value};
-
-/// Returns what the pictures show of a response.
-pub(crate) fn reply(reply: &Reply) -> view::Reply {
-    if matches!(reply, Reply::Txn(txn) if !txn.succeeded) {
-        return view::Reply::CompareFailed;
-    }
-    let Reply::Range(range) = reply else { return view::Reply::Ok };
-    view::Reply::Read(
-        range.kvs.first().map(|pair| Value { text: Label::value(&pair.value), color: None }),
-    )
-}
 
 /// The keys in a response, each with its mod revision, or 0 if the key does not exist.
 pub(crate) fn seen(command: &Command, answer: &Answer) -> Vec<(String, i64)> {

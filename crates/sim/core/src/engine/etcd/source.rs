@@ -20,6 +20,8 @@ pub(super) fn of_event(event: &Event) -> &'static str {
         Event::SegmentCut { .. } => "@new-segment",
         Event::CompactionBatch { .. } => "@batch",
         Event::CompactionResumed { .. } => "@resumed",
+        Event::AutoCompacted { .. } => "@auto-compaction",
+        Event::LeaseExpired { .. } => "@lease-expired",
         Event::CompactionFinished { .. } => "@finished",
         Event::Applied { change: Some(_), .. } => "@member-change",
         Event::SnapshotLoaded { .. } => "@snapshot-loaded",

@@ -8,6 +8,7 @@ use phrase::Phrase;
 use super::Watch;
 use super::print::{key_and_value, lines};
 use crate::engine::{self, Change, StreamResponse, WatchSpec, compacted, digest};
+use crate::view::Label;
 
 impl From<Watch> for engine::Watch {
     fn from(watch: Watch) -> Self {
@@ -70,6 +71,13 @@ impl Change for Event {
     fn mark(&self) -> (i64, u64) {
         let value = (self.kind == EventKind::Put).then_some(&self.kv.value[..]);
         (self.kv.mod_revision, digest(&self.kv.key, value))
+    }
+
+    fn summary(&self) -> String {
+        match self.kind {
+            EventKind::Put => format!("PUT {}", Label::put(&self.kv.key, &self.kv.value)),
+            EventKind::Delete => Label::of_key("DELETE", &self.kv.key).to_string(),
+        }
     }
 
     /// Prints the event type, the previous key-value, then the key and value.

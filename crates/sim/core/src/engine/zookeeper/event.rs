@@ -155,7 +155,22 @@ impl engine::Event for Event {
         match &self.what {
             EventDetail::Server(ServerEvent::Ready) => Some(MarkKind::Leader),
             EventDetail::Server(ServerEvent::SnapshotTaken { .. }) => Some(MarkKind::Snapshot),
+            EventDetail::Server(
+                ServerEvent::SessionExpired { .. } | ServerEvent::ContainerExpired { .. },
+            ) => Some(MarkKind::Expiry),
             EventDetail::Server(ServerEvent::Quorum(event)) => quorum::mark(event),
+            EventDetail::Server(_) | EventDetail::Committed { .. } => None,
+        }
+    }
+
+    fn reason(&self) -> Option<Phrase> {
+        match &self.what {
+            EventDetail::Server(ServerEvent::SessionExpired { .. }) => Some(say!(
+                "Its client was silent for the whole timeout. Closing the session deletes its ephemeral znodes."
+            )),
+            EventDetail::Server(ServerEvent::ContainerExpired { .. }) => {
+                Some(say!("A container has lost its last child, or a znode has outlived its TTL."))
+            }
             EventDetail::Server(_) | EventDetail::Committed { .. } => None,
         }
     }

@@ -6,7 +6,6 @@ use phrase::Phrase;
 
 use super::command::{Ask, Command};
 use crate::base::Node;
-use crate::view;
 
 const NO_QUORUM: &str = "No quorum of new config is connected and up-to-date with the leader of last committed config \
                          - try invoking reconfiguration after new servers are connected and synced";
@@ -18,8 +17,21 @@ const IN_PROGRESS: &str =
 pub enum Reply {
     /// The server's answer.
     Answer(Answer),
-    /// Text that the client built from several responses, or a text response from the server.
+    /// The server's response to a four-letter word.
     Text(String),
+    /// The paths that `ls -R` has found.
+    Paths(Vec<String>),
+    /// `deleteall` has deleted this many znodes.
+    Deleted(u64),
+    /// What `listquota` has read.
+    Quota {
+        /// The path of the znode with the limits.
+        place: String,
+        /// The data of that znode.
+        limits: String,
+        /// The data of the znode with the counts.
+        stats: String,
+    },
     /// The server rejected the request with this code.
     Failed(Code),
     /// The client rejected the command with this message.
@@ -35,22 +47,18 @@ pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<Phrase,
         }
         Reply::Answer(answer) => Ok(answered(answer, is_with_stat(&command.ask))),
         Reply::Text(text) => Ok(text.clone()),
+        Reply::Paths(paths) => Ok(paths.join("\n")),
+        Reply::Deleted(_) => Ok(String::new()),
+        Reply::Quota { place, limits, stats } => {
+            let path = command.ask.path().unwrap_or_default();
+            Ok(format!(
+                "absolute path is {place}\nOutput quota for {path} {limits}\nOutput stat for {path} {stats}"
+            ))
+        }
         Reply::Failed(code) => Err(failed(&command.ask, *code)),
         Reply::Refused(why) => Err(why.clone()),
     };
     printed.map(Phrase::from)
-}
-
-/// Returns what the pictures show of a response.
-pub(crate) fn reply(reply: &Reply) -> view::Reply {
-    match reply {
-        Reply::Answer(Answer::Data { data, .. }) => {
-            let text = view::Label::value(data.as_deref().unwrap_or_default());
-            view::Reply::Read(Some(view::Value { text, color: None }))
-        }
-        Reply::Answer(_) | Reply::Text(_) => view::Reply::Ok,
-        Reply::Failed(_) | Reply::Refused(_) => view::Reply::Failed,
-    }
 }
 
 /// Always returns `None`, since every client message renews the session.
@@ -130,7 +138,7 @@ fn operation(result: &OperationResult) -> String {
 }
 
 /// Formats an error as `CliWrapperException` does.
-fn failed(ask: &Ask, code: Code) -> String {
+pub(super) fn failed(ask: &Ask, code: Code) -> String {
     let path = ask.path().unwrap_or_default();
     let words = match code {
         Code::NoWatcher => "KeeperErrorCode = No such watcher for ",

@@ -6,11 +6,11 @@ use ::etcd::mvcc::Bucket;
 use ::etcd::mvcc::backend::Busy;
 use ::etcd::server::Decision;
 use bolt::Meta;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::activity::PowerCut;
 use sim::base::Node;
 use sim::engine::etcd::sizes::{durable, file_id};
-use sim::view::{Claim, Picture, Place, Saved, Scope, StageView};
+use sim::view::{Claim, Picture, Place, Saved, Scope, StageName, StageView};
 use sim::world::World;
 
 use super::{decisions, view};
@@ -111,7 +111,7 @@ fn pages_copied(world: &World, node: Node, old: &Tree, new: &Tree) -> StageView 
     let listed: Vec<String> = ids.iter().take(LISTED_MAX).map(u64::to_string).collect();
     let arguments =
         format!("pages {}{}", listed.join(", "), if count > LISTED_MAX { ", …" } else { "" });
-    StageView::inside(node, text!("stage" => "Pages copied"), sentence)
+    StageView::inside(node, StageName::PagesCopied, sentence)
         .at(&[Place::Database])
         .calling(
             "Tx.Commit",
@@ -134,12 +134,12 @@ fn meta_written(
     let offset = root * u64::from(page_bytes);
     let synced = if file_id(disk).is_some_and(|id| !disk.unsynced_pages(id).contains(&offset)) {
         stage(
-            text!("stage" => "Pages synced"),
+            StageName::PagesSynced,
             say!("The copies are on the disk, but no meta page points to them yet."),
         )
     } else {
         stage(
-            text!("stage" => "Pages not synced"),
+            StageName::PagesNotSynced,
             say!("{node} goes on, although the copies have not reached the disk."),
         )
     };
@@ -150,7 +150,7 @@ fn meta_written(
     } else {
         say!("{node} points meta page {page} to the copies.")
     };
-    let written = stage(text!("stage" => "Meta written"), sentence)
+    let written = stage(StageName::MetaWritten, sentence)
         .calling(
             "meta.write",
             format!("txid {transaction}, root {root}"),
@@ -184,14 +184,11 @@ fn committed(world: &World, node: Node, index: u64) -> [StageView; 2] {
             .claiming(outlook.claims(node, saved))
             .only_in(scope)
     };
-    let name = if outlook == Outlook::Kept {
-        text!("stage" => "Meta synced")
-    } else {
-        text!("stage" => "Commit ended")
-    };
+    let name =
+        if outlook == Outlook::Kept { StageName::MetaSynced } else { StageName::CommitEnded };
     [
         stage(
-            text!("stage" => "In the database"),
+            StageName::InTheDatabase,
             say!(
                 "{node} saves its batch, the recently applied writes, in the database. A restart does not apply this write again."
             ),
@@ -215,8 +212,7 @@ pub(super) fn interrupted(world: &World, node: Node) -> Option<StageView> {
     let sentence = say!(
         "A commit was not fully synced. The newest meta page still points to the old tree, which is whole."
     );
-    let stage =
-        StageView::inside(node, text!("stage" => "Commit lost"), sentence).at(&[Place::Database]);
+    let stage = StageView::inside(node, StageName::CommitLost, sentence).at(&[Place::Database]);
     Some(stage.claiming([Claim::DatabaseAt(node, transaction)]))
 }
 

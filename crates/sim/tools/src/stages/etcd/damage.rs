@@ -5,12 +5,12 @@ use ::etcd::server::{BootStep, Server, ServerConfig, ServerEvent};
 use ::etcd::snap::DatabaseName;
 use bytes::Bytes;
 use disk::Disk;
-use phrase::{say, text};
+use phrase::say;
 use sim::base::Node;
 use sim::engine::etcd::{Command, Put};
 use sim::machine::{Machine, Power};
 use sim::scenario::{self, Action, Fault};
-use sim::view::{Claim, Label, Place, StageView, short_name};
+use sim::view::{Claim, Label, Place, StageName, StageView, short_name};
 use sim::world::World;
 
 use super::view;
@@ -43,7 +43,7 @@ pub(super) fn database_behind(machine: &Machine) -> Option<StageView> {
     );
     let missing = short_name(&DatabaseName { index: snapshot }.to_string());
     let branch = say!("the missing file is {missing}, a database that only a leader sends");
-    let stage = StageView::inside(node, text!("stage" => "Exit"), sentence)
+    let stage = StageView::inside(node, StageName::Exit, sentence)
         .at(&[Place::Snapshots, Place::Database])
         .calling("recoverSnapshotBackend", "", branch)
         .claiming([Claim::DatabaseBehind { node, consistent_index, snapshot }]);

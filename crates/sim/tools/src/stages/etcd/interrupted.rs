@@ -7,11 +7,11 @@ use ::etcd::proto::walpb;
 use ::etcd::snap::{DatabaseName, SnapName};
 use ::etcd::wal::{Decoder, RecordKind, Segment, SegmentName};
 use disk::Disk;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use prost::Message as _;
 use sim::engine::etcd::sizes::{durable, file_id};
 use sim::engine::etcd::{LOG_DIR, SNAP_DIR};
-use sim::view::{Claim, Place, Saved, StageView, short_name};
+use sim::view::{Claim, Place, Saved, StageName, StageView, short_name};
 
 use super::commit;
 use super::startup::Found;
@@ -26,14 +26,11 @@ const TRANSFER: &str = "tmp";
 /// Describes a defragmentation that has not replaced the database.
 pub(super) fn defragmentation(startup: &Startup<'_>, found: &Found) -> Option<StageView> {
     let (node, is_copy) = (startup.node, |name: &String| name.starts_with(COPY));
-    let stage = |sentence| {
-        StageView::inside(node, text!("stage" => "Copy lost"), sentence).at(&[Place::Database])
-    };
+    let stage =
+        |sentence| StageView::inside(node, StageName::CopyLost, sentence).at(&[Place::Database]);
     let stage = if let Some(name) = found.orphans.iter().find(|name| is_copy(name)) {
         let sentence = say!("{node} deletes {name}, the copy of an interrupted defragmentation.");
-        cleaning(
-            StageView::inside(node, text!("stage" => "Clean up"), sentence).at(&[Place::Database]),
-        )
+        cleaning(StageView::inside(node, StageName::CleanUp, sentence).at(&[Place::Database]))
     } else if let Some(name) = startup.lost_files(SNAP_DIR).into_iter().find(is_copy) {
         stage(say!("The power cut has lost {name}, the copy of an interrupted defragmentation."))
             .claiming([Claim::HasFile(node, name, false)])
@@ -75,8 +72,7 @@ pub(super) fn database_commit(startup: &Startup<'_>, found: &Found) -> Option<St
     let sentence = say!(
         "The power cut has interrupted a database commit. {node} opens the old tree, which is whole."
     );
-    let stage =
-        StageView::inside(node, text!("stage" => "Commit lost"), sentence).at(&[Place::Database]);
+    let stage = StageView::inside(node, StageName::CommitLost, sentence).at(&[Place::Database]);
     (whole_database(startup, found) == Some(transaction))
         .then(|| stage.claiming([Claim::DatabaseAt(node, transaction)]))
 }
@@ -85,8 +81,7 @@ pub(super) fn database_commit(startup: &Startup<'_>, found: &Found) -> Option<St
 pub(super) fn transfer(startup: &Startup<'_>, found: &Found) -> Option<StageView> {
     let (node, (snapshot, _)) = (startup.node, found.snapshot);
     let stage = |sentence| {
-        StageView::inside(node, text!("stage" => "Transfer discarded"), sentence)
-            .at(&[Place::Database])
+        StageView::inside(node, StageName::TransferDiscarded, sentence).at(&[Place::Database])
     };
     if found.is_database_replaced {
         return Some(installed(startup, snapshot));
@@ -119,13 +114,11 @@ fn installed(Startup { node, .. }: &Startup<'_>, index: u64) -> StageView {
     let sentence = say!(
         "{node} finishes installing the leader's snapshot: it replaces its older database with {name}."
     );
-    StageView::inside(*node, text!("stage" => "Database replaced"), sentence)
-        .at(&[Place::Database])
-        .calling(
-            "recoverSnapshotBackend",
-            "",
-            say!("the consistent index is below {index}: rename the received file"),
-        )
+    StageView::inside(*node, StageName::DatabaseReplaced, sentence).at(&[Place::Database]).calling(
+        "recoverSnapshotBackend",
+        "",
+        say!("the consistent index is below {index}: rename the received file"),
+    )
 }
 
 /// Describes a snapshot file that is newer than the one that the server loads.
@@ -144,7 +137,7 @@ pub(super) fn ignored_snapshot(startup: &Startup<'_>, found: &Found) -> Option<S
     } else {
         say!("{node} finds {short}. It ignores this file, because the WAL does not record it.")
     };
-    let stage = StageView::inside(node, text!("stage" => "Snapshot ignored"), sentence)
+    let stage = StageView::inside(node, StageName::SnapshotIgnored, sentence)
         .at(&[Place::Snapshots, Place::Wal])
         .calling("ValidSnapshotEntries", "", say!("no committed record at index {}", name.index))
         .claiming([
@@ -160,8 +153,7 @@ pub(super) fn lost_snapshot(startup: &Startup<'_>, found: &Found) -> Option<Stag
     let (node, file) = (startup.node, lost.rfind(|file| newer_snapshot(file, found).is_some())?);
     let name = short_name(&file);
     let sentence = say!("The power cut has lost {name}, so {node} starts without that snapshot.");
-    let stage = StageView::inside(node, text!("stage" => "Snapshot lost"), sentence)
-        .at(&[Place::Snapshots]);
+    let stage = StageView::inside(node, StageName::SnapshotLost, sentence).at(&[Place::Snapshots]);
     Some(stage.claiming([Claim::HasFile(node, file, false)]))
 }
 
@@ -193,7 +185,7 @@ pub(super) fn segment_cut(startup: &Startup<'_>) -> Option<StageView> {
     let newest = file_names(disk, LOG_DIR).into_iter().rfind(is_segment)?;
     let lost =
         startup.lost_files(LOG_DIR).into_iter().find(|name| is_segment(name) && *name > newest);
-    let (old, name) = (short_name(&newest), text!("stage" => "Segment not started"));
+    let (old, name) = (short_name(&newest), StageName::SegmentNotStarted);
     let sentence = if let Some(new) = &lost {
         let new = short_name(new);
         say!("The power cut has lost the name of the new segment {new}. {node} continues in {old}.")

@@ -12,13 +12,13 @@ mod write;
 
 use ::etcd::server::{Decision, ServerEvent as Event, View};
 use disk::Disk;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::engine;
 use sim::engine::etcd::Command;
 use sim::engine::{Server, ServerEvent};
 use sim::machine::Machine;
-use sim::view::{Call, LoggedWrite, Place, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, Place, StageName, StageView, TrailKind};
 use sim::world::World;
 
 use crate::stages::durability::{Recovered, are_all_reliable};
@@ -83,11 +83,11 @@ impl narrator::Narrator for Narrator {
             say!("linearizable: wait for the read index, then read after entry {applied}")
         };
         let key = files::report::excerpt(get.keys.key.as_bytes());
-        Some(
-            StageView::inside(node, text!("stage" => "Read"), sentence)
-                .at(&[Place::State])
-                .calling("EtcdServer.Range", key, branch),
-        )
+        Some(StageView::inside(node, StageName::Read, sentence).at(&[Place::State]).calling(
+            "EtcdServer.Range",
+            key,
+            branch,
+        ))
     }
 
     fn work(&self, command: &engine::Command, machine: &Machine) -> Option<Box<dyn Work>> {

@@ -2,11 +2,11 @@
 //! batches of a key compaction.
 
 use ::etcd::server::{Decision, MemberChange, MemberChangeKind, ServerEvent, View};
-use phrase::{say, text};
+use phrase::say;
 use raft::{EntryId, Role, Storage as _, VoteRejection};
 use sim::base::Node;
 use sim::engine::Server;
-use sim::view::{Claim, Place, StageView};
+use sim::view::{Claim, Place, StageName, StageView};
 use sim::world::World;
 
 use super::{view, work, write};
@@ -49,7 +49,7 @@ fn campaign(node: Node, role: Role, term: u64, is_alone: bool) -> Option<StageVi
     Some(match role {
         Role::PreCandidate if is_alone => return None,
         Role::PreCandidate => {
-            stage(text!("stage" => "Pre-vote"), say!("The election timer of {node} expires. It asks whether the others would vote for it."))
+            stage(StageName::PreVote, say!("The election timer of {node} expires. It asks whether the others would vote for it."))
                 .calling("raft.becomePreCandidate", "", say!("the term stays {term}"))
         }
         Role::Candidate => {
@@ -58,11 +58,11 @@ fn campaign(node: Node, role: Role, term: u64, is_alone: bool) -> Option<StageVi
             } else {
                 say!("{node} starts an election in term {term}, and asks for votes.")
             };
-            stage(text!("stage" => "Election"), sentence)
+            stage(StageName::Election, sentence)
                 .calling("raft.becomeCandidate", "", say!("raise the term to {term}, and vote for itself"))
         }
         Role::Leader => {
-            stage(text!("stage" => "Elected"), say!("{node} has a majority of the votes, and is the leader in term {term}."))
+            stage(StageName::Elected, say!("{node} has a majority of the votes, and is the leader in term {term}."))
                 .calling("raft.becomeLeader", "", say!("append an empty entry; older entries commit only with it"))
         }
         Role::Follower => return None,
@@ -81,8 +81,7 @@ fn received(node: Node, first: u64, last: u64, replaces: bool, view: View<'_>) -
     };
     StageView {
         call: Some(write::append(first, last, replaces, view)),
-        ..StageView::inside(node, text!("stage" => "Catch up"), sentence)
-            .at(&[Place::Log, Place::Wal])
+        ..StageView::inside(node, StageName::CatchUp, sentence).at(&[Place::Log, Place::Wal])
     }
 }
 
@@ -104,7 +103,7 @@ fn snapshot_sent(leader: Node, to: Node, index: u64) -> StageView {
     let sentence = say!(
         "{leader} no longer has the entries that {to} needs in memory, so it sends a snapshot."
     );
-    let stage = StageView::of_cluster(Some(to), text!("stage" => "Snapshot sent"), sentence);
+    let stage = StageView::of_cluster(Some(to), StageName::SnapshotSent, sentence);
     StageView { needs_comparison: true, ..stage }.calling(
         "raft.maybeSendAppend",
         to.to_string(),
@@ -116,7 +115,7 @@ fn installed(node: Node, index: u64) -> StageView {
     let sentence = say!(
         "{node} replaces its log and its database with the leader's snapshot at entry {index}."
     );
-    StageView::inside(node, text!("stage" => "Snapshot installed"), sentence)
+    StageView::inside(node, StageName::SnapshotInstalled, sentence)
         .at(&[Place::Log, Place::Snapshots, Place::Database])
         .calling(
             "MemoryStorage.ApplySnapshot",
@@ -133,17 +132,17 @@ fn changed(node: Node, index: u64, change: &MemberChange, server: &Server) -> Op
     let member = machine.map_or_else(|| change.member.clone(), |node| node.to_string());
     let (name, sentence, kind) = match change.kind {
         MemberChangeKind::Added | MemberChangeKind::Promoted => (
-            text!("stage" => "Voter added"),
+            StageName::VoterAdded,
             say!("Entry {index} makes {member} a voter. A majority is now {majority} of {voters}."),
             "ConfChangeAddNode",
         ),
         MemberChangeKind::AddedLearner => (
-            text!("stage" => "Learner added"),
+            StageName::LearnerAdded,
             say!("Entry {index} makes {member} a learner. It gets the log, but has no vote yet."),
             "ConfChangeAddLearnerNode",
         ),
         MemberChangeKind::Removed => (
-            text!("stage" => "Removed"),
+            StageName::Removed,
             say!("Entry {index} removes {member}. A majority is now {majority} of {voters}."),
             "ConfChangeRemoveNode",
         ),
@@ -202,7 +201,7 @@ fn append_rejected(node: Node, index: u64, last: u64, hint: u64) -> StageView {
             "{node} refuses an append: its entry {index} has another term. The leader tries earlier entries."
         )
     };
-    StageView::inside(node, text!("stage" => "Append refused"), sentence).at(&[Place::Log]).calling(
+    StageView::inside(node, StageName::AppendRefused, sentence).at(&[Place::Log]).calling(
         "raft.handleAppendEntries",
         format!("MsgApp after {index}"),
         say!("no matching entry: reject, with hint {}", hint),
@@ -217,7 +216,7 @@ fn vote_ignored(node: Node, candidate: Node, is_leader: bool) -> StageView {
             "{node} ignores {candidate}: it has heard from the leader within the election timeout."
         )
     };
-    StageView::of_cluster(Some(node), text!("stage" => "Ignored"), sentence)
+    StageView::of_cluster(Some(node), StageName::Ignored, sentence)
 }
 
 /// Returns `None` if the reason is a log that the candidate no longer has.
@@ -228,8 +227,7 @@ fn vote_rejected(
     term: u64,
     reason: VoteRejection,
 ) -> Option<StageView> {
-    let stage =
-        |sentence| StageView::of_cluster(Some(node), text!("stage" => "Vote refused"), sentence);
+    let stage = |sentence| StageView::of_cluster(Some(node), StageName::VoteRefused, sentence);
     Some(match reason {
         VoteRejection::LowerTerm => {
             stage(say!("{node} refuses {candidate}: it is already in term {}.", term))

@@ -2,10 +2,10 @@
 
 use ::etcd::server::ServerEvent;
 use ::etcd::wal::SegmentName;
-use phrase::{say, text};
+use phrase::say;
 use sim::base::{Node, print_size};
 use sim::engine::etcd::LOG_DIR;
-use sim::view::{Claim, Place, StageView, short_name};
+use sim::view::{Claim, Place, StageName, StageView, short_name};
 use sim::world::World;
 
 use super::view;
@@ -17,8 +17,7 @@ pub(super) fn cut(event: &ServerEvent, world: &World, node: Node) -> Option<Stag
         "The segment is full. {node} renames its preallocated file to {}, and continues there.",
         short_name(segment)
     );
-    let stage =
-        StageView::inside(node, text!("stage" => "New segment"), sentence).at(&[Place::Wal]);
+    let stage = StageView::inside(node, StageName::NewSegment, sentence).at(&[Place::Wal]);
     let branch = say!("past {limit}; a real server's segments have 64 MB");
     Some(stage.calling("WAL.cut", "", branch).claiming([Claim::HasFile(
         node,
@@ -31,8 +30,8 @@ pub(super) fn snapshot_saved(event: &ServerEvent, node: Node) -> Option<StageVie
     let ServerEvent::SnapshotSaved { file, index } = event else { return None };
     let sentence =
         say!("A snapshot was due at entry {index}, so {node} has written {}.", short_name(file));
-    let stage = StageView::inside(node, text!("stage" => "Snapshot written"), sentence)
-        .at(&[Place::Snapshots]);
+    let stage =
+        StageView::inside(node, StageName::SnapshotWritten, sentence).at(&[Place::Snapshots]);
     Some(stage.claiming([Claim::HasFile(node, file.clone(), true)]))
 }
 
@@ -43,7 +42,7 @@ pub(super) fn purged(event: &ServerEvent, world: &World, node: Node) -> Option<(
     let is_segment = SegmentName::parse(file).is_some();
     let (title, sentence) = if is_segment {
         (
-            text!("stage" => "Segment deleted"),
+            StageName::SegmentDeleted,
             say!(
                 "{node} deletes {name}: a snapshot covers it, and max-wals is {}.",
                 config.max_wals
@@ -51,7 +50,7 @@ pub(super) fn purged(event: &ServerEvent, world: &World, node: Node) -> Option<(
         )
     } else {
         (
-            text!("stage" => "Snapshot deleted"),
+            StageName::SnapshotDeleted,
             say!(
                 "{node} deletes {name}: there are newer ones, and max-snapshots is {}.",
                 config.max_snapshots
@@ -90,7 +89,7 @@ pub(super) fn retention(world: &World, node: Node) -> Option<(bool, StageView)> 
             "A snapshot covers {name}. The file stays until the next purge, which runs every 30 seconds."
         ),
     };
-    let stage = StageView::inside(node, text!("stage" => "Old file kept"), sentence)
+    let stage = StageView::inside(node, StageName::OldFileKept, sentence)
         .at(&[Place::Wal, Place::Snapshots]);
     Some((is_released && is_surplus, stage.claiming([Claim::HasFile(node, file, true)])))
 }

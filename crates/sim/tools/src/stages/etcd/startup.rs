@@ -1,10 +1,10 @@
 //! The stages of a startup, from the steps that the startup code reports.
 
 use ::etcd::server::{BootStep, ServerEvent};
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::machine::Started;
-use sim::view::{Picture, Place, Stage, StageView, short_name};
+use sim::view::{Picture, Place, Stage, StageName, StageView, short_name};
 
 use super::interrupted;
 use crate::stages::narrator::Startup;
@@ -37,7 +37,7 @@ pub(super) fn stages(startup: &Startup<'_>) -> Vec<StageView> {
     if found.last_index == 0 && found.consistent_index == 0 {
         return vec![StageView::inside(
             node,
-            text!("stage" => "Start"),
+            StageName::Start,
             say!("{node} starts without any data."),
         )];
     }
@@ -69,7 +69,7 @@ fn broken(node: Node, path: &str) -> StageView {
     let name = short_name(path.rsplit('/').next().unwrap_or(path));
     let sentence =
         say!("{node} cannot read {name}, so it does without it, and will add .broken to its name.");
-    StageView::inside(node, text!("stage" => "Snapshot skipped"), sentence).at(&[Place::Snapshots])
+    StageView::inside(node, StageName::SnapshotSkipped, sentence).at(&[Place::Snapshots])
 }
 
 fn damaged_meta(node: Node, started: &Started) -> Option<StageView> {
@@ -78,17 +78,14 @@ fn damaged_meta(node: Node, started: &Started) -> Option<StageView> {
     let sentence = say!(
         "Meta page {page} is invalid, so {node} opens its database at the other one: transaction {transaction}."
     );
-    Some(
-        StageView::inside(node, text!("stage" => "Other meta page"), sentence)
-            .at(&[Place::Database]),
-    )
+    Some(StageView::inside(node, StageName::OtherMetaPage, sentence).at(&[Place::Database]))
 }
 
 fn torn(node: Node, offset: u64) -> StageView {
     let sentence = say!(
         "{node} cannot read the record at offset {offset}, and a part of it is missing. That is a torn write."
     );
-    StageView::inside(node, text!("stage" => "Torn record"), sentence).at(&[Place::Wal]).calling(
+    StageView::inside(node, StageName::TornRecord, sentence).at(&[Place::Wal]).calling(
         "Repair",
         "",
         say!("copy the segment to a .broken file, and cut it at {offset}"),
@@ -139,7 +136,7 @@ impl Found {
             (_, true) => say!("It loads an older snapshot, so its log begins after entry {index}."),
         };
         let sentence = Phrase::sentences([say!("{node} starts with empty memory."), loads]);
-        let stage = StageView::inside(node, text!("stage" => "Load snapshot"), sentence)
+        let stage = StageView::inside(node, StageName::LoadSnapshot, sentence)
             .at(&[Place::Snapshots, Place::Log]);
         if index == 0 {
             let branch = say!("ErrNoSnapshot: the sentinel is entry 0");
@@ -154,8 +151,7 @@ impl Found {
 
     fn replay(&self, node: Node, written: Option<u64>) -> StageView {
         let stage = |sentence| {
-            StageView::inside(node, text!("stage" => "Replay WAL"), sentence)
-                .at(&[Place::Wal, Place::Log])
+            StageView::inside(node, StageName::ReplayWal, sentence).at(&[Place::Wal, Place::Log])
         };
         let (first, last) = (self.snapshot.0 + 1, self.last_index);
         if self.torn_at.is_some() {
@@ -202,7 +198,7 @@ impl Found {
             None => say!("{node} rebuilds its key index from the rows in its database."),
         };
         let branch = say!("revision {revision}, consistent index {consistent_index}");
-        StageView::inside(node, text!("stage" => "Rebuild index"), sentence)
+        StageView::inside(node, StageName::RebuildIndex, sentence)
             .at(&[Place::Database, Place::State])
             .calling("store.restore", "", branch)
     }
@@ -231,8 +227,8 @@ impl Found {
                 "The database already has entries up to {saved}, so {node} does not change any key."
             )
         };
-        let stage = StageView::inside(node, text!("stage" => "Apply"), sentence)
-            .at(&[Place::Log, Place::State]);
+        let stage =
+            StageView::inside(node, StageName::Apply, sentence).at(&[Place::Log, Place::State]);
         if commit <= self.snapshot.0 {
             return stage;
         }

@@ -3,11 +3,11 @@
 use ::etcd::mvcc::{Backend as _, DiskBackend, Store};
 use ::etcd::server::{Decision, View};
 use ::etcd::snap::SnapName;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::engine::etcd::{Command, Maintenance};
 use sim::machine::Compactions;
-use sim::view::{Claim, Picture, Place, Saved, StageView};
+use sim::view::{Claim, Picture, Place, Saved, StageName, StageView};
 use sim::world::World;
 
 use super::commit::Commit;
@@ -151,7 +151,7 @@ impl Awaited {
                 let sentence = say!(
                     "{node} has no alarm now. A write raises it again if a database is still over its quota."
                 );
-                (Awaited::Nothing, StageView::inside(node, text!("stage" => "Disarmed"), sentence))
+                (Awaited::Nothing, StageView::inside(node, StageName::Disarmed, sentence))
             }
             Awaited::Retention => {
                 let (is_due, stage) = segments::retention(world, node)?;
@@ -188,12 +188,12 @@ fn snapshot_planned(node: Node, index: u64) -> StageView {
     let sentence = say!(
         "{node} will take its next snapshot at entry {index}. In real etcd, the flag --snapshot-count decides this."
     );
-    StageView::inside(node, text!("stage" => "Scheduled"), sentence).at(&[Place::Snapshots])
+    StageView::inside(node, StageName::Scheduled, sentence).at(&[Place::Snapshots])
 }
 
 fn snapshot_due(node: Node, index: u64) -> StageView {
     let sentence = say!("{node} has applied entry {index}, so its next snapshot is due.");
-    StageView::inside(node, text!("stage" => "Snapshot due"), sentence)
+    StageView::inside(node, StageName::SnapshotDue, sentence)
         .at(&[Place::Log, Place::Snapshots])
         .calling(
             "EtcdServer.triggerSnapshot",
@@ -219,7 +219,7 @@ fn database_saved(world: &World, node: Node, SnapName { index, term }: SnapName)
         }
     };
     let branch = say!("newer than the last snapshot: it gets index {index} and term {term}");
-    StageView::inside(node, text!("stage" => "Database saved"), sentence)
+    StageView::inside(node, StageName::DatabaseSaved, sentence)
         .at(&[Place::Database])
         .claiming(outlook.claims(node, saved))
         .calling("MemoryStorage.CreateSnapshot", index.to_string(), branch)
@@ -229,13 +229,11 @@ fn snapshot_written(node: Node, name: SnapName) -> StageView {
     let sentence = say!(
         "{node} has written the snapshot file. A restart ignores it until the WAL records it."
     );
-    StageView::inside(node, text!("stage" => "Snapshot written"), sentence)
-        .at(&[Place::Snapshots])
-        .calling(
-            "storage.SaveSnap",
-            format!("index {}, term {}", name.index, name.term),
-            say!("the file first, then its record"),
-        )
+    StageView::inside(node, StageName::SnapshotWritten, sentence).at(&[Place::Snapshots]).calling(
+        "storage.SaveSnap",
+        format!("index {}, term {}", name.index, name.term),
+        say!("the file first, then its record"),
+    )
 }
 
 fn recorded(world: &World, node: Node, index: u64) -> StageView {
@@ -252,7 +250,7 @@ fn recorded(world: &World, node: Node, index: u64) -> StageView {
             say!("{node} records the snapshot. But its WAL is damaged, so it cannot restart.")
         }
     };
-    StageView::inside(node, text!("stage" => "Recorded in the WAL"), sentence)
+    StageView::inside(node, StageName::RecordedInTheWal, sentence)
         .at(&[Place::Snapshots, Place::Wal])
         .calling("WAL.SaveSnapshot", format!("index {index}"), say!("always asks for an fsync"))
         .claiming(outlook.claims(node, saved))
@@ -264,9 +262,8 @@ fn entries_kept(node: Node, view: View<'_>, index: u64, before: u64) -> StageVie
     if sentinel >= index {
         return log_compacted(node, sentinel);
     }
-    let stage = |sentence| {
-        StageView::inside(node, text!("stage" => "Entries kept"), sentence).at(&[Place::Log])
-    };
+    let stage =
+        |sentence| StageView::inside(node, StageName::EntriesKept, sentence).at(&[Place::Log]);
     let target = index.saturating_sub(kept).max(1);
     if sentinel < target {
         return stage(say!(
@@ -293,7 +290,7 @@ fn log_compacted(node: Node, to: u64) -> StageView {
     let sentence = say!(
         "{node} drops the entries up to {to} from memory. A follower that needs them would get a snapshot."
     );
-    StageView::inside(node, text!("stage" => "Log compacted"), sentence).at(&[Place::Log]).calling(
+    StageView::inside(node, StageName::LogCompacted, sentence).at(&[Place::Log]).calling(
         "MemoryStorage.Compact",
         to.to_string(),
         say!("entry {to} becomes the sentinel"),
@@ -351,7 +348,7 @@ impl Cut {
                 "Reads before revision {revision} now fail. {node} cannot restart, because its WAL is damaged."
             ),
         };
-        StageView::inside(node, text!("stage" => "Scheduled"), sentence)
+        StageView::inside(node, StageName::Scheduled, sentence)
             .at(&[Place::State, Place::Database])
             .claiming(outlook.claims(node, saved))
             .calling(
@@ -374,9 +371,11 @@ impl Cut {
                 "{node} drops {dropped} old revisions from its key index. The database file still has their rows."
             ),
         };
-        StageView::inside(node, text!("stage" => "Index compacted"), sentence)
-            .at(&[Place::State])
-            .calling("keyIndex.compact", self.revision.to_string(), self.branch.clone())
+        StageView::inside(node, StageName::IndexCompacted, sentence).at(&[Place::State]).calling(
+            "keyIndex.compact",
+            self.revision.to_string(),
+            self.branch.clone(),
+        )
     }
 
     fn rows_deleted(&self, node: Node) -> StageView {
@@ -387,13 +386,11 @@ impl Cut {
                 "{node} has deleted the old rows. That frees space inside the file; only a defragmentation removes free pages."
             )
         };
-        StageView::inside(node, text!("stage" => "Rows deleted"), sentence)
-            .at(&[Place::Database])
-            .calling(
-                "store.scheduleCompaction",
-                self.revision.to_string(),
-                say!("the last batch: save finishedCompactRev"),
-            )
+        StageView::inside(node, StageName::RowsDeleted, sentence).at(&[Place::Database]).calling(
+            "store.scheduleCompaction",
+            self.revision.to_string(),
+            say!("the last batch: save finishedCompactRev"),
+        )
     }
 }
 
@@ -401,26 +398,24 @@ pub(super) fn first_batch(node: Node, revision: i64, deleted: u64) -> StageView 
     let sentence = say!(
         "{node} deletes the old rows in batches, and lets writes through in between. It has finished the first."
     );
-    StageView::inside(node, text!("stage" => "First batch"), sentence)
-        .at(&[Place::Database])
-        .calling(
-            "store.scheduleCompaction",
-            revision.to_string(),
-            say!("a full batch, {deleted} deleted: commit, and pause"),
-        )
+    StageView::inside(node, StageName::FirstBatch, sentence).at(&[Place::Database]).calling(
+        "store.scheduleCompaction",
+        revision.to_string(),
+        say!("a full batch, {deleted} deleted: commit, and pause"),
+    )
 }
 
 fn copy_created(node: Node) -> StageView {
     let sentence = say!(
         "{node} creates a second, empty database file. It applies nothing until the defragmentation ends."
     );
-    StageView::inside(node, text!("stage" => "New file"), sentence).at(&[Place::Database])
+    StageView::inside(node, StageName::NewFile, sentence).at(&[Place::Database])
 }
 
 fn copied(node: Node, name: &str) -> StageView {
     let sentence =
         say!("{node} copies its rows into {name}, and packs them. The old file is unchanged.");
-    StageView::inside(node, text!("stage" => "Copied"), sentence).at(&[Place::Database]).calling(
+    StageView::inside(node, StageName::Copied, sentence).at(&[Place::Database]).calling(
         "backend.defrag",
         "",
         say!("lock the backend, and copy each bucket"),
@@ -463,7 +458,7 @@ fn replaced(node: Node, before: Size, after: Size) -> StageView {
             "The copy has no fewer pages. A defragmentation packs all rows; only a key compaction deletes old ones."
         ),
     };
-    StageView::inside(node, text!("stage" => "File replaced"), sentence)
+    StageView::inside(node, StageName::FileReplaced, sentence)
         .at(&[Place::Database])
         .calling(
             "backend.defrag",

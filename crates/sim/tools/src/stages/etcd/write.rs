@@ -1,11 +1,11 @@
 //! The stages of a write on the leader, from its new entry to the apply.
 
 use ::etcd::server::{Decision, View};
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use raft::HardState;
 use sim::base::Node;
 use sim::engine::Server;
-use sim::view::{Call, LoggedWrite, Picture, Place, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, Picture, Place, StageName, StageView, TrailKind};
 
 use super::{decisions, view};
 use crate::stages::write::Write;
@@ -31,7 +31,7 @@ fn appended(node: Node, LoggedWrite { label, index, term, .. }: &LoggedWrite) ->
     let sentence =
         say!("{node} appends {label} to its Raft log as entry {index}. It is only in memory.");
     let branch = say!("index {index}, term {term}; unstable until it is saved");
-    StageView::inside(node, text!("stage" => "Appended"), sentence)
+    StageView::inside(node, StageName::Appended, sentence)
         .at(&[Place::Log])
         .calling("raft.appendEntry", "", branch)
         .showing(Picture::BeforeWrite)
@@ -114,7 +114,7 @@ fn skipped(Write { world, node, entry, .. }: &Write<'_>) -> Option<StageView> {
         entry.label
     );
     Some(
-        StageView::inside(*node, text!("stage" => "Not applied"), sentence)
+        StageView::inside(*node, StageName::NotApplied, sentence)
             .at(&[Place::Log, Place::State])
             .calling(
                 "EtcdServer.applyEntryNormal",
@@ -139,7 +139,7 @@ fn applied(Write { node, entry, revision, .. }: &Write<'_>) -> StageView {
         }
         None => say!("{node} applies entry {index}. It creates no revision."),
     };
-    StageView::inside(*node, text!("stage" => "Applied"), sentence).at(&[Place::State]).calling(
+    StageView::inside(*node, StageName::Applied, sentence).at(&[Place::State]).calling(
         "EtcdServer.applyEntryNormal",
         format!("entry {index}"),
         say!("above the consistent index: apply it, and set that index to {index}"),

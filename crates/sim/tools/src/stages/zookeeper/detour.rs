@@ -6,9 +6,9 @@
 use ::zookeeper::Code;
 use ::zookeeper::server::View;
 use ::zookeeper::txn::Txn;
-use phrase::{say, text};
+use phrase::say;
 use sim::engine::zookeeper::{Ask, wording};
-use sim::view::{Claim, LoggedWrite, StageView};
+use sim::view::{Claim, LoggedWrite, StageName, StageView};
 
 use super::zxid;
 use crate::stages::narrator::Detour;
@@ -34,26 +34,26 @@ pub(super) fn stage(write: &Write<'_>, ask: &Ask, view: View<'_>) -> Option<Stag
     let code = if let Txn::Error { code } = txn { Code::from_number(*code) } else { None };
     let (name, sentence) = match (txn.path(), code) {
         (Some(parent), _) => (
-            text!("stage" => "Parents"),
+            StageName::Parents,
             say!(
                 "The client creates each missing parent in a separate transaction. The first is {}, in {zxid}.",
                 files::report::excerpt(parent.as_bytes())
             ),
         ),
         (None, Some(Code::NoNode)) if creates => (
-            text!("stage" => "No such znode"),
+            StageName::NoSuchZnode,
             say!(
                 "The znode does not exist yet, so setting it fails. {node} logs even that, as error transaction {zxid}."
             ),
         ),
         (None, Some(Code::NodeExists)) if creates => (
-            text!("stage" => "Already there"),
+            StageName::AlreadyThere,
             say!(
                 "The client tries to create a znode that exists. {node} logs that too, as error transaction {zxid}."
             ),
         ),
         (None, _) => (
-            text!("stage" => "Error logged"),
+            StageName::ErrorLogged,
             say!("{node} rejects the request. It logs even that, as error transaction {zxid}."),
         ),
     };

@@ -5,10 +5,10 @@ use ::zookeeper::server::ServerEvent;
 use ::zookeeper::server::quorum::{
     Decision, PeerState, QuorumEvent, ServerId, SyncKind, SyncReason, Vote, VoteField,
 };
-use phrase::{say, text};
+use phrase::say;
 use sim::base::Node;
 use sim::engine::zookeeper::quorum::{name_of, sync_reason};
-use sim::view::{Claim, Place, Saved, StageView};
+use sim::view::{Claim, Place, Saved, StageName, StageView};
 use sim::world::World;
 
 use super::view;
@@ -23,7 +23,7 @@ pub(super) fn stage(event: &ServerEvent, world: &World, node: Node) -> Option<(T
             let sentence = say!(
                 "{node} starts to write its whole tree to a file. It keeps serving clients meanwhile."
             );
-            StageView::inside(node, text!("stage" => "Snapshot started"), sentence)
+            StageView::inside(node, StageName::SnapshotStarted, sentence)
                 .at(&[Place::State, Place::Snapshots])
                 .calling(
                     "ZooKeeperServer.takeSnapshot",
@@ -58,8 +58,8 @@ fn snapshot_written(world: &World, node: Node, zxid: Zxid, file: &str) -> Option
     } else {
         say!("syncSnap is false: no fsync")
     };
-    let stage = StageView::inside(node, text!("stage" => "Snapshot written"), sentence)
-        .at(&[Place::Snapshots]);
+    let stage =
+        StageView::inside(node, StageName::SnapshotWritten, sentence).at(&[Place::Snapshots]);
     Some(stage.calling("FileTxnSnapLog.save", file, branch).claiming(outlook.claims(node, saved)))
 }
 
@@ -77,10 +77,10 @@ fn of_quorum(event: &QuorumEvent, world: &World, node: Node) -> Option<(Topic, S
                 "The new list of members is committed. A majority is now {} of {voters}.",
                 voters / 2 + 1
             );
-            return Some((Topic::Members, stage(text!("stage" => "Members changed"), sentence)));
+            return Some((Topic::Members, stage(StageName::MembersChanged, sentence)));
         }
         QuorumEvent::Looking { round, vote } if vote.leader != Vote::NOBODY => stage(
-            text!("stage" => "Election"),
+            StageName::Election,
             say!("{node} has no leader. It votes for itself, and tells the others."),
         )
         .calling(
@@ -97,19 +97,19 @@ fn of_quorum(event: &QuorumEvent, world: &World, node: Node) -> Option<(Topic, S
             let sentence =
                 say!("{node} learns that {} already leads, and follows it.", name_of(*leader));
             let branch = say!("a quorum is FOLLOWING or LEADING: join it");
-            let stage = stage(text!("stage" => "Leader found"), sentence);
+            let stage = stage(StageName::LeaderFound, sentence);
             return Some((
                 Topic::CatchUp(node),
                 stage.calling("FastLeaderElection.lookForLeader", "", branch),
             ));
         }
         QuorumEvent::Elected { state: PeerState::Leading, .. } => stage(
-            text!("stage" => "Elected"),
+            StageName::Elected,
             say!("{node} is the leader. It serves no client until a majority has its history."),
         )
         .calling("Leader.lead", "", say!("wait for a quorum of followers")),
         QuorumEvent::Established { epoch, last, .. } => stage(
-            text!("stage" => "New epoch"),
+            StageName::NewEpoch,
             say!(
                 "A majority has the history of {node}. It leads epoch {epoch}, and serves clients."
             ),
@@ -172,8 +172,11 @@ fn voted(
         VoteField::Zxid => say!("zxid {} is above {}", new.zxid, old.zxid),
         VoteField::Id => say!("equal zxids: the ID decides"),
     };
-    let stage = StageView::of_cluster(Some(node), text!("stage" => "Better vote"), sentence)
-        .calling("FastLeaderElection.totalOrderPredicate", format!("{better}, {worse}"), branch);
+    let stage = StageView::of_cluster(Some(node), StageName::BetterVote, sentence).calling(
+        "FastLeaderElection.totalOrderPredicate",
+        format!("{better}, {worse}"),
+        branch,
+    );
     Some((Topic::Vote(node, better), stage.claiming(claim)))
 }
 
@@ -190,11 +193,8 @@ fn synchronizing(leader: Node, learner: Node, last: Zxid, reason: SyncReason) ->
             "{leader} sends {learner} a snapshot of its whole tree, instead of single transactions."
         ),
     };
-    let name = if reason.kind() == SyncKind::Snap {
-        text!("stage" => "Snapshot sent")
-    } else {
-        text!("stage" => "Catch up")
-    };
+    let name =
+        if reason.kind() == SyncKind::Snap { StageName::SnapshotSent } else { StageName::CatchUp };
     StageView::inside(learner, name, sentence).calling(
         "LearnerHandler.syncFollower",
         format!("peerLastZxid {last}"),

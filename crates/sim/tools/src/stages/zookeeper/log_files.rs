@@ -2,11 +2,11 @@
 
 use ::zookeeper::server::ServerEvent;
 use ::zookeeper::{FileKind, Zxid};
-use phrase::{say, text};
+use phrase::say;
 use sim::base::Node;
 use sim::engine::zookeeper::layout::LOG_DIR;
 use sim::trace::TraceEvent;
-use sim::view::{Claim, Place, StageView};
+use sim::view::{Claim, Place, StageName, StageView};
 use sim::world::World;
 
 use crate::stages::durability::is_reliable;
@@ -15,7 +15,7 @@ pub(super) fn rolled(node: Node) -> StageView {
     let sentence = say!(
         "A snapshot is due, so {node} ends this log file. The next transaction starts a new one."
     );
-    StageView::inside(node, text!("stage" => "Log rolled"), sentence).at(&[Place::Wal]).calling(
+    StageView::inside(node, StageName::LogRolled, sentence).at(&[Place::Wal]).calling(
         "FileTxnLog.rollLog",
         "",
         say!("by default, a real server rolls after 50,000 to 100,000 transactions"),
@@ -39,8 +39,7 @@ pub(super) fn group_commit(world: &World, node: Node, last: Zxid) -> Option<Stag
     });
     let count = appended.take_while(|zxid| *zxid > before).filter(|zxid| *zxid <= last).count();
     let sentence = say!("{count} transactions were waiting, so {node} has synced them together.");
-    let stage =
-        StageView::inside(node, text!("stage" => "Group commit"), sentence).at(&[Place::Wal]);
+    let stage = StageView::inside(node, StageName::GroupCommit, sentence).at(&[Place::Wal]);
     (count > 1 && is_reliable(world, node))
         .then(|| stage.calling("FileTxnLog.commit", "", say!("all transactions up to {last}")))
 }
@@ -57,7 +56,7 @@ pub(super) fn retention(world: &World, node: Node) -> Option<StageView> {
         )
     };
     Some(
-        StageView::inside(node, text!("stage" => "Old file kept"), sentence)
+        StageView::inside(node, StageName::OldFileKept, sentence)
             .at(&[Place::Wal, Place::Snapshots])
             .claiming([Claim::HasFile(node, name, true)]),
     )

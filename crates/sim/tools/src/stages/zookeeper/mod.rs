@@ -11,13 +11,13 @@ use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{PeerState, QuorumEvent};
 use ::zookeeper::server::{ServerEvent, View};
 use disk::Disk;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::engine;
 use sim::engine::zookeeper::EventDetail;
 use sim::engine::{Command, Server};
 use sim::machine::Machine;
-use sim::view::{Call, LoggedWrite, Place, StageView, TrailKind};
+use sim::view::{Call, LoggedWrite, Place, StageName, StageView, TrailKind};
 use sim::world::World;
 
 use crate::stages::durability::Recovered;
@@ -88,7 +88,7 @@ impl narrator::Narrator for Narrator {
             say!("{node} reads from the tree in its memory. It does not need the disk.")
         };
         let branch = say!("the tree is at transaction {}", view(server).database()?.last_processed);
-        let stage = StageView::inside(node, text!("stage" => "Read"), sentence).at(&[Place::State]);
+        let stage = StageView::inside(node, StageName::Read, sentence).at(&[Place::State]);
         Some(stage.calling("DataTree.getData", files::report::excerpt(path.as_bytes()), branch))
     }
 

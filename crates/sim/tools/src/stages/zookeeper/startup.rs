@@ -3,11 +3,11 @@
 use ::zookeeper::server::{BootStep, ServerEvent};
 use ::zookeeper::{FileKind, Zxid};
 use disk::Disk;
-use phrase::{say, text};
+use phrase::say;
 use sim::base::Node;
 use sim::engine::zookeeper::LOG_DIR;
 use sim::engine::zookeeper::sizes::snapshots;
-use sim::view::{Claim, Picture, Place, Saved, Stage, StageView};
+use sim::view::{Claim, Picture, Place, Saved, Stage, StageName, StageView};
 
 use super::zxid;
 use crate::stages::narrator::Startup;
@@ -24,7 +24,7 @@ pub(super) fn stages(startup: &Startup<'_>) -> Vec<StageView> {
             ServerEvent::EmptyLogRemoved { file } => found.push(empty_log(node, name(&file))),
             ServerEvent::Restored { snapshot: None, .. } => {
                 let sentence = say!("{node} starts without any data.");
-                return vec![StageView::inside(node, text!("stage" => "Start"), sentence)];
+                return vec![StageView::inside(node, StageName::Start, sentence)];
             }
             ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
                 found.extend(lost(startup, snapshot));
@@ -50,7 +50,7 @@ fn name(path: &str) -> &str {
 
 fn empty_log(node: Node, name: &str) -> StageView {
     let sentence = say!("{node} finds that {name} has no header, and deletes it.");
-    StageView::inside(node, text!("stage" => "Clean up"), sentence).at(&[Place::Wal])
+    StageView::inside(node, StageName::CleanUp, sentence).at(&[Place::Wal])
 }
 
 /// Describes a snapshot that was not durable yet, and is newer than the one that the server loads.
@@ -62,8 +62,7 @@ fn lost(startup: &Startup<'_>, loaded: Zxid) -> Option<StageView> {
     let sentence = say!("The power cut has lost {name}, so {node} starts without that snapshot.");
     // The startup's own snapshot can take the same name at once.
     let claim = Claim::Keeps(node, Saved::Snapshot(newest.0.cast_unsigned()), false);
-    let stage = StageView::inside(node, text!("stage" => "Snapshot lost"), sentence)
-        .at(&[Place::Snapshots]);
+    let stage = StageView::inside(node, StageName::SnapshotLost, sentence).at(&[Place::Snapshots]);
     (newest > loaded).then(|| stage.claiming([claim]))
 }
 
@@ -73,7 +72,7 @@ fn skipped(node: Node, name: &str) -> StageView {
     } else {
         say!("{node} cannot read {name}, so it tries its older snapshots.")
     };
-    StageView::inside(node, text!("stage" => "Snapshot skipped"), sentence).at(&[Place::Snapshots])
+    StageView::inside(node, StageName::SnapshotSkipped, sentence).at(&[Place::Snapshots])
 }
 
 fn torn(node: Node, name: &str, offset: u64) -> StageView {
@@ -81,7 +80,7 @@ fn torn(node: Node, name: &str, offset: u64) -> StageView {
         "The record at offset {offset} of {name} is torn. {node} treats it as the end of that file."
     );
     let branch = say!("the record lacks its length or its final 0x42; its bytes stay in the file");
-    StageView::inside(node, text!("stage" => "Torn record"), sentence).at(&[Place::Wal]).calling(
+    StageView::inside(node, StageName::TornRecord, sentence).at(&[Place::Wal]).calling(
         "Util.readTxnBytes",
         "",
         branch,
@@ -93,7 +92,7 @@ fn loaded(node: Node, disk: &Disk, snapshot: Zxid) -> StageView {
     let file = snapshots(disk).into_iter().find(|(zxid, _)| *zxid == snapshot);
     let sentence =
         say!("{node} starts with empty memory. It loads the whole tree from its snapshot.");
-    StageView::inside(node, text!("stage" => "Load snapshot"), sentence)
+    StageView::inside(node, StageName::LoadSnapshot, sentence)
         .at(&[Place::Snapshots, Place::State])
         .calling(
             "FileSnap.deserialize",
@@ -114,7 +113,7 @@ fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageVie
         (1, None) => say!("{node} replays transaction {last} from its log."),
         (_, None) => say!("{node} replays {count} transactions from its log, up to {last}."),
     };
-    StageView::inside(node, text!("stage" => "Replay log"), sentence)
+    StageView::inside(node, StageName::ReplayLog, sentence)
         .at(&[Place::Wal, Place::State])
         .calling(
             "FileTxnSnapLog.fastForwardFromEdits",

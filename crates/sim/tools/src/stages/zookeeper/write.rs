@@ -3,10 +3,10 @@
 use ::zookeeper::server::quorum::{Decision, PeerView, QuorumEvent};
 use ::zookeeper::server::{ServerEvent, View};
 use ::zookeeper::txnlog::BUFFER_BYTES;
-use phrase::{Phrase, say, text};
+use phrase::{Phrase, say};
 use sim::base::Node;
 use sim::engine::Server;
-use sim::view::{Call, Claim, LoggedWrite, Picture, Place, StageView, TrailKind};
+use sim::view::{Call, Claim, LoggedWrite, Picture, Place, StageName, StageView, TrailKind};
 
 use super::{quorum_events, server_event, view, zxid};
 use crate::stages::narrator::reports;
@@ -32,7 +32,7 @@ pub(super) fn stages(kind: TrailKind, write: &Write<'_>, server: &Server) -> Vec
 fn prepared(node: Node, LoggedWrite { label, index, .. }: &LoggedWrite) -> StageView {
     let zxid = zxid(*index);
     let sentence = say!("{node} turns {label} into transaction {zxid}. It is only in memory.");
-    StageView::inside(node, text!("stage" => "Prepared"), sentence)
+    StageView::inside(node, StageName::Prepared, sentence)
         .calling(
             "PrepRequestProcessor.pRequest2Txn",
             format!("zxid {zxid}"),
@@ -46,7 +46,7 @@ fn buffered(write @ Write { node, entry, .. }: &Write<'_>, view: View<'_>) -> Op
     let (label, zxid) = (&entry.label, zxid(entry.index));
     let sentence =
         say!("{node} appends {label} to a buffer in memory. Its tree has not changed yet.");
-    let stage = StageView::inside(*node, text!("stage" => "Appended"), sentence)
+    let stage = StageView::inside(*node, StageName::Appended, sentence)
         .at(&[Place::Buffer])
         .calling("FileTxnLog.append", format!("zxid {zxid}"), file_choice(entry, view))
         .claiming([Claim::NotInLog(*node, entry.clone())])
@@ -136,7 +136,7 @@ fn applied(
     } else {
         say!("{node} applies transaction {zxid} to its tree.")
     };
-    StageView::inside(node, text!("stage" => "Applied"), sentence).at(&[Place::State]).calling(
+    StageView::inside(node, StageName::Applied, sentence).at(&[Place::State]).calling(
         "DataTree.processTxn",
         format!("zxid {zxid}"),
         say!("the tree is at transaction {}", zxid),

@@ -4,7 +4,7 @@
 
 use phrase::{Phrase, Text};
 use sim::scenario::{Action, Fault};
-use sim::view::{Anchor, Scope};
+use sim::view::{Anchor, Scope, StageName};
 
 use crate::stages::{Preview, Stage};
 use crate::steps::Steps;
@@ -12,7 +12,7 @@ use crate::steps::Steps;
 /// The stages of one nanosecond.
 pub(super) struct Moment {
     pub(super) at_ns: u64,
-    names: Vec<Phrase>,
+    names: Vec<StageName>,
     is_in_database: bool,
 }
 
@@ -24,7 +24,7 @@ impl Moment {
         let stages: Vec<&Stage> =
             preview.stages_in(scope).filter(|stage| stage.at_ns >= last_ns).collect();
         let moment = |stages: &[&Stage]| {
-            let names = stages.iter().map(|stage| stage.view.name.clone()).collect();
+            let names = stages.iter().map(|stage| stage.view.name).collect();
             Moment { at_ns: stages[0].at_ns, names, is_in_database }
         };
         stages.chunk_by(|one, next| one.at_ns == next.at_ns).map(moment).collect()
@@ -35,11 +35,11 @@ impl Moment {
     }
 
     pub(super) fn has(&self, anchor: &Anchor) -> bool {
-        self.names.iter().any(|name| name.english() == anchor.stage.english())
+        self.names.contains(&anchor.stage)
     }
 
     pub(super) fn anchor(&self, after_ns: u64, skips: usize) -> Anchor {
-        let stage = self.names[self.names.len() - 1].clone();
+        let stage = self.names[self.names.len() - 1];
         Anchor { stage, is_in_database: self.is_in_database, after_ns, skips }
     }
 }
@@ -59,10 +59,11 @@ pub fn is_fault(action: &Action) -> bool {
 }
 
 impl Steps {
-    /// Whether a step is a fault that may have been made at a stage. A round time was typed, and stays.
+    /// Whether a step is a fault that may have been made at a stage. A round time in a scenario was typed, and stays.
     pub(super) fn may_have_anchor(&self, index: usize) -> bool {
-        let (at_ns, action) = self.line(self.list[index].0.lines.start);
-        index > 0 && is_fault(action) && at_ns % 1_000 != 0
+        let step = &self.list[index].0;
+        let (at_ns, action) = self.line(step.lines.start);
+        index > 0 && is_fault(action) && (step.group.is_some() || at_ns % 1_000 != 0)
     }
 
     /// Finds the stage at which a fault was made. `previous` has the stages of the step before it.

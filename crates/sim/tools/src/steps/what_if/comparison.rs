@@ -2,11 +2,14 @@
 
 use std::ops::Range;
 
+use ordered::Set;
 use phrase::{Phrase, say};
-use sim::scenario::{Action, Context, NODES_MAX};
-use sim::view::{Comparison, RunRow, StepsView};
+use sim::scenario::{Action, Context, NODES_MAX, Scenario};
+use sim::view::{Comparison, RunRow, StepOutcome, StepsView};
 
-use super::template::Template;
+use super::settings;
+use super::template::{Template, Was};
+use crate::steps::outcome::contrast;
 use crate::steps::title::Title;
 use crate::steps::{Commentary, Steps};
 use crate::timeline::Timeline;
@@ -16,6 +19,11 @@ impl Steps {
     pub fn follow_edits(&mut self, commentary: &Commentary) {
         let last = self.count().checked_sub(1);
         self.looks_past_end = last.is_some_and(|last| self.template(commentary, last).is_some());
+    }
+
+    /// Forgets the counted differences, because the original outcomes have changed.
+    pub fn compare_again(&mut self) {
+        self.comparison.take();
     }
 
     /// Whether the last edit has made every step, so that the next edit loses nothing of this run.
@@ -33,13 +41,20 @@ impl Steps {
         listed: Range<usize>,
     ) -> Vec<RunRow> {
         let mut rows = Vec::new();
+        if listed.start == 0 {
+            rows.extend(setting_rows(timeline, commentary));
+        }
+        // A step that the last edit has not placed can move the stages of every later step.
+        let first_new = (0..listed.end).find(|index| self.template(commentary, *index).is_none());
         for mut row in self.rows(timeline, listed.clone()) {
             if let Some(index) = row.step {
                 rows.extend(self.left_out_rows(timeline, commentary, index));
+                row = self.compared(timeline, commentary, row);
                 row.note = self.key(index).and_then(|key| commentary.notes.get(&key)).cloned();
-                row.was = self.changed_outcome(timeline, commentary, index).cloned();
                 let template = self.template(commentary, index);
-                (row.mark, row.warning) = (template.and_then(mark), template.and_then(warning));
+                row.mark = template.and_then(mark);
+                row.warning =
+                    template.and_then(|it| warning(it, first_new.is_some_and(|at| at < index)));
             }
             rows.push(row);
         }
@@ -56,13 +71,14 @@ impl Steps {
         commentary: &Commentary,
         is_known: bool,
     ) -> Option<Comparison> {
-        let cluster = commentary.original_cluster.as_ref()?;
+        commentary.original_cluster.as_ref()?;
         let changed =
-            (0..self.count()).filter_map(|index| self.changed_outcome(timeline, commentary, index));
+            (0..self.count()).filter_map(|index| self.change(timeline, commentary, index));
         let compare = || Comparison {
-            edits: changed_settings(cluster, &timeline.newest().spec().initial().to_string())
+            edits: setting_rows(timeline, commentary).len()
                 + commentary.templates.iter().filter(|template| template.is_changed()).count(),
             outcomes: is_known.then(|| changed.count()),
+            lacks_original: commentary.templates.iter().any(|template| template.was == Was::Lost),
             has_other_steps: is_known && !self.all_have_templates(commentary),
             last_request: is_known.then(|| self.last_request(timeline, commentary)).flatten(),
         };
@@ -72,24 +88,29 @@ impl Steps {
     fn last_request(&self, timeline: &Timeline, commentary: &Commentary) -> Option<RunRow> {
         let index = (0..self.count()).rfind(|index| {
             matches!(self.line(self.list[*index].0.lines.start).1, Action::Client(_))
-                && self.template(commentary, *index).is_some_and(|template| template.was.is_some())
+                && self.template(commentary, *index).is_some_and(|it| it.was.outcome().is_some())
                 && self.final_outcome(timeline, *index).is_some()
         })?;
-        Some(RunRow {
-            was: self.changed_outcome(timeline, commentary, index).cloned(),
-            ..self.row(timeline, index)
-        })
+        Some(self.compared(timeline, commentary, self.row(timeline, index)))
     }
 
-    /// Returns a step's original outcome, if it differs.
-    fn changed_outcome<'a>(
+    /// Adds the original outcome to a step's row, if it differs.
+    fn compared(&self, timeline: &Timeline, commentary: &Commentary, row: RunRow) -> RunRow {
+        let change = row.step.and_then(|index| self.change(timeline, commentary, index));
+        let Some((was, now)) = change else { return row };
+        let [was, now] = contrast([was, &now], self.furthest(timeline));
+        RunRow { was: Some(was), outcome: Some(now), ..row }
+    }
+
+    /// Returns a step's original outcome and its outcome now, if they differ.
+    fn change<'a>(
         &self,
         timeline: &Timeline,
         commentary: &'a Commentary,
         index: usize,
-    ) -> Option<&'a Phrase> {
-        let was = self.template(commentary, index)?.was.as_ref()?;
-        (self.final_outcome(timeline, index)?.english() != was.english()).then_some(was)
+    ) -> Option<(&'a StepOutcome, StepOutcome)> {
+        let was = self.template(commentary, index)?.was.outcome()?;
+        self.final_outcome(timeline, index).filter(|now| now != was).map(|now| (was, now))
     }
 
     fn left_out_rows(
@@ -144,18 +165,36 @@ fn mark(template: &Template) -> Option<Phrase> {
     template.is_changed().then(word)
 }
 
-fn warning(template: &Template) -> Option<Phrase> {
-    let stage = &template.now.anchor.as_ref().filter(|_| template.is_stage_gone)?.stage;
-    Some(say!("Its stage “{stage}” is gone, so it comes after its original delay."))
+fn warning(template: &Template, follows_new_step: bool) -> Option<Phrase> {
+    let stage = &template.now.anchor.as_ref()?.stage;
+    if template.is_stage_gone {
+        return Some(say!("Its stage “{stage}” is gone, so it comes after its original delay."));
+    }
+    follows_new_step.then(|| {
+        say!("A new step comes before it. It keeps its time, and may miss its stage “{stage}”.")
+    })
 }
 
-/// Counts the keys whose values differ. A `cluster` line omits default values.
-fn changed_settings(one: &str, other: &str) -> usize {
-    let mut keys = ordered::Set::new();
-    for (own, other) in [(one, other), (other, one)] {
-        let words =
-            own.split_whitespace().filter(|word| other.split_whitespace().all(|it| it != *word));
-        keys.extend(words.filter_map(|word| word.split('=').next()));
-    }
-    keys.len()
+/// Returns a row for each setting that differs from the original. A `cluster` line omits default values.
+fn setting_rows(timeline: &Timeline, commentary: &Commentary) -> Vec<RunRow> {
+    let original = commentary.original_cluster.as_deref().and_then(|it| Scenario::parse(it).ok());
+    let Some(original) = original else { return Vec::new() };
+    let both = [settings(&original.cluster), settings(&timeline.newest().spec().initial())];
+    let keys: Set<&String> = both.iter().flatten().map(|(key, _)| key).collect();
+    let row = |key: &String| {
+        let [was, now] = both.each_ref().map(|all| {
+            all.iter().find(|(own, value)| own == key && !value.is_empty()).map(|(_, value)| value)
+        });
+        let words = |value: Option<&String>| {
+            Some(value.map_or_else(|| say!("setting" => "default"), |it| it.clone().into()))
+        };
+        (was != now).then(|| RunRow {
+            text: say!("step" => "Setting {key}"),
+            subject: Some(key.clone()),
+            was: words(was),
+            outcome: words(now),
+            ..RunRow::default()
+        })
+    };
+    keys.iter().filter_map(|key| row(key)).collect()
 }

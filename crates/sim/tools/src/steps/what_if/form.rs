@@ -76,7 +76,10 @@ impl Steps {
         form.moment = form.moments.iter().position(|(_, anchor)| *anchor == now).unwrap_or(0);
         if original != now {
             let name = |anchor: Anchor| {
-                moments.iter().find(|moment| moment.has(&anchor)).map_or(anchor.stage, Moment::name)
+                moments
+                    .iter()
+                    .find(|moment| moment.has(&anchor))
+                    .map_or(anchor.stage.words().into(), Moment::name)
             };
             form.was = Some(original.map_or(own_name, name));
         }

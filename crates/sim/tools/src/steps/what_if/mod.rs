@@ -11,6 +11,7 @@
 mod anchor;
 mod comparison;
 mod form;
+mod migration;
 mod replay;
 mod survey;
 mod template;
@@ -23,6 +24,7 @@ use sim::world::World;
 
 pub use self::anchor::is_fault;
 pub use self::form::settings;
+pub use self::migration::Migration;
 use self::replay::Replay;
 use self::survey::Survey;
 pub(super) use self::template::Template;

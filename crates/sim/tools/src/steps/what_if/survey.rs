@@ -3,7 +3,7 @@
 use sim::scenario::Scenario;
 use sim::world::World;
 
-use super::template::{Template, Version};
+use super::template::{Template, Version, Was};
 use super::{EVENTS_PER_CALL, percent};
 use crate::steps::{Commentary, Groups, Steps, timed};
 use crate::timeline::Timeline;
@@ -118,7 +118,7 @@ impl Survey {
             now,
             gap_ns,
             group: step.group.clone(),
-            was: steps.final_outcome(timeline, *index),
+            was: Was::of(steps.final_outcome(timeline, *index)),
             ..Template::default()
         }
     }

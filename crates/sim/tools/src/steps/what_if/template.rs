@@ -3,7 +3,7 @@
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 use sim::scenario::{Action, ClusterSpec, Context, Fault, Scenario, parse_command, read_command};
-use sim::view::{Anchor, StepChange};
+use sim::view::{Anchor, StepChange, StepOutcome};
 
 use crate::steps::commentary::as_note;
 use crate::steps::{Commentary, Group, StepKey, Steps};
@@ -20,12 +20,34 @@ pub(in crate::steps) struct Template {
     pub(super) gap_ns: u64,
     /// The original group.
     pub(super) group: Option<Group>,
-    /// The original outcome.
-    pub(super) was: Option<Phrase>,
+    pub(super) was: Was,
     /// Whether the last replay did not have the stage of its anchor.
     pub(super) is_stage_gone: bool,
     /// The note, while the step is not part of a run.
     pub(super) note: Option<String>,
+}
+
+/// A step's outcome in the original run. The first two variants have the encoding of 0.9.0's `Option<Phrase>`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Was {
+    /// The step is added, or its outcome was still open.
+    #[default]
+    Open,
+    /// Words do not show every difference, so a [`Migration`](super::Migration) replaces them.
+    Words(Phrase),
+    Outcome(StepOutcome),
+    /// The original was too large for that migration.
+    Lost,
+}
+
+impl Was {
+    pub(super) fn of(outcome: Option<StepOutcome>) -> Was {
+        outcome.map_or(Was::Open, Was::Outcome)
+    }
+
+    pub(super) fn outcome(&self) -> Option<&StepOutcome> {
+        if let Was::Outcome(outcome) = self { Some(outcome) } else { None }
+    }
 }
 
 /// What a change can affect.
@@ -73,7 +95,7 @@ impl Template {
             let now = Version { anchor: None, ..self.now.clone() };
             let original = self.original.as_ref().map(|_| now.clone());
             let note = self.note.as_deref().and_then(as_note);
-            Template { now, original, note, was: None, is_stage_gone: false, ..self.clone() }
+            Template { now, original, note, was: Was::Open, is_stage_gone: false, ..self.clone() }
         })
     }
 

@@ -73,7 +73,15 @@ fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool
         let printed = printed(before.clone(), id);
         let has = |part: &str| matches!(&printed, Some(Ok(output)) if output.contains(part));
         return Some(match outcome.split_once(' ').unwrap_or((outcome, "")) {
-            ("OK", _) | ("no", "such key") => has(""),
+            ("no", "such key") => has("") && !has("\n"),
+            // zkCli prints nothing for a deletion.
+            ("deleted", count) => has(&format!("{count} revision")) || count == "1" && has(""),
+            ("created", path) => has(&format!("Created {path}")),
+            ("compacted", at) if at.starts_with("at ") => has(&format!("compacted {}", &at[3..])),
+            ("snapshot" | "compacted", at) => at.rsplit(' ').next().is_some_and(has),
+            ("defragmented" | "accepted" | "session", _) => has(""),
+            (_, members) if members.starts_with("voter") => has(""),
+            (_, "is the leader") => has("Leadership transferred"),
             ("OK,", position) => has(&format!(" {position} ")),
             ("gets", value) => has(value.trim_matches('…')),
             ("failed:" | "timeout" | "no", _) => !has(""),

@@ -43,7 +43,7 @@ impl Reader {
 
     /// Returns a reader who has paused at a stage.
     pub(super) fn at(&self, action: &Preview, name: &str) -> Reader {
-        let stage = action.stages.iter().find(|stage| stage.view.name == name);
+        let stage = action.stages.iter().find(|stage| stage.view.name.words() == name);
         let stage = stage.unwrap_or_else(|| panic!("no {name} in\n{}", told(action)));
         Reader { world: action.world_at(stage.event), node: self.node }
     }
@@ -123,7 +123,7 @@ fn claims_after_a_crash_among_the_parents_do_not_take_a_parent_for_the_write() {
         let reader = Reader::of_leader(&zookeeper(nodes));
         let action = reader.preview(&write("/app/db/host", "x"));
         for stage in &action.stages {
-            let mut crashed = reader.at(&action, &stage.view.name);
+            let mut crashed = reader.at(&action, stage.view.name.words().english());
             let said = crashed.says(&["crash SERVER"]) + &crashed.says(&["restart SERVER"]);
             let server = crashed.world.machine(reader.node).server().unwrap();
             let is_kept = ["committed after all", "is committed.", "has survived", "back from"];

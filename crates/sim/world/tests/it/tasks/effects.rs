@@ -9,7 +9,8 @@ use super::bench::{assert_sound, begin, follower, play, presets, refusal, reload
 use crate::support::{typed, world};
 
 pub(super) fn all_tasks(node: Node) -> Vec<Task> {
-    let of_key = [Task::Read, Task::Delete, Task::WriteMany].map(|task| task("/pet".to_owned()));
+    let of_key = [Task::Read, Task::Delete, Task::WriteMany, Task::Watch]
+        .map(|task| task("/pet".to_owned()));
     let of_node = [
         Task::Snapshot,
         Task::CompactLog,
@@ -23,8 +24,13 @@ pub(super) fn all_tasks(node: Node) -> Vec<Task> {
         Task::Replace,
         |node| Task::SnapshotAfter(node, 50),
     ];
-    [&[write("/pet", "dog"), Task::AddServer][..], &of_key, &of_node.map(|task| task(node))]
-        .concat()
+    let others = [
+        write("/pet", "dog"),
+        Task::WriteOwned { key: "/lock".to_owned(), value: "mine".to_owned() },
+        Task::WriteTwo { key: "/pair".to_owned(), value: "both".to_owned() },
+        Task::AddServer,
+    ];
+    [&others[..], &of_key, &of_node.map(|task| task(node))].concat()
 }
 
 fn is_etcd(world: &World) -> bool {
@@ -63,8 +69,19 @@ fn snapshots(world: &World, node: Node) -> Vec<String> {
 fn has_effect(before: &World, after: &World, task: &Task) -> bool {
     let is_member = |node: Node| after.is_serving(node) && !after.is_outside(node);
     match *task {
-        Task::Write { ref key, value: ref wanted } => {
+        Task::Write { ref key, value: ref wanted }
+        | Task::WriteOwned { ref key, value: ref wanted } => {
             value(after, key) == Some(wanted.clone().into())
+        }
+        Task::WriteTwo { ref key, value: ref wanted } => [1, 2]
+            .iter()
+            .all(|number| value(after, &format!("{key}-{number}")) == Some(wanted.clone().into())),
+        Task::Watch(ref key) => {
+            let events =
+                |world: &World| world.clients().watchers().map(|it| it.events).sum::<u64>();
+            let mut written = after.clone();
+            play(&mut written, &write(key, "new"));
+            events(&written) > events(after)
         }
         Task::Read(_) => true,
         Task::RestartAll => (1..=before.spec().nodes).map(Node).all(is_member),

@@ -76,9 +76,17 @@ pub(crate) fn Client(Props { stored, server, choices }: &Props) -> Html {
         html! { <input ref={place} aria-label={label.spoken()} autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" /> }
     };
     let [key_name, value_name] = play::fields(engine.facts.consensus);
+    let of_both = |task: fn(String, String) -> Task| {
+        let (key, value) = (key.clone(), value.clone());
+        actions.clicking(move |actions| actions.start(task(text(&key), text(&value))))
+    };
+    let [watch, write_owned, write_two] = play::requests(engine.facts.consensus);
     let mut more = vec![
         item("", play::DELETE, Some(of_key(Task::Delete))),
         item("", disk::WRITE_DISTINCT, Some(of_key(Task::WriteDistinct))),
+        item("", watch, Some(of_key(Task::Watch))),
+        item("", write_owned, Some(of_both(|key, value| Task::WriteOwned { key, value }))),
+        item("", write_two, Some(of_both(|key, value| Task::WriteTwo { key, value }))),
     ];
     more.extend(choices.iter().map(|&node| {
         let choose = actions.dispatching(move |_| PageEvent::Prompt(Some(node)));

@@ -15,6 +15,8 @@ pub(super) struct Props {
     pub(super) row: RunRow,
     pub(super) branch: u32,
     pub(super) is_later: bool,
+    /// Whether it is the current step or one of its consequences.
+    pub(super) is_current: bool,
     pub(super) open: Option<Open>,
 }
 
@@ -29,7 +31,7 @@ pub(super) struct Open {
 }
 
 #[component]
-pub(super) fn Row(Props { row, branch, is_later, open }: &Props) -> Html {
+pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> Html {
     let (actions, later) = (use_actions(), is_later.then_some("ahead"));
     if let Some(nth) = row.left_out {
         let put_back = editing(&actions, *branch, StepsAct::Change(StepChange::PutBack(nth)));
@@ -38,7 +40,16 @@ pub(super) fn Row(Props { row, branch, is_later, open }: &Props) -> Html {
         };
     }
     let Some(step) = row.step else {
-        return html! { <li class={classes!("then", tone(row), later)}>{ row.text.spoken() }</li> };
+        if row.is_setting() {
+            return html! { <li class="setting differs"><span>{ words(row) }</span>{ outcome(row) }</li> };
+        }
+        let reason = row.reason.as_ref().filter(|_| *is_current);
+        return html! {
+            <li class={classes!("then", tone(row), later)}>
+                { row.text.spoken() }
+                if let Some(reason) = reason { <p class="reason">{ reason.spoken() }</p> }
+            </li>
+        };
     };
     let onclick = actions.sending(Command::Go(Move::Step(step)));
     let noted = row.note.is_some().then_some("noted");

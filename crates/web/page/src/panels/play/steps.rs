@@ -133,7 +133,8 @@ fn draw_rows(steps: &StepsView, is_shared: bool, drafts: &Drafts) -> Html {
         let key = row.step.map_or_else(|| format!("{step:?} {at}"), |step| step.to_string());
         let is_open = row.step.is_some() && row.step == current;
         let open = is_open.then(|| open.clone());
-        html! { <Row {key} row={row.clone()} branch={steps.branch} is_later={step > current} {open} /> }
+        let is_current = step == current;
+        html! { <Row {key} row={row.clone()} branch={steps.branch} is_later={step > current} {is_current} {open} /> }
     });
     rows.collect()
 }

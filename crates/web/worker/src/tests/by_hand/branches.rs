@@ -102,9 +102,9 @@ fn undo_of_a_power_cut_pauses_at_the_stage_of_the_interrupted_write() {
         assert_eq!((all.len(), tab.recorded()), (2, all[..1].to_vec()), "{stage}");
         let Frame { action, playback, .. } = tab.frame();
         let (_, shown) = action.stage.expect("the write has its stages again");
-        assert!(shown.name == stage && !playback.playing, "paused at {}", shown.name);
+        assert!(shown.name.words() == stage && !playback.playing, "paused at {}", shown.name);
         tab.command(Command::Play { speed: None });
-        assert_eq!(tab.watch().last().unwrap().name, "In the database");
+        assert_eq!(tab.watch().last().unwrap().name, sim::view::StageName::InTheDatabase);
         tab.assert_replays();
     }
 }

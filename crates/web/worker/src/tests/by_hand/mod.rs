@@ -5,6 +5,7 @@ mod crash_test;
 mod interrupt;
 mod limits;
 mod offers;
+mod outcomes;
 mod secrets;
 mod stages;
 mod steps;

@@ -18,6 +18,9 @@ fn task(name: &str, node: Node) -> Option<Task> {
         "Read" => Task::Read(key),
         "Delete" => Task::Delete(key),
         "WriteMany" => Task::WriteMany(key),
+        "Watch" => Task::Watch(key),
+        "WriteOwned" => Task::WriteOwned { key, value: "cat".to_owned() },
+        "WriteTwo" => Task::WriteTwo { key, value: "cat".to_owned() },
         "Snapshot" => Task::Snapshot(node),
         "SnapshotNext" => Task::SnapshotAfter(node, 1),
         "CompactLog" => Task::CompactLog(node),
@@ -54,7 +57,7 @@ pub(super) fn make_move(tab: &mut Tab, line: &str) {
     }
 }
 
-fn assert_well_formed(StageView { sentence, call, .. }: &StageView) {
+pub(super) fn assert_well_formed(StageView { sentence, call, .. }: &StageView) {
     assert!(sentence.split_whitespace().count() <= 20, "too long: {sentence}");
     if let Some(Call { function, .. }) = call {
         assert!(SOURCES.contains(&format!("| {function} ")), "no link for {function}");
@@ -88,11 +91,16 @@ fn retell(part: &str) -> String {
 #[test]
 #[ignore = "long: plays every action on each engine"]
 fn stages_say_what_the_transcript_has() {
-    let told = TRANSCRIPT.split("\n\n").map(retell).collect::<Vec<_>>().join("\n");
-    if told != TRANSCRIPT {
-        let path = std::env::temp_dir().join("stages.txt");
+    assert_retold("stages.txt", TRANSCRIPT, retell);
+}
+
+/// Asserts that each part of a transcript is told again with the same words.
+pub(super) fn assert_retold(name: &str, transcript: &str, retell: fn(&str) -> String) {
+    let told = transcript.split("\n\n").map(retell).collect::<Vec<_>>().join("\n");
+    if told != transcript {
+        let path = std::env::temp_dir().join(name);
         std::fs::write(&path, told).unwrap();
-        panic!("the stages have changed: compare {} with stages.txt", path.display());
+        panic!("the words have changed: compare {} with {name}", path.display());
     }
 }
 

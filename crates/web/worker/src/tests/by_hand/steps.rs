@@ -38,7 +38,7 @@ impl Tab {
         tab
     }
 
-    fn visiting(run: Run) -> Tab {
+    pub(super) fn visiting(run: Run) -> Tab {
         let mut tab =
             Tab::of(Session::in_memory(run, MemoryReason::Visiting), MemoryStore::default());
         tab.command(Command::Pause);
@@ -244,7 +244,7 @@ fn link_with_no_stage_or_an_outdated_position_opens_at_the_stage_of_its_event() 
     for stage in [None, Some((0, 0)), Some((0, 2)), Some((0, 99))] {
         link.view = Caption { stage, ..Caption::decode(&link.view) }.encode();
         let (_, shown) = Tab::of_link(&link).frame().action.stage.expect("a stage");
-        assert_eq!(shown.name, "Snapshot written", "{stage:?}");
+        assert_eq!(shown.name, sim::view::StageName::SnapshotWritten, "{stage:?}");
     }
 }
 

@@ -1,5 +1,6 @@
 //! Changes to the steps of a run, and notes. An edited run must equal the run that a user would have made by hand.
 
+use phrase::Phrase;
 use sim::view::{RunRow, StepChange, StepForm, StepsForm, StepsView};
 use web_protocol::StepsAct;
 
@@ -49,16 +50,16 @@ impl Tab {
         self.change(StepChange::Stage(step, anchor.clone()));
     }
 
-    fn row(&mut self, step: usize) -> RunRow {
+    pub(super) fn row(&mut self, step: usize) -> RunRow {
         self.all_rows().into_iter().find(|row| row.step == Some(step)).expect("the step exists")
     }
 
-    fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         self.session.run().text()
     }
 
     /// Returns the steps whose outcomes differ from the original, with both outcomes.
-    fn differences(&mut self) -> Vec<String> {
+    pub(super) fn differences(&mut self) -> Vec<String> {
         let both = |row: RunRow| Some(format!("{}: {} → {}", row.text, row.was?, row.outcome?));
         self.all_rows().into_iter().filter_map(both).collect()
     }
@@ -346,8 +347,21 @@ fn link_retells_random_edits() {
         sender.change(StepChange::Setting("seed=5".into()));
         let mut reader = Tab::of_link(&sender.shared());
         let told = |tab: &mut Tab| {
-            let plain = |row| RunRow { was: None, mark: None, warning: None, ..row };
-            let rows = tab.all_rows().into_iter().filter(|row| row.outcome.is_some());
+            // Only the sender has the original, so only its rows have settings, and the servers that a fault has hit.
+            let plain = |row: RunRow| {
+                let own = |words: Phrase| words.split(" (n").next().map(|it| it.to_owned().into());
+                RunRow {
+                    outcome: row.outcome.and_then(own),
+                    was: None,
+                    mark: None,
+                    warning: None,
+                    ..row
+                }
+            };
+            let rows = tab
+                .all_rows()
+                .into_iter()
+                .filter(|row| row.step.is_some() && row.outcome.is_some());
             (rows.map(plain).collect::<Vec<_>>(), tab.retold())
         };
         assert_eq!(told(&mut reader), told(&mut sender), "seed {seed}: {}", sender.text());
@@ -514,4 +528,32 @@ fn changed_version_reaches_the_page() {
     tab.change(StepChange::Setting("version=3.5.9".into()));
     tab.edit(StepsAct::Switch);
     assert_eq!(tab.versions, [Some("3.5.9".to_owned()), tab.world().spec().engine.version()]);
+}
+
+#[test]
+fn step_that_is_added_by_a_button_warns_that_a_later_fault_may_miss_its_stage() {
+    let mut tab = Tab::after_moves("etcd", CRASH_IN_WRITE);
+    tab.change(StepChange::Setting("seed=42".into()));
+    assert_eq!(tab.row(2).warning, None);
+    tab.go(Move::Step(0));
+    tab.go_to("Applied");
+    tab.perform("isolate n3");
+    tab.session.run_mut().finish_action();
+    let warning = tab.row(3).warning.expect("the crash has a warning");
+    assert!(warning.ends_with("may miss its stage “Written”."), "{warning}");
+}
+
+#[test]
+fn edit_of_0_9_0_gets_the_values_of_its_original_outcomes() {
+    let file = include_bytes!("../../../../../../tests/releases/4e047c65/edited-run.bin");
+    let records = file::unpack(&file[..], u64::MAX).expect("a released file");
+    let stored = Stored::from_records(records).expect("undamaged").expect("a session");
+    let mut tab = Tab::visiting(revive(stored).expect("it goes on").run);
+    assert!(tab.session.run().commentary().needs_migration());
+    let differences = tab.differences();
+    assert!(!tab.session.run().commentary().needs_migration());
+    assert_eq!(differences, ["Crash n2: entry 10 not synced → down"]);
+    // The crash keeps its stage, which that release has stored as words.
+    tab.change(StepChange::PutBack(0));
+    assert_eq!((tab.last_stage(1), tab.row(2).warning), ("Synced".to_owned(), None));
 }

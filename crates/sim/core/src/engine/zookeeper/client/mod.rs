@@ -332,7 +332,11 @@ fn lose(effects: &mut Effects, request: u64) {
 pub(super) fn reply(effects: &mut Effects, request: u64, zxid: Option<Zxid>, reply: Reply) {
     let certainty = match reply {
         Reply::Failed(_) | Reply::Refused(_) => Certainty::NotDone,
-        Reply::Answer(_) | Reply::Text(_) => Certainty::Done,
+        Reply::Answer(_)
+        | Reply::Text(_)
+        | Reply::Paths(_)
+        | Reply::Deleted(_)
+        | Reply::Quota { .. } => Certainty::Done,
     };
     let answer =
         Answer { certainty, revision: zxid.map(|zxid| zxid.0), body: AnswerBody::Zookeeper(reply) };

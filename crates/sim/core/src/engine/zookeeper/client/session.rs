@@ -17,6 +17,7 @@ use crate::scenario::arguments::Arguments;
 use crate::scenario::error::Problem;
 use crate::scenario::small;
 use crate::scenario::word::{Word, Words, quoted};
+use crate::view::Label;
 
 /// The default session timeout.
 const TIMEOUT_MS: i32 = 10_000;
@@ -415,6 +416,10 @@ impl StreamResponse for SessionMessage {
 impl Change for WatchEvent {
     fn mark(&self) -> (i64, u64) {
         (0, digest(self.path.as_bytes(), Some(self.kind.name().as_bytes())))
+    }
+
+    fn summary(&self) -> String {
+        Label::of_key(self.kind.name(), self.path.as_bytes()).to_string()
     }
 
     fn print(&self) -> String {

@@ -114,7 +114,7 @@ impl CommandSteps {
     /// Handles the response to the last request.
     pub(super) fn answered(&mut self, answer: Result<Answer, Code>) -> Next {
         let Some(mut step) = self.next.pop_front() else {
-            return Next::Done(Reply::Text(String::new()));
+            return Next::Done(Reply::Answer(Answer::Done));
         };
         let last = match answer {
             Ok(_) if step.refuses.is_some() => {
@@ -183,7 +183,7 @@ impl CommandSteps {
                 self.next.extend(below.iter().map(|path| Step::new(children(path, false))));
                 found.extend(below);
                 if self.next.is_empty() {
-                    let all: Vec<Write> = found.drain(..).rev().map(deletion).collect();
+                    let all: Vec<Write> = found.iter().rev().cloned().map(deletion).collect();
                     let batches = all.chunks(DELETE_BATCH).map(<[_]>::to_vec);
                     self.next.extend(batches.map(|batch| Step::new(Request::Multi(batch))));
                 }
@@ -210,17 +210,12 @@ impl CommandSteps {
     fn result(&mut self, last: Answer) -> Reply {
         match std::mem::replace(&mut self.work, Work::Last) {
             Work::Last => Reply::Answer(last),
-            Work::List { lines, .. } => Reply::Text(lines.join("\n")),
-            Work::DeleteAll(_) | Work::SetQuota { .. } | Work::DeleteQuota => {
-                Reply::Text(String::new())
-            }
+            Work::List { lines, .. } => Reply::Paths(lines),
+            Work::DeleteAll(found) => Reply::Deleted(found.len() as u64),
+            Work::SetQuota { .. } | Work::DeleteQuota => Reply::Answer(Answer::Done),
             Work::ListQuota { path, found } => {
-                let [limits, stats] = [0, 1].map(|at| found.get(at).map_or("", String::as_str));
-                let place = quota_path(&path);
-                Reply::Text(format!(
-                    "absolute path is {place}/{LIMITS}\nOutput quota for {path} {limits}\n\
-                     Output stat for {path} {stats}"
-                ))
+                let [limits, stats] = [0, 1].map(|at| found.get(at).cloned().unwrap_or_default());
+                Reply::Quota { place: format!("{}/{LIMITS}", quota_path(&path)), limits, stats }
             }
         }
     }
