@@ -111,7 +111,7 @@ impl Disk {
         self.feed.metadata = true;
     }
 
-    /// Returns how many times [`Disk::corrupt`] has changed a byte. When this count changes, cached reads may be stale.
+    /// Returns how many times [`Disk::corrupt`] has changed a byte.
     pub fn corruptions(&self) -> u32 {
         self.corruptions
     }

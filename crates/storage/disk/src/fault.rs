@@ -296,5 +296,6 @@ impl crate::file::File {
         self.durable.truncate(len);
         self.unsynced.insert(page);
         self.cleaned.insert(page);
+        self.rotten.remove(&page);
     }
 }

@@ -61,6 +61,8 @@ pub(crate) struct File {
     pub(crate) unsynced: Set<u32>,
     /// Unsynced pages that a fault has marked as clean. Syncs skip them until they are modified again.
     pub(crate) cleaned: Set<u32>,
+    /// Pages that only bit rot has put into `unsynced`, because each image has its own copy now. Nothing was written.
+    pub(crate) rotten: Set<u32>,
 }
 
 impl File {
@@ -97,6 +99,7 @@ impl File {
     fn dirty(&mut self, page: u32) {
         self.unsynced.insert(page);
         self.cleaned.remove(&page);
+        self.rotten.remove(&page);
     }
 
     /// Captures the state that a sync started now would make durable.
@@ -157,7 +160,14 @@ impl File {
                 image.pages.get_mut(page).bytes_mut()[within] ^= xor;
             }
         }
-        self.unsynced.insert(page);
+        if self.unsynced.insert(page) {
+            self.rotten.insert(page);
+        }
+    }
+
+    /// Returns the pages that were written since their last sync, in ascending order.
+    pub(crate) fn written(&self) -> impl Iterator<Item = &u32> {
+        self.unsynced.difference(&self.rotten)
     }
 
     /// Returns how many new live pages a write would allocate.

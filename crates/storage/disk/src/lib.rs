@@ -55,6 +55,7 @@ mod names;
 mod page;
 mod page_table;
 mod recording;
+mod stamp;
 mod sync;
 
 pub use crash::{CrashReport, Operation, Unsynced, Watch};
@@ -66,4 +67,5 @@ pub use file::FILE_BYTES_MAX;
 pub use mapping::Mapping;
 pub use page::{PAGE_BYTES, SECTOR_BYTES};
 pub use recording::Recorded;
+pub use stamp::Stamp;
 pub use sync::{Purpose, Ticket};

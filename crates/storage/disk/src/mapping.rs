@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::file::{Image, page_number, parts};
+use crate::file::{File, Image, page_number, parts};
 use crate::page::{PAGE_BYTES, Page, ZERO, page_of};
 use crate::{Disk, DiskError, FileId};
 
@@ -45,14 +45,15 @@ impl Disk {
 
     /// Returns the offsets of a file's pages that were written since its last sync, in ascending order.
     pub fn unsynced_pages(&self, file: FileId) -> Vec<u64> {
-        let pages = self.file(file).into_iter().flat_map(|file| file.unsynced.iter());
+        let pages = self.file(file).into_iter().flat_map(File::written);
         pages.map(|page| u64::from(*page) * PAGE_BYTES as u64).collect()
     }
 
     /// Like [`Disk::unsynced_pages`], without the pages that a failed or lying sync has marked as clean.
     pub fn dirty_pages(&self, file: FileId) -> Vec<u64> {
+        let files = self.file(file).into_iter();
         let pages =
-            self.file(file).into_iter().flat_map(|file| file.unsynced.difference(&file.cleaned));
+            files.flat_map(|file| file.written().filter(|page| !file.cleaned.contains(*page)));
         pages.map(|page| u64::from(*page) * PAGE_BYTES as u64).collect()
     }
 
@@ -170,6 +171,17 @@ mod tests {
         assert_eq!(mapping.bytes(4000..4200).unwrap(), vec![1; 200], "across two pages");
         assert_eq!(mapping.bytes(9000..10_000).unwrap(), vec![1; 1000], "in one page");
         assert_eq!(mapping.bytes(9000..10_001), None, "beyond the end");
+    }
+
+    #[test]
+    fn a_flipped_bit_is_no_write() {
+        let (mut disk, file) = disk_with(&[1; 8192]);
+        disk.crash(&mut |_| true);
+        disk.corrupt("/db", 5000, 1).unwrap();
+        assert_eq!([disk.unsynced_pages(file), disk.dirty_pages(file)], [[0; 0]; 2]);
+        disk.write(file, 5001, &[2]).unwrap();
+        disk.corrupt("/db", 5002, 1).unwrap();
+        assert_eq!([disk.unsynced_pages(file), disk.dirty_pages(file)], [[4096]; 2]);
     }
 
     #[test]

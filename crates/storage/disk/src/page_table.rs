@@ -4,7 +4,7 @@
 use ordered::Map;
 use std::sync::Arc;
 
-use crate::page::{Page, Slot};
+use crate::page::{Page, Slot, is_shared};
 
 const CHUNK_PAGES: u32 = 64;
 
@@ -79,6 +79,17 @@ impl PageTable {
                 .map(move |slot| number * CHUNK_PAGES + slot)
                 .filter(move |page| *page >= first)
         })
+    }
+
+    /// Returns the numbers of the pages that both tables do not share, in no order.
+    pub(crate) fn unshared<'a>(&'a self, other: &'a PageTable) -> impl Iterator<Item = u32> + 'a {
+        let own = self.chunks.iter().filter(|(number, chunk)| {
+            other.chunks.get(*number).is_none_or(|same| !Arc::ptr_eq(chunk, same))
+        });
+        let missing = other.chunks.iter().filter(|(number, _)| !self.chunks.contains_key(*number));
+        own.chain(missing)
+            .flat_map(|(number, _)| (0..CHUNK_PAGES).map(move |slot| number * CHUNK_PAGES + slot))
+            .filter(|page| !is_shared(self.get(*page), other.get(*page)))
     }
 
     /// Returns the number of the last allocated page.
