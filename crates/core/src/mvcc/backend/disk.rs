@@ -77,6 +77,8 @@ pub struct DiskBackend {
     pending: usize,
     is_commit_wanted: bool,
     work: Option<Work>,
+    /// The state from which the newest commit began.
+    previous: Option<bolt::Meta>,
 }
 
 #[derive(Debug, Clone)]
@@ -96,6 +98,7 @@ impl DiskBackend {
             pending: 0,
             is_commit_wanted: false,
             work: None,
+            previous: None,
         };
         backend.find_trees(|_| true);
         // Each missing bucket counts as a change in the first batch.
@@ -111,6 +114,12 @@ impl DiskBackend {
     /// The database, without the open batch.
     pub fn db(&self) -> &Db {
         &self.db
+    }
+
+    /// The database before the newest commit, which may still be in progress. Only the next commit can reuse its pages.
+    /// Returns `None` if the file has had no commit since it was opened or defragmented.
+    pub fn previous(&self) -> Option<bolt::File> {
+        self.previous.map(|meta| self.db.file().with_meta(meta))
     }
 
     /// The operation in progress, if any. No puts or deletes are allowed until it finishes.
@@ -139,6 +148,7 @@ impl DiskBackend {
             return Ok(false);
         }
         let before = self.db.file().meta().transaction;
+        self.previous = Some(*self.db.file().meta());
         let mut tx = self.db.begin();
         for bucket in Bucket::ALL {
             let buffer = &self.buffers[slot(bucket)];
@@ -204,6 +214,7 @@ impl DiskBackend {
                     CompactProgress::Waiting(compact) => Some(Work::Compact(compact)),
                     CompactProgress::Done(db) => {
                         self.db = *db;
+                        self.previous = None;
                         self.find_trees(|_| true);
                         None
                     }

@@ -12,6 +12,7 @@ use crate::membership::Cluster;
 use crate::mvcc::{DiskBackend, Store};
 use crate::request::StatusReply;
 use crate::wal::Wal;
+use crate::watch::Watches;
 
 /// The server's lifecycle phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -231,6 +232,11 @@ impl<'a> View<'a> {
     /// The leases.
     pub fn lessor(self) -> Option<&'a Lessor> {
         self.running().map(|running| running.applier.lessor())
+    }
+
+    /// The watches.
+    pub fn watches(self) -> Option<&'a Watches> {
+        self.running().map(|running| running.applier.watches())
     }
 
     /// The membership as of the last applied entry.

@@ -159,6 +159,15 @@ impl Watches {
         std::mem::take(&mut self.out)
     }
 
+    /// The first revision that the slowest watcher of a stream has not been sent, in a store at `revision`.
+    pub fn next_revision(&self, stream: WatchStreamId, revision: i64) -> Option<i64> {
+        let next = |watcher: &Watcher| match watcher.state {
+            State::Synced => watcher.min_revision.max(revision + 1),
+            State::Unsynced | State::Victim(_) => watcher.min_revision,
+        };
+        self.streams.get(&stream)?.watchers.values().map(next).min()
+    }
+
     /// The numbers of synced, unsynced and victim watchers.
     pub fn counts(&self) -> (usize, usize, usize) {
         let all: usize = self.streams.values().map(|stream| stream.watchers.len()).sum();

@@ -66,6 +66,14 @@ impl Syncing {
         })
     }
 
+    /// Returns the oldest such transaction.
+    pub(super) fn first_zxid(&self) -> Option<Zxid> {
+        self.batch.iter().chain(&self.queued).find_map(|(_, work)| match work {
+            Work::Write(logged) => Some(logged.header.zxid),
+            Work::Ping | Work::Read(_) | Work::Invalid(_) => None,
+        })
+    }
+
     /// Whether a batch is being synced.
     pub(super) fn is_under_way(&self) -> bool {
         !self.tickets.is_empty()

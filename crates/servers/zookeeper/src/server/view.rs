@@ -127,6 +127,11 @@ impl<'a> View<'a> {
         self.running()?.syncing.transaction(zxid)
     }
 
+    /// Returns the oldest transaction that the server has not logged and synced yet.
+    pub fn first_pending(self) -> Option<Zxid> {
+        self.running()?.syncing.first_zxid()
+    }
+
     /// Whether a log sync is in progress.
     pub fn is_syncing(self) -> bool {
         self.running().is_some_and(|running| running.syncing.is_under_way())
