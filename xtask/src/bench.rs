@@ -118,6 +118,6 @@ pub(crate) fn build_wasm(area: &str, build: &WasmBuild) -> Result<String, Failur
     let node = ["--target", "experimental-nodejs-module", "--out-dir", folder];
     process::run("wasm-bindgen", &[&node[..], &[module.as_str()]].concat())?;
     let code = format!("{folder}/bench_bg.wasm");
-    process::run("wasm-opt", &[level, &code, "-o", &code])?;
+    process::run(tools::wasm_opt(), &[level, &code, "-o", &code])?;
     Ok(folder.to_owned())
 }

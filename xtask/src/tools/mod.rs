@@ -211,7 +211,7 @@ impl Tool {
             // Without npm, Trunk downloads wasm-opt itself.
             Tool::WasmOpt => {
                 on_path(NPM).is_none()
-                    || process::output_of("wasm-opt", &["--version"]).is_some_and(|version| {
+                    || process::output_of(wasm_opt(), &["--version"]).is_some_and(|version| {
                         version.split_whitespace().any(|word| word == BINARYEN)
                     })
             }
@@ -270,7 +270,7 @@ impl Tool {
             ),
             Tool::Node => install_packages(&["nodejs", "npm"]),
             Tool::WasmOpt => {
-                let prefix = pinned::root_for("wasm-opt");
+                let prefix = npm_prefix(&pinned::root_for(wasm_opt()), cfg!(windows));
                 let package = format!("binaryen@{BINARYEN}");
                 process::run(
                     NPM,
@@ -379,7 +379,7 @@ impl Tool {
             Tool::WasmOpt => {
                 format!(
                     "npm install --global --prefix {} binaryen@{BINARYEN}",
-                    cargo_home().display()
+                    npm_prefix(&cargo_home(), cfg!(windows)).display()
                 )
             }
             Tool::NpmPackages => "npm ci --prefix=tests".to_owned(),
@@ -508,6 +508,17 @@ pub(crate) fn cargo_home() -> PathBuf {
     })
 }
 
+/// Returns the prefix with which npm installs programs into the `bin` of `root`. On Windows, it adds no `bin` itself.
+fn npm_prefix(root: &Path, is_windows: bool) -> PathBuf {
+    if is_windows { root.join("bin") } else { root.to_owned() }
+}
+
+/// Returns the name of wasm-opt. On Windows, npm installs a script, which is found only by its whole name.
+pub(crate) fn wasm_opt() -> &'static str {
+    const SCRIPT: &str = "wasm-opt.cmd";
+    if cfg!(windows) && on_path(SCRIPT).is_some() { SCRIPT } else { "wasm-opt" }
+}
+
 fn cargo_bin() -> PathBuf {
     cargo_home().join("bin")
 }
@@ -526,6 +537,12 @@ fn on_path(program: &str) -> Option<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn npm_installs_into_a_bin_folder_on_every_system() {
+        let root = Path::new("cargo");
+        assert_eq!(npm_prefix(root, false).join("bin"), npm_prefix(root, true));
+    }
 
     #[test]
     fn the_pinned_versions_are_the_same_everywhere() {
