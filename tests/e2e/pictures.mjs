@@ -191,6 +191,7 @@ export const pictures = [
         await page.locator(".piece-title h3", { hasText: /^crc|^metadata/ }).waitFor();
 
         await visitor.press("Flip a bit here");
+        await page.locator(".log-files .partial").waitFor();
         await visitor.choose("server", "Open data directory");
         await page.getByText("disk of n1").first().waitFor();
         await page.locator(".reading").getByRole("tab", { name: /^Overview/ }).click();
@@ -198,6 +199,10 @@ export const pictures = [
         await page.getByRole("button", { name: "Back to the cluster" }).click();
 
         await visitor.show("Write-ahead log");
+        // Nothing can tear behind the damage, so the bit is flipped back.
+        await page.locator(".file-bar > svg").first().click({ position: { x: 2, y: 6 } });
+        await visitor.press("Flip a bit here");
+        await page.locator(".log-files .partial").waitFor({ state: "detached" });
         await visitor.choose("damage", "Next fsync lies");
         await visitor.choose("damage", "Tear a write");
         await until("a server without power", async () => (await visitor.state()).nodes.every(({ up }) => !up));

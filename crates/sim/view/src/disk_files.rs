@@ -20,7 +20,7 @@ pub enum Mark {
     Unsynced,
     /// Written by a commit that was interrupted.
     Lost,
-    /// Not readable.
+    /// Not readable, or changed by a flipped bit.
     Damaged,
 }
 
@@ -33,7 +33,7 @@ pub struct DiskFile {
     pub bytes: u64,
     /// What the server uses it for, going by its name.
     pub role: FileRole,
-    /// Whether its name and contents are synced, or it was just deleted.
+    /// Whether its name and contents are synced, it is damaged, or it was just deleted.
     pub mark: Mark,
     /// Whether its name survives a power cut. A file that is gone and had no such name was lost, and not deleted.
     pub is_name_synced: bool,
@@ -105,8 +105,10 @@ pub struct LogFile {
     pub synced_bytes: u64,
     /// The number of records.
     pub records: u64,
-    /// The first and the last entry or zxid.
-    pub entries: Option<(u64, u64)>,
+    /// The first and the last entry or zxid of each gapless run. A snapshot from the leader leaves a gap.
+    pub entries: Vec<(u64, u64)>,
+    /// Whether the snapshots have made the file unnecessary, so that a purge may delete it.
+    pub is_deletable: bool,
     /// The offsets of records, thinned out to what a bar can show.
     pub starts: Vec<u64>,
     /// The records that stand out: recent writes by hand, overwritten entries and damage.
@@ -116,6 +118,8 @@ pub struct LogFile {
 }
 
 impl LogFile {
+    /// The most headings above the overview's strip. Its tiles end where that many of the newest files end.
+    pub const HEADINGS: usize = 6;
     /// The most record boundaries in a bar.
     const STARTS: usize = 64;
 
@@ -134,11 +138,30 @@ impl LogFile {
             used_bytes,
             synced_bytes: used_bytes,
             records: records as u64,
-            entries: None,
+            entries: Vec::new(),
+            is_deletable: false,
             starts: offsets.step_by(records.div_ceil(Self::STARTS).max(1)).collect(),
             slices: Vec::new(),
             replay_from: None,
         }
+    }
+
+    /// Returns the last entry or zxid.
+    pub fn last(&self) -> Option<u64> {
+        self.entries.last().map(|(_, last)| *last)
+    }
+
+    /// Splits a file's entries, in file order, into runs. An entry replaces the earlier ones from its position on.
+    pub fn runs(entries: impl Iterator<Item = u64>) -> Vec<(u64, u64)> {
+        let mut runs: Vec<(u64, u64)> = Vec::new();
+        for entry in entries {
+            while runs.pop_if(|(first, _)| *first >= entry).is_some() {}
+            match runs.last_mut().filter(|(_, last)| *last >= entry - 1) {
+                Some((_, last)) => *last = entry,
+                None => runs.push((entry, entry)),
+            }
+        }
+        runs
     }
 }
 
@@ -236,4 +259,17 @@ pub struct OpenedSnapshot {
     pub damage: Option<phrase::Phrase>,
     /// The offsets of the selected part's bytes that `flip` has changed.
     pub flipped: Vec<u64>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_gap_ends_a_run_and_an_overwrite_shortens_it() {
+        let runs = |entries: &[u64]| LogFile::runs(entries.iter().copied());
+        assert_eq!(runs(&[1, 2, 3, 110, 111]), [(1, 3), (110, 111)]);
+        assert_eq!(runs(&[1, 2, 3, 9, 2]), [(1, 2)]);
+        assert_eq!(runs(&[5, 6, 0]), [(0, 0)]);
+    }
 }

@@ -34,6 +34,21 @@ pub struct KeyIndexView {
     pub at: i64,
     /// The running or most recent compaction.
     pub compaction: Option<CompactionView>,
+    /// The newest revisions of these keys whose rows the newest commit deletes, in ascending order.
+    pub vacated: Vec<i64>,
+    /// The newest watches of the user.
+    pub watches: Vec<WatchCursor>,
+}
+
+/// How far a watch has come.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WatchCursor {
+    /// The command that has started it, with its server if that is another one.
+    pub command: String,
+    /// The first revision that it has not been sent.
+    pub next: i64,
+    /// Whether a server has cancelled it, because that revision is compacted.
+    pub is_cancelled: bool,
 }
 
 impl KeyIndexView {
@@ -82,8 +97,11 @@ pub struct KeyHistory {
 pub struct ChangeView {
     /// The revision.
     pub revision: i64,
-    /// The position of its generation in the key's generations, from 0.
-    pub generation: u64,
+    /// The position of its row within the revision.
+    pub sub: u64,
+    /// The revision that began its generation, or 0 if only a tombstone is left. Unlike the generation's position, this
+    /// stays the same in a compaction.
+    pub created: i64,
     /// The write in its row. A data directory's history has none.
     pub label: Option<Label>,
     /// It deletes the key, which ends a generation.

@@ -64,7 +64,7 @@ pub use extents::{Extents, FileRun, Lack, TermRun};
 pub use external::{ExternalClientView, LeaseView};
 pub use history::{
     ChangeView, CompactionEffect, CompactionPhase, CompactionView, HistoryView, KeyHistory,
-    KeyIndexView, Lifeline,
+    KeyIndexView, Lifeline, WatchCursor,
 };
 pub use logs::{Content, LogView};
 pub use pages::{
@@ -82,9 +82,9 @@ pub use side::SideView;
 pub use stages::{ActionView, Call, Offer, Picture, Place, Remedy, Scope, StageView};
 pub use steps::{RunRow, StepsView};
 pub use storage::{
-    DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, Opened, Quota,
-    Revisions, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer, TreeSample,
-    Trees,
+    DatabaseView, DiskLog, Gauge, IndexRow, IndexView, MemoryLog, NodeSample, OldEntry, Opened,
+    Quota, Revisions, Stage, StateView, StorageChange, StorageView, Tile, TileState, Transfer,
+    TreeSample, Trees,
 };
 pub use story::{GuessView, HighlightView, NarrationView, Staging, TryView};
 pub use task::{Task, TaskOptions};

@@ -17,7 +17,7 @@ pub struct PageTree {
     pub copies: Vec<TreeLevel>,
     /// All pages in file order.
     pub file: PageStrip,
-    /// The first problem in the durable tree.
+    /// The first problem in the durable tree, or else the place of a flipped bit.
     pub damage: Option<Phrase>,
     /// The selected page.
     pub opened: Option<OpenedPage>,
@@ -83,6 +83,8 @@ pub struct PageRow {
     pub position: u64,
     /// The main revision.
     pub revision: u64,
+    /// Its position within that revision.
+    pub sub: u64,
     /// Its key and value.
     pub label: Label,
 }
@@ -107,8 +109,8 @@ pub struct PageStrip {
 pub enum PagePick {
     /// The page with this ID.
     Id(u64),
-    /// The leaf that has this revision, wherever commits move it.
-    Revision(u64),
+    /// The leaf that has the row with this revision and [sub-revision](PageRow::sub), wherever commits move it.
+    Revision(u64, u64),
 }
 
 /// A page with its contents.
@@ -120,4 +122,6 @@ pub struct OpenedPage {
     pub rows: Vec<PageRow>,
     /// The first 4 KiB of the selected revision's row, or else of the page, with named fields.
     pub piece: Piece,
+    /// The offsets of those bytes that `flip` has changed.
+    pub flipped: Vec<u64>,
 }

@@ -99,6 +99,8 @@ pub struct Tile {
     pub first: u64,
     /// The last index, zxid or revision.
     pub last: u64,
+    /// The position of the last row within its revision, from 0. A transaction writes several rows.
+    pub sub: u64,
     /// The number of entries or rows.
     pub count: u64,
     /// The command or row, if the tile has only one. The cluster's own bookkeeping has no label.
@@ -110,11 +112,12 @@ pub struct Tile {
 impl Tile {
     /// Creates the tile of one entry or row.
     pub fn one(position: u64, label: Option<Label>, state: TileState) -> Tile {
-        Tile { first: position, last: position, count: 1, label, state }
+        Tile { first: position, last: position, sub: 0, count: 1, label, state }
     }
 
     /// Extends the tile by a neighbor. It keeps its state only if that is true of both.
     pub fn join(&mut self, other: &Tile) {
+        self.sub = (self.last, self.sub).max((other.last, other.sub)).1;
         (self.first, self.last) = (self.first.min(other.first), self.last.max(other.last));
         (self.count, self.label) = (self.count + other.count, None);
         if self.state != other.state {
@@ -173,6 +176,8 @@ pub struct DiskLog {
     pub unsynced: Vec<Tile>,
     /// While the power is off: the entries that were not synced when it failed, each kept, torn or lost.
     pub at_power_cut: Vec<Tile>,
+    /// The newest write that the last few synced entries have overwritten.
+    pub overwritten: Option<Box<OldEntry>>,
     /// The record at which a startup would stop reading.
     pub damaged: Option<Tile>,
     /// The entries after that record, which a startup does not reach.
@@ -189,6 +194,17 @@ pub struct DiskLog {
     pub next_snapshot: Option<u64>,
     /// The commit index in the synced records, if the log stores one.
     pub commit: Option<u64>,
+}
+
+/// An entry that is still in its file, although a later record replaces it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OldEntry {
+    /// Its index and its command.
+    pub tile: Tile,
+    /// Its file's `seq`, and its offset.
+    pub record: (u64, u64),
+    /// The last entry of the log that comes before it in the files, or 0.
+    pub after: u64,
 }
 
 /// The keys and values of a server.
@@ -256,6 +272,8 @@ pub struct IndexRow {
     pub key: String,
     /// The position of the key among all keys, from 0.
     pub position: u64,
+    /// The lease that owns the key, or 0 for none.
+    pub lease: i64,
     /// Its revisions, with the labels of the rows that they point to.
     pub revisions: Vec<Tile>,
 }
@@ -265,8 +283,9 @@ pub struct IndexRow {
 pub struct DatabaseView {
     /// The rows of the key bucket.
     pub rows: Vec<Tile>,
-    /// The revisions whose rows have a bit that `flip` has changed. bbolt has no checksum that would tell.
-    pub flipped: Vec<u64>,
+    /// The rows with a bit that `flip` has changed, each as its revision and [`Tile::sub`]. bbolt has no checksum that
+    /// would tell.
+    pub flipped: Vec<(u64, u64)>,
     /// The revisions of the last compaction that was scheduled, and of the last that has finished.
     pub compactions: (u64, u64),
     /// The last entry that the file reflects.
@@ -304,6 +323,8 @@ pub struct NodeSample {
     pub position: u64,
     /// The transaction that set the data.
     pub zxid: u64,
+    /// Whether a session owns it.
+    pub is_ephemeral: bool,
 }
 
 /// A movement of data between two places. The number is the position of the tile where it arrives.

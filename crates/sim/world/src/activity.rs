@@ -64,6 +64,20 @@ pub struct Flipped {
     pub disk: Arc<disk::Disk>,
 }
 
+impl Flipped {
+    /// Returns the byte just after the flip.
+    pub fn after(&self) -> Option<u8> {
+        let file = self.disk.open(&self.path).ok()?;
+        self.disk.read_range(file, self.offset..self.offset + 1).ok()?.pop()
+    }
+
+    fn is_continued_by(&self, next: &Flipped) -> bool {
+        (self.node, &self.path, self.offset) == (next.node, &next.path, next.offset)
+            && self.disk.open(&self.path) == next.disk.open(&next.path)
+            && self.after() == Some(next.before)
+    }
+}
+
 impl std::fmt::Debug for Flipped {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Flipped { path, offset, .. } = self;
@@ -255,11 +269,12 @@ impl Activity {
         push(&mut self.clients, requests);
     }
 
-    pub(crate) fn flipped(&mut self, byte: Flipped) {
-        let is_known = |one: &Flipped| (&one.path, one.offset) == (&byte.path, byte.offset);
-        if !self.flips_of(byte.node).any(is_known) {
-            push(&mut self.flips, byte);
-        }
+    pub(crate) fn flipped(&mut self, mut byte: Flipped) {
+        // A second flip of a byte that is still damaged replaces the first, and may undo it.
+        let earlier = self.flips.iter().rposition(|one| one.is_continued_by(&byte));
+        byte.before =
+            earlier.and_then(|at| self.flips.remove(at)).map_or(byte.before, |it| it.before);
+        push(&mut self.flips, byte);
     }
 
     /// Returns the flipped bytes on a server's disk.

@@ -113,8 +113,12 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_byte_leads_to_its_record() {
     let found = records(&mut directory, u64::MAX);
     assert!(found.files.len() > 1 && found.files.iter().any(|file| file.replay_from.is_some()));
     let mut own = storage(&world, Query::default()).wal.files;
-    let on_disk =
-        |file: LogFile| LogFile { slices: Vec::new(), synced_bytes: file.used_bytes, ..file };
+    let on_disk = |file: LogFile| LogFile {
+        slices: Vec::new(),
+        synced_bytes: file.used_bytes,
+        is_deletable: false,
+        ..file
+    };
     let newest: Vec<_> = own.drain(own.len() - found.files.len()..).map(on_disk).collect();
     assert_eq!(found.files, newest);
     let (segment, offset) = (found.files[1].seq, found.files[1].starts[1]);

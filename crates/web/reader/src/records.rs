@@ -208,11 +208,10 @@ impl RecordIndex {
         let start = |number| self.places.partition_point(|it| (it.segment as usize) < number);
         let places = &self.places[start(at)..start(at + 1)];
         let entries = || places.iter().filter(|place| place.is_entry);
-        let index = |place: Option<&WalRecordLocation>| place?.index;
         let covered = entries().rfind(|place| snapshot.is_some() && place.index == snapshot);
         let gaps = places.iter().filter(|place| place.gap.is_some());
         LogFile {
-            entries: index(entries().next()).zip(index(entries().next_back())),
+            entries: LogFile::runs(entries().filter_map(|place| place.index)),
             slices: gaps.take(GAPS_DRAWN).map(|gap| damaged(gap.offset, gap.length)).collect(),
             replay_from: covered.map(|place| place.offset + place.length),
             ..LogFile::synced(

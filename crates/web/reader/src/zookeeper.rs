@@ -140,11 +140,11 @@ impl Zookeeper {
         let file = &self.directory.database().logs.get(at)?.file;
         let start = |log| self.places.partition_point(|place| place.log < log);
         let places = &self.places[start(at)..start(at + 1)];
-        let zxids = || places.iter().filter_map(|place| place.zxid.map(number));
+        let zxids = places.iter().filter_map(|place| place.zxid.map(number));
         let gaps = (start(at)..).zip(places).filter(|(_, place)| place.zxid.is_none());
         let gaps = gaps.take(GAPS_DRAWN).filter_map(|(number, _)| self.record(number as u64));
         Some(LogFile {
-            entries: zxids().next().zip(zxids().next_back()),
+            entries: LogFile::runs(zxids),
             slices: gaps.map(|gap| damaged(gap.offset, gap.length)).collect(),
             ..LogFile::synced(
                 (file.path.rsplit('/').next()?.to_owned(), seq),

@@ -81,3 +81,12 @@ async fn the_stage_that_sends_a_snapshot_opens_the_comparison() {
     screen.click("Snapshot installed").await;
     assert_eq!(screen.texts(".who"), ["Inside n3"]);
 }
+
+#[wasm_bindgen_test]
+async fn an_isolated_leader_is_the_one_that_is_cut_off_and_a_paused_run_waits_there() {
+    let mut screen = Screen::mount(ETCD, &[CLIENT, STAGES, SERVERS]).await;
+    screen.click("Isolate").await;
+    screen.click("Compare servers").await;
+    assert_eq!(screen.texts(".compared header > span + span"), ["cut off", "", ""]);
+    assert_eq!(screen.texts("[aria-current]"), ["Isolated"]);
+}

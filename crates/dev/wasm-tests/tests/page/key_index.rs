@@ -30,7 +30,7 @@ fn revisions(screen: &Screen, selector: &str) -> String {
 async fn a_deleted_key_that_is_created_again_has_two_generations() {
     let screen = opened(RECREATED).await;
     let pet = "[aria-label=pet] .generation";
-    assert_eq!(screen.texts(&format!("{pet} > span")), ["generation 1", "generation 2"]);
+    assert_eq!(screen.texts(&format!("{pet} > span")), ["generation from 2", "generation from 6"]);
     assert_eq!(screen.attributes(pet, "data-span"), ["2", "3"]);
     assert_eq!(screen.texts(&format!("{pet} code")), ["cat", "delete", "fox", "owl"]);
     assert_eq!(revisions(&screen, ".alive "), "6 7");
@@ -79,4 +79,41 @@ async fn new_revisions_appear_after_a_click_has_ended_a_preview() {
     screen.click("Write").await;
     screen.click("Applied").await;
     assert!(revisions(&screen, "").contains('8'));
+}
+
+#[wasm_bindgen_test]
+async fn the_columns_and_the_generation_stay_when_the_rows_are_deleted() {
+    let mut screen = opened(RECREATED).await;
+    screen.click("Compact keys").await;
+    screen.click("Rows deleted").await;
+    assert_eq!(screen.texts(".numbers code"), ["2", "3", "4", "5", "6", "7"]);
+    assert_eq!(revisions(&screen, ""), "7");
+    assert_eq!(screen.texts(".generation > span"), ["generation from 6"]);
+}
+
+#[wasm_bindgen_test]
+async fn a_current_revision_without_a_column_is_not_called_older() {
+    let load = "1.1s load put key=k value=8B rate=500/s count=30";
+    let screen = opened(
+        &RECREATED
+            .replace("1.1s del pet", load)
+            .replace("put pet fox", "get a")
+            .replace("put pet owl", "get b"),
+    )
+    .await;
+    assert_eq!(screen.texts("[aria-label=pet] .tile"), ["catrev 2"]);
+}
+
+#[wasm_bindgen_test]
+async fn a_kept_row_says_which_reads_see_it_and_a_watch_behind_the_line_is_red() {
+    let lines = "1.6s put cup tea\n1.7s compact 8\n1.8s watch pet\n1.9s watch pet --rev 6\n2s end";
+    let mut screen = opened(&RECREATED.replace("2s end", lines)).await;
+    assert_eq!(screen.texts("[aria-label=pet] .tile small"), ["kept for 8"]);
+    screen.point("click", ".lifelines [data-revision='7']").await;
+    assert!(
+        screen.texts(".revision-buttons .explanation")[0]
+            .starts_with("Reads before revision 8 fail")
+    );
+    assert_eq!(screen.texts(".watch:not(.broken)"), ["watch pet waits for rev 9"]);
+    assert!(screen.texts(".watch.broken")[0].ends_with("cancelled: rev 6 is compacted"));
 }

@@ -7,24 +7,29 @@ use web_page::testing::fixtures::{CLIENT, SERVERS, STAGES};
 use crate::screen::Screen;
 use crate::{ETCD, ZOOKEEPER};
 
+/// Returns the column at which each cell ends.
+fn edges(screen: &Screen, selector: &str) -> Vec<u32> {
+    let add = |sum: &mut u32, span: String| {
+        *sum += span.parse::<u32>().expect("a number");
+        Some(*sum)
+    };
+    screen.attributes(selector, "data-span").into_iter().scan(0, add).collect()
+}
+
 /// Returns each marker of a box, with the last index in the cell at whose edge it is.
 fn markers(screen: &Screen, place: &str) -> Vec<(String, String)> {
-    let edges = |selector: String| -> Vec<u32> {
-        let spans = screen.attributes(&selector, "data-span").into_iter();
-        let add = |sum: &mut u32, span: String| {
-            *sum += span.parse::<u32>().expect("a number");
-            Some(*sum)
-        };
-        spans.scan(0, add).collect()
-    };
     let strip = format!("{place} .cells:has(+ .captions)");
-    let cells = edges(format!("{strip} > div"));
+    let cells = edges(screen, &format!("{strip} > div"));
     let before = |edge: u32| {
         let cell = cells.iter().position(|own| *own == edge).expect("a marker is at an edge") + 1;
         screen.attributes(&format!("{strip} > :nth-child({cell}) > *"), "data-last").concat()
     };
     let selector = format!("{place} .marker");
-    screen.texts(&selector).into_iter().zip(edges(selector).into_iter().map(before)).collect()
+    screen
+        .texts(&selector)
+        .into_iter()
+        .zip(edges(screen, &selector).into_iter().map(before))
+        .collect()
 }
 
 fn pairs<const N: usize>(pairs: [(&str, &str); N]) -> [(String, String); N] {
@@ -104,4 +109,54 @@ async fn the_chosen_byte_is_flipped_and_later_entries_are_gray() {
     assert_eq!(screen.texts(&format!("{byte}.flipped.picked")).len(), 1);
     screen.click("Inside n1").await;
     assert_eq!(screen.texts(".logfile :is(.corrupt, .unreached code)"), ["corrupt", "b=dog"]);
+}
+
+#[wasm_bindgen_test]
+async fn each_file_is_above_its_own_entries() {
+    let load = "load put key=k value=200B rate=500/s count=20";
+    let cluster = "cluster etcd nodes=1 seed=1 tick=20ms segment=4KiB";
+    let scenario = format!("{cluster}\n1s {load}\n1.2s snapshot take n1\n1.5s {load}\n");
+    let screen = Screen::mount(&scenario, &[SERVERS]).await;
+    let cells = edges(&screen, ".logfile .file-row + .cells > div");
+    let below = |edge: &u32| {
+        let cell = cells.iter().position(|own| own == edge).expect("a file ends with a cell") + 1;
+        screen
+            .attributes(&format!(".file-row + .cells > :nth-child({cell}) > *"), "data-last")
+            .concat()
+    };
+    let ends: Vec<String> = edges(&screen, ".file-row > div").iter().map(below).collect();
+    let facts = screen.texts(".log-file > .file-size");
+    assert_eq!((facts.len(), &*facts[0]), (3, "deletable"));
+    assert!(facts[1].ends_with(&format!("–{}", ends[1])), "{facts:?} {ends:?}");
+}
+
+#[wasm_bindgen_test]
+async fn an_overwritten_entry_comes_before_the_entries_that_replace_it() {
+    let scenario = "cluster etcd nodes=3 seed=1 tick=20ms\n0.8s isolate n1\n0.8s on n1 put pet cat\n\
+        1.6s on n2 put pet dog\n1.7s heal\n";
+    let mut screen = Screen::mount(scenario, &[SERVERS]).await;
+    screen.click("Compare servers").await;
+    screen.click("n1").await;
+    screen.click("Inside n1").await;
+    assert_eq!(screen.texts(".logfile .tile code"), ["pet=cat", "pet=dog"]);
+    assert_eq!(screen.texts(".logfile .lost > i"), ["old entry 9"]);
+}
+
+#[wasm_bindgen_test]
+async fn a_running_server_with_a_flipped_bit_in_its_database_offers_a_repair() {
+    let mut screen = Screen::mount(&format!("{ETCD}\n1s put a cat\n"), &[SERVERS]).await;
+    screen.point("click", ".database [data-last='2']").await;
+    screen.click("Flip a bit here").await;
+    screen.click("Inside n1").await;
+    assert_eq!(
+        screen.texts(".database .damage > *"),
+        ["A row of the bucket “key” has a flipped bit.", "Replace n1", "Repair n1"]
+    );
+}
+
+#[wasm_bindgen_test]
+async fn only_an_ephemeral_znode_has_an_owner() {
+    let scenario = format!("{ZOOKEEPER}\n1s create /free x\n1.5s create -e /own y\n");
+    let screen = Screen::mount(&scenario, &[SERVERS]).await;
+    assert_eq!(screen.texts(".znode:has(.owner) > code"), ["own"]);
 }

@@ -192,7 +192,7 @@ pub(super) fn outage(
     let Power::Failed(fatal) = world.machine(node).power() else {
         return Some(power_cut(world, node, stopped.len() > 1 && world.up().next().is_none()));
     };
-    if let Some(explained) = narrator(world).exit(world.machine(node)) {
+    if let Some(explained) = narrator(world).failed_start(world, node) {
         return Some(explained);
     }
     let sentence = match fatal.blames {
@@ -214,7 +214,8 @@ pub(super) fn outage(
         ),
         _ => say!("{node} exits: {}", quoted(&fatal.reason)),
     };
-    Some(StageView::inside(node, text!("stage" => "Exit"), sentence))
+    let places = if fatal.blames == Blame::Checksum { &[Place::Wal][..] } else { &[] };
+    Some(StageView::inside(node, text!("stage" => "Exit"), sentence).at(places))
 }
 
 fn power_cut(world: &World, node: Node, hits_all: bool) -> StageView {

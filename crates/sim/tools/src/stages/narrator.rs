@@ -77,10 +77,8 @@ pub(crate) trait Narrator: Sync {
     /// Describes a startup. The result is empty if it fails.
     fn startup(&self, startup: &Startup<'_>) -> Vec<StageView>;
 
-    /// Explains an exit whose message does not name its cause.
-    fn exit(&self, _machine: &Machine) -> Option<StageView> {
-        None
-    }
+    /// Names the damage at which a startup has failed.
+    fn failed_start(&self, world: &World, node: Node) -> Option<StageView>;
 
     /// Describes an event of a server, if it can be a stage.
     fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)>;
@@ -116,7 +114,7 @@ pub(crate) trait Narrator: Sync {
         true
     }
 
-    /// Describes a value of the user that a running server has read from a damaged file without noticing.
+    /// Describes a value or a row that a running server has read from a damaged file without noticing.
     fn damaged_value(&self, _world: &World, _node: Node) -> Option<Statement> {
         None
     }

@@ -65,9 +65,9 @@ pub(super) fn runs(count: usize, position: &dyn Fn(usize) -> u64) -> Vec<(u64, u
 }
 
 /// Describes the entries of one file.
-pub(super) fn in_file(name: &str, count: usize, position: &dyn Fn(usize) -> u64) -> Vec<FileRun> {
+pub(super) fn in_file(name: &str, runs: Vec<(u64, u64)>) -> Vec<FileRun> {
     let run = |(first, last)| FileRun { first, last, name: name.to_owned(), files: 1 };
-    runs(count, position).into_iter().map(run).collect()
+    runs.into_iter().map(run).collect()
 }
 
 #[cfg(test)]

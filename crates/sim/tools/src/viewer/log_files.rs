@@ -32,6 +32,9 @@ pub(super) trait Records {
 
     fn location(&self, number: usize) -> Location;
 
+    /// Returns the gapless runs of the entries that a startup reads from the file at a position.
+    fn runs(&self, file: usize) -> Vec<(u64, u64)>;
+
     /// Whether a record and the name of its file survive a power cut.
     fn is_synced(&self, disk: &Disk, number: usize) -> bool;
 
@@ -60,6 +63,13 @@ pub(super) trait Records {
     fn at_byte(&self, byte: Option<(u64, u64)>) -> Option<usize>;
 }
 
+/// Returns the positions at which a tile must end, so that the newest files can be drawn above their entries.
+pub(super) fn file_ends(records: &dyn Records) -> Vec<u64> {
+    let ends =
+        (0..records.files().len()).rev().filter_map(|file| Some(records.runs(file).last()?.1));
+    ends.take(LogFile::HEADINGS).collect()
+}
+
 /// Adds the files and the selected record to a log that has its tiles.
 pub(super) fn complete(
     wal: &mut DiskLog,
@@ -68,7 +78,7 @@ pub(super) fn complete(
     disk: &Disk,
 ) {
     let reader = Reader { records, disk };
-    wal.files = records.files().into_iter().map(|file| reader.file(file)).collect();
+    wal.files = (0..).zip(records.files()).map(|(at, file)| reader.file(at, file)).collect();
     for number in notable(wal, records, subject) {
         wal.files[records.location(number).file].slices.extend(reader.slice(number));
     }
@@ -119,7 +129,11 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn file(&self, (name, seq, id, numbers): (String, u64, FileId, Range<usize>)) -> LogFile {
+    fn file(
+        &self,
+        at: usize,
+        (name, seq, id, numbers): (String, u64, FileId, Range<usize>),
+    ) -> LogFile {
         let location = |number| self.records.location(number);
         let all = || numbers.clone().map(location);
         let end = |record: Location| record.offset + record.length;
@@ -130,9 +144,7 @@ impl Reader<'_> {
         let length = (all().next_back().map_or(0, end), self.disk.len(id));
         LogFile {
             synced_bytes: synced.map_or(0, end),
-            entries: all()
-                .find_map(|record| record.index)
-                .zip(all().rev().find_map(|record| record.index)),
+            entries: self.records.runs(at),
             ..LogFile::synced((name, seq), length, all().map(|record| record.offset))
         }
     }
@@ -142,6 +154,8 @@ impl Reader<'_> {
         let row = self.records.read(self.disk, number)?;
         let state = match () {
             () if row.is_torn => TileState::Torn,
+            // No checksum covers a file's header or a record's type.
+            () if self.records.stops().contains(&number) => TileState::Corrupt,
             () if !row.crc_ok && !row.is_header => TileState::Corrupt,
             () if self.records.overwritten().binary_search(&number).is_ok() => {
                 TileState::Overwritten
@@ -164,10 +178,9 @@ impl Reader<'_> {
             Some((wal.files[record.file].seq, record.offset))
         };
         let row = records.read(self.disk, number)?;
-        let name = &wal.files[records.location(number).file].name;
+        let (_, _, file, _) = records.files()[records.location(number).file];
         Some(OpenedRecord {
-            // A record with the right checksum was written after the flip.
-            flipped: if row.crc_ok { Vec::new() } else { subject.flipped(name, &row.piece) },
+            flipped: subject.flipped(self.disk, file, &row.piece),
             row,
             kind: records.kind(number),
             nearby: nearby.filter_map(|number| self.slice(number)).collect(),

@@ -1,7 +1,8 @@
 //! Builds [views](sim::view) of a world.
 //!
 //! The cost of building a view is proportional to what it shows: long lists are limited to a [`Window`](sim::view::Window), and a
-//! [`Viewer`] caches decoded log records between views.
+//! [`Viewer`] caches what it has parsed between views. A cache holds the [stamp](disk::Stamp) of its file, so a viewer
+//! shows the same as a new one would.
 
 mod annotations;
 mod clients;
@@ -9,6 +10,7 @@ mod diagram;
 mod engine;
 pub mod etcd;
 mod extents;
+pub(crate) mod flips;
 mod log_files;
 mod messages;
 pub(crate) mod readers;

@@ -1,19 +1,23 @@
-//! What the engines share to describe where a server keeps its data. They read only its memory and its disk.
+//! What the engines share to describe where a server keeps its data. A picture of memory reads only the
+//! server's memory, so no damage to a file changes it. A picture of a file reads only the disk.
 
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use disk::Disk;
+use disk::{Disk, FileId};
 use files::report::Piece;
 use sim::activity::{Flipped, Level, Levels, PowerCut};
 use sim::base::Node;
+use sim::client::Clients;
 use sim::engine::Server;
+use sim::machine::Machine;
 use sim::view::{
     Color, DiskFile, FileRole, Gauge, Label, Mark, Query, Stage, StorageView, Tile, TileState,
     WriteView,
 };
 
 use crate::viewer::engine::{Caches, Outline};
+use crate::viewer::flips;
 
 /// The most labels in a row, which is as many as a wide screen shows.
 pub(crate) const LABELS: usize = 8;
@@ -55,8 +59,8 @@ pub(crate) struct Subject<'a> {
     /// The process, once its startup is complete.
     pub(crate) server: Option<&'a Server>,
     pub(crate) disk: &'a Disk,
-    /// The number of startups, and whether the machine has power. If either changes, so may written bytes.
-    pub(crate) power: (u32, bool),
+    /// The clients that own the watches, and the machines that serve them.
+    pub(crate) watching: (&'a Clients, &'a [Machine]),
     /// What the user has selected. That entry gets a label however old it is.
     pub(crate) query: &'a Query,
     /// The followed writes, which stand out however old they are.
@@ -102,20 +106,28 @@ impl Subject<'_> {
         files.extend(disk.files().iter().map(|(path, entry)| {
             let has_name = disk.is_name_durable(path);
             let is_synced = has_name && disk.is_durable(entry.file, 0..entry.len);
-            file(path, entry.len, if is_synced { Mark::Durable } else { Mark::Unsynced }, has_name)
+            let has_bad_sector = disk.faults().unreadable.iter().any(|(of, _)| *of == entry.file);
+            let mark = match is_synced {
+                _ if has_bad_sector || !self.flips_in(disk, entry.file).is_empty() => Mark::Damaged,
+                true => Mark::Durable,
+                false => Mark::Unsynced,
+            };
+            file(path, entry.len, mark, has_name)
         }));
         ordered::sort_by(&mut files, |one, other| one.path.cmp(&other.path));
         files
     }
 
-    /// Returns the offsets in a piece of the bytes that differ from what a file had before a flip.
-    pub(crate) fn flipped(&self, name: &str, piece: &Piece) -> Vec<u64> {
-        let is_changed = |byte: &&&Flipped| {
-            let at = byte.offset.checked_sub(piece.offset).and_then(|at| usize::try_from(at).ok());
-            byte.path.ends_with(name)
-                && at.and_then(|at| piece.bytes.get(at)).is_some_and(|now| *now != byte.before)
-        };
-        self.flips.iter().filter(is_changed).map(|byte| byte.offset).collect()
+    /// Returns the offsets of a file's bytes that `flip` has changed.
+    pub(crate) fn flips_in(&self, disk: &Disk, file: FileId) -> Vec<u64> {
+        flips::in_file(self.flips, disk, file)
+    }
+
+    /// Returns those of the offsets that are in a piece of the file.
+    pub(crate) fn flipped(&self, disk: &Disk, file: FileId, piece: &Piece) -> Vec<u64> {
+        let mut offsets = self.flips_in(disk, file);
+        offsets.retain(|offset| (piece.offset..piece.offset + piece.length).contains(offset));
+        offsets
     }
 
     /// Returns the gauge of a place that has this size now.
@@ -144,8 +156,9 @@ impl Row {
     }
 
     /// Ends a tile at each of these positions.
-    pub(crate) fn marking(self, markers: impl IntoIterator<Item = u64>) -> Row {
-        Row { markers: markers.into_iter().collect(), ..self }
+    pub(crate) fn marking(mut self, markers: impl IntoIterator<Item = u64>) -> Row {
+        self.markers.extend(markers);
+        self
     }
 
     fn has_marker(&self, positions: &Range<u64>) -> bool {
@@ -216,11 +229,6 @@ impl Row {
         self.tiles.reverse();
         self.tiles
     }
-}
-
-/// Returns the state of an entry in memory, in a log that is synced up to `synced`.
-pub(crate) fn state_in_memory(position: u64, synced: u64) -> TileState {
-    if position > synced { TileState::Unsynced } else { TileState::Plain }
 }
 
 /// Returns what a power cut did to an unsynced record.

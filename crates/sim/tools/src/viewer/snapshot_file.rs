@@ -1,6 +1,6 @@
 //! Opens a snapshot file to its parts, and one part to its fields and bytes, for both engines.
 
-use disk::{Disk, FileId};
+use disk::{Disk, FileId, Stamp};
 use files::DataFile;
 use files::report::Piece;
 use phrase::Phrase;
@@ -21,11 +21,9 @@ pub(super) struct Split {
     pub(super) damage: Option<Phrase>,
 }
 
-/// The file that was split last: its server's power, its ID, its length, and the disk's corruption count.
+/// The file that was split last, by its path and its contents.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Cache(Option<(Key, Split)>);
-
-type Key = (sim::base::Node, (u32, bool), FileId, u64, u32);
+pub(super) struct Cache(Option<((String, Stamp), Split)>);
 
 impl Cache {
     /// Opens the file that the query selects, or else the one that a startup would load, or else the newest.
@@ -43,7 +41,7 @@ impl Cache {
             (file.snapshot() == position, file.snapshot() == view.wal.snapshot, file.snapshot())
         })?;
         let id = disk.open(&format!("{data_dir}/{}", file.path)).ok()?;
-        let key = (subject.node, subject.power, id, file.bytes, disk.corruptions());
+        let key = (file.path.clone(), disk.stamp(id));
         if self.0.as_ref().is_none_or(|(known, _)| *known != key) {
             let bytes = disk.read_range(id, 0..file.bytes).ok()?;
             self.0 = Some((key, split(&DataFile::new(file.name(), bytes, file.bytes))));
@@ -53,7 +51,7 @@ impl Cache {
         let selected = byte.and_then(|at| parts.iter().rposition(|part| part.offset <= at));
         let selected = selected.unwrap_or(*main);
         let piece = with_bytes(parts.get(selected)?, disk, id)?;
-        let flipped = subject.flipped(file.name().trim_end_matches(".broken"), &piece);
+        let flipped = subject.flipped(disk, id, &piece);
         let mut parts: Vec<Piece> = parts.iter().map(without_fields).collect();
         parts[selected] = piece;
         let (path, damage) = (file.path.clone(), damage.clone());

@@ -142,7 +142,7 @@ fn subject<'a>(world: &'a World, node: Node, query: &'a Query) -> Subject<'a> {
         node,
         server: machine.server().filter(|server| !server.is_booting()),
         disk: &machine.disk,
-        power: (machine.boots(), machine.has_power()),
+        watching: (world.clients(), world.machines()),
         query,
         writes: &[],
         deleted: &[],

@@ -6,6 +6,7 @@ mod extents;
 mod records;
 mod recovery;
 mod sessions;
+mod snapshots;
 mod state;
 pub(crate) mod storage;
 mod summary;
@@ -16,7 +17,7 @@ mod votes;
 use ::zookeeper::txnlog::{EndKind, HEADER_BYTES, LogFile, Record, Records};
 use ::zookeeper::{FileKind, Zxid};
 use bytes::Bytes;
-use disk::{Disk, FileId};
+use disk::{Disk, FileId, Stamp};
 use files::DataFile;
 use files::report::{Field, Piece};
 use ordered::Map;
@@ -50,7 +51,7 @@ const ROW_BYTES_MAX: u64 = 4_096;
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
     recovery: recovery::Cache,
-    snapshots: Map<Node, storage::Cache>,
+    snapshots: Map<Node, snapshots::Cache>,
 }
 
 /// The record positions in one server's log. Only data appended since the last frame is scanned.
@@ -63,9 +64,6 @@ struct Log {
     transactions: Vec<TxnPosition>,
     /// Where a server stops reading a file although more was written to it, and why; in file order.
     stops: Vec<(TxnPosition, EndKind)>,
-    /// The disk's corruption count, and the machine's boot count and power state. If one changes, scanned bytes may
-    /// have changed too.
-    faults: (u32, u32, bool),
 }
 
 /// A log file.
@@ -77,6 +75,8 @@ struct KnownFile {
     is_name_synced: bool,
     /// The offset of the file's next record.
     end: u64,
+    /// The contents that were scanned.
+    stamp: Stamp,
 }
 
 /// A record's position.
@@ -109,7 +109,7 @@ pub(super) fn inside(
         Vec::new()
     };
     let log = caches.zookeeper.logs.get_or_default(machine.node());
-    log.follow(machine);
+    log.follow(&machine.disk);
     let server = machine.server().map(engine::Server::zookeeper);
     let view = server.map(|server| server.server().view());
     let inside = ZookeeperView {
@@ -127,40 +127,22 @@ fn number(zxid: Zxid) -> u64 {
 }
 
 impl Log {
-    /// Reads what was appended since the last call, or everything again if the disk may have changed otherwise.
-    fn follow(&mut self, machine: &Machine) {
-        self.follow_disk(&machine.disk, (machine.boots(), machine.has_power()));
-    }
-
-    fn follow_disk(&mut self, disk: &Disk, (boots, has_power): (u32, bool)) {
-        let (found, faults) = (parts(disk), (disk.corruptions(), boots, has_power));
-        let is_same = self.faults == faults
-            && self.files.len() <= found.len()
-            && self.files.iter().zip(&found).all(|(known, found)| {
-                known.file == found.file
-                    && known.name == found.name
-                    && known.end <= disk.data_end(found.file)
-            });
-        if !is_same || !self.has_last_transaction(disk) {
-            *self = Log { faults, ..Log::default() };
-        }
-        self.read(disk, found);
-    }
-
-    /// Whether the last known transaction is still there. Going back in time can remove it and leave its page.
-    fn has_last_transaction(&self, disk: &Disk) -> bool {
-        let read = |record: &Record<'_>| {
-            (record.what.as_ref().ok().map(|logged| logged.header.zxid), record.length)
+    /// Reads what was appended since the last call, or everything again if a scanned byte has changed.
+    fn follow(&mut self, disk: &Disk) {
+        let found = parts(disk);
+        let is_same = |(at, (known, found)): (usize, (&KnownFile, &KnownFile))| {
+            let is_last = at + 1 == self.files.len();
+            (&known.name, known.file) == (&found.name, found.file)
+                && (is_last && known.stamp.starts_like(&found.stamp, known.end)
+                    || known.stamp == found.stamp)
         };
-        self.transactions
-            .last()
-            .is_none_or(|last| self.record(disk, last, read) == Some((last.zxid, last.length)))
-    }
-
-    fn read(&mut self, disk: &Disk, found: Vec<KnownFile>) {
+        if self.files.len() > found.len() || !self.files.iter().zip(&found).enumerate().all(is_same)
+        {
+            *self = Log::default();
+        }
         for (at, part) in found.into_iter().enumerate() {
             match self.files.get_mut(at) {
-                Some(known) => known.is_name_synced = part.is_name_synced,
+                Some(known) => *known = KnownFile { end: known.end, ..part },
                 None => self.files.push(part),
             }
             if at + 1 >= self.files.len() {
@@ -174,7 +156,10 @@ impl Log {
         let written = disk.data_end(*file);
         if *end == 0 && written >= HEADER_BYTES {
             *end = HEADER_BYTES;
-            self.places.push(TxnPosition { part, offset: 0, length: HEADER_BYTES, zxid: None });
+            let place = TxnPosition { part, offset: 0, length: HEADER_BYTES, zxid: None };
+            let bytes = disk.read_range(*file, 0..HEADER_BYTES).unwrap_or_default();
+            self.places.push(place);
+            self.stops.extend(bad_magic(&bytes).map(|kind| (place, kind)));
         }
         // Damage at the end of a file may be a record that was being written, so it is read again.
         let is_open = |place: &TxnPosition| place.start() >= (part, *end);
@@ -352,11 +337,18 @@ fn parts(disk: &Disk) -> Vec<KnownFile> {
             let first = FileKind::Log.zxid(&entry.name)?;
             let path = format!("{LOG_DIR}/{}", entry.name);
             let (file, is_name_synced) = (disk.open(&path).ok()?, disk.is_name_durable(&path));
-            Some(KnownFile { name: entry.name.clone(), first, file, is_name_synced, end: 0 })
+            let stamp = disk.stamp(file);
+            Some(KnownFile { name: entry.name.clone(), first, file, is_name_synced, end: 0, stamp })
         })
         .collect();
     ordered::sort_by_key(&mut parts, |part| part.first);
     parts
+}
+
+/// Returns why a server reads no record of a file that starts with these bytes.
+fn bad_magic(bytes: &[u8]) -> Option<EndKind> {
+    let magic = bytes.first_chunk().filter(|magic| *magic != b"ZKLG")?;
+    Some(EndKind::Magic(i32::from_be_bytes(*magic)))
 }
 
 /// Names the fields of a `FileHeader`.
@@ -366,10 +358,11 @@ fn header(bytes: Vec<u8>) -> Piece {
         let value = digits.iter().fold(0, |value, byte| value << 8 | u64::from(*byte));
         Field::new(name, from.into()..to.into()).number(Some(value))
     };
-    let magic = Field { ok: Some(bytes.starts_with(b"ZKLG")), ..Field::new("magic", 0..4) };
+    let damage = bad_magic(&bytes).as_ref().map(why);
+    let magic = Field { ok: Some(damage.is_none()), ..Field::new("magic", 0..4) };
     let fields = vec![magic.text_of(&bytes[..4]), number("version", 4, 8), number("dbid", 8, 16)];
     let (kind, summary) = ("header".to_owned(), say!("FileHeader: no checksum covers it"));
-    Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
+    Piece { length: HEADER_BYTES, kind, summary, damage, bytes, fields, ..Piece::default() }
 }
 
 fn is_torn(kind: &EndKind) -> bool {

@@ -169,7 +169,7 @@ fn disk_picture_shows_a_commit_copy_a_path_and_a_power_cut_leave_the_old_tree() 
     user.press(&write("pet", "dog"));
     user.at("Meta synced");
     assert_eq!(user.tree().metas[0].id, 1 - before.id);
-    let row = user.database(Some(PagePick::Revision(102))).tree.unwrap().opened.unwrap();
+    let row = user.database(Some(PagePick::Revision(102, 0))).tree.unwrap().opened.unwrap();
     assert!(
         row.piece.bytes.ends_with(b"dog")
             && row.rows.last().unwrap().label.to_string() == "pet=dog"
@@ -483,9 +483,10 @@ fn disk_picture_shows_the_unsynced_end_of_an_older_log_file_and_the_hole_that_it
         tiles.iter().filter_map(|tile| Some(tile.label.as_ref()?.to_string())).collect()
     };
     assert_eq!(labels(user.view(Opened::Log).wal.unsynced), ["/pet=dog"]);
-    let mut in_memory = user.view(Opened::Log).log.unwrap().entries;
-    in_memory.retain(|tile| tile.state == TileState::Unsynced);
-    assert_eq!(labels(in_memory), ["/pet=dog"]);
+    // The server takes the transaction for synced, and so does the picture of its memory.
+    let in_memory = user.view(Opened::Log).log.unwrap().entries;
+    assert!(in_memory.iter().all(|tile| tile.state == TileState::Plain), "{in_memory:?}");
+    assert_eq!(labels(in_memory), ["/pet=cat", "/pet=dog", "/b=fox"]);
     let wal = user.view(Opened::Log).wal;
     assert_eq!(wal.opened.unwrap().row.index, wal.synced.last().map(|tile| tile.last));
     user.enter("crash SERVER");

@@ -47,6 +47,8 @@ mod snapshots;
 mod storage;
 mod storage_view;
 mod storage_view_chaos;
+mod storage_view_damage;
+mod storage_view_seeded;
 mod stories;
 mod story_views;
 mod stress;

@@ -109,8 +109,8 @@ fn a_removed_key_and_an_ended_generation_stay_in_the_picture_between_the_passes(
     assert_eq!(keys, [("food", None), ("pet", Some(0))]);
     assert_eq!(between.compaction.unwrap().stage, CompactionPhase::Commit);
     let pet = between.rows[1].history.changes.iter();
-    let pet: Vec<_> = pet.map(|change| (change.revision, change.generation)).collect();
-    assert_eq!(pet, [(2, 0), (3, 0), (6, 1), (7, 1)]);
+    let pet: Vec<_> = pet.map(|change| (change.revision, change.created)).collect();
+    assert_eq!(pet, [(2, 2), (3, 2), (6, 6), (7, 6)]);
     assert_eq!(with(&between, CompactionEffect::Stays), [vec![], vec![7]]);
 }
 

@@ -46,7 +46,7 @@ fn run_to(timeline: &mut Timeline, milliseconds: u64) {
 }
 
 /// Writes a row as the labels of its writes and the sizes of its runs.
-fn row(tiles: &[Tile]) -> String {
+pub(crate) fn row(tiles: &[Tile]) -> String {
     let name = |tile: &Tile| match &tile.label {
         Some(label) => label.to_string(),
         None => format!("×{}", tile.count),
@@ -208,7 +208,7 @@ fn storage_of_100_000_entries_is_a_few_tiles() {
 }
 
 /// Returns a world that remembers what the pictures need, as in the web app.
-fn watched(text: &str) -> World {
+pub(crate) fn watched(text: &str) -> World {
     Timeline::new(world(text)).shown().clone()
 }
 
@@ -217,7 +217,7 @@ fn view_at(world: &mut World, milliseconds: u64) -> View {
     Viewer::new().view(world, &Query { node: Some(Node(1)), has_storage: true, ..Query::default() })
 }
 
-fn storage_at(world: &mut World, milliseconds: u64) -> StorageView {
+pub(crate) fn storage_at(world: &mut World, milliseconds: u64) -> StorageView {
     view_at(world, milliseconds).storage.unwrap()
 }
 
@@ -368,7 +368,7 @@ fn storage_shows_the_stages_of_a_startup_that_is_still_running() {
 }
 
 /// Finds the offset of some bytes in a file of n1.
-fn offset_of(world: &World, path: &str, bytes: &[u8]) -> usize {
+pub(crate) fn offset_of(world: &World, path: &str, bytes: &[u8]) -> usize {
     let files = sim_tools::viewer::contents(world, Node(1)).unwrap();
     let (.., contents) = files.iter().find(|(own, ..)| own.contains(path)).unwrap();
     contents.windows(bytes.len()).position(|window| window == bytes).unwrap()
@@ -434,9 +434,12 @@ fn storage_marks_a_flipped_row_for_as_long_as_the_file_has_it() {
             .map(|at| revisions(&storage_at(&mut world, at)).database.clone().unwrap().flipped)
     };
     // After a restart, each commit and the defragmentation copy the damaged row.
-    assert_eq!(marks("2.5s crash n1\n3s restart n1\n"), [vec![2], vec![2], vec![2], vec![]]);
+    assert_eq!(
+        marks("2.5s crash n1\n3s restart n1\n"),
+        [vec![(2, 0)], vec![(2, 0)], vec![(2, 0)], vec![]]
+    );
     // A running server still has the page as it was, and its next commit writes the row again.
-    assert_eq!(marks(""), [vec![2], vec![], vec![], vec![]]);
+    assert_eq!(marks(""), [vec![(2, 0)], vec![], vec![], vec![]]);
 }
 
 #[test]

@@ -19,15 +19,16 @@ use crate::storage_view::{revisions, view};
 use crate::support::{scenario, seeds};
 
 /// Positions, each with the key and value that are set there.
-type Contents = Vec<(u64, Option<Label>)>;
-fn after_power_cut(disk: &Disk) -> Disk {
+pub(crate) type Contents = Vec<(u64, Option<Label>)>;
+
+pub(crate) fn after_power_cut(disk: &Disk) -> Disk {
     let mut disk = disk.clone();
     disk.crash(&mut |_| false);
     disk
 }
 
 /// Compares a row of tiles with the truth, and returns the number of labels that set a value.
-fn compare(tiles: &[Tile], truth: &Contents, what: &str) -> usize {
+pub(crate) fn compare(tiles: &[Tile], truth: &Contents, what: &str) -> usize {
     let counted: u64 = tiles.iter().map(|tile| tile.count).sum();
     assert_eq!(counted, truth.len() as u64, "{what}: {tiles:?}");
     let mut rest = &truth[..];
@@ -44,7 +45,7 @@ fn compare(tiles: &[Tile], truth: &Contents, what: &str) -> usize {
     tiles.iter().filter_map(|tile| tile.label.as_ref()?.key()).count()
 }
 
-fn put_in_entry(data: &Bytes) -> Option<Label> {
+pub(crate) fn put_in_entry(data: &Bytes) -> Option<Label> {
     let LoggedRequest::V3(request) = LoggedRequest::decode(data).ok()? else { return None };
     request.put.map(|put| Label::put(&put.key, &put.value))
 }
@@ -57,7 +58,7 @@ fn put_in_transaction(txn: &Txn) -> Option<Label> {
 }
 
 /// Reads the entries in a WAL up to the first error.
-fn wal_entries(disk: &Disk) -> Contents {
+pub(crate) fn wal_entries(disk: &Disk) -> Contents {
     let Ok(directory) = etcd_datadir::DataDir::from_disk(disk, sim::engine::etcd::DATA_DIR) else {
         return Vec::new();
     };

@@ -291,7 +291,8 @@ static TABLE: [Row; 28] = [
         word: words::ISOLATE,
         is_possible: |page| page.partition_line().is_some(),
         run: |now| {
-            now.page.partition_line().into_iter().for_each(|line| now.actions.play_line(line));
+            // A paused run stays paused, so that the user can write to an isolated leader before the election.
+            now.page.partition_line().into_iter().for_each(|line| now.actions.perform(line));
         },
         ..NOTHING
     },

@@ -51,7 +51,12 @@ pub(crate) fn database(path: &str, map: &PageMap, selected: Option<&Piece>) -> S
     let mut tree = Box::new(map.tree.clone());
     let (pages, page_bytes) = (tree.file.pages, tree.file.page_bytes);
     let id = selected.and_then(|piece| piece.offset.checked_div(page_bytes));
-    tree.opened = id.map(|id| OpenedPage { id, rows: Vec::new(), piece: Piece::default() });
+    tree.opened = id.map(|id| OpenedPage {
+        id,
+        rows: Vec::new(),
+        piece: Piece::default(),
+        flipped: Vec::new(),
+    });
     let listed = vec![file(path, pages.saturating_mul(page_bytes), FileRole::Database)];
     StorageView::of_files(
         listed,

@@ -249,7 +249,10 @@ impl Inspected {
         match (self.record, self.entry, self.page) {
             _ if !self.has_detail() => None,
             (_, _, Some(PagePick::Id(id))) => Some(format!("page:{id}")),
-            (_, _, Some(PagePick::Revision(revision))) => Some(format!("revision:{revision}")),
+            (_, _, Some(PagePick::Revision(revision, 0))) => Some(format!("revision:{revision}")),
+            (_, _, Some(PagePick::Revision(revision, sub))) => {
+                Some(format!("revision:{revision}:{sub}"))
+            }
             (Some(RecordPick { segment, offset }), ..) => {
                 Some(format!("record:{segment}:{offset}"))
             }
@@ -268,7 +271,9 @@ impl Inspected {
                 (self.snapshot, self.byte) = (Some(position), byte.first().copied());
             }
             ("page", &[id]) => self.page = Some(PagePick::Id(id)),
-            ("revision", &[revision]) => self.page = Some(PagePick::Revision(revision)),
+            ("revision", &[revision, ref sub @ ..]) => {
+                self.page = Some(PagePick::Revision(revision, sub.first().copied().unwrap_or(0)));
+            }
             ("record", &[segment, offset]) => self.record = Some(RecordPick { segment, offset }),
             ("entry", &[index]) => self.entry = Some(index),
             _ => {}

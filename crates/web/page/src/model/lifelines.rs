@@ -28,14 +28,17 @@ pub(crate) enum Slot<'a> {
 /// Neighboring columns in which a key has one generation, or none.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Span<'a> {
-    pub(crate) generation: Option<u64>,
+    /// The revision that began the generation.
+    pub(crate) generation: Option<i64>,
     pub(crate) slots: Vec<Slot<'a>>,
 }
 
 impl Axis {
-    pub(crate) fn of(rows: &[Lifeline], room: usize) -> Axis {
+    /// The `vacated` revisions get a column although no key has them.
+    pub(crate) fn of(rows: &[Lifeline], vacated: &[i64], room: usize) -> Axis {
         let changes = rows.iter().flat_map(|row| &row.history.changes);
         let mut revisions: Vec<i64> = changes.map(|change| change.revision).collect();
+        revisions.extend(vacated);
         revisions.sort_unstable();
         revisions.dedup();
         let room = room.clamp(2, KeyIndexView::COLUMNS);
@@ -54,7 +57,7 @@ impl Axis {
     pub(crate) fn spans<'a>(&self, row: &'a Lifeline) -> Vec<Span<'a>> {
         let (changes, first) = (&row.history.changes, self.revisions.first().copied().unwrap_or(0));
         let (hidden, shown) = changes.split_at(changes.partition_point(|it| it.revision < first));
-        let lasting = |change: &ChangeView| (!change.is_tombstone).then_some(change.generation);
+        let lasting = |change: &ChangeView| (!change.is_tombstone).then_some(change.created);
         let mut alive = hidden.last().and_then(lasting);
         let older = Some(row.older + hidden.len() as u64).filter(|count| *count > 0);
         let older = self.has_older.then(|| (alive, older.map_or(Slot::Empty, Slot::Older)));
@@ -63,7 +66,7 @@ impl Axis {
             match shown.next_if(|change| self.revisions.get(column) == Some(&change.revision)) {
                 Some(change) => {
                     alive = lasting(change);
-                    (Some(change.generation), Slot::Change(change))
+                    (Some(change.created), Slot::Change(change))
                 }
                 None => (alive, Slot::Empty),
             }
@@ -89,7 +92,9 @@ mod tests {
     fn key(revisions: &[i64]) -> Lifeline {
         let change = |(at, revision): (usize, &i64)| ChangeView {
             revision: revision.abs(),
-            generation: revisions[..at].iter().filter(|it| **it < 0).count() as u64,
+            sub: 0,
+            created: revisions
+                [revisions[..at].iter().rposition(|it| *it < 0).map_or(0, |end| end + 1)],
             label: None,
             is_tombstone: *revision < 0,
             fate: CompactionEffect::Later,
@@ -99,25 +104,25 @@ mod tests {
         Lifeline { key: String::new(), position: None, lease: 0, history, older: 0 }
     }
 
-    fn lengths(axis: &Axis, row: &Lifeline) -> Vec<(Option<u64>, usize)> {
+    fn lengths(axis: &Axis, row: &Lifeline) -> Vec<(Option<i64>, usize)> {
         axis.spans(row).iter().map(|span| (span.generation, span.slots.len())).collect()
     }
 
     #[test]
     fn a_generation_ends_at_its_tombstone_or_at_the_last_column() {
         let rows = [key(&[2, -4, 6]), key(&[3, -5])];
-        let axis = Axis::of(&rows, 12);
+        let axis = Axis::of(&rows, &[], 12);
         assert_eq!((&axis.revisions[..], axis.columns), (&[2, 3, 4, 5, 6][..], 7));
-        assert_eq!(lengths(&axis, &rows[0]), [(Some(0), 3), (None, 1), (Some(1), 3)]);
-        assert_eq!(lengths(&axis, &rows[1]), [(None, 1), (Some(0), 3), (None, 3)]);
+        assert_eq!(lengths(&axis, &rows[0]), [(Some(2), 3), (None, 1), (Some(6), 3)]);
+        assert_eq!(lengths(&axis, &rows[1]), [(None, 1), (Some(3), 3), (None, 3)]);
     }
 
     #[test]
     fn a_key_without_a_column_is_still_seen_to_exist() {
         let rows = [key(&[2]), key(&[3, -4]), key(&[5, 6, 7, 8])];
-        let axis = Axis::of(&rows, 4);
+        let axis = Axis::of(&rows, &[], 4);
         assert_eq!((&axis.revisions[..], axis.has_older), (&[6, 7, 8][..], true));
-        assert_eq!(lengths(&axis, &rows[0]), [(Some(0), 4)]);
+        assert_eq!(lengths(&axis, &rows[0]), [(Some(2), 4)]);
         assert_eq!(lengths(&axis, &rows[1]), [(None, 4)]);
         let older = rows.each_ref().map(|row| axis.spans(row).remove(0).slots.remove(0));
         assert_eq!(older, [Slot::Older(1), Slot::Older(2), Slot::Older(1)]);

@@ -92,6 +92,7 @@ mod tests {
             depth,
             position: 0,
             zxid,
+            is_ephemeral: false,
         };
         let tree = TreeSample { nodes: nodes.iter().map(sample).collect(), others: 0 };
         text(&newest_znodes(&tree, lines))

@@ -4,6 +4,8 @@
 //! A strip keeps as many of its newest labels as fit. The older tiles are folded into runs, so every entry stays
 //! counted. The newest label and a pinned label are never folded; their text wraps if they do not fit.
 
+use std::ops::Range;
+
 use sim_view::Tile;
 
 /// The columns of a strip, as in `tile.css`.
@@ -32,19 +34,16 @@ pub(crate) struct Spans {
     pub(crate) fits: bool,
 }
 
-/// Shares out the columns of a strip. A caption is a number of cells and a width. It ends after that many cells, and
-/// begins where the caption before it ends.
-pub(crate) fn spans(cells: &[Width], captions: &[(usize, f64)], width: f64) -> Spans {
+/// Shares out the columns of a strip. A caption above or below it has the width that some neighboring cells need.
+pub(crate) fn spans(cells: &[Width], captions: &[(Range<usize>, f64)], width: f64) -> Spans {
     let column = width / f64::from(COLUMNS);
     let needed = |width: f64| {
         (1..=COLUMNS).find(|span| f64::from(*span) * column >= width).unwrap_or(COLUMNS + 1)
     };
     let mut spans: Vec<u32> = cells.iter().map(|cell| needed(cell.least)).collect();
-    let mut start = 0;
-    for &(end, width) in captions {
-        let covered: u32 = spans[start..end].iter().sum();
-        spans[end - 1] += needed(width).saturating_sub(covered);
-        start = end;
+    for (own, width) in captions {
+        let covered: u32 = spans[own.clone()].iter().sum();
+        spans[own.end - 1] += needed(*width).saturating_sub(covered);
     }
     let total: u32 = spans.iter().sum();
     // The widest cell wraps with the least harm.
@@ -155,7 +154,7 @@ mod tests {
     #[test]
     fn a_caption_widens_its_last_cell() {
         let cells = [Width::fixed(20.0); 3];
-        assert_eq!(spans(&cells, &[(2, 100.0), (3, 50.0)], 360.0).cells, [2, 8, 5]);
+        assert_eq!(spans(&cells, &[(0..2, 100.0), (2..3, 50.0)], 360.0).cells, [2, 8, 5]);
     }
 
     #[test]

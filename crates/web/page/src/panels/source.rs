@@ -97,6 +97,13 @@ pub(crate) fn use_declarations(names: &[String]) -> Vec<Option<Declaration>> {
     names.iter().map(find).collect()
 }
 
+/// Returns the second number of the cluster's release, which is 6 for 3.6.14, or 0 if it has none.
+#[hook]
+pub(crate) fn use_minor_version() -> u32 {
+    let Sources { version, .. } = use_context().unwrap_or_default();
+    version.and_then(|version| version.split('.').nth(1)?.parse().ok()).unwrap_or(0)
+}
+
 /// Loads the table of upstream functions once it is wanted. It is empty until then.
 #[hook]
 fn use_table(is_wanted: bool) -> UseStateHandle<Vec<Source>> {

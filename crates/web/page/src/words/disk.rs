@@ -5,6 +5,7 @@ use sim_view::{
     Chain, DiskFile, FileRole, Mark, MetaPage, OpenedRecord, PageStrip, TickKind, TreePage, WalRow,
 };
 
+use super::engine::SNAPSHOT_SINCE_3_7;
 use super::inside::{revision, zxid};
 use super::quantity::{count, size};
 use crate::model::fields::{Group, REQUEST, own_name};
@@ -44,6 +45,7 @@ pub(crate) const WAY_OUT: [Text; 3] =
     [text!("1. Compact"), text!("2. Defragment all"), text!("3. Disarm")];
 
 const DELETED: Text = text!("file" => "deleted");
+pub(crate) const DELETABLE: Text = text!("file" => "deletable");
 pub(crate) const NOT_READ: Text = text!("after the damage");
 pub(crate) const OVERWRITTEN: Text = text!("entry" => "overwritten");
 pub(crate) const NEIGHBORS: [Text; 2] = [text!("Previous record"), text!("Next record")];
@@ -85,7 +87,7 @@ pub(crate) const LOG_EXPLAINED: [Text; 3] = [
         "A full segment is followed by the preallocated `.tmp` file, under a new name. Every 30 seconds, a purge deletes the segments beyond `max-wals` that a snapshot covers. A real server has segments of 64 MB, and keeps 5."
     ),
 ];
-pub(crate) const SNAPSHOT_EXPLAINED: [Text; 2] = [
+const SNAPSHOT_EXPLAINED: [Text; 2] = [
     text!(
         "A `.snap` file has no keys: they are in the database. It says up to which entry the WAL is no longer needed, and who the members were then. Its name is its term and its index, in hexadecimal."
     ),
@@ -107,6 +109,16 @@ pub(crate) const DATABASE_EXPLAINED: [Text; 4] = [
         "Only the meta pages have a checksum. The quota counts pages, and not the file's reserve. A write that is already in the log when it exceeds the quota gets an error, but is stored."
     ),
 ];
+
+/// Explains the snapshot files of etcd 3.`minor`.
+pub(crate) fn explain_snapshots(minor: u32) -> Vec<Text> {
+    SNAPSHOT_EXPLAINED.into_iter().chain((minor >= 7).then_some(SNAPSHOT_SINCE_3_7)).collect()
+}
+
+/// Says why a read fails at a revision whose row is still there.
+pub(crate) fn only_read_from(compacted: u64) -> String {
+    said!("Reads before revision {compacted} fail, even if a row is kept.")
+}
 
 pub(crate) fn with_small_quota(cluster: &str) -> String {
     said!("{cluster}, small quota")
@@ -146,6 +158,7 @@ pub(crate) fn file_state(file: &DiskFile) -> String {
     match (file.mark, file.is_name_synced) {
         (Mark::Removed, true) => DELETED.to_string(),
         (Mark::Removed, false) => said!("file" => "lost"),
+        (Mark::Damaged, _) => said!("file" => "damaged"),
         (_, false) if file.role != FileRole::NextLog => NAME_NOT_SYNCED.to_string(),
         _ => size(file.bytes),
     }
@@ -178,6 +191,18 @@ pub(crate) fn entries((first, last): (u64, u64), is_raft: bool) -> String {
         true => said!("entries {first}–{last}"),
         false => format!("{} – {}", zxid(first), zxid(last)),
     }
+}
+
+/// Lists the gapless runs of a file's entries, if it has any.
+pub(crate) fn runs(runs: &[(u64, u64)], is_raft: bool) -> Option<String> {
+    let range = |run| range(run, is_raft);
+    let listed = match *runs {
+        [] => return None,
+        [only] => return Some(entries(only, is_raft)),
+        [first, last] => format!("{}, {}", range(first), range(last)),
+        [first, .., last] => format!("{}, …, {}", range(first), range(last)),
+    };
+    Some(if is_raft { said!("entries {listed}") } else { listed })
 }
 
 /// Formats an index or a zxid without a word.
@@ -222,6 +247,10 @@ pub(crate) fn hidden_files(files: &[&DiskFile]) -> [Option<String>; 2] {
     ]
 }
 
+pub(crate) fn deletable(files: usize) -> String {
+    said!("files" => "{files} deletable")
+}
+
 pub(crate) fn more_files(files: &[&DiskFile]) -> String {
     hidden_files(files).into_iter().flatten().collect::<Vec<_>>().join(" · ")
 }
@@ -262,6 +291,7 @@ fn chained(row: &WalRow, Chain { before, computed }: Chain) -> String {
         (false, _) => {
             said!("✗ does not match: {before} and this data give {computed}, not {stored}")
         }
+        (true, "crc") if row.segment == 0 => said!("✓ {stored} starts the chain"),
         (true, "crc") => said!("✓ {stored} carries the chain over from the previous file"),
         (true, _) => said!("✓ CRC-32C: the previous checksum {before} and this data give {stored}"),
     }

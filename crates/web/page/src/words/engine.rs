@@ -12,6 +12,10 @@ use crate::model::view_model::Part;
 
 use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
 
+pub(super) const SNAPSHOT_SINCE_3_7: Text = text!(
+    "Real etcd 3.7 no longer reads `.snap` files at startup. The simulator starts 3.7 as 3.6 does."
+);
+
 pub(crate) const COURSE_TITLE: Text = text!("How etcd and ZooKeeper keep your data");
 
 /// One engine's UI text.

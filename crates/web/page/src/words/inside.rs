@@ -41,6 +41,8 @@ pub(crate) const NO_DATABASE: Text = text!("Missing or unreadable");
 pub(crate) const FROM_LEADER: Text = text!("from the leader");
 pub(crate) const CUT_OFF: Text = text!("record" => "cut off");
 pub(crate) const TOMBSTONE: Text = text!("tombstone");
+pub(crate) const LEASE: Text = text!("key" => "lease");
+pub(crate) const EPHEMERAL: Text = text!("znode" => "ephemeral");
 pub(crate) const ARMED: Text = text!("server" => "about to crash");
 
 pub(crate) const COMPACT_LOG: Text = text!("Compact the log");

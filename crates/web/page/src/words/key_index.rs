@@ -1,7 +1,7 @@
 //! UI text for the opened key index.
 
 use phrase::{Text, text};
-use sim_view::{CompactionPhase, CompactionView, KeyIndexView};
+use sim_view::{CompactionPhase, CompactionView, KeyIndexView, WatchCursor};
 
 use super::pictures::revisions;
 use super::quantity::count;
@@ -10,7 +10,6 @@ pub(crate) const NAME: &str = "treeIndex";
 pub(crate) const PURPOSE: Text = text!("lists revisions; the values are in the database");
 pub(crate) const REVISION: Text = text!("axis" => "revision");
 pub(crate) const DELETE: Text = text!("tombstone" => "delete");
-pub(crate) const KEPT: Text = text!("revision" => "kept");
 pub(crate) const REMOVED: Text = text!("key" => "removed");
 pub(crate) const PREVIOUS_KEYS: Text = text!("Previous keys");
 pub(crate) const NEXT_KEYS: Text = text!("Next keys");
@@ -21,8 +20,23 @@ pub(crate) const STILL_STORED: Text = text!("The file still has the crossed-out 
 pub(crate) const QUEUE: Text = text!("compactions" => "Queue");
 pub(crate) const NO_JOB: Text = text!("No compaction since this server started.");
 
-pub(crate) fn generation(position: u64) -> String {
-    said!("generation {}", position + 1)
+/// Names a generation by the revision that began it, if that is known. A compaction would change its position.
+pub(crate) fn generation(created: i64) -> String {
+    if created > 0 { said!("generation from {created}") } else { String::new() }
+}
+
+/// Says why a compaction keeps a revision. Only a read from its line on can see it.
+pub(crate) fn kept(revision: i64, line: i64) -> String {
+    if revision < line { said!("kept for {line}") } else { said!("revision" => "kept") }
+}
+
+/// Says how far a watch has come.
+pub(crate) fn watch(&WatchCursor { next, is_cancelled, .. }: &WatchCursor, line: i64) -> String {
+    match (is_cancelled, next < line) {
+        (true, _) => said!("cancelled: rev {next} is compacted"),
+        (false, true) => said!("needs rev {next}, behind the line"),
+        (false, false) => said!("waits for rev {next}"),
+    }
 }
 
 /// Says that the revision that a compaction keeps is among those without a column.

@@ -153,7 +153,7 @@ pub(crate) fn explain_keys(floor: i64, newest: i64) -> Vec<String> {
             "A delete only writes a tombstone. Slow watchers still need the event, reads at earlier revisions still need the values, and the delete stays as cheap as a put. A compaction removes the data later."
         ),
         said!(
-            "`compact R` makes older revisions unreadable at once (`store.Compact`) and queues a job (`fifoSched.Schedule`). For each key, the index keeps the newest revision at or below R and all later ones. Then `scheduleCompaction` deletes the rest from the database in batches, with a commit and a pause between batches."
+            "`compact R` makes older revisions unreadable at once (`store.Compact`) and queues a job (`fifoSched.Schedule`). For each key, the index keeps the newest revision at or below R and all later ones. If that revision is a tombstone below R, it goes too, with its whole generation. Then `scheduleCompaction` deletes the rest from the database in batches, with a commit and a pause between batches."
         ),
         said!(
             "Since 3.4.34, a tombstone at exactly R is kept, so that a watch from R still gets the delete event. Older releases remove it: try a cluster with `version=3.4.33`."

@@ -177,7 +177,7 @@ pub(crate) fn sums(raft: &RaftView) -> Vec<Sum> {
                     "ms.snapshot.Metadata.Index",
                 ),
                 start,
-                slot_of("i", "i - offset"),
+                slot_of("slot", "i - offset"),
                 result(
                     said!("The new snapshot"),
                     position((index, term)),
@@ -242,8 +242,8 @@ fn append(before: &Ents, after: &Ents, slot: u64, slot_sum: Sum) -> Vec<Sum> {
     ]
 }
 
-/// Explains the log. `due` is the entry that triggers the next snapshot.
-pub(crate) fn explain(raft: &RaftView, due: Option<u64>) -> Vec<String> {
+/// Explains the log of etcd 3.`minor`. `due` is the entry that triggers the next snapshot.
+pub(crate) fn explain(raft: &RaftView, due: Option<u64>, minor: u32) -> Vec<String> {
     let ((sentinel, term), snapshot) = (raft.ents.sentinel, raft.saved_snapshot);
     let place = if sentinel == 0 {
         said!(
@@ -265,7 +265,9 @@ pub(crate) fn explain(raft: &RaftView, due: Option<u64>) -> Vec<String> {
         ),
     };
     let next = due.map(|due| {
-        said!("The next snapshot is due when entry {due} is applied (`triggerSnapshot`).")
+        let function =
+            if minor < 6 { "triggerSnapshot" } else { "snapshotIfNeededAndCompactRaftLog" };
+        said!("The next snapshot is due when entry {due} is applied (`{function}`).")
     });
     let durable = said!(
         "raft treats `MemoryStorage` as durable, although it is in memory: entries are added only after `WAL.Save`, and startup refills it from the WAL."
@@ -311,7 +313,9 @@ mod tests {
     #[test]
     fn the_log_is_explained_with_the_numbers_of_the_moment() {
         let raft = RaftView { ents: ents(100, 141), saved_snapshot: 120, ..RaftView::default() };
-        let said = explain(&raft, Some(171)).join(" ");
+        let names = |minor| explain(&raft, Some(171), minor).concat().contains("triggerSnapshot");
+        assert_eq!([4, 5, 6, 7].map(names), [true, true, false, false]);
+        let said = explain(&raft, Some(171), 4).join(" ");
         for part in [
             "index 100 and term 2",
             "`ents[i-100]`",
@@ -324,7 +328,7 @@ mod tests {
 
     #[test]
     fn a_log_without_a_snapshot_is_read_whole() {
-        let said = explain(&RaftView::default(), None).join(" ");
+        let said = explain(&RaftView::default(), None, 4).join(" ");
         assert!(said.contains("a restart reads the whole log"), "{said}");
     }
 }

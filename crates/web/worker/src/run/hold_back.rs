@@ -44,7 +44,7 @@ fn hold_back_flush(storage: &mut StorageView, before: &StorageView) {
     let with_only_header = |file: LogFile| LogFile {
         used_bytes: file.starts.get(1).copied().unwrap_or(file.used_bytes),
         records: 1,
-        entries: None,
+        entries: Vec::new(),
         starts: vec![0],
         slices: Vec::new(),
         ..file

@@ -1,53 +1,24 @@
-//! Explains what damaged or outdated files do to a server, where its own messages do not.
+//! Explains what damaged files do to a server that runs, where its own messages do not.
 
-use ::etcd::mvcc::{KeyRange, RangeOptions};
-use ::etcd::server::{BootStep, Server, ServerConfig, ServerEvent};
-use ::etcd::snap::DatabaseName;
+use ::etcd::mvcc::{Bucket, KeyRange, RangeOptions};
+use ::etcd::server::{BootStep, Server, ServerConfig};
 use bytes::Bytes;
 use disk::Disk;
-use phrase::{say, text};
+use phrase::say;
+use sim::activity::Flipped;
 use sim::base::Node;
 use sim::engine::etcd::{Command, Put};
-use sim::machine::{Machine, Power};
 use sim::scenario::{self, Action, Fault};
-use sim::view::{Claim, Label, Place, StageView, short_name};
+use sim::view::{Claim, Label};
 use sim::world::World;
 
 use super::view;
 use crate::stages::last_write::Statement;
-use crate::viewer::etcd::pages::tree::live;
-use crate::viewer::etcd::revisions::meta_number;
-
-/// etcd's message if its database is older than its snapshot, and no leader has sent a newer one.
-const NO_DATABASE: &str = "failed to recover v3 backend from snapshot: failed to find database";
+use crate::viewer::etcd::flipped_rows;
 
 pub(super) fn refuses_wal(config: &ServerConfig, disk: &Disk) -> bool {
     let steps = Server::new(config.clone(), 0).recovery(disk);
     matches!(steps[..], [.., BootStep::Unreadable(_), BootStep::Refused(_)])
-}
-
-/// Explains the exit "snapshot file doesn't exist", which is not about the `.snap` file.
-pub(super) fn database_behind(machine: &Machine) -> Option<StageView> {
-    let Power::Failed(fatal) = machine.power() else { return None };
-    let (node, started) =
-        (machine.node(), machine.started().filter(|_| fatal.reason.contains(NO_DATABASE))?);
-    let steps = started.server.etcd().server().recovery(&started.disk);
-    let snapshot = steps.iter().find_map(|step| {
-        let ServerEvent::SnapshotLoaded { index, .. } = step.event()? else { return None };
-        Some(*index)
-    })?;
-    let consistent_index = meta_number(&live(&machine.disk)?, "consistent_index").unwrap_or(0);
-    let sentence = say!(
-        "{node} exits with “snapshot file doesn't exist”: its database (consistent index {consistent_index}) \
-         is older than its snapshot (index {snapshot})."
-    );
-    let missing = short_name(&DatabaseName { index: snapshot }.to_string());
-    let branch = say!("the missing file is {missing}, a database that only a leader sends");
-    let stage = StageView::inside(node, text!("stage" => "Exit"), sentence)
-        .at(&[Place::Snapshots, Place::Database])
-        .calling("recoverSnapshotBackend", "", branch)
-        .claiming([Claim::DatabaseBehind { node, consistent_index, snapshot }]);
-    Some(stage)
 }
 
 /// Finds a value of the user that the server's database has with flipped bits.
@@ -68,6 +39,22 @@ pub(super) fn damaged_value(world: &World, node: Node) -> Option<Statement> {
     let label = Label::put(key.as_bytes(), &value);
     let sentence = say!("bbolt does not check rows, so {node} serves the damaged value {label}.");
     Some((sentence, vec![Claim::Serves(node, key.clone(), label)]))
+}
+
+/// Finds a damaged row of another bucket than `key` that the server has read, such as a member or a lease.
+pub(super) fn damaged_metadata(world: &World, node: Node) -> Option<Statement> {
+    let file = view(world.machine(node).server()?).store()?.backend().db().file();
+    let rows = flipped_rows::Cache::default().rows(&flips(world, node), file);
+    let (bucket, _) = rows.into_iter().find(|(bucket, _)| *bucket != Bucket::Key)?;
+    let sentence = say!(
+        "bbolt does not check rows, so {node} runs with a damaged row in its bucket “{}”.",
+        bucket.name()
+    );
+    Some((sentence, Vec::new()))
+}
+
+pub(super) fn flips(world: &World, node: Node) -> Vec<&Flipped> {
+    world.activity.iter().flat_map(|past| past.flips_of(node)).collect()
 }
 
 /// Counts the bits that the user has flipped in a server's database file.

@@ -31,9 +31,9 @@ pub(super) fn defragmentation(startup: &Startup<'_>, found: &Found) -> Option<St
     };
     let stage = if let Some(name) = found.orphans.iter().find(|name| is_copy(name)) {
         let sentence = say!("{node} deletes {name}, the copy of an interrupted defragmentation.");
-        cleaning(
-            StageView::inside(node, text!("stage" => "Clean up"), sentence).at(&[Place::Database]),
-        )
+        StageView::inside(node, text!("stage" => "Clean up"), sentence)
+            .at(&[Place::Database])
+            .calling("Snapshotter.cleanupSnapdir", "", say!("a temporary file: delete it"))
     } else if let Some(name) = startup.lost_files(SNAP_DIR).into_iter().find(is_copy) {
         stage(say!("The power cut has lost {name}, the copy of an interrupted defragmentation."))
             .claiming([Claim::HasFile(node, name, false)])
@@ -64,10 +64,6 @@ fn whole_database(Startup { started, .. }: &Startup<'_>, found: &Found) -> Optio
     is_whole.then(|| file.meta().transaction)
 }
 
-fn cleaning(stage: StageView) -> StageView {
-    stage.calling("Snapshotter.cleanupSnapdir", "", say!("a temporary file: delete it"))
-}
-
 /// Describes a database commit that has not reached its meta page.
 pub(super) fn database_commit(startup: &Startup<'_>, found: &Found) -> Option<StageView> {
     let (node, cut) = (startup.node, startup.cut?);
@@ -95,7 +91,14 @@ pub(super) fn transfer(startup: &Startup<'_>, found: &Found) -> Option<StageView
         let sentence = say!(
             "{node} deletes {name}, a database from the leader that it had not finished saving."
         );
-        return Some(cleaning(stage(sentence)));
+        // `cleanupSnapdir` deletes only the copies of a defragmentation.
+        let version = startup.started.server.etcd().server().view().config().version;
+        let branch = if (version.major, version.minor) < (3, 6) {
+            say!("a temporary file: delete it")
+        } else {
+            say!("a temporary file: bootstrapSnapshot deletes it")
+        };
+        return Some(stage(sentence).calling("NewServer", "", branch));
     }
     let is_newer = |name: &String| DatabaseName::parse(name).is_some_and(|it| it.index > snapshot);
     if let Some(file) = file_names(&startup.started.disk, SNAP_DIR).into_iter().rfind(is_newer) {

@@ -2,6 +2,7 @@
 
 mod commit;
 mod damage;
+mod failed_start;
 mod interrupted;
 mod peers;
 mod recovered;
@@ -98,8 +99,8 @@ impl narrator::Narrator for Narrator {
         startup::stages(startup)
     }
 
-    fn exit(&self, machine: &Machine) -> Option<StageView> {
-        damage::database_behind(machine)
+    fn failed_start(&self, world: &World, node: Node) -> Option<StageView> {
+        failed_start::stage(world, node)
     }
 
     fn event(&self, event: &ServerEvent, world: &World, node: Node) -> Option<(Topic, StageView)> {
@@ -144,6 +145,6 @@ impl narrator::Narrator for Narrator {
     }
 
     fn damaged_value(&self, world: &World, node: Node) -> Option<Statement> {
-        damage::damaged_value(world, node)
+        damage::damaged_value(world, node).or_else(|| damage::damaged_metadata(world, node))
     }
 }

@@ -2,6 +2,7 @@
 
 mod detour;
 mod events;
+mod failed_start;
 mod log_files;
 mod recovered;
 mod startup;
@@ -98,6 +99,10 @@ impl narrator::Narrator for Narrator {
 
     fn startup(&self, startup: &Startup<'_>) -> Vec<StageView> {
         startup::stages(startup)
+    }
+
+    fn failed_start(&self, world: &World, node: Node) -> Option<StageView> {
+        failed_start::stage(world.machine(node))
     }
 
     fn event(

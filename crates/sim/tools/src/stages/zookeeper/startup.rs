@@ -44,7 +44,7 @@ pub(super) fn stages(startup: &Startup<'_>) -> Vec<StageView> {
     Vec::new()
 }
 
-fn name(path: &str) -> &str {
+pub(super) fn name(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 

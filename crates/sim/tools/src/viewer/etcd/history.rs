@@ -71,11 +71,11 @@ pub(super) fn row<B: Backend>(
             };
             goes += u64::from(fate == CompactionEffect::Goes);
             if changes.len() < count && revision.main <= until {
-                let (generation, label) = (life as u64, label(*revision));
                 changes.push(ChangeView {
                     revision: revision.main,
-                    generation,
-                    label,
+                    sub: revision.sub.cast_unsigned(),
+                    created: generation.created.main,
+                    label: label(*revision),
                     is_tombstone,
                     fate,
                 });

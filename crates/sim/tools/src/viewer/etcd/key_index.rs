@@ -1,7 +1,7 @@
 //! Describes the key index: its size, and the revisions of the keys that changed last.
 
 use ::etcd::mvcc::key_index::KeyIndex;
-use ::etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Store};
+use ::etcd::mvcc::{Backend as _, Bucket, DiskBackend, Revision, Row, Store};
 use files::report::excerpt;
 use sim::view::{IndexRow, IndexView, Tile, TileState};
 
@@ -21,10 +21,18 @@ pub(super) fn view(subject: &Subject<'_>, store: &Store<DiskBackend>, limit: u64
     });
     let read = |revision| label(revision, &|name| store.backend().get(Bucket::Key, name));
     let rows = newest(changed).into_iter().map(|(_, (position, key, history))| {
-        let revisions = tiles(&up_to(history, limit), TileState::Plain, &read);
-        IndexRow { key: excerpt(key), position, revisions: folded(revisions) }
+        let own = up_to(history, limit);
+        let lease = own.last().map_or(0, |newest| lease(store, *newest));
+        let revisions = folded(tiles(&own, TileState::Plain, &read));
+        IndexRow { key: excerpt(key), position, lease, revisions }
     });
     IndexView { rows: rows.collect(), keys, gauge: subject.gauge(subject.levels.state, revisions) }
+}
+
+/// Returns the lease of a revision, or 0 for none. A tombstone has none.
+pub(super) fn lease(store: &Store<DiskBackend>, revision: Revision) -> i64 {
+    let bytes = store.backend().get(Bucket::Key, &revision.to_bytes());
+    bytes.and_then(|bytes| Some(Row::read(&bytes)?.lease)).unwrap_or(0)
 }
 
 fn folded(mut tiles: Vec<Tile>) -> Vec<Tile> {

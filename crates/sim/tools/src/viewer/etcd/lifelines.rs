@@ -2,33 +2,25 @@
 //!
 //! A revision that the first pass has dropped from the index is listed until the second has deleted its row.
 
-use std::ops::ControlFlow;
-
 use bytes::Bytes;
-use disk::Disk;
 use etcd::mvcc::key_index::KeyIndex;
-use etcd::mvcc::{Backend as _, Bucket, CompactionState, DiskBackend, Revision, Row, Store};
+use etcd::mvcc::{Backend as _, Bucket, CompactionState, DiskBackend, Store};
 use files::report::excerpt;
-use ordered::Map;
 use sim::view::{
-    ChangeView, CompactionEffect, CompactionPhase, CompactionView, IndexView, KeyHistory,
-    KeyIndexView, Label, Lifeline, Query,
+    ChangeView, CompactionPhase, CompactionView, IndexView, KeyHistory, KeyIndexView, Lifeline,
+    Query,
 };
 
+use super::dropped_rows;
 use super::history::{Listed, row};
-use super::pages::tree::live;
-use super::revisions::{label, meta_number, number};
+use super::key_index::lease;
+use super::revisions::{committed, label, meta_number, number};
 use crate::viewer::readers::is_by_hand;
 
-/// The number of rows below the compact revision that are looked up in the file.
-const DROPPED_MAX: i64 = 512;
 /// The most keys on a page that have left the index.
 const REMOVED_MAX: usize = 2;
 /// The most revisions in a key's history.
 const CHANGES_MAX: usize = KeyIndexView::COLUMNS + 1;
-
-/// The revisions that remain only in the database file, by key.
-type Dropped = Map<Bytes, Vec<ChangeView>>;
 
 /// Returns the position of the last key that a person has written, or else of the first key.
 pub(super) fn default_key(index: &IndexView) -> u64 {
@@ -39,7 +31,7 @@ pub(super) fn default_key(index: &IndexView) -> u64 {
 
 /// Describes the page that has the key at a position, without the revisions above `limit`.
 pub(super) fn view(
-    (store, disk): (&Store<DiskBackend>, &Disk),
+    store: &Store<DiskBackend>,
     query: &Query,
     position: u64,
     limit: u64,
@@ -54,7 +46,7 @@ pub(super) fn view(
         count: CHANGES_MAX,
         label: &|revision| label(revision, &|name| store.backend().get(Bucket::Key, name)),
     };
-    let dropped = dropped(store, listed.until);
+    let dropped = dropped_rows::stored(store, listed.until);
     let mut rest = (0..).zip(index.iter()).skip_while(|(position, _)| *position < first).peekable();
     let start = rest.peek().filter(|_| first > 0).map(|(_, (key, _))| *key);
     let mut rows: Vec<(&Bytes, Lifeline)> = Vec::new();
@@ -73,8 +65,31 @@ pub(super) fn view(
         rows.into_iter().map(|(key, line)| after(dropped.get(key).map_or(&[], |it| it), line));
     // A later key is in the index of a starting server, which is ahead of the stage.
     let rows = rows.filter(|line| query.until.is_some() || !line.history.changes.is_empty());
-    let (at, compaction) = (listed.at, compaction(store, disk));
-    KeyIndexView { rows: rows.collect(), first, keys, revision, compacted, at, compaction }
+    KeyIndexView {
+        rows: rows.collect(),
+        first,
+        keys,
+        revision,
+        compacted,
+        at: listed.at,
+        compaction: compaction(store),
+        vacated: vacated(store, listed.until, &is_here),
+        watches: Vec::new(),
+    }
+}
+
+/// Lists the newest revisions that a page had before the last commit deleted their rows.
+fn vacated(store: &Store<DiskBackend>, until: i64, is_here: &dyn Fn(&&Bytes) -> bool) -> Vec<i64> {
+    let before = dropped_rows::stored_before(store, until);
+    let own = before.iter().filter(|(key, _)| is_here(key));
+    let (kept, removed): (Vec<_>, Vec<_>) =
+        own.partition(|(key, _)| store.index().key(key).is_some());
+    let shown = kept.into_iter().chain(removed.into_iter().take(REMOVED_MAX));
+    let mut revisions: Vec<i64> =
+        shown.flat_map(|(_, changes)| changes).map(|change| change.revision).collect();
+    revisions.sort_unstable();
+    revisions.dedup();
+    revisions.split_off(revisions.len().saturating_sub(CHANGES_MAX))
 }
 
 fn named(key: &[u8]) -> Lifeline {
@@ -95,62 +110,21 @@ fn indexed(
 ) -> Lifeline {
     let (history, mut all) = (row(store, index, listed), 0);
     index.each_revision(|revision| all += u64::from(revision.main <= listed.until));
-    let newest = store.backend().get(Bucket::Key, &index.modified().to_bytes());
-    let lease = newest.and_then(|bytes| Some(Row::read(&bytes)?.lease)).unwrap_or(0);
+    let lease = lease(store, index.modified());
     Lifeline { lease, older: all - history.changes.len() as u64, history, ..named(key) }
 }
 
 /// Puts the revisions that only the file has before those in the index.
 fn after(dropped: &[ChangeView], mut line: Lifeline) -> Lifeline {
-    let ended = dropped.iter().filter(|change| change.is_tombstone).count() as u64;
     let changes = &mut line.history.changes;
-    for change in &mut *changes {
-        change.generation += ended;
-    }
     let hidden = dropped.len().saturating_sub(CHANGES_MAX - changes.len());
     changes.splice(..0, dropped[hidden..].iter().cloned());
     Lifeline { older: line.older + hidden as u64, ..line }
 }
 
-/// Finds the last revisions that a compaction has dropped from the index but not yet from the file.
-fn dropped(store: &Store<DiskBackend>, until: i64) -> Dropped {
-    let mut dropped = Dropped::new();
-    if store.compaction_progress().is_none_or(|job| job.stage == CompactionState::Queued) {
-        return dropped;
-    }
-    let last = store.compact_revision().min(until).max(0);
-    let from = Revision::new((last - DROPPED_MAX).max(0), 0).to_bytes();
-    let mut left = DROPPED_MAX;
-    store.backend().scan_file(
-        Bucket::Key,
-        &from,
-        Some(&(last + 1).to_be_bytes()),
-        &mut |name, value| {
-            let (Some(stored), Some(row)) = (Revision::from_bytes(name), Row::read(value)) else {
-                return ControlFlow::Break(());
-            };
-            let oldest = |index: &KeyIndex| index.generations().first()?.revisions.first().copied();
-            if store.index().key(row.key).and_then(oldest).is_none_or(|it| stored.revision < it) {
-                let changes = dropped.get_or_default(Bytes::copy_from_slice(row.key));
-                let before = changes.last();
-                changes.push(ChangeView {
-                    revision: stored.revision.main,
-                    generation: before.map_or(0, |it| it.generation + u64::from(it.is_tombstone)),
-                    label: Some(Label::put(row.key, row.value)).filter(|_| !stored.tombstone),
-                    is_tombstone: stored.tombstone,
-                    fate: CompactionEffect::Deleted,
-                });
-            }
-            left -= 1;
-            if left >= 0 { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        },
-    );
-    dropped
-}
-
-fn compaction(store: &Store<DiskBackend>, disk: &Disk) -> Option<CompactionView> {
+fn compaction(store: &Store<DiskBackend>) -> Option<CompactionView> {
     let progress = store.compaction_progress()?;
-    let finished = live(disk).and_then(|file| meta_number(&file, "finishedCompactRev"));
+    let finished = meta_number(&committed(store.backend()), "finishedCompactRev");
     let is_committed = finished >= Some(number(progress.revision));
     Some(CompactionView {
         revision: progress.revision,

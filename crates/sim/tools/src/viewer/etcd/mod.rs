@@ -1,7 +1,8 @@
 //! Builds the views of an etcd server: its raft log, WAL and keys.
 
+mod dropped_rows;
 mod extents;
-mod flipped_rows;
+pub(crate) mod flipped_rows;
 mod history;
 mod key_index;
 mod lifelines;
@@ -15,6 +16,7 @@ mod storage;
 mod store;
 mod turns;
 mod wal;
+mod watches;
 
 pub use history::history_view;
 use outline::outline;

@@ -26,7 +26,9 @@ pub(super) fn view(subject: &Subject<'_>, server: &Server) -> Option<RaftView> {
         let loaded = with_only_snapshot(storage)?;
         let arrays = arrays(&loaded, StorageCall::of_startup(&loaded), None, selected);
         let unstable = Unstable { offset: arrays.ents.last_index + 1, ..Unstable::default() };
-        return Some(RaftView { unstable, snapshot: snapshot(server, &loaded), ..arrays });
+        let snapshot = snapshot(server, &loaded);
+        let saved_snapshot = loaded.sentinel().index;
+        return Some(RaftView { unstable, snapshot, saved_snapshot, ..arrays });
     }
     let overwritten = Some(view.log().unstable_offset).filter(|at| storage.term(*at).is_ok());
     Some(RaftView {

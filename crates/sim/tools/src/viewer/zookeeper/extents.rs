@@ -11,13 +11,14 @@ use sim::view::{Extents, Lack, TermRun};
 use super::{Log, TxnPosition, number};
 use crate::viewer::engine::Caches;
 use crate::viewer::extents::{in_file, runs};
+use crate::viewer::log_files::Records as _;
 
 pub(super) fn extents(caches: &mut Caches, checks: &Checks, machine: &Machine) -> Extents {
     let (node, disk, caches) = (machine.node(), &machine.disk, &mut caches.zookeeper);
-    let loaded = caches.snapshots.get_or_default(node).newest(disk).map(|(zxid, _)| *zxid);
+    let loaded = caches.snapshots.get_or_default(node).newest(disk).map(|(zxid, _)| zxid);
     let snapshot = snapshots(disk).into_iter().rfind(|(zxid, _)| Some(*zxid) == loaded);
     let (log, saved) = (caches.logs.get_or_default(node), loaded.map_or(0, number));
-    log.follow(machine);
+    log.follow(disk);
     let server = machine.server().filter(|server| !server.is_booting());
     let server = server.map(|server| server.zookeeper().server().view());
     let state = server.and_then(View::database).map(|database| number(database.last_processed));
@@ -73,10 +74,5 @@ fn first_discarded(checks: &Checks, (first, last): (u64, u64)) -> Option<u64> {
 }
 
 fn file_runs(log: &Log) -> Vec<sim::view::FileRun> {
-    let start = |file| log.transactions.partition_point(|place| place.part < file);
-    let of_file = |(at, file): (usize, &super::KnownFile)| {
-        let own = &log.transactions[start(at)..start(at + 1)];
-        in_file(&file.name, own.len(), &|at| zxid(&own[at]))
-    };
-    log.files.iter().enumerate().flat_map(of_file).collect()
+    log.files.iter().enumerate().flat_map(|(at, file)| in_file(&file.name, log.runs(at))).collect()
 }

@@ -6,6 +6,7 @@ use disk::{Disk, FileId};
 use sim::view::{Content, Label, WalRow};
 
 use super::{Log, TxnPosition, storage};
+use crate::viewer::extents::runs;
 use crate::viewer::log_files::{Location, Records};
 
 impl Records for Log {
@@ -22,6 +23,12 @@ impl Records for Log {
     fn location(&self, number: usize) -> Location {
         let TxnPosition { part, offset, length, zxid } = self.places[number];
         Location { file: part, offset, length, index: zxid.map(super::number) }
+    }
+
+    fn runs(&self, file: usize) -> Vec<(u64, u64)> {
+        let start = |file| self.transactions.partition_point(|place| place.part < file);
+        let own = &self.transactions[start(file)..start(file + 1)];
+        runs(own.len(), &|at| own[at].zxid.map_or(0, super::number))
     }
 
     fn is_synced(&self, disk: &Disk, number: usize) -> bool {

@@ -12,7 +12,7 @@ use sim::engine::zookeeper::event;
 use sim::machine::{Machine, Started};
 use sim::view::{Query, Rebuilt, RebuiltTree, Recovered, RecoveryView, StepKind, StepView, WalRow};
 
-use super::{Log, number, parts, why};
+use super::{Log, number, why};
 use crate::viewer::recovery::Steps;
 
 /// The startup that was viewed last.
@@ -39,7 +39,7 @@ pub(super) fn view(cache: &mut Cache, machine: &Machine, query: &Query) -> Optio
     cache.take_if(|known| !Arc::ptr_eq(&known.of, &of));
     let start = cache.get_or_insert_with(|| {
         let mut log = Log::default();
-        log.read(&of.disk, parts(&of.disk));
+        log.follow(&of.disk);
         let steps = with_stops(of.server.zookeeper().server().recovery(&of.disk), &log);
         Start { of, steps, log }
     });

@@ -1,16 +1,13 @@
 //! Describes where a ZooKeeper server keeps its data: transactions in memory and in log files, and the tree in memory and
 //! in a snapshot file.
 
-use std::ops::RangeInclusive;
-
 use ::zookeeper::jute::LENGTH_MAX;
 use ::zookeeper::server::View;
 use ::zookeeper::snapshot::SnapshotFile;
 use ::zookeeper::txn::Txn;
 use ::zookeeper::txnlog::EndKind;
 use ::zookeeper::{FileKind, Zxid};
-use bytes::Bytes;
-use disk::{DirEntry, Disk};
+use disk::Disk;
 use files::DataFile;
 use phrase::say;
 use sim::check::Checks;
@@ -25,35 +22,29 @@ use sim::view::{
 };
 
 use super::tree_sample::sample;
-use super::{Log, Record, TxnPosition, is_torn, number, parts};
+use super::{Log, Record, TxnPosition, is_torn, number};
 use crate::viewer::engine::Caches;
 use crate::viewer::log_files;
-use crate::viewer::readers::{LABELS, Readers, Row, Subject, fate, is_filler, state_in_memory};
+use crate::viewer::readers::{LABELS, Readers, Row, Subject, fate, is_filler};
 use crate::viewer::snapshot_file::Split;
 
 pub(crate) const READERS: Readers =
     Readers { view, log_end, fates, newest_key, key_of_revision: |_, _| None };
 
-/// A snapshot ends with its checksum and a separator, so these bytes identify it.
-const SEAL_BYTES: u64 = 16;
-
-/// The newest readable snapshot, and the state of the files in which it was found.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Cache {
-    files: (Vec<(Zxid, Vec<u8>)>, u32),
-    newest: Option<(Zxid, TreeSample)>,
-}
-
 fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
     let stage = subject.stage();
     // A standalone server ends its startup with a new snapshot, which would hide the one that it loaded.
     let disk = subject.startup.map_or(subject.disk, |(_, before)| before);
-    let (zxid, snapshot) =
-        caches.zookeeper.snapshots.get_or_default(subject.node).newest(disk).cloned().unzip();
+    let saved = caches.zookeeper.snapshots.get_or_default(subject.node);
+    let (zxid, snapshot) = saved.newest(disk).map(|(zxid, tree)| (zxid, tree.clone())).unzip();
     let log = caches.zookeeper.logs.get_or_default(subject.node);
-    log.follow_disk(disk, subject.power);
+    log.follow(disk);
     let mut wal = log.on_disk(subject, disk, zxid.map(number));
     log_files::complete(&mut wal, log, subject, disk);
+    // A purge keeps the file in which its oldest snapshot began, and all later ones.
+    for (file, next) in wal.files.iter_mut().zip(log.files.iter().skip(1)) {
+        file.is_deletable = Some(next.first) <= saved.oldest_kept();
+    }
     let server = subject.server.map(|server| server.zookeeper().server().view());
     let server = server.filter(|_| stage != Some(Stage::Load));
     let memory = match stage {
@@ -61,7 +52,7 @@ fn view(caches: &mut Caches, subject: &Subject<'_>) -> StorageView {
         _ => server.and_then(View::database).map(|database| sample(&database.tree)),
     };
     let view = StorageView {
-        log: server.and_then(|server| memory_log(subject, server, &wal, &log.holes(disk))),
+        log: server.and_then(|server| memory_log(subject, server)),
         wal,
         state: StateView::Trees(trees(subject, disk, memory, snapshot)),
         files: subject.files(disk, LAYOUT.data_dir, role),
@@ -133,11 +124,11 @@ pub(super) fn content(record: &Record<'_>) -> Content {
 /// Outlines the newest transactions in the log files. A zxid takes the place of an index, and the snapshot's is the sentinel.
 fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -> LogView {
     let (disk, log) = (&machine.disk, caches.zookeeper.logs.get_or_default(machine.node()));
-    log.follow_disk(disk, (machine.boots(), machine.has_power()));
+    log.follow(disk);
     let newest = &log.transactions[log.transactions.len().saturating_sub(LABELS)..];
     let zxid = |place: &TxnPosition| place.zxid.map(number);
     let snapshot = caches.zookeeper.snapshots.get_or_default(machine.node()).newest(disk);
-    let snapshot = snapshot.map_or(0, |(zxid, _)| number(*zxid));
+    let snapshot = snapshot.map_or(0, |(zxid, _)| number(zxid));
     let stable = log.split(disk).find_map(|(synced, _)| zxid(synced.last()?)).unwrap_or(0);
     LogView {
         sentinel: (snapshot, 0),
@@ -156,18 +147,12 @@ fn log_end(caches: &mut Caches, _: &Checks, machine: &Machine, _: Option<u64>) -
 }
 
 /// Lists the transactions in memory: those that wait to be applied and, in an ensemble, the last applied ones.
-fn memory_log(
-    subject: &Subject<'_>,
-    server: View<'_>,
-    wal: &DiskLog,
-    holes: &[RangeInclusive<u64>],
-) -> Option<MemoryLog> {
+///
+/// A transaction counts as synced if the server believes so. What the disk really has is in the other bands.
+fn memory_log(subject: &Subject<'_>, server: View<'_>) -> Option<MemoryLog> {
     let applied = number(server.database()?.last_processed);
-    let synced = wal.synced.last().map_or(0, |tile| tile.last).max(wal.snapshot.unwrap_or(0));
-    let state = |zxid| {
-        let is_hole = Some(zxid) > wal.snapshot && holes.iter().any(|hole| hole.contains(&zxid));
-        if is_hole { TileState::Unsynced } else { state_in_memory(zxid, synced) }
-    };
+    let pending = server.first_pending().map_or(u64::MAX, number);
+    let state = |zxid| if zxid >= pending { TileState::Unsynced } else { TileState::Plain };
     let mut row = Row::selecting(subject.query.entry).marking([applied]);
     if let Some(peer) = server.peer() {
         for logged in peer.recent().chain(peer.uncommitted()).rev() {
@@ -189,8 +174,8 @@ fn memory_log(
 
 fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
     let (mut written, mut left) = (Log::default(), Log::default());
-    written.read(before, parts(before));
-    left.read(after, parts(after));
+    written.follow(before);
+    left.follow(after);
     let mut row = Row::default();
     for place in written.split(before).flat_map(|(_, unsynced)| unsynced.iter().rev()) {
         let start = written.start(place);
@@ -205,7 +190,7 @@ fn fates(before: &Disk, after: &Disk) -> Vec<Tile> {
 /// Returns the file and the offset of a record without its end that follows the last transaction.
 pub(crate) fn torn_end(disk: &Disk) -> Option<(String, u64)> {
     let mut log = Log::default();
-    log.read(disk, parts(disk));
+    log.follow(disk);
     let (stop, kind) = log.damaged_end().and(log.stops.last())?;
     is_torn(kind).then(|| (log.files[stop.part].name.clone(), stop.offset))
 }
@@ -216,8 +201,9 @@ impl Log {
             let zxid = |at: usize| places[at].zxid.map_or(0, number);
             row.prepend_all(0..places.len(), state, &zxid, &|at| self.command(disk, &places[at]));
         };
-        let [mut synced, mut unsynced] =
-            [(); 2].map(|()| Row::selecting(subject.query.entry).marking(snapshot));
+        let row = || Row::selecting(subject.query.entry).marking(snapshot);
+        let mut synced = row().marking(log_files::file_ends(self));
+        let mut unsynced = row();
         for (durable, rest) in self.split(disk) {
             prepend(&mut synced, durable, TileState::Plain);
             prepend(&mut unsynced, rest, TileState::Unsynced);
@@ -262,13 +248,6 @@ impl Log {
         })
     }
 
-    /// Returns the zxids of each file's unsynced end.
-    fn holes(&self, disk: &Disk) -> Vec<RangeInclusive<u64>> {
-        self.split(disk)
-            .filter_map(|(_, end)| Some(number(end.first()?.zxid?)..=number(end.last()?.zxid?)))
-            .collect()
-    }
-
     fn command(&self, disk: &Disk, place: &TxnPosition) -> Option<Label> {
         self.record(disk, place, |record| label(&record.what.as_ref().ok()?.txn))?
     }
@@ -276,36 +255,12 @@ impl Log {
     /// Returns the damage after the last transaction. A server skips the damaged end of an earlier file.
     fn damaged_end(&self) -> Option<Tile> {
         let (last, (stop, kind)) = (self.transactions.last(), self.stops.last()?);
-        let state = if is_torn(kind) || *kind == EndKind::Zeros {
+        let state = if is_torn(kind) || matches!(kind, EndKind::Zeros | EndKind::Magic(0)) {
             TileState::Torn
         } else {
             TileState::Corrupt
         };
         let zxid = last.and_then(|last| last.zxid).map_or(0, number) + 1;
         last.is_none_or(|last| last.start() < stop.start()).then(|| Tile::one(zxid, None, state))
-    }
-}
-
-impl Cache {
-    /// Returns the snapshot that a startup would load. The files are read again only after they have changed.
-    pub(super) fn newest(&mut self, disk: &Disk) -> Option<&(Zxid, TreeSample)> {
-        let snapshots = snapshots(disk);
-        let read = |entry: &DirEntry, from: u64| {
-            disk.read_range(entry.file, from..entry.len).unwrap_or_default()
-        };
-        let seals = snapshots
-            .iter()
-            .map(|(zxid, entry)| (*zxid, read(entry, entry.len.saturating_sub(SEAL_BYTES))));
-        let files = (seals.collect(), disk.corruptions());
-        if self.files != files {
-            let newest = snapshots.iter().rev().find_map(|(zxid, entry)| {
-                let file =
-                    DataFile::new(entry.name.as_str(), Bytes::from(read(entry, 0)), entry.len);
-                let snapshot = SnapshotFile::of(&file).filter(SnapshotFile::is_candidate)?;
-                Some((*zxid, sample(&snapshot.read(LENGTH_MAX).ok()?.tree)))
-            });
-            *self = Cache { files, newest };
-        }
-        self.newest.as_ref()
     }
 }

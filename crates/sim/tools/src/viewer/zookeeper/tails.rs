@@ -17,7 +17,7 @@ const COLUMNS: usize = 8;
 /// Shows the last transaction of every log, and the newest of all.
 pub(super) fn sheet(cache: &mut Cache, cluster: &ClusterState<'_>) -> Sheet {
     for machine in cluster.machines {
-        cache.logs.get_or_default(machine.node()).follow(machine);
+        cache.logs.get_or_default(machine.node()).follow(&machine.disk);
     }
     let log_of = |machine: &Machine| &cache.logs[&machine.node()];
     let columns = columns(&cluster.machines.iter().map(log_of).collect::<Vec<_>>());

@@ -2,6 +2,7 @@
 
 use std::ops::Bound;
 
+use ::zookeeper::Owner;
 use ::zookeeper::tree::Tree;
 use files::report::excerpt;
 use ordered::Map;
@@ -57,7 +58,15 @@ fn nested<'a>(tree: &Tree, paths: &[&'a str], positions: &Map<&'a str, u64>) -> 
         let label = Label::put(path.as_bytes(), node.data.as_deref().unwrap_or_default());
         let depth = ancestors.len();
         ancestors.push(*path);
-        Some(NodeSample { label, name, depth, position, zxid: number(node.stat.mzxid) })
+        let is_ephemeral = matches!(tree.owner(node), Owner::Session(_));
+        Some(NodeSample {
+            label,
+            name,
+            depth,
+            position,
+            zxid: number(node.stat.mzxid),
+            is_ephemeral,
+        })
     };
     paths.iter().filter_map(describe).collect()
 }

@@ -159,6 +159,45 @@ fn claims_name_no_damaged_value_if_the_flip_has_hit_an_old_revision() {
 }
 
 #[test]
+fn claims_name_a_damaged_member_in_place_of_a_write_that_has_survived() {
+    let mut reader = Reader::of_leader(&etcd(3));
+    reader.says(&["put pet cow"]);
+    reader.flip("snap/db", "peerURLs\":[\"http");
+    let said = reader.says(&["crash SERVER", "restart SERVER"]);
+    assert!(said.ends_with("runs with a damaged row in its bucket “members”.\n"), "{said}");
+    assert_says(&reader.press(&Task::Repair(reader.node)), &["Repaired"]);
+    assert!(!reader.says(&["crash SERVER", "restart SERVER"]).contains("damaged"));
+}
+
+#[test]
+fn claims_of_a_failed_start_name_the_damage() {
+    const RESTART: [&str; 2] = ["crash SERVER", "restart SERVER"];
+    let mut reader = Reader::of_leader(&etcd(3));
+    reader.says(&["put pet cow"]);
+    let root =
+        sim::engine::etcd::sizes::durable(reader.world.disk(reader.node)).unwrap().meta().root;
+    reader.says(&[&format!("flip SERVER member/snap/db {}", root * 4_096)]);
+    assert_says(&reader.says(&RESTART), &[&format!("page {root} of its database is damaged")]);
+    reader.says(&["flip SERVER member/snap/db 16", "flip SERVER member/snap/db 4112"]);
+    assert_says(&reader.says(&RESTART), &["its database has no valid meta page"]);
+
+    let mut reader = Reader::of_leader("cluster etcd nodes=1 seed=1 segment=4KiB max-wals=1");
+    reader.says(&[&format!("put long {}", "x".repeat(5_000)), "put pet cat", "put pet dog"]);
+    reader.says(&["snapshot take n1"]);
+    run_for(&mut reader.world, 31);
+    reader.flip(".snap", "peerURLs");
+    for _ in 0..2 {
+        assert_says(&reader.says(&RESTART), &[".snap is damaged, and the WAL segments"]);
+    }
+    assert_eq!(sim_tools::stages::remedies(&reader.world), [(Node(1), sim::view::Remedy::Repair)]);
+
+    let mut reader = Reader::of_leader(&zookeeper(1));
+    reader.says(&["create /pet cow"]);
+    reader.flip("snapshot.0", "quota");
+    assert_says(&reader.says(&RESTART), &["none of its snapshots is readable"]);
+}
+
+#[test]
 fn claims_explain_a_database_that_is_older_than_the_snapshot() {
     for restart in [&["crash SERVER", "restart SERVER"][..], &["reload"]] {
         let mut reader = Reader::of_leader(&etcd(3));

@@ -136,8 +136,11 @@ impl Lanes<'_> {
         };
         let write = self.writes.iter().find(|write| write.entry.is_some_and(is_it));
         let is_conflict = own.conflict.is_some_and(|start| start <= first);
-        let written =
-            write.map(|write| halves(&write.label)).map(|[key, value]| [key + &value, value]);
+        let written = write.map(|write| halves(&write.label)).map(|[key, value]| {
+            // The short form is a value without its `=`, or else the verb.
+            let short = value.strip_prefix('=').unwrap_or(&key).to_owned();
+            [key + &value, short]
+        });
         let mut forms: Vec<String> = written.into_iter().flatten().collect();
         forms.extend(words::entries(first, last, self.is_raft));
         let terms = words::terms(cell, self.is_raft);

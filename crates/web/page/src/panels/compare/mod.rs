@@ -33,7 +33,7 @@ const WRITE_WIDTH: f64 = 220.0;
 pub(crate) struct Props {
     extents: Rc<Vec<Extents>>,
     parts: Vec<Part>,
-    /// What keeps each server from the leader.
+    /// What keeps each server from the majority.
     faults: Vec<Option<Text>>,
     leader: Option<Node>,
     selected: Option<Node>,
@@ -86,9 +86,11 @@ impl Props {
 }
 
 fn fault(scene: &ViewModel, node: Node) -> Option<Text> {
-    let side = |node| scene.groups.iter().position(|group| group.contains(&node));
+    // The leader itself may be the one that is cut off, so only the majority counts.
+    let side = scene.groups.iter().find(|group| group.contains(&node));
+    let voters = side.into_iter().flatten().filter(|one| scene.voters.contains(one)).count();
     let own = format!(" {node}");
-    if scene.groups.len() > 1 && scene.leader.is_some_and(|leader| side(leader) != side(node)) {
+    if scene.groups.len() > 1 && voters <= scene.voters.len() / 2 {
         return Some(words::CUT_OFF);
     }
     scene

@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     fn change(revision: i64, is_tombstone: bool, fate: CompactionEffect) -> ChangeView {
-        ChangeView { revision, generation: 0, label: None, is_tombstone, fate }
+        ChangeView { revision, sub: 0, created: 0, label: None, is_tombstone, fate }
     }
 
     /// Returns the shapes of a class.

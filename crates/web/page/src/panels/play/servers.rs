@@ -132,7 +132,7 @@ fn slow_down(actions: &Actions, node: Node) -> Html {
 }
 
 /// Draws the buttons that bring back a server. Their keys keep a focused button from turning into *Replace*.
-fn way_back(actions: &Actions, node: Node, remedy: Remedy, is_main: bool) -> Html {
+pub(crate) fn way_back(actions: &Actions, node: Node, remedy: Remedy, is_main: bool) -> Html {
     let class = is_main.then_some("strong");
     match remedy {
         Remedy::Restart => {

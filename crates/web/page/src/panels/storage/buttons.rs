@@ -3,7 +3,7 @@
 //! No button is disabled: the worker prepares what a task needs, or says why it cannot act.
 
 use phrase::Text;
-use sim_view::{Place, StateView, Task};
+use sim_view::{Place, Remedy, StateView, Task};
 use yew::prelude::*;
 
 use crate::actions::Actions;
@@ -11,6 +11,7 @@ use crate::model::card::Card;
 use crate::model::inspected::Panel;
 use crate::model::page::PageEvent;
 use crate::panels::menu::{dropping, heading, item, menu};
+use crate::panels::play::servers::way_back;
 use crate::panels::text::{self, ToHtml as _, within};
 use crate::panels::tile::ems;
 use crate::words::{self, disk, inside};
@@ -113,6 +114,12 @@ pub(super) fn way_out(canvas: &Canvas<'_>) -> Option<Html> {
             .map(|(word, onclick)| text::button("", word, onclick))
             .collect(),
     )
+}
+
+/// Draws the ways back for a running server with a damaged file. A stopped server has them beside *Crash*.
+pub(super) fn remedies(canvas: &Canvas<'_>) -> Option<Html> {
+    let actions = canvas.actions.filter(|_| canvas.props.part.is_up())?;
+    Some(way_back(actions, canvas.props.node, Remedy::Repair, false))
 }
 
 pub(super) fn download(canvas: &Canvas<'_>) -> Option<Html> {

@@ -2,6 +2,8 @@
 //!
 //! The content security policy allows no `style` attribute, so a cell's width is a `data-span`.
 
+use std::ops::Range;
+
 use yew::prelude::*;
 
 use crate::model::strip::{COLUMNS, Spans, Width, spans};
@@ -32,11 +34,19 @@ pub(super) fn caption_width(text: &str) -> f64 {
     ems(text) * SMALL + INSET
 }
 
-/// Lays out cells above their markers, which are in ascending order.
-pub(super) fn layout(widths: &[Width], markers: &[Marker], width: f64) -> Spans {
-    let captions: Vec<_> =
-        markers.iter().map(|marker| (marker.cells, caption_width(&marker.text))).collect();
-    spans(widths, &captions, width)
+/// Lays out cells below their headings, each with its cells and its width, and above their ascending markers.
+pub(super) fn layout(
+    widths: &[Width],
+    mut headings: Vec<(Range<usize>, f64)>,
+    markers: &[Marker],
+    width: f64,
+) -> Spans {
+    let mut start = 0;
+    for marker in markers {
+        headings.push((start..marker.cells, caption_width(&marker.text)));
+        start = marker.cells;
+    }
+    spans(widths, &headings, width)
 }
 
 /// Draws cells in their columns.
@@ -47,12 +57,6 @@ pub(super) fn strip(
 ) -> Html {
     let cell = |(contents, span): (Html, &u32)| html! { <div data-span={span.to_string()}>{ contents }</div> };
     html! { <div class={classes!("cells", class)}>{ for contents.into_iter().zip(spans).map(cell) }</div> }
-}
-
-/// Lays out and draws cells that have no markers.
-pub(super) fn plain(class: Classes, cells: Vec<Cell>, width: f64) -> Html {
-    let spans = layout(&cells.iter().map(|cell| cell.width).collect::<Vec<_>>(), &[], width);
-    strip(class, cells.into_iter().map(|cell| cell.contents), &spans.cells)
 }
 
 /// Draws the markers of a strip, and a caption at its end if there is room for one.

@@ -17,7 +17,8 @@ use crate::words::inside::{self as words, Unit};
 
 use super::canvas::{Canvas, Heading, LARGE};
 use super::cells::{Cell, INSET};
-use super::row::{Around, Row};
+use super::row::Row;
+use super::sequence::Around;
 use super::{buttons, look, page_file};
 
 /// The padding of the root page, in pixels.
@@ -99,8 +100,9 @@ fn root(canvas: &Canvas<'_>, tree: &PageTree, file: &DatabaseView) -> Html {
     let page = tree.levels.first().and_then(|level| level.pages.first());
     let below: usize = tree.levels.iter().skip(1).map(|level| level.total).sum();
     let mut tiles = file.rows.clone();
-    for tile in
-        tiles.iter_mut().filter(|tile| tile.label.is_some() && file.flipped.contains(&tile.last))
+    for tile in tiles
+        .iter_mut()
+        .filter(|tile| tile.label.is_some() && file.flipped.contains(&(tile.last, tile.sub)))
     {
         tile.state = TileState::Corrupt;
     }
@@ -120,7 +122,7 @@ fn root(canvas: &Canvas<'_>, tree: &PageTree, file: &DatabaseView) -> Html {
                     <b>{ disk::root_page(page.id) }</b><span>{ disk::below_root(page.count, below) }</span>
                 </p>
             }
-            { rows(canvas, (canvas.size.right - PAGE_PADDING, false), |row| row.draw(&tiles, around)) }
+            { rows(canvas, (canvas.size.right - PAGE_PADDING, false), |row| row.draw(&tiles, &around)) }
         </div>
     }
 }
@@ -144,7 +146,7 @@ pub(super) fn rows(
     draw: impl FnOnce(&Row<'_>) -> Html,
 ) -> Html {
     let arrives = &|tile: &Tile| canvas.moves(tile, Transfer::Commit);
-    let detail = &|tile: &Tile| detail(PagePick::Revision(tile.last));
+    let detail = &|tile: &Tile| detail(PagePick::Revision(tile.last, tile.sub));
     draw(&Row { canvas, unit: Unit::Rows, width, is_flat, arrives, detail })
 }
 
@@ -154,11 +156,11 @@ pub(super) fn alarm(canvas: &Canvas<'_>, state: &Revisions) -> Option<Html> {
     })
 }
 
-/// Says why the file cannot be read, if that is so.
+/// Says where the file is damaged, if it is.
 pub(super) fn problem(canvas: &Canvas<'_>, state: &Revisions) -> Option<Html> {
     let damage = state.tree.as_ref().and_then(|tree| tree.damage.as_ref());
     let is_expected = matches!(canvas.props.part, Part::New | Part::Booting);
     let why = damage.map_or_else(|| words::NO_DATABASE.html(), ToHtml::html);
     (!is_expected && (damage.is_some() || state.database.is_none()))
-        .then(|| html! { <p class="note broken">{ why }</p> })
+        .then(|| html! { <p class="note broken damage"><span>{ why }</span>{ buttons::remedies(canvas) }</p> })
 }

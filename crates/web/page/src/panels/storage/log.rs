@@ -12,7 +12,8 @@ use crate::words::{disk, inside as words};
 
 use super::canvas::{Canvas, Heading, LARGE, nothing};
 use super::cells::{Cell, INSET, caption_width};
-use super::row::{Around, Row};
+use super::row::Row;
+use super::sequence::Around;
 
 /// Draws entries with a style. A click on one opens it in a panel.
 pub(super) fn entries<T>(
@@ -51,7 +52,7 @@ fn strip(canvas: &Canvas<'_>, log: &MemoryLog) -> Html {
     let around = Around { before, markers, ..Around::default() };
     let arrives = &|_: &Tile| canvas.is_at(Stage::Replay);
     entries(canvas, Panel::Raft, (canvas.size.left, false), arrives, |row| {
-        row.draw(&log.entries, around)
+        row.draw(&log.entries, &around)
     })
 }
 
@@ -86,7 +87,7 @@ pub(super) fn buffer(canvas: &Canvas<'_>) -> Html {
         None => canvas.vacant(),
         Some(log) if log.buffer.is_empty() => nothing(with_code(words::EMPTY_BUFFER.spoken())),
         Some(log) => {
-            let draw = |row: &Row<'_>| row.draw(&log.buffer, Around::default());
+            let draw = |row: &Row<'_>| row.draw(&log.buffer, &Around::default());
             entries(canvas, Panel::Raft, (canvas.size.left, false), &|_| false, draw)
         }
     };

@@ -10,10 +10,12 @@ use crate::model::strip::Width;
 use crate::panels::text::ToHtml as _;
 use crate::panels::tile::{code_ems, short_key};
 use crate::words::inside::{self as words, Unit};
+use crate::words::lease;
 
 use super::canvas::{Canvas, Heading, LARGE, nothing};
-use super::cells::{Cell, caption_width};
-use super::row::{Around, Row};
+use super::cells::{Cell, INSET, caption_width};
+use super::row::Row;
+use super::sequence::Around;
 
 /// The keys that the box has room for on a laptop.
 const KEYS: usize = 2;
@@ -52,8 +54,12 @@ fn size(index: &IndexView, rows: usize) -> Option<String> {
 
 fn keys(canvas: &Canvas<'_>, rows: &[&IndexRow]) -> Html {
     // The revisions of all keys start at one edge.
-    let widest = rows.iter().map(|row| code_ems(&short_key(&row.key))).fold(0.0, f64::max);
-    let width = Width::fixed((widest * LARGE + LINK_WIDTH).min(canvas.size.right / 2.0));
+    let name_width = |row: &&IndexRow| {
+        let owner = if row.lease == 0 { 0.0 } else { caption_width(words::LEASE.spoken()) + INSET };
+        code_ems(&short_key(&row.key)) * LARGE + owner
+    };
+    let widest = rows.iter().map(name_width).fold(0.0, f64::max);
+    let width = Width::fixed((widest + LINK_WIDTH).min(canvas.size.right / 2.0));
     let key = |row: &&IndexRow| {
         let style = Row {
             canvas,
@@ -63,10 +69,14 @@ fn keys(canvas: &Canvas<'_>, rows: &[&IndexRow]) -> Html {
             arrives: &|tile| canvas.is_at(Stage::Rebuild) || canvas.moves(tile, Transfer::Apply),
             detail: &|tile| detail_of(Some(row), tile),
         };
-        let contents =
-            html! { <code class="key-name" title={row.key.clone()}>{ short_key(&row.key) }</code> };
+        let contents = html! {
+            <code class="key-name" title={row.key.clone()}>
+                { short_key(&row.key) }
+                if row.lease != 0 { <i class="owner" title={lease(row.lease)}>{ words::LEASE.html() }</i> }
+            </code>
+        };
         let around = Around { before: Some(Cell { width, contents }), ..Around::default() };
-        html! { <div class="key">{ style.draw(&row.revisions, around) }</div> }
+        html! { <div class="key">{ style.draw(&row.revisions, &around) }</div> }
     };
     rows.iter().map(key).collect()
 }
@@ -91,7 +101,7 @@ pub(super) fn batch(canvas: &Canvas<'_>, state: &Revisions, tiles: &[Tile]) -> H
 
 fn detail_of(row: Option<&IndexRow>, tile: &Tile) -> Detail {
     let key = row.map(|row| (row.position, Some(row.key.clone())));
-    Detail { key, page: Some(PagePick::Revision(tile.last)), ..Detail::of(Panel::Keys) }
+    Detail { key, page: Some(PagePick::Revision(tile.last, tile.sub)), ..Detail::of(Panel::Keys) }
 }
 
 /// Finds the key of a tile.
@@ -99,7 +109,7 @@ fn detail(state: &Revisions, tile: &Tile) -> Detail {
     let mut rows = state.index.iter().flat_map(|index| &index.rows);
     let row = rows.find(|row| match tile.label.as_ref().and_then(Label::key) {
         Some(key) => row.key == key,
-        None => row.revisions.iter().any(|own| own.last == tile.last),
+        None => row.revisions.iter().any(|own| (own.last, own.sub) == (tile.last, tile.sub)),
     });
     detail_of(row, tile)
 }

@@ -6,12 +6,14 @@ use yew::prelude::*;
 use crate::model::inspected::Detail;
 use crate::model::sentence::Reference;
 use crate::model::strip::{COLUMNS, Spans, Width, before_marker, foldings};
+use crate::panels::text::within;
 use crate::panels::tile::{code, code_ems, halves, hue, name_of};
 use crate::words::inside::{self as words, Unit};
 
 use super::Setting;
 use super::canvas::{Canvas, LARGE, SMALL};
 use super::cells::{self, Cell, INSET, Marker, caption_width};
+use super::sequence::{Around, Item, Sequence};
 
 /// The most entries in a run that has a thin cell for each.
 const THIN_MAX: u64 = 9;
@@ -36,22 +38,10 @@ pub(super) struct Row<'a> {
     pub(super) detail: &'a dyn Fn(&Tile) -> Detail,
 }
 
-/// What a strip has besides its tiles.
-#[derive(Default)]
-pub(super) struct Around {
-    pub(super) before: Option<Cell>,
-    pub(super) after: Vec<Cell>,
-    /// The markers in ascending order, each with its position, its class and its caption.
-    pub(super) markers: Vec<(u64, &'static str, String)>,
-    /// Whether the last cell takes the room that the others leave.
-    pub(super) is_filled: bool,
-    /// The caption below the last cell.
-    pub(super) end: Option<String>,
-}
-
 /// One way to draw a row.
-struct Plan {
+struct Plan<'a> {
     tiles: Vec<Tile>,
+    sequence: Sequence<'a>,
     /// The font size of the labels.
     font: f64,
     has_thin_cells: bool,
@@ -60,19 +50,22 @@ struct Plan {
 }
 
 impl Row<'_> {
-    pub(super) fn draw(&self, tiles: &[Tile], around: Around) -> Html {
-        let plan = self.plan(tiles, &around);
-        let drawn = plan
-            .tiles
-            .iter()
-            .map(|tile| self.tile(0, tile, plan.has_thin_cells && self.is_thin(tile)));
-        let before = around.before.into_iter().map(|cell| cell.contents);
-        let contents =
-            before.chain(drawn).chain(around.after.into_iter().map(|cell| cell.contents));
+    pub(super) fn draw(&self, tiles: &[Tile], around: &Around) -> Html {
+        let plan = self.plan(tiles, around);
+        let contents = plan.sequence.items.iter().map(|item| match item {
+            Item::Tile(tile) => self.tile(0, tile, plan.has_thin_cells && self.is_thin(tile)),
+            Item::Cell(cell) => cell.contents.clone(),
+            Item::Blank => within("p", "tile ghost", Html::default()),
+        });
+        let headings = &plan.sequence.headings;
+        let names = headings.iter().map(|(_, heading)| heading.contents.clone());
+        let spans: Vec<u32> =
+            headings.iter().map(|(own, _)| plan.spans.cells[own.clone()].iter().sum()).collect();
         let class =
             classes!(self.is_flat.then_some("flat"), (plan.font < LARGE).then_some("crowded"));
         html! {
             <>
+                if !spans.is_empty() { { cells::strip(classes!("file-row"), names, &spans) } }
                 { cells::strip(class, contents, &plan.spans.cells) }
                 if !around.markers.is_empty() || around.end.is_some() {
                     { cells::captions(&plan.markers, around.end.as_deref(), &plan.spans.cells, self.width) }
@@ -81,20 +74,25 @@ impl Row<'_> {
         }
     }
 
+    /// Whether no cell would be narrower than its text.
+    pub(super) fn fits(&self, tiles: &[Tile], around: &Around) -> bool {
+        self.plan(tiles, around).spans.fits
+    }
+
     /// Draws tiles at their own width, for a line that has other contents too.
     pub(super) fn loose(&self, tiles: &[Tile]) -> Html {
-        let plan = self.plan(tiles, &Around::default());
-        plan.tiles.iter().enumerate().map(|(place, tile)| self.tile(place, tile, false)).collect()
+        let tiles = self.plan(tiles, &Around::default()).tiles;
+        tiles.iter().enumerate().map(|(place, tile)| self.tile(place, tile, false)).collect()
     }
 
     /// Makes cells for tiles that follow the strip's own, in at most this row's width.
     pub(super) fn cells(&self, tiles: &[Tile]) -> Vec<Cell> {
-        let plan = self.plan(tiles, &Around::default());
+        let tiles = self.plan(tiles, &Around::default()).tiles;
         let cell = |tile| Cell {
             width: self.width_of(tile, self.smallest_font()),
             contents: self.tile(0, tile, false),
         };
-        plan.tiles.iter().map(cell).collect()
+        tiles.iter().map(cell).collect()
     }
 
     /// A story is read from further away, so its labels do not shrink.
@@ -104,9 +102,11 @@ impl Row<'_> {
     }
 
     /// Returns the first plan that fits: with thin cells, with large labels, and then with fewer and fewer labels.
-    fn plan(&self, tiles: &[Tile], around: &Around) -> Plan {
+    fn plan<'a>(&self, tiles: &[Tile], around: &'a Around) -> Plan<'a> {
         let pinned = self.canvas.props.pinned.filter(|_| self.unit == self.canvas.log_unit());
-        let positions: Vec<u64> = around.markers.iter().map(|(position, ..)| *position).collect();
+        let marked = around.markers.iter().map(|(position, ..)| *position);
+        let positions: Vec<u64> =
+            marked.chain(around.between.iter().map(|(after, _)| *after)).collect();
         let font = if self.is_flat { self.smallest_font() } else { LARGE };
         let mut plan = self.lay_out(tiles.to_vec(), font, true, around);
         let whole = std::iter::once((tiles.to_vec(), font));
@@ -120,28 +120,39 @@ impl Row<'_> {
         plan
     }
 
-    fn lay_out(&self, tiles: Vec<Tile>, font: f64, has_thin_cells: bool, around: &Around) -> Plan {
+    fn lay_out<'a>(
+        &self,
+        tiles: Vec<Tile>,
+        font: f64,
+        has_thin_cells: bool,
+        around: &'a Around,
+    ) -> Plan<'a> {
         let width_of = |tile: &Tile| match u32::try_from(tile.count) {
             Ok(count) if has_thin_cells && self.is_thin(tile) => {
                 Width { least: THIN.least * f64::from(count), most: THIN.most * f64::from(count) }
             }
             _ => self.width_of(tile, font),
         };
-        let before = around.before.iter().map(|cell| cell.width);
-        let after = around.after.iter().map(|cell| cell.width);
-        let widths: Vec<Width> = before.chain(tiles.iter().map(width_of)).chain(after).collect();
+        let sequence = Sequence::of(&tiles, around);
+        let widths = sequence.items.iter().map(|item| match item {
+            Item::Tile(tile) => width_of(tile),
+            Item::Cell(cell) => cell.width,
+            Item::Blank => Width::fixed(INSET),
+        });
+        let widths: Vec<Width> = widths.collect();
         let marker = |(position, class, text): &(u64, &'static str, String)| {
-            let cells = before_marker(&tiles, *position)? + usize::from(around.before.is_some());
+            let cells = sequence.ends[before_marker(&tiles, *position)?];
             (cells > 0).then(|| Marker { cells, class, text: text.clone() })
         };
         let mut markers: Vec<Marker> = around.markers.iter().filter_map(marker).collect();
         markers.dedup_by_key(|marker| marker.cells);
-        let mut spans = cells::layout(&widths, &markers, self.width);
+        let headings = sequence.headings.iter().map(|(own, it)| (own.clone(), it.width.least));
+        let mut spans = cells::layout(&widths, headings.collect(), &markers, self.width);
         let spare = COLUMNS.saturating_sub(spans.cells.iter().sum());
         if let Some(last) = spans.cells.last_mut().filter(|_| around.is_filled) {
             *last += spare;
         }
-        Plan { tiles, font, has_thin_cells, markers, spans }
+        Plan { tiles, sequence, font, has_thin_cells, markers, spans }
     }
 
     /// Whether a run has only the first few entries, whose indexes fit into thin cells.

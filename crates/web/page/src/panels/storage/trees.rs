@@ -15,7 +15,8 @@ use crate::words::inside::{self as words, Unit};
 
 use super::Setting;
 use super::canvas::{Canvas, Heading};
-use super::row::{Around, Row};
+use super::row::Row;
+use super::sequence::Around;
 
 /// The lines below the root on a laptop.
 const LINES: usize = 5;
@@ -58,6 +59,7 @@ fn line(canvas: &Canvas<'_>, Branch { node, name, .. }: &Branch<'_>) -> Html {
     html! {
         <@{canvas.tag()} class="znode" title={label.to_string()} data-write={write} {onclick}>
             <code>{ short_key(name) }</code>
+            if node.is_ephemeral { <small class="owner">{ words::EPHEMERAL.html() }</small> }
             if !value.is_empty() {
                 <span key={*zxid} {class} data-name={name_of(label)}><code>{ short_value(value) }</code></span>
             }
@@ -89,5 +91,5 @@ pub(super) fn strip(canvas: &Canvas<'_>, tree: &TreeSample, width: f64) -> Html 
     }
     let detail = &|_: &Tile| Detail::of(Panel::Database);
     Row { canvas, unit: Unit::Nodes, width, is_flat: false, arrives: &|_| false, detail }
-        .draw(&tiles, Around::default())
+        .draw(&tiles, &Around::default())
 }

@@ -1,6 +1,8 @@
-//! The box of the log on disk: its files, and the entries in all of them as one strip.
+//! The box of the log on disk: the entries in all its files as one strip, in file order.
 
-use sim_view::{DiskFile, FileRole, Place, StorageChange, Tile, TileState, Transfer, short_name};
+use sim_view::{
+    DiskFile, FileRole, LogFile, Mark, OldEntry, Place, StorageChange, Tile, TileState, Transfer,
+};
 use web_protocol::quantity::size;
 use yew::prelude::*;
 
@@ -12,16 +14,17 @@ use crate::panels::text::{ToHtml as _, within};
 use crate::panels::tile::{code, code_ems, halves, hue};
 use crate::words::{disk, inside as words};
 
-use super::canvas::{Canvas, Heading, LARGE, SMALL, nothing};
-use super::cells::{self, Cell, INSET, caption_width};
+use super::canvas::{Canvas, Heading, LARGE, nothing};
+use super::cells::{Cell, INSET, caption_width};
 use super::log::entries;
-use super::row::{Around, Row};
-use super::{look, record_at};
+use super::row::Row;
+use super::sequence::{Around, Between};
+use super::{log_headings, record_at};
 
-/// For how many later entries an overwritten entry keeps its tile.
-const RECENT_ENTRIES: u64 = 4;
 /// The width of the shortened reserve, which also takes what the records leave.
 const RESERVE: Width = Width { least: 30.0, most: 70.0 };
+/// The pixels that the newest write saves if its value wraps below its key.
+const WRAPPED: f64 = 30.0;
 
 pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
     let [_, (name, hint)] = words::logs(canvas.consensus);
@@ -29,8 +32,8 @@ pub(super) fn draw(canvas: &Canvas<'_>) -> Html {
     let body = match files[..] {
         [] if canvas.props.part == Part::New => Html::default(),
         [] => nothing(words::NO_FILE),
-        [only] => html! { <>{ caption(canvas, only) }{ strip(canvas) }</> },
-        _ => html! { <>{ several(canvas, &files) }{ strip(canvas) }</> },
+        [only] => html! { <>{ caption(canvas, only) }{ strip(canvas, &[]) }</> },
+        _ => strip(canvas, &files),
     };
     canvas.frame(Place::Wal, "logfile", Heading::of(Panel::Wal, name, hint), body)
 }
@@ -43,70 +46,16 @@ pub(super) fn log_files<'a>(canvas: &Canvas<'a>) -> Vec<&'a DiskFile> {
     files
 }
 
-/// Draws a log file with what it says about its contents.
-fn file(canvas: &Canvas<'_>, class: &'static str, file: &DiskFile, facts: String) -> Html {
-    let log = canvas.view.wal.files.iter().find(|log| log.name == file.name());
-    html! {
-        <div class={classes!("disk-file", class, look(file.mark))} title={file.path.clone()}
-            data-bytes={file.bytes.to_string()} data-records={log.map(|log| log.records.to_string())}>
-            <span class="file-name">{ short_name(file.name()) }</span><span class="file-size">{ facts }</span>
-        </div>
-    }
-}
-
 fn caption(canvas: &Canvas<'_>, only: &DiskFile) -> Html {
-    let log = canvas.view.wal.files.first().filter(|_| only.is_name_synced);
+    let is_plain = only.is_name_synced && only.mark != Mark::Damaged;
+    let log = canvas.view.wal.files.first().filter(|_| is_plain);
     let facts =
         log.map_or_else(|| disk::file_state(only), |log| disk::filled(log.used_bytes, log.bytes));
-    file(canvas, "line-above", only, facts)
+    log_headings::file(canvas, "line-above", only, facts)
 }
 
-/// Draws as many of the newest files as fit, after the number of the others.
-fn several(canvas: &Canvas<'_>, files: &[&DiskFile]) -> Html {
-    let cell = |one: &&DiskFile| {
-        let log = canvas.view.wal.files.iter().find(|log| log.name == one.name());
-        let range = log.and_then(|log| log.entries).filter(|_| one.is_name_synced);
-        let facts = range
-            .map_or_else(|| disk::file_state(one), |range| disk::range(range, canvas.is_raft()));
-        let least = caption_width(&facts).max(code_ems(&short_name(one.name())) * SMALL + INSET);
-        Cell {
-            width: Width { least, most: canvas.size.left },
-            contents: file(canvas, "log-file", one, facts),
-        }
-    };
-    let row = |hidden: usize| {
-        let more = (hidden > 0).then(|| counted(&files[..hidden]));
-        more.into_iter().chain(files[hidden..].iter().map(cell)).collect::<Vec<Cell>>()
-    };
-    let fits = |cells: &Vec<Cell>| {
-        cells::layout(
-            &cells.iter().map(|cell| cell.width).collect::<Vec<_>>(),
-            &[],
-            canvas.size.left,
-        )
-        .fits
-    };
-    // No box is wide enough for more files than this.
-    let mut rows = (files.len().saturating_sub(10)..files.len()).map(row);
-    cells::plain(
-        classes!("file-row"),
-        rows.find(fits).unwrap_or_else(|| row(files.len() - 1)),
-        canvas.size.left,
-    )
-}
-
-/// Makes the cell that stands for files.
-fn counted(files: &[&DiskFile]) -> Cell {
-    let [existing, deleted] = disk::hidden_files(files);
-    let widths = existing.iter().chain(&deleted).map(|text| caption_width(text));
-    let width = Width::fixed(widths.fold(0.0, f64::max));
-    let line = |class, text: Option<String>| text.map(|text| within("span", class, text));
-    let contents =
-        html! { <p class="more">{ line("", existing) }{ line("is-removed", deleted) }</p> };
-    Cell { width, contents }
-}
-
-fn strip(canvas: &Canvas<'_>) -> Html {
+/// Draws the entries. Several files get a heading each, above their own entries.
+fn strip(canvas: &Canvas<'_>, files: &[&DiskFile]) -> Html {
     let wal = &canvas.view.wal;
     let reserve = wal
         .files
@@ -114,8 +63,7 @@ fn strip(canvas: &Canvas<'_>) -> Html {
         .map(|file| file.bytes.saturating_sub(file.used_bytes))
         .filter(|bytes| *bytes > 0);
     let reserved = reserve.map(|bytes| disk::reserve(&size(bytes), canvas.is_raft()));
-    let mut after: Vec<Cell> =
-        damaged_end(canvas).or_else(|| overwritten(canvas)).into_iter().collect();
+    let mut after: Vec<Cell> = damaged_end(canvas).into_iter().collect();
     after.extend(after_damage(canvas));
     after.extend(reserved.clone().map(|title| Cell {
         width: RESERVE,
@@ -127,17 +75,38 @@ fn strip(canvas: &Canvas<'_>) -> Html {
     });
     let end =
         if wal.after_damage.is_empty() { reserved } else { Some(disk::NOT_REACHED.to_string()) };
-    let around = Around {
-        before: None,
+    let mut around = Around {
         is_filled: reserve.is_some(),
         after,
         markers: markers.into_iter().collect(),
         end,
+        ..Around::default()
     };
+    // The oldest files give up their headings until the strip fits.
+    for named in (0..=files.len().min(LogFile::HEADINGS - 2)).rev() {
+        around.between = between(canvas, files, named);
+        let fits = |row: &Row<'_>| row.fits(&wal.synced, &around);
+        if named == 0
+            || entries(canvas, Panel::Wal, (canvas.size.left + WRAPPED, false), &|_| false, fits)
+        {
+            break;
+        }
+    }
     let arrives = &|tile: &Tile| canvas.moves(tile, Transfer::Fsync);
     entries(canvas, Panel::Wal, (canvas.size.left, false), arrives, |row| {
-        row.draw(&wal.synced, around)
+        row.draw(&wal.synced, &around)
     })
+}
+
+/// Lists the ends of the files and the overwritten entry, in file order.
+fn between(canvas: &Canvas<'_>, files: &[&DiskFile], named: usize) -> Vec<(u64, Between)> {
+    let mut all = log_headings::of(canvas, files, named);
+    if let Some(old) = &canvas.view.wal.overwritten {
+        // The files before the record's own are closed first, even if they end with the same entry.
+        let earlier = all.partition_point(|(last_file, ..)| *last_file < old.record.0);
+        all.insert(earlier, (old.record.0, old.after, Between::Cell(overwritten(canvas, old))));
+    }
+    all.into_iter().map(|(_, after, item)| (after, item)).collect()
 }
 
 /// Draws the entries that are in the file, but behind its damage.
@@ -160,22 +129,19 @@ fn record(caption: &str, tile: &Tile, contents: Html) -> Cell {
     Cell { width: Width { least, most: least * 1.3 }, contents }
 }
 
-/// Draws a write that was overwritten among the last entries. Older ones show only in the opened box.
-fn overwritten(canvas: &Canvas<'_>) -> Option<Cell> {
-    let (file, last) = (canvas.view.wal.files.last()?, canvas.view.wal.synced.last()?.last);
-    let old = file
-        .slices
-        .iter()
-        .rfind(|record| record.state == TileState::Overwritten && record.label.is_some())?;
-    let index = old.index.filter(|index| index + RECENT_ENTRIES > last)?;
-    let caption = disk::old_entry(index);
+/// Draws a write that was overwritten among the last entries.
+fn overwritten(
+    canvas: &Canvas<'_>,
+    OldEntry { tile, record: (seq, offset), .. }: &OldEntry,
+) -> Cell {
+    let caption = disk::old_entry(tile.last);
     let contents = html! {
         <@{canvas.tag()} class="tile lost" title={disk::OVERWRITTEN.spoken()}
-            onclick={canvas.opening(record_at(file.seq, old.offset))}>
-            <i>{ &caption }</i>{ old.label.as_ref().map(code) }
+            onclick={canvas.opening(record_at(*seq, *offset))}>
+            <i>{ &caption }</i>{ tile.label.as_ref().map(code) }
         </@>
     };
-    Some(record(&caption, &Tile::one(index, old.label.clone(), old.state), contents))
+    record(&caption, tile, contents)
 }
 
 /// Draws the damaged record, or the place where the startup has just cut it off.

@@ -37,7 +37,7 @@ enum Interest {
 impl Levels<'_> {
     pub(super) fn build(&self) -> Vec<TreeLevel> {
         let written: Vec<u64> =
-            self.revisions.iter().flat_map(|one| self.path(PagePick::Revision(*one))).collect();
+            self.revisions.iter().flat_map(|one| self.path(PagePick::Revision(*one, 0))).collect();
         let selected: Vec<u64> = self.pick.into_iter().flat_map(|pick| self.path(pick)).collect();
         let (mut levels, mut above) = (Vec::new(), Vec::new());
         for all in self.tree.pages.chunk_by(|one, next| one.depth == next.depth).take(DEPTH_MAX) {

@@ -7,10 +7,10 @@ mod levels;
 mod opened;
 pub(crate) mod tree;
 
-use bolt::{File, Meta, Problem};
-use disk::{Disk, FileId, PAGE_BYTES};
-use phrase::Say as _;
-use sim::base::Node;
+use ::etcd::mvcc::Bucket;
+use bolt::{File, Problem};
+use disk::{Disk, PAGE_BYTES, Stamp};
+use phrase::{Phrase, Say as _, say};
 use sim::engine::etcd::SNAP_DIR;
 use sim::engine::etcd::sizes::{durable, file_id};
 use sim::view::{
@@ -32,8 +32,10 @@ pub(super) struct Cache(Option<(Key, Box<PageTree>)>);
 /// Everything that a tree depends on.
 #[derive(Clone, Debug, PartialEq)]
 struct Key {
-    file: (Node, FileId, u32),
-    metas: (Meta, Option<Meta>),
+    /// The durable image, the live image, and the live image that has the unfinished commit.
+    images: [Stamp; 3],
+    /// The pages that the next fsync of that last image would write.
+    dirty: Vec<u64>,
     database: Option<DatabaseView>,
     marks: Marks,
 }
@@ -47,6 +49,10 @@ struct Marks {
     /// The revisions that stand out.
     revisions: Vec<u64>,
     pick: Option<PagePick>,
+    /// The offsets of the flipped bytes.
+    flipped: Vec<u64>,
+    /// The bucket of a damaged row, which a commit may have moved away from those offsets.
+    damaged_bucket: Option<Bucket>,
 }
 
 impl Cache {
@@ -55,6 +61,7 @@ impl Cache {
         subject: &Subject<'_>,
         disk: &Disk,
         database: Option<&DatabaseView>,
+        damaged_bucket: Option<Bucket>,
     ) -> Option<Box<PageTree>> {
         let (id, file) = (file_id(disk)?, durable(disk)?);
         let is_running = subject.server.is_some() && subject.stage() != Some(Stage::Load);
@@ -68,8 +75,8 @@ impl Cache {
         let newest =
             rows.filter(|tile| tile.label.as_ref().is_some_and(is_by_hand)).map(|tile| tile.last);
         let key = Key {
-            file: (subject.node, id, disk.corruptions()),
-            metas: (*file.meta(), live(written).map(|file| *file.meta())),
+            images: [disk.durable_stamp(id), disk.stamp(id), written.stamp(id)],
+            dirty: written.dirty_pages(id),
             database: database.cloned(),
             marks: Marks {
                 unsynced: written.unsynced_pages(id),
@@ -83,6 +90,8 @@ impl Cache {
                 } else {
                     None
                 },
+                flipped: subject.flips_in(disk, id),
+                damaged_bucket,
             },
         };
         if self.0.as_ref().is_none_or(|(known, _)| *known != key) {
@@ -91,7 +100,10 @@ impl Cache {
             // Damage inside a leaf shows only when its rows are read.
             let hidden = || trees.durable.file.check().problems.into_iter().next();
             let damage = trees.durable.problem().or_else(|| database.is_none().then(hidden)?);
-            let tree = trees.view(live(disk), damage.as_slice());
+            let mut tree = trees.view(live(disk), damage.as_slice());
+            if let Some(opened) = &mut tree.opened {
+                opened.flipped = subject.flipped(disk, id, &opened.piece);
+            }
             self.0 = Some((key, Box::new(tree)));
         }
         self.0.as_ref().map(|(_, tree)| tree.clone())
@@ -112,6 +124,8 @@ struct Trees<'a> {
     next: Option<Tree>,
     /// The tree before the last commit, while no later commit can have overwritten its pages.
     previous: Option<Tree>,
+    /// The pages of the durable tree that have a flipped bit, also in an overflow page.
+    flipped: Vec<u64>,
 }
 
 impl<'a> Trees<'a> {
@@ -121,7 +135,11 @@ impl<'a> Trees<'a> {
         let previous = older
             .filter(|_| key.is_running && next.is_none())
             .map(|meta| Tree::of(file.with_meta(meta)));
-        Trees { key, durable: Tree::of(file), next, previous }
+        let page_bytes = u64::from(file.meta().page_bytes);
+        let durable = Tree::of(file);
+        let pages = key.flipped.iter().filter_map(|at| durable.find(PagePick::Id(at / page_bytes)));
+        let flipped = pages.map(|page| page.id).collect();
+        Trees { key, durable, next, previous, flipped }
     }
 
     /// `now` is the file with its unsynced writes.
@@ -145,11 +163,23 @@ impl<'a> Trees<'a> {
             levels: levels.build(),
             copies: copies.unwrap_or_default(),
             file: self.strip(metas, damage),
-            damage: damage.first().map(Problem::say),
+            damage: damage.first().map(Problem::say).or_else(|| self.flip()),
             opened: pick
                 .zip(now)
                 .and_then(|(pick, now)| opened::page(pick, &now, [kept, Some(&self.durable)])),
         }
+    }
+
+    /// Says where a flipped bit is that leaves the tree readable.
+    fn flip(&self) -> Option<Phrase> {
+        if let Some(bucket) = self.key.damaged_bucket {
+            return Some(say!("A row of the bucket “{}” has a flipped bit.", bucket.name()));
+        }
+        Some(say!("Page {} has a flipped bit.", self.flipped_pages().next()?))
+    }
+
+    fn flipped_pages(&self) -> impl Iterator<Item = u64> {
+        self.key.flipped.iter().map(|offset| offset / self.page_bytes())
     }
 
     fn page_bytes(&self) -> u64 {
@@ -162,7 +192,9 @@ impl<'a> Trees<'a> {
 
     /// Returns the mark of a page in the durable tree.
     fn mark(&self, id: u64) -> Mark {
-        if self.previous.as_ref().is_some_and(|previous| !previous.has(id)) {
+        if self.flipped.contains(&id) {
+            Mark::Damaged
+        } else if self.previous.as_ref().is_some_and(|previous| !previous.has(id)) {
             Mark::Changed
         } else {
             Mark::Durable
@@ -213,7 +245,13 @@ impl<'a> Trees<'a> {
         // The pages below a damaged page are not known to be free.
         used.extend(damage.first().map(|_| (0, pages, Mark::Durable)));
         used.extend(damage.iter().map(|problem| (problem.page, 1, Mark::Damaged)));
-        strip(self.page_bytes(), pages, &used)
+        let mut strip = strip(self.page_bytes(), pages, &used);
+        // A flipped bit does not change whether its page is free.
+        for page in self.flipped_pages() {
+            let cell = usize::try_from(page / strip.per_cell).unwrap_or(usize::MAX);
+            strip.cells.get_mut(cell).into_iter().for_each(|mark| *mark = Mark::Damaged);
+        }
+        strip
     }
 }
 

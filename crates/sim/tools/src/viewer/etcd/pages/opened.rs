@@ -8,7 +8,7 @@ use files::report::Piece;
 use phrase::{Say as _, say};
 use sim::view::{OpenedPage, PagePick};
 
-use super::tree::{Tree, revision, row};
+use super::tree::{Tree, row, row_id};
 
 /// The most bytes that are shown.
 const BYTES_MAX: u64 = 4_096;
@@ -34,7 +34,7 @@ pub(super) fn page(pick: PagePick, file: &File, trees: [Option<&Tree>; 2]) -> Op
         };
         Piece { summary, ..Piece::default() }
     };
-    Some(OpenedPage { id, rows: Vec::new(), piece: part(piece, file, range)? })
+    Some(OpenedPage { id, rows: Vec::new(), piece: part(piece, file, range)?, flipped: Vec::new() })
 }
 
 fn in_tree(pick: PagePick, tree: &Tree, page: &Reached) -> Option<OpenedPage> {
@@ -43,7 +43,9 @@ fn in_tree(pick: PagePick, tree: &Tree, page: &Reached) -> Option<OpenedPage> {
         page_piece(&tree.file.bytes(whole.clone()).ok()?, whole.start, Some(&page.bucket));
     piece.damage = page.kind.as_ref().err().map(|problem| problem.fault.say());
     let pairs = tree.contents(page).unwrap_or_default().pairs;
-    let picked = pairs.iter().find(|pair| revision(pair).map(PagePick::Revision) == Some(pick));
+    let picked = pairs
+        .iter()
+        .find(|pair| row_id(pair).map(|(main, sub)| PagePick::Revision(main, sub)) == Some(pick));
     let shown = picked.map_or(whole, |pair| {
         pair.offset..pair.offset + (pair.key.len() + pair.value.len()) as u64
     });
@@ -52,7 +54,12 @@ fn in_tree(pick: PagePick, tree: &Tree, page: &Reached) -> Option<OpenedPage> {
         piece.fields.retain(|field| !field.name.ends_with(|last: char| last.is_ascii_digit()));
     }
     let rows = (0..).zip(&pairs).filter_map(row).take(ROWS_MAX).collect();
-    Some(OpenedPage { id: page.id, rows, piece: part(piece, &tree.file, shown)? })
+    Some(OpenedPage {
+        id: page.id,
+        rows,
+        piece: part(piece, &tree.file, shown)?,
+        flipped: Vec::new(),
+    })
 }
 
 fn range(file: &File, id: u64, pages: u64) -> Option<Range<u64>> {

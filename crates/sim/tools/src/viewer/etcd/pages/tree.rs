@@ -105,19 +105,25 @@ impl Tree {
                     .iter()
                     .find(|page| id.checked_sub(page.id).is_some_and(|at| at < page.pages));
             }
-            PagePick::Revision(wanted) => Some(wanted),
+            PagePick::Revision(main, sub) => Some((main, sub)),
         };
         let pairs = |page: &Reached| self.contents(page).unwrap_or_default().pairs;
         let leaves = self.leaves(Bucket::Key.name());
-        let at = leaves.partition_point(|leaf| pairs(leaf).last().and_then(revision) < wanted);
+        let at = leaves.partition_point(|leaf| pairs(leaf).last().and_then(row_id) < wanted);
         // A small bucket has no page of its own.
         let mut candidates = leaves.get(at).copied().into_iter().chain(self.leaves(""));
-        candidates.find(|page| pairs(page).iter().any(|pair| revision(pair) == wanted))
+        candidates.find(|page| pairs(page).iter().any(|pair| row_id(pair) == wanted))
     }
 }
 
 pub(crate) fn revision(pair: &Pair) -> Option<u64> {
-    Revision::from_bytes(&pair.key).map(|stored| number(stored.revision.main))
+    row_id(pair).map(|(main, _)| main)
+}
+
+/// Returns a row's revision, and its position within that revision.
+pub(crate) fn row_id(pair: &Pair) -> Option<(u64, u64)> {
+    let Revision { main, sub } = Revision::from_bytes(&pair.key)?.revision;
+    Some((number(main), number(sub)))
 }
 
 /// Decodes the revision at a position in its leaf.
@@ -125,5 +131,6 @@ pub(super) fn row((position, pair): (u64, &Pair)) -> Option<PageRow> {
     let (name, row) = (Revision::from_bytes(&pair.key)?, mvcc::Row::read(&pair.value)?);
     let label =
         if name.tombstone { Label::of_key("del", row.key) } else { Label::put(row.key, row.value) };
-    Some(PageRow { position, revision: number(name.revision.main), label })
+    let (revision, sub) = row_id(pair)?;
+    Some(PageRow { position, revision, sub, label })
 }

@@ -1,7 +1,7 @@
 //! Builds the WAL view from the current contents of the disk.
 //!
-//! Record positions are cached, so only data appended since the last frame is scanned. The displayed rows are decoded
-//! again for every frame, so a flipped byte shows at once.
+//! Record positions are cached, so only data appended since the last frame is scanned. If any scanned byte has changed,
+//! the scan starts over.
 
 mod records;
 mod tiles;
@@ -12,7 +12,7 @@ use phrase::{Phrase, say};
 use std::ops::Range;
 
 use bytes::Bytes;
-use disk::{Disk, FileId};
+use disk::{Disk, FileId, Stamp};
 use etcd::proto::{raftpb, walpb};
 use etcd::snap::SnapName;
 use etcd::wal::{Frame, FrameError, RecordKind, Segment, SegmentName, frame_at, record_fields};
@@ -26,6 +26,7 @@ use sim::view::{Chain, Content, FileRun, LogView, TickKind, WalRow};
 pub(super) use self::tiles::fates;
 use super::{flipped_rows, pages, recovery, revisions};
 use crate::viewer::extents::in_file;
+use crate::viewer::log_files::Records as _;
 
 /// Longest part of a frame that a row shows.
 const ROW_BYTES_MAX: u64 = 4_096;
@@ -54,7 +55,7 @@ pub(super) struct Log {
     damage: Option<Damage>,
     /// Whether that damage is a frame that ends after its file, which startup treats as torn.
     is_cut_short: bool,
-    /// The number of the first record with a wrong checksum.
+    /// The number of the first record with a wrong checksum or an unknown type.
     first_damaged: Option<usize>,
     /// The numbers of the entries that no later record replaces, in ascending order.
     entries: Vec<usize>,
@@ -64,8 +65,6 @@ pub(super) struct Log {
     snapshots: Vec<SnapName>,
     /// Entries and commit index of the records before the first damaged one.
     outline: LogView,
-    /// The disk's corruption count when the log was read.
-    corruptions: u32,
 }
 
 /// The place at which the frames of a segment cannot be followed.
@@ -76,13 +75,15 @@ struct Damage {
     why: Phrase,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 struct KnownSegment {
     name: SegmentName,
     file: FileId,
     is_name_synced: bool,
     /// The offset of the segment's next record.
     end: u64,
+    /// The contents that were scanned.
+    stamp: Stamp,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -92,8 +93,6 @@ struct KnownRecord {
     length: u64,
     /// The checksum chain before the record.
     chain: u32,
-    /// The checksum that the record carries.
-    crc: u32,
     kind: TickKind,
     /// The index of an entry; 0 for other records.
     index: u64,
@@ -126,10 +125,8 @@ impl Cache {
     /// Returns the entries in each segment of the WAL that [`Cache::outline`] has read, and the last synced entry.
     pub(super) fn file_runs(&mut self, node: Node, disk: &Disk) -> (Vec<FileRun>, u64) {
         let log = &*self.logs.get_or_default(node);
-        let start = |file| log.entries.partition_point(|number| log.places[*number].segment < file);
         let of_segment = |(at, segment): (usize, &KnownSegment)| {
-            let own = &log.entries[start(at)..start(at + 1)];
-            in_file(&segment.name.to_string(), own.len(), &|at| log.places[own[at]].index)
+            in_file(&segment.name.to_string(), log.runs(at))
         };
         let mut entries = log.entries.iter().map(|number| &log.places[*number]);
         let synced =
@@ -152,9 +149,11 @@ fn segments(disk: &Disk) -> Vec<KnownSegment> {
         .filter_map(|entry| {
             let name = SegmentName::parse(&entry.name)?;
             let path = format!("{LOG_DIR}/{}", entry.name);
+            let file = disk.open(&path).ok()?;
             Some(KnownSegment {
                 name,
-                file: disk.open(&path).ok()?,
+                file,
+                stamp: disk.stamp(file),
                 is_name_synced: disk.is_name_durable(&path),
                 end: 0,
             })
@@ -200,8 +199,8 @@ impl Log {
     /// Continues scanning where it stopped, or starts over if the scanned data has changed.
     pub(super) fn follow(&mut self, disk: &Disk) {
         let found = segments(disk);
-        if !self.is_still_there(disk, &found) {
-            *self = Log { corruptions: disk.corruptions(), ..Log::default() };
+        if !self.is_still_there(&found) {
+            *self = Log::default();
         }
         (self.damage, self.files) = (None, found.len());
         for (index, segment) in found.into_iter().enumerate() {
@@ -210,7 +209,7 @@ impl Log {
                 break;
             }
             match self.segments.get_mut(index) {
-                Some(known) => known.is_name_synced = segment.is_name_synced,
+                Some(known) => *known = KnownSegment { end: known.end, ..segment },
                 None => self.segments.push(segment),
             }
             if index + 1 >= self.segments.len() {
@@ -219,32 +218,16 @@ impl Log {
         }
     }
 
-    /// Whether the segments are the same files and the last known record is unchanged. That record's checksum covers
-    /// all earlier records.
-    fn is_still_there(&self, disk: &Disk, found: &[KnownSegment]) -> bool {
-        let same = self.corruptions == disk.corruptions()
-            && self.segments.len() <= found.len()
-            && self
-                .segments
-                .iter()
-                .zip(found)
-                .all(|(known, found)| (known.name, known.file) == (found.name, found.file));
-        // A torn record can be replaced by the whole record, which carries the same checksum.
-        let is_unchanged = |number: usize| {
-            let (place, was_damaged) = (&self.places[number], self.first_damaged == Some(number));
-            self.record(disk, place).is_some_and(|record| {
-                record.crc == place.crc
-                    && (self.first_damaged.is_some_and(|first| first < number)
-                        || is_chained(&record, place.chain) != was_damaged)
-            })
+    /// Whether the segments are the same files, and no more has changed than the end of the last known one.
+    fn is_still_there(&self, found: &[KnownSegment]) -> bool {
+        let is_same = |(at, (known, found)): (usize, (&KnownSegment, &KnownSegment))| {
+            let is_last = at + 1 == self.segments.len();
+            (known.name, known.file) == (found.name, found.file)
+                && (is_last && known.stamp.starts_like(&found.stamp, known.end)
+                    || known.stamp == found.stamp)
         };
-        same && self
-            .places
-            .len()
-            .checked_sub(1)
-            .into_iter()
-            .chain(self.first_damaged)
-            .all(is_unchanged)
+        self.segments.len() <= found.len()
+            && self.segments.iter().zip(found).enumerate().all(is_same)
     }
 
     fn read_on(&mut self, disk: &Disk, index: usize) {
@@ -269,7 +252,7 @@ impl Log {
             self.snapshots.extend(named_snapshot(&record));
             let (segment, chain) = (index, self.crc);
             let index = self.note(&record).unwrap_or_default();
-            self.places.push(KnownRecord { segment, offset, length, chain, crc, kind, index });
+            self.places.push(KnownRecord { segment, offset, length, chain, kind, index });
             self.crc = crc;
             at += length;
         }
@@ -278,7 +261,8 @@ impl Log {
 
     /// Adds the next record to the outline. Returns its index if it is an entry before any damage.
     fn note(&mut self, record: &walpb::Record) -> Option<u64> {
-        if !self.outline.is_damaged && !is_chained(record, self.crc) {
+        let is_sound = is_chained(record, self.crc) && has_known_type(record);
+        if !self.outline.is_damaged && !is_sound {
             (self.outline.is_damaged, self.first_damaged) = (true, Some(self.places.len()));
         }
         let data = record.data.clone().filter(|_| !self.outline.is_damaged)?;
@@ -376,7 +360,11 @@ impl Log {
         {
             let is_last = place.segment + 1 == self.files;
             row.is_torn = is_last && framed(place.offset, &frame).has_zero_sector();
-            mark_damage(&mut row.piece, row.is_torn, decode(&frame).is_some());
+            mark_damage(
+                &mut row.piece,
+                row.is_torn,
+                decode(&frame).as_ref().is_some_and(has_known_type),
+            );
         }
         Some(WalRow { synced, ..row })
     }
@@ -392,6 +380,11 @@ fn mark_damage(piece: &mut Piece, is_torn: bool, is_readable: bool) {
         ("damaged", say!("Damaged record: not readable."))
     };
     (piece.kind, piece.damage) = (kind.to_owned(), Some(damage));
+}
+
+/// The checksum does not cover the type.
+fn has_known_type(record: &walpb::Record) -> bool {
+    RecordKind::from_number(record.r#type).is_some()
 }
 
 /// How a record is drawn.

@@ -6,6 +6,7 @@ use disk::{Disk, FileId};
 use sim::view::{Content, Label, TickKind, WalRow};
 
 use super::{Log, wal_row};
+use crate::viewer::extents::runs;
 use crate::viewer::log_files::{Location, Records};
 
 impl Records for Log {
@@ -23,6 +24,13 @@ impl Records for Log {
         let place = &self.places[number];
         let index = Some(place.index).filter(|index| *index > 0);
         Location { file: place.segment, offset: place.offset, length: place.length, index }
+    }
+
+    fn runs(&self, file: usize) -> Vec<(u64, u64)> {
+        let start =
+            |file| self.entries.partition_point(|number| self.places[*number].segment < file);
+        let own = &self.entries[start(file)..start(file + 1)];
+        runs(own.len(), &|at| self.places[own[at]].index)
     }
 
     fn is_synced(&self, disk: &Disk, number: usize) -> bool {

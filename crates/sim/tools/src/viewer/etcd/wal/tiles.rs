@@ -1,12 +1,17 @@
 //! Sorts the entries in a WAL into tiles, by whether they would survive a power cut.
 
 use disk::Disk;
-use sim::view::{DiskLog, TickKind, Tile, TileState};
+use sim::view::{DiskLog, OldEntry, TickKind, Tile, TileState};
 
 use super::{Cache, KnownRecord, Log, wal_row_without_fields};
 use crate::viewer::etcd::storage::label;
 use crate::viewer::log_files;
 use crate::viewer::readers::{Row, Subject, fate};
+
+/// For how many later entries an overwritten entry keeps its tile. Older ones show only in the opened box.
+const RECENT_ENTRIES: u64 = 4;
+/// The number of overwritten entries among which a write is looked for.
+const OVERWRITTEN_SEARCHED: usize = 4;
 
 impl Cache {
     /// Describes the WAL on one of a server's disks.
@@ -16,7 +21,10 @@ impl Cache {
         let (synced, unsynced) = log.split(disk);
         let commit = synced.iter().rev().find_map(|place| log.commit(disk, place));
         let row = || Row::selecting(subject.query.entry).marking(snapshot);
-        let synced = log.synced_tiles(disk, synced, row());
+        let overwritten = log.old_entry(disk, synced.len()).map(Box::new);
+        let ends =
+            log_files::file_ends(log).into_iter().chain(overwritten.as_ref().map(|old| old.after));
+        let synced = log.synced_tiles(disk, synced, row().marking(ends));
         let unsynced = log.tiles(disk, unsynced, row(), &|_| TileState::Unsynced);
         let last = unsynced.last().or(synced.last()).map_or(0, |tile| tile.last);
         let damaged = log.damaged(disk).map(|(_, state)| Tile::one(last + 1, None, state));
@@ -24,6 +32,7 @@ impl Cache {
         let mut wal = DiskLog {
             synced,
             unsynced,
+            overwritten,
             damaged,
             after_damage,
             snapshot,
@@ -31,6 +40,10 @@ impl Cache {
             ..DiskLog::default()
         };
         log_files::complete(&mut wal, log, subject, disk);
+        // As in `ReleaseLockTo`, a segment is released once the next one begins before the snapshot.
+        for (file, next) in wal.files.iter_mut().zip(log.segments.iter().skip(1)) {
+            file.is_deletable = Some(next.name.first_index) < snapshot;
+        }
         wal
     }
 }
@@ -63,6 +76,25 @@ impl Log {
     fn split(&self, disk: &Disk) -> (&[KnownRecord], &[KnownRecord]) {
         let is_synced = |place: &KnownRecord| self.survives(disk, place);
         self.intact().split_at(self.intact().iter().rposition(is_synced).map_or(0, |last| last + 1))
+    }
+
+    /// Finds the newest write that one of the first `synced` records has overwritten, if that was recent.
+    fn old_entry(&self, disk: &Disk, synced: usize) -> Option<OldEntry> {
+        let entries = &self.entries[..self.entries.partition_point(|number| *number < synced)];
+        let newest = *entries.last()?;
+        // An entry that only an unsynced record overwrites is still a part of the synced log.
+        let replaced = self.overwritten.iter().rev().filter(|number| **number < newest);
+        replaced.take(OVERWRITTEN_SEARCHED).find_map(|number| {
+            let place = &self.places[*number];
+            let is_recent = place.index + RECENT_ENTRIES > self.places[newest].index;
+            let label = label(self.content(disk, place)?).filter(|_| is_recent)?;
+            let earlier = entries[..entries.partition_point(|own| own < number)].last();
+            Some(OldEntry {
+                tile: Tile::one(place.index, Some(label), TileState::Overwritten),
+                record: self.start(place),
+                after: earlier.map_or(0, |own| self.places[*own].index),
+            })
+        })
     }
 
     /// Like [`Log::tiles`] for the first records, but reads only the newest of them.

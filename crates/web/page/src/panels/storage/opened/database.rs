@@ -29,7 +29,7 @@ pub(super) fn draw(canvas: &Canvas<'_>, state: &Revisions, inspected: &Inspected
             { alarm(canvas, state) }
             { Drawing { canvas, tree, width: canvas.size.opened_ems(), is_small: tree.opened.is_some() }.draw() }
             if let Some(opened) = &tree.opened {
-                { page(canvas, state, opened, inspected) }
+                { problem(canvas, state) }{ page(canvas, state, opened, inspected) }
             } else {
                 if inspected.page.is_some() { <p class="note">{ disk::NO_ROW.html() }</p> }
                 { page_file::draw(canvas, state, tree, true) }{ notes(canvas, state) }{ legend(state, tree) }
@@ -81,12 +81,13 @@ pub(super) fn legend(state: &Revisions, tree: &PageTree) -> Html {
 fn page(
     canvas: &Canvas<'_>,
     state: &Revisions,
-    OpenedPage { id, rows, piece }: &OpenedPage,
+    OpenedPage { id, rows, piece, flipped }: &OpenedPage,
     inspected: &Inspected,
 ) -> Html {
     let row = |row: &PageRow| {
-        let pick = PagePick::Revision(row.revision);
-        let is_flipped = state.database.iter().any(|file| file.flipped.contains(&row.revision));
+        let pick = PagePick::Revision(row.revision, row.sub);
+        let is_flipped =
+            state.database.iter().any(|file| file.flipped.contains(&(row.revision, row.sub)));
         let name = if is_flipped {
             inside::damaged_row(row.revision)
         } else {
@@ -100,7 +101,7 @@ fn page(
         }
     };
     let (name, fields) = match inspected.page {
-        Some(PagePick::Revision(revision)) => (inside::revision(revision), FIELDS_MAX),
+        Some(PagePick::Revision(revision, _)) => (inside::revision(revision), FIELDS_MAX),
         _ => (disk::page(*id), if rows.is_empty() { FIELDS_MAX } else { HEADER_FIELDS }),
     };
     // The rest of a page is unused. In a row, the last byte belongs to the value.
@@ -115,7 +116,7 @@ fn page(
             { super::revision(canvas, inspected) }
             { piece::title(canvas, &name, piece, inspected.form, flip.unwrap_or_default()) }
             if inspected.form == Form::Bytes {
-                <Record piece={piece.clone()} pick={piece::picking(canvas, byte)} />
+                <Record piece={piece.clone()} flipped={flipped.clone()} pick={piece::picking(canvas, byte)} />
             } else {
                 if let Some(damage) = &piece.damage { <p class="note broken">{ damage.html() }</p> } else if piece.fields.is_empty() { <p class="note">{ piece.summary.html() }</p> }
                 { piece::fields(piece, fields, &disk::page_field) }

@@ -54,16 +54,22 @@ pub(super) fn logs(canvas: &Canvas<'_>) -> Html {
 fn log_file(canvas: &Canvas<'_>, file: &DiskFile, has_full_name: bool, is_dense: bool) -> Html {
     let log = canvas.view.wal.files.iter().find(|log| log.name == file.name());
     let facts = match log {
-        _ if is_dense || file.mark == Mark::Removed || !file.is_name_synced => {
+        _ if matches!(file.mark, Mark::Removed | Mark::Damaged) || !file.is_name_synced => {
             words::file_state(file)
         }
+        Some(log) if log.is_deletable && !has_full_name => {
+            format!("{} · {}", words::DELETABLE, size(log.bytes))
+        }
+        _ if is_dense => size(file.bytes),
         Some(log) if !has_full_name && replayed_from(canvas.view, log).is_none() => {
             format!("{} · {}", words::COVERED, size(log.bytes))
         }
         Some(log) => {
-            let entries = log.entries.filter(|_| has_full_name || log.used_bytes == log.bytes);
-            let entries = entries.map(|entries| words::entries(entries, canvas.is_raft()) + " · ");
-            entries.unwrap_or_default() + &words::filled(log.used_bytes, log.bytes)
+            let has_room = has_full_name || log.used_bytes == log.bytes;
+            let entries = words::runs(&log.entries, canvas.is_raft()).filter(|_| has_room);
+            let deletable = log.is_deletable.then(|| words::DELETABLE.to_string());
+            let facts = entries.into_iter().chain(deletable).map(|fact| fact + " · ");
+            facts.collect::<String>() + &words::filled(log.used_bytes, log.bytes)
         }
         None => format!("{} · {}", words::NOT_READ, size(file.bytes)),
     };
@@ -81,7 +87,7 @@ fn log_file(canvas: &Canvas<'_>, file: &DiskFile, has_full_name: bool, is_dense:
 
 /// Returns the offset of a file's records after the newest snapshot, unless it has only earlier entries.
 fn replayed_from(view: &StorageView, file: &LogFile) -> Option<u64> {
-    let is_covered = file.entries.is_some_and(|(_, last)| Some(last) <= view.wal.snapshot);
+    let is_covered = file.last().is_some_and(|last| Some(last) <= view.wal.snapshot);
     file.replay_from.or((!is_covered).then_some(0))
 }
 
@@ -254,7 +260,8 @@ mod tests {
             used_bytes: 1_504,
             synced_bytes: 1_504,
             records: 20,
-            entries: None,
+            entries: Vec::new(),
+            is_deletable: false,
             starts: Vec::new(),
             slices: (0..8).map(slice).collect(),
             replay_from: None,

@@ -52,7 +52,7 @@ fn details(selected: &Selected<'_>, inspected: &Inspected, folder: &str) -> Html
     let write =
         writes.find(|write| write.entry.is_some() && write.entry == record.index.zip(row.term));
     let in_database = write
-        .and_then(|write| canvas.opening(database::detail(PagePick::Revision(write.revision?))));
+        .and_then(|write| canvas.opening(database::detail(PagePick::Revision(write.revision?, 0))));
     let byte = piece::selected_byte(piece, inspected.byte, piece.offset + piece.length / 2);
     let buttons = html! {
         <>{ faults(selected, folder, byte) }{ in_database.map(|onclick| button("", disk::SHOW_ROW, onclick)) }</>

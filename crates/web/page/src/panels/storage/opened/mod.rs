@@ -22,6 +22,7 @@ use crate::model::inspected::{Detail, Inspected, Panel};
 use crate::model::view_model::Depth;
 use crate::panels::server::without_memory;
 use crate::panels::size::use_size;
+use crate::panels::source::use_minor_version;
 use crate::panels::text::button;
 use crate::words::{EngineText, disk, inside};
 
@@ -47,15 +48,18 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
     let (size, panel) = (Size::of(use_size(&root)), props.inspected.tab);
     let canvas =
         &Canvas { links: Some(&actions), ..Canvas::new(&props.storage, size, engine, &actions) };
+    let minor = use_minor_version();
     let folder = engine.facts.log_folder;
     let (path, body) = match (panel, &canvas.view.state) {
         (Panel::Wal, _) => (Some(folder), log::draw(canvas, &props.inspected, folder)),
         (Panel::Database, StateView::Revisions(state)) => {
             (Some(DATABASE), database::draw(canvas, state, &props.inspected))
         }
-        (Panel::Database, StateView::Trees(_)) => (Some(folder), snapshot::draw(canvas, props)),
-        (Panel::Snapshots, _) => (Some(SNAPSHOTS), snapshot::draw(canvas, props)),
-        _ => (None, memory(canvas, &actions, engine, props)),
+        (Panel::Database, StateView::Trees(_)) => {
+            (Some(folder), snapshot::draw(canvas, props, minor))
+        }
+        (Panel::Snapshots, _) => (Some(SNAPSHOTS), snapshot::draw(canvas, props, minor)),
+        _ => (None, memory(canvas, &actions, engine, props, minor)),
     };
     let has_boxes = panel == Panel::Raft || panel == Panel::Keys && canvas.is_raft();
     let class = classes!(
@@ -78,12 +82,18 @@ pub(crate) fn OpenedBox(props: &Props) -> Html {
     }
 }
 
-fn memory(canvas: &Canvas<'_>, actions: &Actions, engine: &EngineText, props: &Props) -> Html {
+fn memory(
+    canvas: &Canvas<'_>,
+    actions: &Actions,
+    engine: &EngineText,
+    props: &Props,
+    minor: u32,
+) -> Html {
     let (inspected, writes) = (&props.inspected, &canvas.props.writes);
     match (props.depth.inside.memory(), inspected.tab, without_memory(engine, &props.node)) {
         // These two read the view of the overview, so they also have the stages of a startup.
         (Memory::Revisions { .. }, Panel::Raft, notice) => {
-            raft_log::draw(canvas, actions, inspected).or(notice).unwrap_or_default()
+            raft_log::draw(canvas, actions, inspected, minor).or(notice).unwrap_or_default()
         }
         (Memory::Revisions { store }, ..) => {
             let StateView::Revisions(state) = &canvas.view.state else { return Html::default() };
@@ -100,9 +110,9 @@ fn memory(canvas: &Canvas<'_>, actions: &Actions, engine: &EngineText, props: &P
 
 /// Draws what can be done with the selected revision.
 fn revision(canvas: &Canvas<'_>, inspected: &Inspected) -> Option<Html> {
-    let revision = match (inspected.tab, inspected.cut, inspected.page) {
-        (Panel::Keys, Some(cut), _) => u64::try_from(cut).ok()?,
-        (Panel::Keys | Panel::Database, _, Some(PagePick::Revision(revision))) => revision,
+    let (revision, sub) = match (inspected.tab, inspected.cut, inspected.page) {
+        (Panel::Keys, Some(cut), _) => (u64::try_from(cut).ok()?, 0),
+        (Panel::Keys | Panel::Database, _, Some(PagePick::Revision(main, sub))) => (main, sub),
         _ => return None,
     };
     let (actions, node) = (canvas.actions?, canvas.props.node);
@@ -112,6 +122,10 @@ fn revision(canvas: &Canvas<'_>, inspected: &Inspected) -> Option<Html> {
         .iter()
         .find(|write| write.revision == Some(revision))
         .and_then(|write| write.entry);
+    let StateView::Revisions(state) = &canvas.view.state else { return None };
+    let saved = state.database.as_ref().map_or(0, |file| file.compactions.0);
+    let compacted = state.opened_index.as_ref().map_or(saved, |it| it.compacted.cast_unsigned());
+    let row = super::database::detail(PagePick::Revision(revision, sub));
     let link = |word, detail| canvas.opening(detail).map(|onclick| button("link", word, onclick));
     Some(html! {
         <p class="revision-buttons">
@@ -119,7 +133,8 @@ fn revision(canvas: &Canvas<'_>, inspected: &Inspected) -> Option<Html> {
             { button("", disk::READ_AT, actions.starting(Task::ReadRevision(node, revision))) }
             { button("", disk::COMPACT_TO, buttons::playing(actions, format!("on {node} compact {revision}"))) }
             { entry.and_then(|(index, _)| link(disk::SHOW_RECORD, Detail { entry: Some(index), ..Detail::of(Panel::Wal) })) }
-            if inspected.tab == Panel::Keys { { link(disk::SHOW_ROW, super::database::detail(PagePick::Revision(revision))) } }
+            if inspected.tab == Panel::Keys { { link(disk::SHOW_ROW, row) } }
+            if revision < compacted { <span class="explanation">{ disk::only_read_from(compacted) }</span> }
         </p>
     })
 }

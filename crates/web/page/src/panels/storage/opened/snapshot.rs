@@ -20,7 +20,8 @@ use super::{Props, files, piece};
 /// The most fields of a part. *All bytes* has more.
 const FIELDS_MAX: usize = 64;
 
-pub(super) fn draw(canvas: &Canvas<'_>, props: &Props) -> Html {
+/// `minor` is the second number of the cluster's release.
+pub(super) fn draw(canvas: &Canvas<'_>, props: &Props, minor: u32) -> Html {
     let opened = canvas.view.opened_snapshot.as_deref().and_then(|opened| {
         let file = canvas.view.files.iter().find(|file| file.path == opened.path)?;
         Some(Selected { canvas, file, opened, position: file.snapshot()? })
@@ -37,7 +38,7 @@ pub(super) fn draw(canvas: &Canvas<'_>, props: &Props) -> Html {
             }
             <div class="legend">
                 { files::settings(canvas).filter(|_| !canvas.is_raft()) }
-                if canvas.is_raft() { { explained(&disk::SNAPSHOT_EXPLAINED) } }
+                if canvas.is_raft() { { explained(&disk::explain_snapshots(minor)) } }
             </div>
         </>
     }

@@ -1,9 +1,12 @@
-//! Draws each key as a line through the revisions, with its generations as bands, and the line of a compaction.
+//! Draws each key as a line through the revisions, with its generations as bands, the line of a compaction, and a
+//! cursor for each watch.
 //!
 //! A range input over the revision numbers moves that line, so it works with a pointer, the keyboard and screen
 //! readers.
 
-use sim_view::{ChangeView, CompactionEffect, KeyIndexView, Label, Lifeline, PagePick};
+use sim_view::{
+    ChangeView, CompactionEffect, KeyIndexView, Label, Lifeline, PagePick, WatchCursor,
+};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -13,7 +16,8 @@ use crate::model::lifelines::{Axis, Slot, Span};
 use crate::model::page::PageEvent;
 use crate::panels::text::{ToHtml as _, within};
 use crate::panels::tile::{hue, name_of, short_key, short_value};
-use crate::words::{self, inside, key_index as text};
+use crate::words::inside::{self, Unit};
+use crate::words::{self, key_index as text};
 
 pub(super) fn draw(
     actions: &Actions,
@@ -21,8 +25,9 @@ pub(super) fn draw(
     axis: &Axis,
     inspected: &Inspected,
 ) -> Html {
-    let selected = super::selected(inspected);
-    let rows = index.rows.iter().map(|row| Key { actions, row, axis, selected }.draw());
+    let selected = inspected.page;
+    let rows =
+        index.rows.iter().map(|row| Key { actions, row, axis, at: index.at, selected }.draw());
     let covered = axis.covered(index.at) + usize::from(axis.has_older);
     // The column of the older revisions can have some on each side of the line.
     let has_line = index.at > 0 && (!axis.has_older || covered > 1);
@@ -36,6 +41,7 @@ pub(super) fn draw(
                 // Yew matches children from the end. If their number changed, a new input would end a drag.
                 <>
                     { for rows }
+                    { for index.watches.iter().map(|watch| cursor(watch, index, axis)) }
                     if has_line {
                         <div class="lifeline compaction-line">
                             <i />{ split(covered, axis.columns, Default::default()) }
@@ -54,6 +60,19 @@ fn split(covered: usize, columns: usize, [left, right]: [Html; 2]) -> Html {
         <div class="columns">
             if covered > 0 { <p class="covered" data-span={covered.to_string()}>{ left }</p> }
             if covered < columns { <p data-span={(columns - covered).to_string()}>{ right }</p> }
+        </div>
+    }
+}
+
+/// Draws a watch before the first revision that it has not been sent.
+fn cursor(watch: &WatchCursor, index: &KeyIndexView, axis: &Axis) -> Html {
+    let sent = axis.covered(watch.next - 1) + usize::from(axis.has_older);
+    let mut sides = [Html::default(), Html::default()];
+    let text = html! { <span><code>{ &watch.command }</code>{ " " }{ text::watch(watch, index.at) }</span> };
+    sides[usize::from(sent * 2 < axis.columns)] = text;
+    html! {
+        <div class={classes!("lifeline", "watch", (watch.next < index.at).then_some("broken"))}>
+            <i />{ split(sent, axis.columns, sides) }
         </div>
     }
 }
@@ -117,7 +136,9 @@ struct Key<'a> {
     actions: &'a Actions,
     row: &'a Lifeline,
     axis: &'a Axis,
-    selected: Option<i64>,
+    /// The revision of the line.
+    at: i64,
+    selected: Option<PagePick>,
 }
 
 impl Key<'_> {
@@ -147,7 +168,7 @@ impl Key<'_> {
         let slot = |slot: &Slot<'_>| match *slot {
             Slot::Empty => html! { <i /> },
             Slot::Older(count) => self.older(count),
-            Slot::Change(change) => self.change(change),
+            Slot::Change(change) => self.change(change, None),
         };
         html! {
             <div {class} data-span={slots.len().to_string()}>
@@ -160,15 +181,23 @@ impl Key<'_> {
     fn older(&self, count: u64) -> Html {
         let is_hidden = |revision: &i64| Some(revision) < self.axis.revisions.first();
         let newest = self.row.history.changes.iter().rfind(|change| is_hidden(&change.revision));
+        // Without a column of its own, the key's current revision is among these.
+        let current = newest.filter(|_| self.row.history.changes.last() == newest);
+        if let Some(only) = current.filter(|_| count == 1) {
+            return self.change(only, Some(inside::revision(only.revision.cast_unsigned())));
+        }
+        let counted = current
+            .map_or_else(|| inside::older(count), |_| inside::counted(Unit::Revisions, count));
         html! {
             <p class={classes!("tile", "run", newest.is_some_and(is_gone).then_some("compacted"))}>
-                <i>{ inside::older(count) }</i>
+                <i>{ counted }</i>
                 if let Some(stays) = self.row.history.stays.filter(is_hidden) { <small>{ text::keeps(stays) }</small> }
             </p>
         }
     }
 
-    fn change(&self, change: &ChangeView) -> Html {
+    /// `name` is for a revision whose column has no number.
+    fn change(&self, change: &ChangeView, name: Option<String>) -> Html {
         let (label, revision) =
             (change.label.as_ref().filter(|_| !change.is_tombstone), change.revision);
         let look =
@@ -183,15 +212,16 @@ impl Key<'_> {
             |it| format!("{}: {it}", words::revision(revision)),
         );
         let key = self.row.position.map(|position| (position, Some(self.row.key.clone())));
-        let page = Some(PagePick::Revision(revision.cast_unsigned()));
+        let page = Some(PagePick::Revision(revision.cast_unsigned(), change.sub));
         let detail = Detail { key, page, ..Detail::of(Panel::Keys) };
         html! {
             <button class={classes!("tile", look, change.is_tombstone.then_some("tombstone"))} {title}
                 data-revision={revision.to_string()} data-name={label.and_then(name_of)}
-                aria-pressed={(self.selected == Some(revision)).to_string()}
+                aria-pressed={(self.selected == page).to_string()}
                 onclick={self.actions.dispatching(move |_| PageEvent::OpenDetail(detail.clone()))}>
                 <code>{ value }</code>
-                if change.fate == CompactionEffect::Stays { <small>{ text::KEPT.html() }</small> }
+                if let Some(name) = name { <i>{ name }</i> }
+                if change.fate == CompactionEffect::Stays { <small>{ text::kept(revision, self.at) }</small> }
             </button>
         }
     }

@@ -3,7 +3,7 @@
 mod lifelines;
 
 use sim_view::{
-    CompactionPhase, CompactionView, KeyIndexView, PagePick, Revisions, StoreView, TileState,
+    CompactionPhase, CompactionView, KeyIndexView, Revisions, StorageChange, StoreView, TileState,
 };
 use yew::prelude::*;
 
@@ -15,13 +15,13 @@ use crate::panels::keys::{how_many, paging, rows};
 use crate::panels::scroll::Scroll;
 use crate::panels::server::explained;
 use crate::panels::storage::canvas::{Canvas, nothing};
-use crate::panels::storage::row::Around;
+use crate::panels::storage::sequence::Around;
 use crate::panels::storage::{Setting, database, legend, revisions};
 use crate::panels::text::{ToHtml as _, slotted, with_code, within};
 use crate::words::{self, inside, key_index as text};
 
 /// The width beside the columns in pixels, in a wide picture and in any other.
-const MARGINS: [f64; 2] = [150.0, 100.0];
+const MARGINS: [f64; 2] = [166.0, 116.0];
 
 pub(super) fn draw(
     canvas: &Canvas<'_>,
@@ -38,7 +38,10 @@ pub(super) fn draw(
         Setting::Workbench | Setting::CrashTest | Setting::Paired => 62.0,
     };
     let room = (1..=12).take_while(|count| f64::from(*count) * least <= width).count();
-    let axis = Axis::of(index.map_or(&[], |index| &index.rows), room);
+    // The columns of deleted rows stay for a moment, so that the others are seen to keep their places.
+    let compacted = index.filter(|_| canvas.has_changed(StorageChange::KeysCompacted));
+    let vacated = compacted.map_or(&[][..], |index| &index.vacated);
+    let axis = Axis::of(index.map_or(&[], |index| &index.rows), vacated, room);
     let picture = match index {
         None if state.index.is_none() => canvas.vacant(),
         // The worker sends the keys only after this box has asked for them.
@@ -151,7 +154,7 @@ fn on_disk(canvas: &Canvas<'_>, state: &Revisions, width: f64) -> Html {
                 { legend([inside::DISK[0], inside::DATABASE.0], None) }
                 <div>
                     if let Some(tiles) = saved {
-                        { database::rows(canvas, (width, false), |row| row.draw(tiles, Around::default())) }
+                        { database::rows(canvas, (width, false), |row| row.draw(tiles, &Around::default())) }
                     } else {
                         { nothing(inside::NO_ROWS) }
                     }
@@ -180,10 +183,4 @@ fn all_keys(actions: &Actions, store: &StoreView, inspected: &Inspected) -> Html
             </Scroll>
         </details>
     }
-}
-
-/// Returns the revision that the user has selected.
-fn selected(inspected: &Inspected) -> Option<i64> {
-    let PagePick::Revision(revision) = inspected.page? else { return None };
-    i64::try_from(revision).ok()
 }

@@ -30,6 +30,7 @@ pub(super) fn selected(canvas: &Canvas<'_>, actions: &Actions, entry: &EntryView
     let write = canvas.props.writes.iter().find(|write| write.entry == Some((index, term)));
     let revision =
         write.filter(|_| entry.state == EntryState::Applied).and_then(|write| write.revision);
+    let row = revision.map(|revision| database::detail(PagePick::Revision(revision, 0)));
     let link = |word, detail| canvas.opening(detail).map(|onclick| button("link", word, onclick));
     html! {
         <>
@@ -40,7 +41,7 @@ pub(super) fn selected(canvas: &Canvas<'_>, actions: &Actions, entry: &EntryView
                 if entry.state != EntryState::Unstable {
                     { link(disk::SHOW_RECORD, Detail { entry: Some(index), ..Detail::of(Panel::Wal) }) }
                 }
-                { revision.and_then(|revision| link(disk::SHOW_ROW, database::detail(PagePick::Revision(revision)))) }
+                { row.and_then(|row| link(disk::SHOW_ROW, row)) }
                 { button("link", words::GO_TO_FIRST, seek) }
             </p>
         </>

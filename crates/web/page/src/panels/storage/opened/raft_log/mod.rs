@@ -25,8 +25,13 @@ use lookup::Lookups;
 /// The width of the boxes beside the array, with the margins, in pixels.
 const SIDE_WIDTH: f64 = 270.0;
 
-/// Returns `None` unless the server has its log in memory.
-pub(super) fn draw(canvas: &Canvas<'_>, actions: &Actions, inspected: &Inspected) -> Option<Html> {
+/// Returns `None` unless the server has its log in memory. `minor` is the second number of its release.
+pub(super) fn draw(
+    canvas: &Canvas<'_>,
+    actions: &Actions,
+    inspected: &Inspected,
+    minor: u32,
+) -> Option<Html> {
     let log = canvas.view.log.as_ref()?;
     // The worker sends the arrays only after this box has asked for them.
     let Some(raft) = log.raft.as_deref() else { return Some(Html::default()) };
@@ -53,7 +58,7 @@ pub(super) fn draw(canvas: &Canvas<'_>, actions: &Actions, inspected: &Inspected
                 { side::draw(canvas, actions, log, raft) }
                 <div class="place sums">{ for text::sums(raft).iter().map(sum) }</div>
             </div>
-            { acts(canvas, actions, raft, inspected.entry) }
+            { acts(canvas, actions, raft, inspected.entry, minor) }
         </>
     })
 }
@@ -85,7 +90,13 @@ fn earlier_removal(raft: &RaftView) -> Option<Html> {
 }
 
 /// Draws the explanation, and the button that compacts the log up to the selected entry.
-fn acts(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView, selected: Option<u64>) -> Html {
+fn acts(
+    canvas: &Canvas<'_>,
+    actions: &Actions,
+    raft: &RaftView,
+    selected: Option<u64>,
+    minor: u32,
+) -> Html {
     let (node, wal) = (canvas.props.node, &canvas.view.wal);
     let to = selected
         .map(|index| index.min(raft.saved_snapshot))
@@ -99,7 +110,7 @@ fn acts(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView, selected: Optio
     html! {
         <div class="picture-acts">
             { compact }
-            { explained_with(&text::explain(raft, wal.next_snapshot), sandbox) }
+            { explained_with(&text::explain(raft, wal.next_snapshot, minor), sandbox) }
         </div>
     }
 }
