@@ -426,3 +426,30 @@ pub(crate) fn reserved(bytes: u64) -> String {
 pub(crate) fn quota(bytes: u64) -> String {
     said!("quota {}", size(bytes))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_file_has_no_previous_file() {
+        let said = |segment| {
+            let mut row = WalRow { segment, crc_ok: true, ..WalRow::default() };
+            row.piece.kind = "crc".into();
+            chained(&row, Chain { before: 0, computed: 0 })
+        };
+        assert_eq!(said(0), "✓ 00000000 starts the chain");
+        assert_eq!(said(1), "✓ 00000000 carries the chain over from the previous file");
+    }
+
+    #[test]
+    fn only_a_release_that_ignores_snapshot_files_says_so() {
+        let says = |minor| explain_snapshots(minor).contains(&SNAPSHOT_SINCE_3_7);
+        assert_eq!([4, 5, 6, 7].map(says), [false, false, false, true]);
+    }
+
+    #[test]
+    fn a_gap_in_a_file_is_not_named_as_its_entries() {
+        assert_eq!(runs(&[(1, 9), (110, 110)], true).as_deref(), Some("entries 1–9, 110"));
+    }
+}

@@ -303,6 +303,12 @@ mod tests {
     }
 
     #[test]
+    fn the_slot_of_a_snapshot_is_not_named_like_its_index() {
+        let values = values(StorageMethod::CreateSnapshot(0), ents(0, 15), ents(0, 15));
+        assert!(values[2].starts_with("slot = "), "{values:?}");
+    }
+
+    #[test]
     fn an_append_with_an_overlap_drops_the_whole_tail() {
         assert_eq!(
             values(StorageMethod::Append(10), ents(8, 12), ents(8, 10)),
