@@ -67,6 +67,7 @@ async function jello(visitor, { engine, open, key, answer }) {
   await page.keyboard.press("Enter");
   await page.locator(".exchange", { hasText: `get ${key}` }).locator(".said", { hasText: "hello" }).waitFor();
   same(await visitor.type(`get ${key}`), answer, "the user's own read, without Play");
+  same((await visitor.call("steps")).find((row) => row.outcome).text, "Start from the files", "the first step");
   same(visitor.noise, [], "nothing went wrong on the page");
 }
 

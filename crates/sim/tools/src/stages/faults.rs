@@ -8,7 +8,7 @@ use sim::machine::{Blame, Machine, Power};
 use sim::rule::{self, Links, Selector};
 use sim::scenario::{Action, Target};
 use sim::trace::TraceEvent;
-use sim::view::{Claim, Remedy, StageName, StageView};
+use sim::view::{Claim, Place, Remedy, StageName, StageView};
 use sim::world::World;
 
 use super::durability::{are_all_reliable, is_reliable};
@@ -179,7 +179,7 @@ pub(super) fn outage(
     let Power::Failed(fatal) = world.machine(node).power() else {
         return Some(power_cut(world, node, stopped.len() > 1 && world.up().next().is_none()));
     };
-    if let Some(explained) = narrator(world).exit(world.machine(node)) {
+    if let Some(explained) = narrator(world).failed_start(world, node) {
         return Some(explained);
     }
     let sentence = match fatal.blames {
@@ -201,7 +201,8 @@ pub(super) fn outage(
         ),
         _ => say!("{node} exits: {}", quoted(&fatal.reason)),
     };
-    Some(StageView::inside(node, StageName::Exit, sentence))
+    let places = if fatal.blames == Blame::Checksum { &[Place::Wal][..] } else { &[] };
+    Some(StageView::inside(node, StageName::Exit, sentence).at(places))
 }
 
 fn power_cut(world: &World, node: Node, hits_all: bool) -> StageView {
