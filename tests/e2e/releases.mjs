@@ -114,6 +114,9 @@ const EDITS = ["df214dbc"];
 /** The commits with a file that was saved while `put k old` was being edited to `put k new`. */
 const UNFINISHED_EDITS = ["a6aaf259"];
 
+/** The commits with an edit whose original outcomes and stages are values. */
+const EDITED_OUTCOMES = ["7627cdee"];
+
 /** Welcome's shared run, after its first write was left out and its crash was moved one stage later. */
 const EDITED_EXAMPLE = {
   file: "4e047c65/edited-run.bin",
@@ -280,6 +283,20 @@ async function unfinishedEditEnds({ address }, commit) {
   });
 }
 
+async function editedOutcomesOpen({ address }, commit) {
+  const bytes = [...(await readFile(join(FOLDER, commit, "edited-outcomes.bin")))];
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    const { page } = visitor;
+    await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await page.locator(".edit-summary", { hasText: "changed 4 outcomes" }).waitFor();
+    await page.locator(".step-outcome", { hasText: "was “2 keys: k1, k2”, now “1 key: k2”" }).waitFor();
+    await visitor.press("Put back");
+    await page.locator(".step-outcome", { hasText: /^entry 12 not synced$/ }).waitFor();
+    same(await page.locator(".differs, .step-warning").count(), 0, "the rows that differ from the stored original");
+  });
+}
+
 /** Waits until the open run starts with these timed lines. */
 function hasLines(visitor, lines) {
   return until(`the lines ${lines.join(", ")}`, async () => {
@@ -401,6 +418,7 @@ async function allListed() {
   const listed = tables.flat().map(({ file }) => file);
   listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
   listed.push(...UNFINISHED_EDITS.map((commit) => `${commit}/unfinished-edit.bin`));
+  listed.push(...EDITED_OUTCOMES.map((commit) => `${commit}/edited-outcomes.bin`));
   listed.push(EDITED_EXAMPLE.file, EDITED_EXAMPLE.linkAndRows);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
@@ -490,6 +508,11 @@ async function detailsOpen({ address }, { file, count }) {
 }
 
 export const releases = [
+  ...EDITED_OUTCOMES.map((commit) => ({
+    claim: `the original outcomes of ${commit} are compared`,
+    journey: true,
+    test: (place) => editedOutcomesOpen(place, commit),
+  })),
   ...UNFINISHED_EDITS.map((commit) => ({
     claim: `the unfinished edit of ${commit} is applied`,
     journey: true,

@@ -139,10 +139,32 @@ async function unfinishedNote(visitor) {
   await shows(page, ".step-outcome", /^gets dog$/);
 }
 
+async function laterRows(visitor, screen) {
+  const { page } = visitor;
+  await visitor.says("n2 is the leader");
+  for (const name of ["Watch this key", "Write with a lease", "Write two keys at once"]) await press(visitor, name);
+  await visitor.call("play", 10);
+  await visitor.unfold();
+  await shows(page, ".then", "watch pet gets DELETE pet");
+  await visitor.call("pause");
+  await shows(page, ".then .reason", "No client has renewed the lease");
+  await picture(visitor, screen, "later-rows");
+  await visitor.press("Change a setting");
+  await page.locator(".step-fields input").fill("5");
+  await page.keyboard.press("Enter");
+  await shows(page, ".setting", "was “3”, now “5”");
+  await picture(visitor, screen, "changed-setting");
+  await accessible(visitor, "a changed setting");
+}
+
 const inWorkbench = (test, options) => ({ address }) => visit({ address: `${address}#workbench` }, test, options);
 
 export const whatIf = [
   ...Object.entries(SCREENS).flatMap(([screen, viewport]) => [
+    {
+      claim: `what if: a watch, an expiry and a setting have rows (${screen})`,
+      test: inWorkbench((visitor) => laterRows(visitor, screen), { viewport }),
+    },
     {
       claim: `what if: a reader moves a crash in four clicks, and keeps the copy (${screen})`,
       journey: screen === "laptop",
