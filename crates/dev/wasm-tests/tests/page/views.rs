@@ -30,6 +30,16 @@ async fn a_selected_server_stays_selected() {
 }
 
 #[wasm_bindgen_test]
+async fn the_last_sentence_still_leads_to_its_server() {
+    let mut screen = Screen::mount(ETCD, &[CLIENT, STAGES, SERVERS]).await;
+    screen.click("Inside n3follower").await;
+    screen.click("Write").await;
+    screen.play_until(|screen| !screen.texts("[data-over=true]").is_empty()).await;
+    screen.click("Follow this stage to n1").await;
+    assert_eq!(screen.texts(".who"), ["Inside n1"], "the server that has saved its batch");
+}
+
+#[wasm_bindgen_test]
 async fn a_partition_opens_the_cluster() {
     let mut screen = Screen::mount(ETCD, &[STAGES, SERVERS]).await;
     screen.click("Isolate").await;

@@ -50,13 +50,17 @@ async fn a_server_and_a_setting_are_chosen_from_lists() {
     let mut screen = at_first_step("3s crash n2\n3s crash n3\n6s put pet cat").await;
     screen.click("Edit").await;
     screen.enter("Server of the step", "n3").await;
-    assert!(screen.texts(CHANGED)[0].ends_with("now “OK, revision 2”"), "two of three run");
+    let changed = screen.texts(CHANGED);
+    assert_eq!(changed[0], "was “down (n2)”, now “down (n3)”");
+    assert!(changed.last().unwrap().ends_with("now “OK, revision 2”"), "two of three run");
     screen.click("Back to the original").await;
     screen.click("Change a setting").await;
     screen.enter("Setting", "nodes").await;
     screen.enter("New value", "5").await;
     screen.click("Done").await;
-    assert!(screen.texts(CHANGED)[0].ends_with("now “OK, revision 2”"), "three of five run");
+    let changed = screen.texts(CHANGED);
+    assert_eq!(changed[0], "was “3”, now “5”");
+    assert!(changed[1].ends_with("now “OK, revision 2”"), "three of five run");
 }
 
 #[wasm_bindgen_test]

@@ -6,7 +6,7 @@ use sim::base::{ClientId, Node};
 use sim::engine::Operation;
 use sim::scenario::{Action, Fault};
 use sim::trace::TraceEvent;
-use sim::view::{Claim, StageName, StageView, StorageChange};
+use sim::view::{StageName, StageView, StorageChange};
 use sim::workload::LoadCommand;
 use sim::world::World;
 
@@ -385,9 +385,7 @@ impl Observer {
 
     fn follow_request(&mut self) {
         let Some(mut request) = self.request.take() else { return };
-        let stages = request.new_stages(&self.world).into_iter();
-        let stages: Vec<_> = stages.map(|stage| self.naming_selected(stage)).collect();
-        self.add_new(stages);
+        self.add_new(request.new_stages(&self.world));
         if !self.is_preparation {
             self.add_new(request.reply(&self.world));
         }
@@ -399,19 +397,6 @@ impl Observer {
         } else {
             self.request = Some(request);
         }
-    }
-
-    /// A write ends on the leader's commit, while the picture may show a follower whose batch is still open.
-    fn naming_selected(&self, mut stage: StageView) -> StageView {
-        if let (StageName::InTheDatabase, [Claim::Keeps(node, _, true), ..]) =
-            (stage.name, &stage.claims[..])
-            && let Some(other) = self.selected.filter(|it| it != node && self.world.is_serving(*it))
-        {
-            stage.sentence = say!(
-                "{node} saves its batch, the recently applied writes, in the database. {other} has its own batch and timer."
-            );
-        }
-        stage
     }
 
     fn follow_expectation(&mut self) {

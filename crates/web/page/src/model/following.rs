@@ -99,11 +99,11 @@ impl Page {
         }
     }
 
-    /// Returns the server in which the stage happens, if the user has chosen another one.
+    /// Returns the server in which the stage happens, if the user has chosen another one. The last stage's sentence
+    /// stays after its action, and must not seem to describe the chosen server.
     pub(crate) fn unseen_server(&self) -> Option<Node> {
         let action = &self.scene.as_ref().filter(|scene| scene.crash_test.is_none())?.action;
-        let (_, stage) =
-            action.stage.as_ref().filter(|_| self.chosen.has_server && !action.is_over)?;
+        let (_, stage) = action.stage.as_ref().filter(|_| self.chosen.has_server)?;
         stage.node.filter(|node| stage.picture != Picture::Cluster && Some(*node) != self.selected)
     }
 }

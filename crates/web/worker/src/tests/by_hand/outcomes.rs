@@ -213,13 +213,3 @@ fn marked_steps_are_those_whose_printed_responses_differ() {
     }
     assert!(counts.iter().all(|count| *count >= 5), "too few of one kind: {counts:?}");
 }
-
-#[test]
-fn write_names_the_selected_follower_at_the_commit_of_the_leader() {
-    let mut tab = Tab::by_hand("etcd");
-    tab.look_at(Node(3));
-    tab.write("cat");
-    tab.go_to("In the database");
-    let (_, sentence) = tab.shown_stage();
-    assert!(sentence.contains("n2 saves") && sentence.contains("n3 has its own"), "{sentence}");
-}
