@@ -10,6 +10,7 @@ use phrase::{Phrase, say};
 
 use crate::base::{ClientId, Node, Outcome};
 use crate::engine::Ended;
+use crate::engine::Subscription;
 use crate::fault::{Fault, POINTS, Restart, RestartAlone, RestartExisting};
 use crate::scenario::{
     Action, ClientAction, ClusterSpec, Group, ParseError, Target, Verb, find_verb, read_command,
@@ -137,8 +138,13 @@ fn output_of(action: &Action, world: &World) -> Answer {
             Some(leader) => Answer::of(format!("{action} ({leader})")),
             None => Answer::of(say!("{action}: skipped, no leader")),
         },
-        Action::Client(ClientAction { command, .. }) if command.subscription().is_some() => {
-            Answer::of(say!("{command}: showing changes until `unwatch`"))
+        Action::Client(ClientAction { command, .. })
+            if let Some(stream) = command.subscription() =>
+        {
+            Answer::of(match stream {
+                Subscription::Watch(_) => say!("{command}: showing changes until `unwatch`"),
+                Subscription::Session(_) => say!("{command}: showing the session's events"),
+            })
         }
         Action::Expect(expectation) if expectation.within_ns == 0 => {
             match world.find_with_final_checks(&expectation.what) {

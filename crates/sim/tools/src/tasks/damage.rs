@@ -91,12 +91,18 @@ impl Trial {
             self.because(say!("{node}'s disk still fails, so its faults are cleared first."));
             self.act(&format!("disk repair {node}"))?;
         }
-        let beyond_repair =
-            || say!("{node}'s files cannot be repaired. Replace the server instead.");
+        let has_peers = self.world.spec().nodes > 1;
+        let beyond_repair = || {
+            if has_peers {
+                say!("{node}'s files cannot be repaired. Replace the server instead.")
+            } else {
+                say!("{node}'s files cannot be repaired, and no other server has its data.")
+            }
+        };
         let (repair, _) =
             self.world.machine(node).repaired(self.world.spec()).map_err(|_| beyond_repair())?;
         if repair.has_losses {
-            if self.world.spec().nodes > 1 {
+            if has_peers {
                 return Err(say!(
                     "A repair would drop data that the cluster may rely on. Replace {node} instead."
                 ));

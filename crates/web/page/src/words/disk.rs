@@ -407,6 +407,10 @@ pub(crate) fn shared(pages: usize, only: Option<u64>) -> String {
 }
 
 pub(crate) fn pages(file: &PageStrip) -> String {
+    // In a damaged tree, no page is known to be free.
+    if file.free == 0 && file.cells.contains(&Mark::Damaged) {
+        return said!("file" => "{} pages", count(file.pages));
+    }
     said!("{} pages, {} free", count(file.pages), count(file.free))
 }
 

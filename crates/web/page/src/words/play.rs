@@ -113,7 +113,7 @@ pub(crate) fn talks_to(node: Node) -> String {
 
 pub(crate) fn remedies(node: Node) -> String {
     said!(
-        "{node} refuses its files. Repair corrects them. Replace erases its disk, so only what other servers have comes back."
+        "{node} refuses its files. Repair tries to correct them. Replace erases its disk, so only what other servers have comes back."
     )
 }
 

@@ -88,7 +88,9 @@ pub fn content_of(entry_type: i32, term: u64, data: &Bytes) -> Content {
         (0, Ok(LoggedRequest::V3(request))) => request,
         _ => return summary(),
     };
-    if let Some(put) = &request.put {
+    if let Some(put) = request.put.as_ref().filter(|put| put.ignore_value) {
+        Content::Command(Label::of_key("put", &put.key))
+    } else if let Some(put) = &request.put {
         Content::Command(Label::put(&put.key, &put.value))
     } else if let Some(delete) = &request.delete_range {
         Content::Command(Label::of_key("del", &delete.key))

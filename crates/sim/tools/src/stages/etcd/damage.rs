@@ -1,6 +1,6 @@
 //! Explains what damaged files do to a server that runs, where its own messages do not.
 
-use ::etcd::mvcc::{Bucket, KeyRange, RangeOptions};
+use ::etcd::mvcc::{KeyRange, RangeOptions};
 use ::etcd::server::{BootStep, Server, ServerConfig};
 use bytes::Bytes;
 use disk::Disk;
@@ -41,11 +41,11 @@ pub(super) fn damaged_value(world: &World, node: Node) -> Option<Statement> {
     Some((sentence, vec![Claim::Serves(node, key.clone(), label)]))
 }
 
-/// Finds a damaged row of another bucket than `key` that the server has read, such as a member or a lease.
-pub(super) fn damaged_metadata(world: &World, node: Node) -> Option<Statement> {
+/// Finds any other damaged row that the server has read, such as a member, a lease or a key's name.
+pub(super) fn damaged_row(world: &World, node: Node) -> Option<Statement> {
     let file = view(world.machine(node).server()?).store()?.backend().db().file();
     let rows = flipped_rows::Cache::default().rows(&flips(world, node), file);
-    let (bucket, _) = rows.into_iter().find(|(bucket, _)| *bucket != Bucket::Key)?;
+    let (bucket, _) = rows.into_iter().next()?;
     let sentence = say!(
         "bbolt does not check rows, so {node} runs with a damaged row in its bucket “{}”.",
         bucket.name()

@@ -145,6 +145,6 @@ impl narrator::Narrator for Narrator {
     }
 
     fn damaged_value(&self, world: &World, node: Node) -> Option<Statement> {
-        damage::damaged_value(world, node).or_else(|| damage::damaged_metadata(world, node))
+        damage::damaged_value(world, node).or_else(|| damage::damaged_row(world, node))
     }
 }

@@ -362,7 +362,7 @@ impl Cut {
     fn index_compacted(&self, node: Node) -> StageView {
         let sentence = match self.dropped {
             0 => say!(
-                "{node} finds no old revision in its key index. Write a key twice, and compact again."
+                "{node} finds no old revision in its key index. Overwrite a key, and compact up to that write."
             ),
             1 => say!(
                 "{node} drops 1 old revision from its key index. The database file still has its row."
@@ -380,7 +380,7 @@ impl Cut {
 
     fn rows_deleted(&self, node: Node) -> StageView {
         let sentence = if self.dropped == 0 {
-            say!("{node} has no row to delete. Write a key twice, and compact again.")
+            say!("{node} has no row to delete. Overwrite a key, and compact up to that write.")
         } else {
             say!(
                 "{node} has deleted the old rows. That frees space inside the file; only a defragmentation removes free pages."

@@ -155,7 +155,18 @@ fn claims_name_no_damaged_value_if_the_flip_has_hit_an_old_revision() {
     let mut reader = Reader::of_leader(&etcd(3));
     reader.says(&["put pet cow", "put pet cov"]);
     reader.flip("snap/db", "cow");
-    assert_says(&reader.says(&["crash SERVER", "restart SERVER"]), &["pet=cov has survived"]);
+    let said = reader.says(&["crash SERVER", "restart SERVER"]);
+    assert!(said.ends_with("runs with a damaged row in its bucket “key”.\n"), "{said}");
+    assert!(!said.contains("damaged value"), "{said}");
+}
+
+#[test]
+fn claims_name_a_damaged_key_in_place_of_a_write_that_has_survived() {
+    let mut reader = Reader::of_leader(&etcd(3));
+    reader.says(&["put zebra 1", "put pet cow"]);
+    reader.flip("snap/db", "zebra");
+    let said = reader.says(&["crash SERVER", "restart SERVER"]);
+    assert!(said.ends_with("runs with a damaged row in its bucket “key”.\n"), "{said}");
 }
 
 #[test]
