@@ -431,7 +431,13 @@ fn has_all_applied(directory: &DataDir, entries: &Map<u64, raft::Entry>) -> bool
 /// The members in the database, and its consistent index.
 fn in_backend(directory: &DataDir) -> Option<(Cluster, u64)> {
     let backend = directory.backend().ok()?;
-    let cluster = members::of_backend(&backend).ok().filter(Cluster::has_voters)?;
+    let mut cluster = members::of_backend(&backend).ok().filter(Cluster::has_voters)?;
+    // A server takes the names and client URLs from its snapshot, and the others publish theirs only when they start.
+    let published = cluster.members().filter(|member| !member.client_urls.is_empty());
+    for Member { id, name, client_urls, .. } in published.cloned().collect::<Vec<_>>() {
+        let attributes = membership::attributes(&name, &client_urls);
+        cluster.apply_v2_put(&membership::attributes_path(id), &attributes).ok()?;
+    }
     Some((cluster, backend.consistent_index().ok()?))
 }
 
