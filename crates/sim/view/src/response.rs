@@ -73,7 +73,7 @@ pub enum Response {
     Disarmed(u64),
     /// A database is defragmented.
     Defragmented,
-    /// A backup with this many bytes.
+    /// A backup of a database with this many bytes.
     Backup(u64),
     /// A snapshot at this index is saved.
     SnapshotSaved(u64),

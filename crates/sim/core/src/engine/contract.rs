@@ -85,6 +85,16 @@ pub trait Request: fmt::Display {
     /// Whether the command gives exactly its key the value in its label, and no lease, session or TTL removes it.
     fn sets_lasting_value(&self) -> bool;
 
+    /// Whether the command is a write that takes effect only if the key has a given version.
+    fn is_conditional(&self) -> bool {
+        false
+    }
+
+    /// The key on which the command sets a watch in its session, beside its response.
+    fn watched_key(&self) -> Option<&str> {
+        None
+    }
+
     /// The watch or session that the command opens, if any. Such a command has no response of its own.
     fn subscription(&self) -> Option<Subscription>;
 

@@ -56,6 +56,9 @@ pub trait SessionState: fmt::Display {
     /// The command that a response belongs to, as a user types it.
     fn typed_for(&self, answer: &WatchAnswer) -> String;
 
+    /// The key of the watch that has caused an event.
+    fn watched_key(&self, answer: &WatchAnswer) -> Option<&str>;
+
     /// The state to send on reconnect, if this response changes it.
     fn after(&self, answer: &WatchAnswer) -> Option<Session>;
 }

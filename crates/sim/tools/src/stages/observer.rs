@@ -64,11 +64,13 @@ struct Joining {
     /// The leader's commit index when the server first followed it.
     target: Option<u64>,
     has_installed_snapshot: bool,
+    /// Whether it has started from files.
+    had_log: bool,
 }
 
 impl Joining {
     fn new(node: Node, started: Option<StageView>) -> Joining {
-        Joining { node, started, target: None, has_installed_snapshot: false }
+        Joining { node, started, target: None, has_installed_snapshot: false, had_log: true }
     }
 }
 
@@ -370,7 +372,8 @@ impl Observer {
             .and_then(|(trail, _)| trail.index);
         let cut = power_cut(&self.world, self.world.machine(node)).map(AsRef::as_ref);
         let mut stages = narrator(&self.world).startup(&Startup { node, started, written, cut });
-        self.joining = Some(Joining::new(node, stages.pop()));
+        let had_log = started.disk.exists(self.world.spec().engine.engine().layout.log_dir);
+        self.joining = Some(Joining { had_log, ..Joining::new(node, stages.pop()) });
         self.add_new(stages);
     }
 
@@ -450,6 +453,9 @@ impl Observer {
         let (fate, claims) = fate.or_else(|| missing(&self.world, node, leader)).unzip();
         let sentence = match fate {
             Some(fate) => fate,
+            None if leader == node && !joining.had_log => {
+                say!("{node} serves clients again. It has started from an empty disk.")
+            }
             None if leader == node => {
                 say!("{node} serves clients again, with the data from its disk.")
             }

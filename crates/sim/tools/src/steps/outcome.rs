@@ -24,7 +24,7 @@ impl Found {
     /// `parts` has the outcomes since the line, oldest first. Loads and watches go on after a reload.
     pub(super) fn of(line: &LineOutcome, parts: &[&Outcomes], world: &World) -> Found {
         let result = match line.started {
-            None => return Found { outcome: line.outcome.clone(), changed_ns: 0 },
+            None => return Found { outcome: line.outcome.clone(), changed_ns: line.changed_ns },
             Some(Started::Stream(watcher)) => return of_stream(watcher, parts),
             Some(Started::Load(client)) => of_load(client, parts, world),
             Some(Started::Expectation(at)) => {

@@ -107,7 +107,7 @@ fn of_key(command: &Command) -> Option<Title> {
     let (key, verb) = (command.key()?, command.verb());
     if let label @ Label::Put { .. } = command.label() {
         let title = || Title::of_key(say!("step" => "Write {label}"), label.to_string());
-        return command.sets_lasting_value().then(title);
+        return (command.sets_lasting_value() && !command.is_conditional()).then(title);
     }
     let short = files::report::excerpt(key.as_bytes());
     let text = match verb {

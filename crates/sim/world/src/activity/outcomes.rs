@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ordered::Map;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::streams::Streams;
 use crate::base::{Node, Outcome};
@@ -20,6 +21,10 @@ pub struct LineOutcome {
     pub outcome: StepOutcome,
     /// What the line has started.
     pub started: Option<Started>,
+    /// When the watch that the line has set in a session last had an event.
+    pub changed_ns: u64,
+    /// The name of that session's client, and the key.
+    pub(crate) watch: Option<(Option<String>, String)>,
     pub(crate) action: u64,
     /// The number of its servers that have not skipped it.
     pub(crate) targets: usize,
@@ -81,6 +86,19 @@ impl Outcomes {
     /// Returns the line that runs in this event, if there is one.
     pub(crate) fn acting(&mut self, event: u64) -> Option<&mut LineOutcome> {
         self.lines.last_mut().filter(|line| line.event == event).map(Arc::make_mut)
+    }
+
+    /// Adds an event in a session to the outcome of the line that has set its watch.
+    pub(crate) fn fired(&mut self, client: Option<&str>, key: &str, printed: &str, now_ns: u64) {
+        let has_set = |line: &&mut Arc<LineOutcome>| {
+            line.watch.as_ref().is_some_and(|(name, own)| name.as_deref() == client && own == key)
+        };
+        let Some(line) = self.lines.iter_mut().rfind(has_set).map(Arc::make_mut) else { return };
+        line.outcome.digest = xxh3_64_with_seed(printed.as_bytes(), line.outcome.digest);
+        line.changed_ns = now_ns;
+        if let StepResult::Answered(Response::Watching(events)) = &mut line.outcome.result {
+            *events += 1;
+        }
     }
 
     pub(crate) fn drop_requests(&mut self) {

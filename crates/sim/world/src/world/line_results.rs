@@ -7,7 +7,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::World;
 use crate::activity::{Arrival, LineOutcome, Outcomes, Started};
 use crate::base::{ClientId, Node};
-use crate::engine::{Ended, WatchAnswer};
+use crate::engine::{Ended, Subscription, WatchAnswer};
 use crate::fault::{Chosen, Crash, Fault, Reload};
 use crate::scenario::{Action, HostAction, LoadCommand, Statement};
 use crate::view::{Client, Response, StepOutcome, StepResult, TrailKind};
@@ -46,6 +46,8 @@ impl World {
             outcome: self.of_message(action).unwrap_or(outcome),
             started: matches!(action, Action::Expect(_))
                 .then_some(Started::Expectation(self.judgements.len())),
+            changed_ns: 0,
+            watch: session_watch(action),
             action: id,
         };
         let Some(outcomes) = self.outcomes_mut() else { return };
@@ -175,6 +177,11 @@ impl World {
         let lines = activity.outcomes.lines.len();
         let arrival = Arrival { event: self.event, at_ns: self.now_ns, lines };
         activity.outcomes.streams.receive(watcher, answer, &arrival);
+        if let Subscription::Session(session) = watcher.subscription()
+            && let (Some(key), [event]) = (session.watched_key(answer), &answer.events()[..])
+        {
+            activity.outcomes.fired(session.client_name(), key, &event.print(), self.now_ns);
+        }
     }
 
     /// Notes the end of a request of the console or of a load.
@@ -208,4 +215,11 @@ impl World {
         }
         self.follow_starts();
     }
+}
+
+/// Returns the client's name and the key, if a line sets a watch in a session.
+fn session_watch(action: &Action) -> Option<(Option<String>, String)> {
+    let Action::Client(request) = action else { return None };
+    let key = request.command.watched_key()?.to_owned();
+    Some((request.command.session()?.client_name().map(str::to_owned), key))
 }

@@ -108,7 +108,7 @@ pub(crate) fn in_term(index: u64, term: u64) -> String {
 pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
     let (since, next) = (count(since), count(next));
     said!(
-        "{since} transactions since the last snapshot; a running server takes one after at most {next}"
+        "Transactions since the last snapshot: {since}. A running server takes one after at most {next}"
     )
 }
 

@@ -3,6 +3,7 @@
 use ::etcd::request::{
     Operation, OperationReply, PutReply, Range, RangeReply, Reply, Request, Txn, TxnReply,
 };
+use ::etcd::snap::DIGEST_BYTES;
 
 use super::{Command, Maintenance};
 use crate::view::{Items, Label, List, Response};
@@ -55,7 +56,9 @@ pub(crate) fn response(command: &Command, reply: &Reply, _: i64) -> Response {
             Response::list(Items::Alarms, reply.alarms.iter().map(|alarm| alarm.kind.name()))
         }
         Reply::Defragment => Response::Defragmented,
-        Reply::Snapshot(reply) => Response::Backup(reply.blob.len() as u64),
+        Reply::Snapshot(reply) => {
+            Response::Backup(reply.blob.len().saturating_sub(DIGEST_BYTES) as u64)
+        }
         Reply::Log { index } if is(Maintenance::SnapshotTake) => Response::SnapshotSaved(*index),
         Reply::Log { index } if is(Maintenance::SnapshotAt { index: *index }) => {
             Response::SnapshotPlanned(*index)

@@ -181,6 +181,28 @@ fn claims_name_a_damaged_member_in_place_of_a_write_that_has_survived() {
 }
 
 #[test]
+fn repair_without_a_complete_wal_keeps_the_names_of_the_members() {
+    let mut reader = Reader::of_follower(&etcd(3));
+    reader.says(&["put a 1", "put pet cow", "put c 3"]);
+    // Only a single flipped bit can be corrected.
+    reader.flip(".wal", "cow");
+    reader.flip(".wal", "pet");
+    reader.says(&["crash SERVER", "restart SERVER"]);
+    assert_says(&reader.press(&Task::Repair(reader.node)), &["Repaired"]);
+    reader.says(&["on SERVER member list"]);
+    let listed = sim::console::answer_of(reader.world.clients().console_ended().last().unwrap());
+    assert_eq!(listed.output.matches(", started, n").count(), 3, "{}", listed.output);
+    assert_eq!(reader.world.checks().results().violations(), []);
+}
+
+#[test]
+fn claims_name_no_data_on_a_disk_that_was_erased() {
+    let mut reader = Reader::of_leader(&zookeeper(1));
+    let said = reader.says(&["crash SERVER", "wipe SERVER", "restart SERVER"]);
+    assert!(said.ends_with("It has started from an empty disk.\n"), "{said}");
+}
+
+#[test]
 fn claims_of_a_failed_start_name_the_damage() {
     const RESTART: [&str; 2] = ["crash SERVER", "restart SERVER"];
     let mut reader = Reader::of_leader(&etcd(3));

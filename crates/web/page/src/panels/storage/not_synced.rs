@@ -69,7 +69,9 @@ fn remark(canvas: &Canvas<'_>, has_entries: bool, has_commit: bool) -> Option<Ht
     // Under a load, the text would come and go many times a second.
     let is_idle = !has_entries && !has_file && !props.is_loaded && view.wal.at_power_cut.is_empty();
     let text = if has_commit { disk::COMMIT_REMARK } else { words::NOTHING_WAITS };
-    (is_idle && !is_buffered && props.part.is_up()).then(|| within("p", "explanation", text))
+    // The records behind damage are not read, and one of them may be waiting.
+    (is_idle && view.wal.damaged.is_none() && !is_buffered && props.part.is_up())
+        .then(|| within("p", "explanation", text))
 }
 
 /// Draws a commit index that the log has not synced. A lesson leaves it out, and entries need its room.

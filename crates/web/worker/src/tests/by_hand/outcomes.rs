@@ -96,6 +96,25 @@ fn responses_with_the_same_words_differ() {
 }
 
 #[test]
+fn watch_whose_events_differ_is_marked() {
+    for (cluster, commands, marked) in [
+        (ETCD, ["put a 1", "watch a", "put a 2"], "watch a: 1 event → watching"),
+        (ZOOKEEPER, ["create /a", "addWatch /a", "set /a 2"], "addWatch /a: 1 event → watching"),
+        (ZOOKEEPER, ["create /a 1", "get -w /a", "set /a 2"], "get -w /a: gets 1 → gets 1"),
+    ] {
+        let mut tab = Tab::of_text(&scenario(cluster, commands));
+        tab.change(StepChange::LeaveOut(2));
+        assert_eq!(tab.differences(), [marked]);
+    }
+}
+
+#[test]
+fn row_of_a_conditional_write_has_its_condition() {
+    let mut tab = Tab::of_text(&scenario(ZOOKEEPER, ["create /a 1", "set -v 5 /a 3"]));
+    assert_eq!(tab.row(1).text, "set -v 5 /a 3");
+}
+
+#[test]
 fn changed_setting_has_a_row_with_both_values() {
     let mut tab = Tab::of_text(&scenario(ETCD, ["put a 1"]));
     tab.change(StepChange::Setting("tick=30ms".into()));

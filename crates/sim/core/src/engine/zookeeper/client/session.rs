@@ -289,6 +289,11 @@ impl SessionState for Arc<Session> {
         Session { client, timeout_ms, ..Session::default() }.to_string()
     }
 
+    fn watched_key(&self, answer: &engine::WatchAnswer) -> Option<&str> {
+        let SessionMessage::Event(event) = answer.zookeeper() else { return None };
+        Some(&self.watch_of(event)?.path)
+    }
+
     fn typed_for(&self, answer: &engine::WatchAnswer) -> String {
         match answer.zookeeper() {
             SessionMessage::Event(event) => self.watch_of(event).map_or_else(

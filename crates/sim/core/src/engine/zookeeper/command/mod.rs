@@ -293,6 +293,19 @@ impl Request for Command {
         create.data.is_some() && !create.is_sequential && !expires
     }
 
+    fn is_conditional(&self) -> bool {
+        matches!(self.ask, Ask::Set { version: 0.., .. })
+    }
+
+    fn watched_key(&self) -> Option<&str> {
+        let has_flag = matches!(
+            &self.ask,
+            Ask::Get(look) | Ask::List(look) | Ask::ListAll(look) | Ask::Stat(look) | Ask::Config(look)
+                if look.watch
+        );
+        self.ask.path().filter(|_| has_flag || matches!(self.ask, Ask::AddWatch { .. }))
+    }
+
     fn subscription(&self) -> Option<Subscription> {
         matches!(self.ask, Ask::Connect(_))
             .then(|| Subscription::Session(self.own_session().into()))
