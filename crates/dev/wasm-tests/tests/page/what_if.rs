@@ -51,15 +51,15 @@ async fn a_server_and_a_setting_are_chosen_from_lists() {
     screen.click("Edit").await;
     screen.enter("Server of the step", "n3").await;
     let changed = screen.texts(CHANGED);
-    assert_eq!(changed[0], "was “down (n2)”, now “down (n3)”");
-    assert!(changed.last().unwrap().ends_with("now “OK, revision 2”"), "two of three run");
+    assert_eq!(changed[0], "was “down (n2)”, now “down (n3)”", "the edited crash");
+    assert!(changed[changed.len() - 1].ends_with("now “OK, revision 2”"), "two of three run");
     screen.click("Back to the original").await;
     screen.click("Change a setting").await;
     screen.enter("Setting", "nodes").await;
     screen.enter("New value", "5").await;
     screen.click("Done").await;
     let changed = screen.texts(CHANGED);
-    assert_eq!(changed[0], "was “3”, now “5”");
+    assert_eq!(changed[0], "was “3”, now “5”", "the setting");
     assert!(changed[1].ends_with("now “OK, revision 2”"), "three of five run");
 }
 

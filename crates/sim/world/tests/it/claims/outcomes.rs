@@ -23,13 +23,20 @@ fn steps_of(scenario: &Scenario) -> Vec<RunRow> {
     steps.rows(&timeline, 0..steps.count()).into_iter().filter(|row| row.step.is_some()).collect()
 }
 
+fn long_after_last_line(world: &World) -> u64 {
+    let last_ns = world.scheduled_actions().last().map_or(world.now_ns(), |(at_ns, _)| at_ns);
+    last_ns + 60 * sim::scenario::SECOND_NS
+}
+
 /// Returns what the client of the next action prints, unless it gets no response.
 fn printed(mut world: World, action: u64) -> Option<Result<String, String>> {
     let performed = Performed { at_ns: 0, action };
     // With an injected bug, the client sends a write again. The last attempt decides the step's outcome.
     let retries = |world: &World| world.clients().all_pending().any(|one| one.action == action);
+    // Without a quorum, those attempts never end.
+    let until_ns = long_after_last_line(&world);
     while matches!(world.command_state(performed), CommandState::Waiting) || retries(&world) {
-        world.step()?;
+        world.step().filter(|_| world.now_ns() < until_ns)?;
     }
     let CommandState::Ended(ended) = world.command_state(performed) else { return None };
     let (answer, revision) = (answer_of(&ended), ended.answer.revision.unwrap_or(0));
@@ -43,8 +50,7 @@ fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
     let down: Vec<_> = targets.filter(|node| !world.machine(*node).is_up()).collect();
     let nodes = if matches!(fault, Fault::Reload(_)) { world.members() } else { down };
     world.step();
-    let until_ns = world.scheduled_actions().last().map_or(world.now_ns(), |(at_ns, _)| at_ns);
-    world.run_while(until_ns + 60 * sim::scenario::SECOND_NS, |world| {
+    world.run_while(long_after_last_line(&world), |world| {
         !nodes.iter().all(|node| world.is_serving(*node))
     });
     !nodes.is_empty() && nodes.iter().all(|node| world.is_serving(*node))
@@ -84,7 +90,7 @@ fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool
             (_, "is the leader") => has("Leadership transferred"),
             ("OK,", position) => has(&format!(" {position} ")),
             ("gets", value) => has(value.trim_matches('…')),
-            ("failed:" | "timeout" | "no", _) => !has(""),
+            ("failed:" | "timeout" | "no" | "waiting", _) => !has(""),
             _ => false,
         });
     };
@@ -132,7 +138,9 @@ fn outcomes_of_random_users_hold() {
     let checked = seeds
         .clone()
         .map(|seed| check(seed, str::to_owned).unwrap_or_else(|why| panic!("seed {seed}: {why}")));
-    assert!(checked.sum::<usize>() >= 5 * seeds.count(), "too few claims");
+    let (claims, count) = (checked.sum::<usize>(), seeds.count());
+    // One user in 15 makes fewer claims, so the mean says nothing when a single seed is repeated.
+    assert!(count == 1 || claims >= 5 * count, "too few claims");
 }
 
 #[test]
