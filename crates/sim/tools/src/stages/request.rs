@@ -211,7 +211,8 @@ impl Request {
         if !is_overdue || trail.outcome.is_some() || trail.is_committed() {
             return None;
         }
-        let (name, node) = (StageName::Waiting, self.contact);
+        let name = StageName::Waiting;
+        let node = self.contact;
         if let Some(write) = self.write(world, trail) {
             let (counted, call) =
                 narrator(world).acknowledgments(&write, world.machine(write.node).server()?)?;

@@ -52,7 +52,8 @@ impl Steps {
         from_ns: u64,
         until_ns: Option<u64>,
     ) -> Vec<&'a Mark> {
-        let (past, newest) = (timeline.branch().marks(), timeline.newest().event());
+        let past = timeline.branch().marks();
+        let newest = timeline.newest().event();
         let past = past[past.partition_point(|mark| mark.at_ns < from_ns)..].iter();
         let future = self.forecast.as_ref().map_or(&[][..], |it| it.marks_after(newest));
         let future = &future[future.partition_point(|mark| mark.at_ns < from_ns)..];

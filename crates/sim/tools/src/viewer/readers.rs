@@ -123,7 +123,7 @@ impl Subject<'_> {
         flips::in_file(self.flips, disk, file)
     }
 
-    /// Returns those of the offsets that are in a piece of the file.
+    /// Returns the offsets of the flipped bytes in a piece of the file.
     pub(crate) fn flipped(&self, disk: &Disk, file: FileId, piece: &Piece) -> Vec<u64> {
         let mut offsets = self.flips_in(disk, file);
         offsets.retain(|offset| (piece.offset..piece.offset + piece.length).contains(offset));

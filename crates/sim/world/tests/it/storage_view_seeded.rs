@@ -253,7 +253,8 @@ fn listed(view: &StorageView) -> Vec<u64> {
 }
 
 fn check_etcd(world: &World, node: Node, view: &StorageView) {
-    let (machine, what) = (world.machine(node), format!("event {}, {node}", world.event()));
+    let machine = world.machine(node);
+    let what = format!("event {}, {node}", world.event());
     let in_files = wal_entries(&machine.disk);
     assert_eq!(listed(view), in_files.iter().map(|entry| entry.0).collect::<Vec<_>>(), "{what}");
     if view.wal.unsynced.is_empty() && machine.disk.faults().met.lying_syncs == 0 {
@@ -301,7 +302,8 @@ fn check_deletable_segments(world: &World, node: Node, view: &StorageView) {
 }
 
 fn check_zookeeper(world: &World, node: Node, view: &StorageView) {
-    let (machine, what) = (world.machine(node), format!("event {}, {node}", world.event()));
+    let machine = world.machine(node);
+    let what = format!("event {}, {node}", world.event());
     let Ok(directory) =
         zookeeper_datadir::DataDir::from_disk(&machine.disk, sim::engine::zookeeper::DATA_DIR)
     else {

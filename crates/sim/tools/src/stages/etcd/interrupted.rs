@@ -192,7 +192,8 @@ pub(super) fn segment_cut(startup: &Startup<'_>) -> Option<StageView> {
     let newest = file_names(disk, LOG_DIR).into_iter().rfind(is_segment)?;
     let lost =
         startup.lost_files(LOG_DIR).into_iter().find(|name| is_segment(name) && *name > newest);
-    let (old, name) = (short_name(&newest), StageName::SegmentNotStarted);
+    let old = short_name(&newest);
+    let name = StageName::SegmentNotStarted;
     let sentence = if let Some(new) = &lost {
         let new = short_name(new);
         say!("The power cut has lost the name of the new segment {new}. {node} continues in {old}.")

@@ -27,7 +27,8 @@ pub(super) fn stage(machine: &Machine) -> Option<StageView> {
             Place::Snapshots,
         ),
         RestoreError::Log { file, end } => {
-            let (name, offset) = (name(file), end.offset);
+            let name = name(file);
+            let offset = end.offset;
             (
                 say!("{node} exits: it cannot read the record at offset {offset} of {name}."),
                 Place::Wal,

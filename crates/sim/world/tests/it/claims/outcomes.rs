@@ -138,7 +138,8 @@ fn outcomes_of_random_users_hold() {
     let checked = seeds
         .clone()
         .map(|seed| check(seed, str::to_owned).unwrap_or_else(|why| panic!("seed {seed}: {why}")));
-    let (claims, count) = (checked.sum::<usize>(), seeds.count());
+    let claims = checked.sum::<usize>();
+    let count = seeds.count();
     // One user in 15 makes fewer claims, so the mean says nothing when a single seed is repeated.
     assert!(count == 1 || claims >= 5 * count, "too few claims");
 }
