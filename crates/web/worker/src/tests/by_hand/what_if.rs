@@ -358,10 +358,8 @@ fn link_retells_random_edits() {
                     ..row
                 }
             };
-            let rows = tab
-                .all_rows()
-                .into_iter()
-                .filter(|row| row.step.is_some() && row.outcome.is_some());
+            let rows =
+                tab.all_rows().into_iter().filter(|row| !row.is_setting() && row.outcome.is_some());
             (rows.map(plain).collect::<Vec<_>>(), tab.retold())
         };
         assert_eq!(told(&mut reader), told(&mut sender), "seed {seed}: {}", sender.text());
