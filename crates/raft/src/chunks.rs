@@ -29,6 +29,8 @@ pub(crate) struct Chunks {
     last: Chunk,
     skipped: usize,
     len: usize,
+    /// The size of all payloads.
+    bytes: u64,
 }
 
 /// Invariant: run start positions increase from zero and are less than the number of payloads.
@@ -102,6 +104,16 @@ impl Chunks {
         self.len == 0
     }
 
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    /// Returns the size of the payloads in `range`, which must exist.
+    pub(crate) fn bytes_in(&self, range: Range<usize>) -> u64 {
+        let sizes = self.rows(range).flat_map(|(_, all, places)| places.map(|at| all.size(at)));
+        sizes.map(|size| size as u64).sum()
+    }
+
     pub(crate) fn clear(&mut self) {
         *self = Self::default();
     }
@@ -172,6 +184,7 @@ impl Chunks {
     #[inline]
     pub(crate) fn push(&mut self, entry: Entry) {
         self.len += 1;
+        self.bytes += entry.data.len() as u64;
         self.last.push(entry);
         if self.last.len() == CHUNK {
             self.close_last();
@@ -180,6 +193,7 @@ impl Chunks {
 
     pub(crate) fn extend(&mut self, mut entries: &[Entry]) {
         self.len += entries.len();
+        self.bytes += entries.iter().map(|entry| entry.data.len() as u64).sum::<u64>();
         while self.last.len() + entries.len() >= CHUNK {
             let (now, later) = entries.split_at(CHUNK - self.last.len());
             self.last.extend(now);
@@ -207,6 +221,7 @@ impl Chunks {
         if len == 0 {
             return self.clear();
         }
+        self.bytes -= self.bytes_in(len..self.len);
         let end = self.skipped + len;
         if end / CHUNK < self.full.len() {
             self.full.truncate(end / CHUNK + 1);
@@ -222,6 +237,7 @@ impl Chunks {
         if count >= self.len {
             return self.clear();
         }
+        self.bytes -= self.bytes_in(0..count);
         self.len -= count;
         self.skipped += count;
         while self.skipped >= CHUNK {

@@ -45,6 +45,25 @@ impl MemoryStorage {
         self.sentinel
     }
 
+    /// Returns the size of the data of all entries after `index`. It takes constant time for the whole log.
+    ///
+    /// ```
+    /// use raft::{Entry, MemoryStorage};
+    ///
+    /// let mut storage = MemoryStorage::new();
+    /// for (index, data) in [(1, "one"), (2, "three")] {
+    ///     storage.append(Entry { index, term: 1, ..Entry::normal(data) })?;
+    /// }
+    /// assert_eq!((storage.bytes_after(0), storage.bytes_after(1)), (8, 5));
+    /// # Ok::<(), raft::StorageError>(())
+    /// ```
+    pub fn bytes_after(&self, index: u64) -> u64 {
+        match index.min(self.last()).saturating_sub(self.sentinel.index) {
+            0 => self.entries.bytes(),
+            skipped => self.entries.bytes_in(position(skipped)..self.entries.len()),
+        }
+    }
+
     /// Returns the most recently saved hard state.
     pub fn hard_state(&self) -> HardState {
         self.hard_state

@@ -74,6 +74,8 @@ pub struct Restored {
     pub skipped: Vec<Unreadable>,
     /// Number of replayed transactions.
     pub replayed: u64,
+    /// The size of their records.
+    pub replayed_bytes: u64,
     /// Log gaps that the snapshot does not cover, each as the zxids before and after the gap.
     pub gaps: Vec<(Zxid, Zxid)>,
     /// The zxids around the first gap between replayed transactions of one epoch. Since 3.9.4, ZooKeeper exits there.
@@ -111,6 +113,7 @@ impl Default for Restored {
             complete_until: Zxid::ZERO,
             skipped: Vec::new(),
             replayed: 0,
+            replayed_bytes: 0,
             gaps: Vec::new(),
             jump: None,
             missing_acl: None,
@@ -177,7 +180,7 @@ impl Restored {
         let is_ahead = self.complete_until > self.database.last_processed;
         let mut ahead =
             is_ahead.then(|| Ahead { tree: self.database.tree.clone(), has_gap: false });
-        while let Some(Entry { logged, offset, .. }) = replay.read().map_err(|end| {
+        while let Some(Entry { logged, offset, length }) = replay.read().map_err(|end| {
             let file = replay.file().map_or_else(String::new, |log| log.file.path.clone());
             RestoreError::Log { file, end }
         })? {
@@ -199,6 +202,7 @@ impl Restored {
             }
             self.database.apply(&logged, &mut |_, _| {});
             self.replayed += 1;
+            self.replayed_bytes += length;
             self.leave(ahead.take_if(|_| next == self.complete_until), false);
             self.compare_digest(next, logged.digest);
             observer(self, Some(logged));

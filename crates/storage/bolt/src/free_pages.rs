@@ -14,12 +14,15 @@ pub(super) struct FreePages {
     /// Maps the first page of each run to its length.
     runs: SharedMap<u64, u64>,
     pending: SharedMap<u64, u64>,
+    /// The number of pages in both.
+    count: u64,
 }
 
 impl FreePages {
     /// Adds a run of unused pages.
     pub(super) fn add(&mut self, first: u64, pages: u64) {
         add(&mut self.runs, first, pages);
+        self.count += pages;
     }
 
     /// Marks a run that the open transaction has freed as pending.
@@ -29,12 +32,13 @@ impl FreePages {
         let is_free = before.is_some_and(|(start, len)| start + len > first);
         assert!(!is_free, "page {first} was free already");
         add(&mut self.pending, first, pages);
+        self.count += pages;
     }
 
     /// Makes the pending pages available for allocation.
     pub(super) fn release(&mut self) {
         for (&first, &pages) in &std::mem::take(&mut self.pending) {
-            self.add(first, pages);
+            add(&mut self.runs, first, pages);
         }
     }
 
@@ -43,6 +47,7 @@ impl FreePages {
         assert!(pages > 0, "nothing is no allocation");
         let (&first, &len) = self.runs.iter().find(|(_, len)| **len >= pages)?;
         self.runs.remove(&first);
+        self.count -= pages;
         if len > pages {
             self.runs.insert(first + pages, len - pages);
         }
@@ -51,7 +56,7 @@ impl FreePages {
 
     /// The number of free and pending pages, which is the length of the freelist.
     pub(super) fn count(&self) -> u64 {
-        self.runs.values().chain(self.pending.values()).sum()
+        self.count
     }
 
     /// The IDs of all free and pending pages, ascending.

@@ -144,6 +144,7 @@ impl Disk {
 
     fn changed_names(&mut self, change: Change) {
         self.journal.push(change);
+        self.listing_changes += 1;
         self.feed.metadata = true;
     }
 

@@ -25,7 +25,7 @@ use crate::request::{Alarm, AlarmKind, AlarmReply, RequestError};
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Forbidden {
     /// Requests that use space are blocked.
-    space: bool,
+    pub(super) space: bool,
     /// All changes are blocked.
     change: bool,
     /// An alarm was raised since the server started. Permission checks are skipped until an alarm is cleared.

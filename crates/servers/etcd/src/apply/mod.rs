@@ -303,6 +303,11 @@ impl<B: Backend> Applier<B> {
         self.store.compactions().next().map(Compaction::revision)
     }
 
+    /// Whether the NOSPACE alarm blocks requests that use space.
+    pub(crate) fn is_out_of_space(&self) -> bool {
+        self.forbidden.space
+    }
+
     /// Runs one step of the oldest compaction. See [`Store::step_compaction`].
     pub fn step_compaction(&mut self, batch: usize) -> Option<Step> {
         self.store.step_compaction(batch)

@@ -74,7 +74,9 @@ impl Running {
         let storage = self.node.storage();
         let call = StorageCall::on(storage, StorageMethod::Compact);
         let dropped = Dropped::of(storage, DroppedBy::Compact, call.sentinel.index + 1, index);
+        let bytes = storage.bytes_after(0);
         self.node.storage_mut().compact(index)?;
+        self.snapshots.dropped_bytes += bytes - self.node.storage().bytes_after(0);
         (self.storage_call, self.dropped) = (Some(call), Some(dropped));
         effects.trace.push(ServerEvent::LogCompacted { index });
         Ok(())

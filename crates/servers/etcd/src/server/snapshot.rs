@@ -35,6 +35,10 @@ pub(super) struct Snapshots {
     pub(super) conf_state: ConfState,
     /// The last snapshot whose WAL record is durable. A restart would load it.
     pub(super) saved: Option<SnapName>,
+    /// The size of the entries that compactions have dropped from memory since the start or the last install.
+    pub(super) dropped_bytes: u64,
+    /// The size of the entries since then that the saved snapshot covers.
+    covered_bytes: u64,
     /// Clients that have requested a snapshot.
     pub(super) wanted_by: Vec<RequestId>,
     /// The entry at which a client wants the next snapshot.
@@ -46,6 +50,8 @@ pub(super) struct Snapshots {
 #[derive(Debug, Clone)]
 struct PendingSnapshot {
     snapshot: Snapshot,
+    /// [`Snapshots::covered_bytes`] once it is saved.
+    covered_bytes: u64,
     step: Step,
     /// The clients that requested this snapshot.
     clients: Vec<RequestId>,
@@ -92,6 +98,16 @@ impl Running {
             .unwrap_or(index.saturating_add(self.config.snapshot_count).saturating_add(1))
     }
 
+    /// The size of all durable entries since the start or the last install.
+    fn logged_bytes(&self) -> u64 {
+        self.snapshots.dropped_bytes + self.node.storage().bytes_after(0)
+    }
+
+    /// The size of the durable entries after the saved snapshot. Some of them may be only in the WAL.
+    pub(super) fn replay_bytes(&self) -> u64 {
+        self.logged_bytes() - self.snapshots.covered_bytes
+    }
+
     /// Whether a snapshot should begin.
     pub(super) fn is_snapshot_due(&self) -> bool {
         let is_wanted = !self.snapshots.wanted_by.is_empty();
@@ -134,7 +150,9 @@ impl Running {
                 Err(error) => return Err(raft::Error::from(error).into()),
             };
         self.storage_call = Some(call);
-        self.snapshots.taking = Some(PendingSnapshot { snapshot, step: Step::Database, clients });
+        let covered_bytes = self.logged_bytes() - self.node.storage().bytes_after(applied.index);
+        self.snapshots.taking =
+            Some(PendingSnapshot { snapshot, covered_bytes, step: Step::Database, clients });
         self.close_batch(disk)?;
         let (index, term) = (applied.index, applied.term);
         effects.trace.push(ServerEvent::SnapshotTaken { index, term });
@@ -189,13 +207,21 @@ impl Running {
     ) -> Result<(), Fatal> {
         let durable = self.wal.saved();
         let is_saved = |one: &mut PendingSnapshot| matches!(one.step, Step::Record { save, .. } if save <= durable);
-        let Some(PendingSnapshot { snapshot, step: Step::Record { file, .. }, clients }) =
-            self.snapshots.taking.take_if(is_saved)
+        let Some(PendingSnapshot {
+            snapshot,
+            covered_bytes,
+            step: Step::Record { file, .. },
+            clients,
+        }) = self.snapshots.taking.take_if(is_saved)
         else {
             return Ok(());
         };
         let index = snapshot.metadata.index;
-        self.snapshots.saved = self.snapshots.saved.max(Some(name_of(&snapshot.metadata)));
+        let name = Some(name_of(&snapshot.metadata));
+        if name > self.snapshots.saved {
+            self.snapshots.saved = name;
+            self.snapshots.covered_bytes = covered_bytes;
+        }
         effects.trace.push(ServerEvent::SnapshotSaved { file, index });
         self.log_answers(clients, Ok(index), effects);
         self.release(index, disk, effects)?;
@@ -233,6 +259,8 @@ impl Running {
         self.snapshots.overtaken();
         self.snapshots.index = metadata.index;
         self.snapshots.saved = Some(name_of(metadata));
+        self.snapshots.dropped_bytes = 0;
+        self.snapshots.covered_bytes = 0;
         self.snapshots.conf_state = metadata.conf_state.clone();
     }
 }

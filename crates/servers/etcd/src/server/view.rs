@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
-use raft::{BasicStatus, Entry, EntryId, Role, Status};
+use raft::{BasicStatus, Entry, EntryId, Role, Status, Storage as _};
 
 use super::log_changes::{Dropped, StorageCall};
 use super::running::Running;
 use super::{Server, ServerConfig, State, Turn};
 use crate::lease::Lessor;
 use crate::membership::Cluster;
-use crate::mvcc::{DiskBackend, Store};
+use crate::mvcc::{Backend as _, DiskBackend, Store};
 use crate::request::StatusReply;
 use crate::wal::Wal;
 use crate::watch::Watches;
@@ -54,6 +54,29 @@ pub struct LogView {
     pub being_saved: Option<u64>,
     /// The entry that triggers the next snapshot.
     pub next_snapshot: u64,
+}
+
+/// The sizes of a server's log and database. The log's sizes count durable entries and their data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sizes {
+    /// The entries in memory.
+    pub log_entries: u64,
+    /// Their size.
+    pub log_bytes: u64,
+    /// The entries after the saved snapshot, which a restart would replay.
+    pub replay_entries: u64,
+    /// Their size.
+    pub replay_bytes: u64,
+    /// `dbSize` of `Status`.
+    pub db_bytes: u64,
+    /// `dbSizeInUse` of `Status`.
+    pub db_in_use_bytes: u64,
+    /// The last applied entry.
+    pub applied: u64,
+    /// Whether a compaction of keys is under way.
+    pub is_compacting: bool,
+    /// Whether the NOSPACE alarm blocks writes.
+    pub is_out_of_space: bool,
 }
 
 /// A timer that counts ticks.
@@ -149,6 +172,25 @@ impl<'a> View<'a> {
                 being_saved: running.snapshots.being_saved(),
                 next_snapshot: running.next_snapshot(),
             }
+        })
+    }
+
+    /// Measures the log and the database in constant time.
+    pub fn sizes(self) -> Option<Sizes> {
+        let running = self.running()?;
+        let storage = running.node.storage();
+        let last = storage.last_index().ok()?;
+        let backend = running.applier.store().backend();
+        Some(Sizes {
+            log_entries: last - storage.sentinel().index,
+            log_bytes: storage.bytes_after(0),
+            replay_entries: last - running.snapshots.saved.map_or(0, |saved| saved.index),
+            replay_bytes: running.replay_bytes(),
+            db_bytes: backend.size_bytes(),
+            db_in_use_bytes: backend.in_use_bytes(),
+            applied: running.applier.applied().index,
+            is_compacting: running.applier.compaction().is_some(),
+            is_out_of_space: running.applier.is_out_of_space(),
         })
     }
 

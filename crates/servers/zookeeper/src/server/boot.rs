@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use disk::{Disk, DiskError, Purpose, Ticket};
 
+use super::backlog::Replayed;
 use super::running::Running;
 use super::saving::Saving;
 use super::{Cause, Effects, Fatal, ServerConfig, ServerEvent, State};
@@ -29,6 +30,7 @@ pub(super) struct Booting {
     seed: u64,
     database: Database,
     digest: Option<ZxidDigest>,
+    replayed: Replayed,
     saving: Saving,
     /// Pending syncs of the parents of newly created directories.
     names: Vec<Ticket>,
@@ -43,6 +45,7 @@ pub(super) fn begin(
     observer: &mut dyn FnMut(&Restored),
 ) -> Result<Box<Booting>, Fatal> {
     let (_, restored) = restore(config, disk, effects, &mut |restored, _| observer(restored))?;
+    let replayed = Replayed::by(&restored);
     let (digest, mut database) = (digest(&restored), restored.database);
     let zxid = database.last_processed;
     end_dead_sessions(&mut database);
@@ -55,7 +58,7 @@ pub(super) fn begin(
         names.extend(sync_names(&directory, disk).map_err(|error| unusable(&error))?);
     }
     let config = Arc::clone(config);
-    Ok(Box::new(Booting { config, seed, database, digest, saving, names }))
+    Ok(Box::new(Booting { config, seed, database, digest, replayed, saving, names }))
 }
 
 /// Reads snapshot and log.
@@ -122,8 +125,10 @@ impl Booting {
         }
         let (zxid, file) = (self.saving.zxid, self.saving.name());
         effects.trace.extend([ServerEvent::SnapshotTaken { zxid, file }, ServerEvent::Ready]);
-        let Booting { config, seed, database, digest, .. } = *self;
-        State::Running(Box::new(Running::new(config, seed, now_ns, database, digest)))
+        let Booting { config, seed, database, digest, replayed, .. } = *self;
+        let mut running = Running::new(config, seed, now_ns, database, digest);
+        running.replayed = replayed;
+        State::Running(Box::new(running))
     }
 }
 

@@ -133,6 +133,7 @@ impl Running {
     /// Replaces the database. The next transaction starts a new log file.
     pub(super) fn replace(&mut self, database: Database) {
         self.database = database;
+        self.backlog.drop_unapplied();
         self.note_digest();
         self.log = self.config.new_log();
     }

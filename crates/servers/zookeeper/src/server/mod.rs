@@ -39,6 +39,7 @@
 //! Source: release-3.8.
 
 mod apply;
+mod backlog;
 mod boot;
 mod check;
 mod config;
@@ -57,6 +58,7 @@ mod sync;
 mod view;
 mod watches;
 
+pub use backlog::Replayed;
 pub use config::ServerConfig;
 pub use event::ServerEvent;
 pub use message::{ClientMessage, Connect, ConnectionId, EventKind, Message, WatchEvent};

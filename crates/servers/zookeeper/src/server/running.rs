@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use disk::{Disk, Ticket};
 
+use super::backlog::{Backlog, Replayed};
 use super::config::{NANOS_PER_MILLI, elapsed_ms};
 use super::connections::Connections;
 use super::handover::Handover;
@@ -44,6 +45,9 @@ pub(super) struct Running {
     pub(super) syncing: Syncing,
     pub(super) snapshot_rule: SnapshotRule,
     pub(super) saving: Option<Saving>,
+    pub(super) backlog: Backlog,
+    /// What the startup has replayed.
+    pub(super) replayed: Replayed,
     /// `None` on a standalone server.
     pub(super) handover: Option<Handover>,
     next_piece_ns: u64,
@@ -79,6 +83,8 @@ impl Running {
             syncing: Syncing::default(),
             snapshot_rule: SnapshotRule::new(&config, seed),
             saving: None,
+            backlog: Backlog::default(),
+            replayed: Replayed::default(),
             handover: None,
             next_piece_ns: 0,
             paced_piece_ns: 0,
@@ -178,6 +184,7 @@ impl Running {
         let saving = Saving::begin(&self.config, &self.database, zxid, is_synced, disk)?;
         effects.trace.push(ServerEvent::SnapshotBegun { zxid: saving.zxid });
         self.saving = Some(saving);
+        self.backlog.begin_snapshot(zxid);
         self.next_piece_ns = self.now_ns + SNAPSHOT_PIECE_NS;
         self.paced_piece_ns = self.next_piece_ns;
         Ok(())
@@ -223,6 +230,7 @@ impl Running {
     fn end_snapshot(&mut self, effects: &mut Effects) {
         if let Some(saving) = self.saving.take_if(|saving| saving.is_done()) {
             let (zxid, file) = (saving.zxid, saving.name());
+            self.backlog.end_snapshot();
             effects.trace.push(ServerEvent::SnapshotTaken { zxid, file });
         }
     }

@@ -161,6 +161,7 @@ impl Running {
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
         let appended = self.log.append(disk, logged).map_err(|error| failed(&error))?;
+        self.backlog.logged(logged.header.zxid, appended.length, self.database.last_processed);
         effects.trace.push(ServerEvent::Appended {
             zxid: logged.header.zxid,
             file: appended.file,

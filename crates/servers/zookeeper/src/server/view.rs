@@ -4,7 +4,7 @@ use super::config::elapsed_ms;
 use super::connections::Connection;
 use super::quorum::PeerView;
 use super::running::Running;
-use super::{ConnectionId, Server, ServerConfig, State};
+use super::{ConnectionId, Replayed, Server, ServerConfig, State};
 use crate::Zxid;
 use crate::database::Database;
 use crate::request::Identity;
@@ -142,6 +142,16 @@ impl<'a> View<'a> {
         self.running()?.log.file()
     }
 
+    /// What the startup has replayed.
+    pub fn replayed(self) -> Replayed {
+        self.running().map(|running| running.replayed).unwrap_or_default()
+    }
+
+    /// The logged transactions after the newest complete snapshot, which a restart would replay.
+    pub fn backlog(self) -> Option<Replayed> {
+        self.running().map(|running| running.backlog.current())
+    }
+
     /// The snapshot that is being written.
     pub fn snapshot(self) -> Option<SnapshotProgress> {
         let saving = self.running()?.saving.as_ref()?;
@@ -176,18 +186,16 @@ impl<'a> View<'a> {
             .map_or(0, |running| elapsed_ms(now_ns.max(running.now_ns)) - running.started_ms)
     }
 
-    /// Computes the `mntr` values. Visits every node.
+    /// Computes the `mntr` values.
     pub fn monitor(self) -> Monitor {
         let Some(running) = self.running() else { return Monitor::default() };
         let tree = &running.database.tree;
         let ephemerals = tree.owners().into_iter().map(|owner| tree.ephemerals(owner).count());
-        let root = tree.node("/").map_or(0, |root| "/".len() + root.data_len());
-        let sizes = tree.nodes().map(|(path, node)| path.len() + node.data_len());
         Monitor {
             znode_count: tree.len() + 1,
             watch_count: running.watches.len(),
             ephemerals_count: ephemerals.sum(),
-            approximate_data_size: root + sizes.sum::<usize>(),
+            approximate_data_size: tree.approximate_bytes(),
             num_alive_connections: running.connections.len(),
             outstanding_requests: self
                 .peer()

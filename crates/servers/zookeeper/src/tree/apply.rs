@@ -239,7 +239,9 @@ impl Tree {
         let path = key(path);
         let node = self.nodes.get_mut(path).ok_or(Code::NoNode)?;
         let old = node.digest;
+        self.bytes -= node.data_len();
         let result = change(node);
+        self.bytes += node.data_len();
         node.digest = super::digest::of(path, node);
         self.digest = self.digest.wrapping_add(i64::from(node.digest) - i64::from(old));
         Ok(result)

@@ -84,6 +84,7 @@ impl Tree {
     pub(super) fn counted(&mut self, path: Arc<str>, mut node: Node) -> (Arc<str>, Node) {
         node.digest = digest::of(&path, &node);
         self.digest = self.digest.wrapping_add(node.digest.into());
+        self.bytes += path.len() + node.data_len();
         self.note_owner(node.stat.owner(), &path);
         (path, node)
     }
@@ -110,6 +111,7 @@ impl Tree {
     /// Updates the digest and the indexes for a removed node.
     fn forget(&mut self, path: &str, node: &Node) {
         self.digest = self.digest.wrapping_sub(node.digest.into());
+        self.bytes -= path.len() + node.data_len();
         match node.stat.owner() {
             Owner::Nobody => {}
             Owner::Session(session) => {

@@ -52,6 +52,8 @@ pub struct Tree {
     quotas: Set<Arc<str>>,
     /// The sum of the nodes' digests.
     digest: i64,
+    /// The size of the nodes' paths and data.
+    bytes: usize,
     /// See [`ServerConfig::forgets_acls`](crate::server::ServerConfig::forgets_acls).
     pub(crate) forgets_acls: bool,
 }
@@ -76,6 +78,11 @@ impl Tree {
     /// Returns the number of nodes, including the root and the reserved nodes.
     pub fn len(&self) -> usize {
         self.nodes.len()
+    }
+
+    /// Returns the size of all paths and data. The root counts twice, as in `zk_approximate_data_size`.
+    pub fn approximate_bytes(&self) -> usize {
+        self.bytes + self.node("/").map_or(0, |root| "/".len() + root.data_len())
     }
 
     /// Whether the tree lacks even a root.

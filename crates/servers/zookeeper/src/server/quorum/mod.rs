@@ -69,6 +69,7 @@ use std::sync::Arc;
 
 use disk::Disk;
 
+use super::backlog::Backlog;
 use super::boot;
 use super::config::NANOS_PER_MILLI;
 use super::running::Running;
@@ -164,7 +165,10 @@ impl Peer {
         let (epochs, mut tasks) = Epochs::read(server, restored.database.last_processed, io.disk)?;
         tasks.extend(dynamic::installed(server, config, &stored, io.disk));
         tasks.extend(restored.snapshot.is_none().then_some(IoTask::Snapshot { is_synced: true }));
+        let backlog = Backlog::of(&restored);
         let mut running = Running::new(Arc::clone(server), seed, now_ns, restored.database, digest);
+        running.replayed = backlog.current();
+        running.backlog = backlog;
         running.stop_serving(io.effects);
         let vote =
             Vote { epoch: epochs.current, zxid: running.database.last_processed, leader: id };

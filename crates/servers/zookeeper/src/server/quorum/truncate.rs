@@ -13,6 +13,7 @@ use super::learner::Stop;
 use super::pending_io::IoTask;
 use super::{ExitReason, Io, Peer, QuorumEvent, history};
 use crate::database::{Files, Restored};
+use crate::server::backlog::Backlog;
 use crate::server::{Fatal, boot};
 use crate::txnlog::LogFile;
 use crate::{Zxid, jute};
@@ -27,6 +28,7 @@ impl Peer {
         };
         self.pending_io.extend(snapshots_after(restored.snapshot.unwrap_or_default(), &files));
         self.pending_io.extend(log_after(zxid, &files.logs));
+        self.running.backlog = Backlog::of(&restored);
         self.running.replace(restored.database);
         self.recent.retain(|proposal| proposal.zxid() <= zxid);
         self.report(QuorumEvent::Truncated(zxid), io);
