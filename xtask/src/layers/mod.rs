@@ -32,6 +32,7 @@ const SIMULATOR: Stack = Stack {
         "world",
         "head",
         "activity",
+        "series",
         "trails",
         "trace",
         "client",

@@ -29,6 +29,7 @@ mod recovery;
 mod response;
 mod server;
 mod side;
+mod sizes;
 mod stage_name;
 mod stages;
 mod steps;
@@ -84,6 +85,7 @@ pub use server::{
     EntryState, EntryView, EtcdView, Inside, KeyRevision, KeyView, ServerView, StoreView,
 };
 pub use side::SideView;
+pub use sizes::{Cause, CauseKind, Metric, Sample, Sizes, SlowWrite};
 pub use stage_name::StageName;
 pub use stages::{ActionView, Call, Offer, Picture, Place, Remedy, Scope, StageView};
 pub use steps::{RunRow, StepsView};

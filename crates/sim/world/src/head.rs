@@ -26,6 +26,7 @@ use crate::machine::{Machine, MachineHead};
 use crate::network::{Network, NetworkHead};
 use crate::queue::Scheduled;
 use crate::scenario::{ClusterSpec, FaultNames};
+use crate::series::Series;
 
 /// The format version. Increase it whenever the encoding of a head changes, except by an optional trailer.
 pub const FORMAT: u32 = 8;
@@ -66,10 +67,12 @@ pub struct Head {
     pub(crate) waiting: Vec<(u64, Scheduled)>,
     /// The enabled injected bugs.
     pub(crate) bugs: Set<BugId>,
-    /// The fsyncs that are switched off. They follow the other fields only if there are any, so the format is the same
-    /// for all other worlds.
+    /// The fsyncs that are switched off. This is the first optional trailer.
     #[serde(skip)]
     pub(crate) skipped_syncs: Vec<String>,
+    /// The servers' sizes so far, if they are measured. This is the second.
+    #[serde(skip)]
+    pub(crate) series: Option<Series>,
 }
 
 /// Why saved metadata cannot be used.
@@ -109,7 +112,9 @@ pub fn head_of_disks(cluster: &str) -> Vec<u8> {
 impl Head {
     /// Serializes the head for storage.
     pub fn encode(&self) -> Vec<u8> {
-        let bytes = if self.skipped_syncs.is_empty() {
+        let bytes = if let Some(series) = &self.series {
+            postcard::to_allocvec(&(self, &self.skipped_syncs, series))
+        } else if self.skipped_syncs.is_empty() {
             postcard::to_allocvec(self)
         } else {
             postcard::to_allocvec(&(self, &self.skipped_syncs))
@@ -136,8 +141,10 @@ impl Head {
 
     fn of_this_format(bytes: &[u8]) -> postcard::Result<Head> {
         let (head, rest) = postcard::take_from_bytes(bytes)?;
-        let skipped_syncs = if rest.is_empty() { Vec::new() } else { postcard::from_bytes(rest)? };
-        Ok(Head { skipped_syncs, ..head })
+        let (skipped_syncs, rest) =
+            if rest.is_empty() { (Vec::new(), rest) } else { postcard::take_from_bytes(rest)? };
+        let series = if rest.is_empty() { None } else { Some(postcard::from_bytes(rest)?) };
+        Ok(Head { skipped_syncs, series, ..head })
     }
 
     /// Whether the head was migrated from an older format, which loses more state than a power cut.
@@ -169,6 +176,7 @@ impl Head {
             waiting: Vec::new(),
             bugs: Set::new(),
             skipped_syncs: Vec::new(),
+            series: None,
             outline,
         }
     }

@@ -8,6 +8,7 @@
 //! world        runs the next event, and schedules its effects as later events
 //! head         the metadata that is saved with the disks
 //! activity     what the pictures remember of a run
+//! series       the servers' sizes over time
 //! trails       request traces
 //! trace        the record of all events, and its fingerprint
 //! client       requests, watches and sessions
@@ -45,6 +46,7 @@ pub mod host;
 pub mod judge;
 pub mod network;
 mod queue;
+pub mod series;
 pub mod trace;
 pub mod trails;
 pub mod world;

@@ -8,7 +8,7 @@ use ordered::Set;
 use phrase::{Phrase, Text};
 
 use super::data::Data;
-use super::{Command, Layout, Memory, Server, Settings};
+use super::{Command, Gauges, Layout, Memory, Server, Settings};
 use crate::base::Node;
 use crate::bugs::{BugId, BugInfo};
 use crate::fault::Flip;
@@ -92,6 +92,8 @@ pub struct Engine {
     pub memory_sizes: fn(&Server) -> Option<[u64; 2]>,
     /// Returns the size of the database, or 0 if there is none.
     pub database_bytes: fn(&Disk) -> u64,
+    /// Reads the sizes for the curves of a run.
+    pub gauges: Gauges,
 }
 
 /// A client's error messages for a request that got no response.

@@ -94,7 +94,7 @@ pub fn print_share(ppm: u32) -> String {
 }
 
 /// Formats `amount / scale` exactly. `scale` must be a power of ten.
-fn decimal(amount: u64, scale: u64) -> String {
+pub fn decimal(amount: u64, scale: u64) -> String {
     let (whole, part) = (amount / scale, amount % scale);
     if part == 0 {
         return whole.to_string();

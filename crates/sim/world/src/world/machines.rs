@@ -145,6 +145,9 @@ impl World {
         match self.machine_mut(node).step(now_ns, input) {
             Stepped::Ran(effects) => {
                 self.checks.after_step(&self.machines[node.index()], &effects);
+                if let Some(meter) = &mut self.meter {
+                    meter.stepped(&self.machines[node.index()]);
+                }
                 self.take_effects(node, effects);
                 self.set_alarm(node);
             }

@@ -59,6 +59,7 @@ use crate::machine::{Input, Machine, Start};
 use crate::network::Network;
 use crate::queue::{Due, Queue, Scheduled};
 use crate::scenario::{Action, ClusterSpec, FaultNames, Line, Scenario, Statement};
+use crate::series::Meter;
 use crate::trace::{Record, Trace, TraceEvent};
 use crate::trails::Trails;
 
@@ -86,6 +87,8 @@ pub struct World {
     trails: Trails,
     /// What the pictures remember, if the world belongs to a timeline.
     pub activity: Option<Box<Activity>>,
+    /// The servers' sizes over time, if someone may read them.
+    meter: Option<Box<Meter>>,
     checks: Checks,
     bugs: Set<BugId>,
     /// The names of the fsyncs that are switched off.
@@ -128,6 +131,7 @@ impl Clone for World {
             trace: self.trace.clone(),
             trails: self.trails.clone(),
             activity: self.activity.clone(),
+            meter: self.meter.clone(),
             checks: self.checks.clone(),
             bugs: self.bugs.clone(),
             skipped_syncs: self.skipped_syncs.clone(),
@@ -225,6 +229,7 @@ impl World {
             trace: Trace::new(spec.seed),
             trails: Trails::default(),
             activity: None,
+            meter: None,
             next_action: 1,
             deliveries: Vec::new(),
             keeps_deliveries: false,
@@ -347,6 +352,9 @@ impl World {
             activity.storage.measure(self.now_ns, self.spec.engine.engine(), &self.machines);
             self.follow_starts();
         }
+        if let Some(meter) = &mut self.meter {
+            meter.measure(self.now_ns, self.spec.engine.engine(), &self.machines);
+        }
         self.poll_expectations();
         if !self.narration.is_empty() {
             self.advance_story();
@@ -388,6 +396,9 @@ impl World {
         if let Some(activity) = &mut self.activity {
             activity.observe(&record);
         }
+        if let Some(meter) = &mut self.meter {
+            meter.observe(&record.what);
+        }
         if self.logs.is_some() {
             self.log_record(&record.what);
         }
@@ -405,7 +416,8 @@ impl World {
     /// Returns a copy for many short runs. It keeps recent records, and nothing that only the pictures need.
     #[must_use]
     pub fn for_trials(&self) -> World {
-        let mut copy = World { logs: None, activity: None, given: None, ..self.checkpoint() };
+        let mut copy =
+            World { logs: None, activity: None, meter: None, given: None, ..self.checkpoint() };
         copy.trace.forget();
         copy.keep_records();
         copy.machines.iter_mut().for_each(Machine::forget_starts);

@@ -169,6 +169,9 @@ impl World {
         if let Some(activity) = &mut self.activity {
             activity.ended(ended);
         }
+        if let Some(meter) = &mut self.meter {
+            meter.ended(ended);
+        }
         self.note_answer(ended);
         if let Some(timeout) = ended.operation.timeout {
             self.queue.cancel(timeout);

@@ -15,6 +15,7 @@ use crate::judge::Judgement;
 use crate::machine::Machine;
 use crate::network::Network;
 use crate::scenario::{Action, ClusterSpec, Expected, FaultNames, Line, Scenario, Statement};
+use crate::series::{Meter, Series, Table};
 use crate::trace::{Mark, Trace};
 use crate::trails::Trails;
 use crate::view::NarrationView;
@@ -167,6 +168,7 @@ impl World {
     pub fn begin_timeline(&mut self) {
         self.trace.keep_marks();
         self.keep_logs();
+        self.keep_series();
         let is_new = self.activity.is_none();
         let loads = self.clients.workloads().map(|one| (one.client, one.load.clients()));
         self.activity.get_or_insert_default().loads.extend(loads);
@@ -175,6 +177,26 @@ impl World {
         }
         self.machines.iter_mut().for_each(Machine::keep_starts);
         self.given = Some(Vec::new());
+    }
+
+    /// Measures the servers' sizes from now on. The run and its fingerprint do not change.
+    pub fn keep_series(&mut self) {
+        if self.meter.is_none() {
+            let mut meter = Box::<Meter>::default();
+            meter.expect_changes(self.machines.len());
+            meter.measure(self.now_ns, self.spec.engine.engine(), &self.machines);
+            self.meter = Some(meter);
+        }
+    }
+
+    /// Returns the servers' sizes so far, if they are measured.
+    pub fn series(&self) -> Option<&Series> {
+        self.meter.as_ref().map(|meter| &meter.series)
+    }
+
+    /// Returns those sizes as a table that ends now.
+    pub fn metrics(&self) -> Option<Table> {
+        Some(Table::new(self.series()?, self.spec.engine.engine(), self.now_ns))
     }
 
     /// Stores all trace records again, for a copy of a timeline's world.

@@ -13,6 +13,7 @@ use crate::host::Host;
 use crate::machine::Machine;
 use crate::network::Network;
 use crate::queue::{Due, Queue};
+use crate::series::Meter;
 use crate::trace::Trace;
 use crate::trails::Trails;
 
@@ -38,6 +39,7 @@ impl World {
             fired: self.fired.clone(),
             bugs: self.bugs.clone(),
             skipped_syncs: self.skipped_syncs.clone(),
+            series: self.series().cloned(),
             waiting: self
                 .queue
                 .actions()
@@ -109,6 +111,7 @@ impl World {
             trace: Trace::new(fingerprint),
             trails: Trails::default(),
             activity: None,
+            meter: head.series.map(|series| Box::new(Meter::resumed(series, nodes as usize))),
             next_action,
             deliveries: Vec::new(),
             keeps_deliveries: false,

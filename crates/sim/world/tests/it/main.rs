@@ -41,6 +41,7 @@ mod recovery;
 mod remarks;
 mod replay;
 mod scenario_language;
+mod series;
 mod shrink;
 mod snapshot_files;
 mod snapshots;

@@ -109,4 +109,5 @@ pub(super) static ENGINE: Engine = Engine {
     data: data::data,
     memory_sizes: sizes::memory_sizes,
     database_bytes: sizes::database_bytes,
+    gauges: sizes::GAUGES,
 };

@@ -82,5 +82,6 @@ pub(super) static ENGINE: Engine = Engine {
     stored_index: None,
     data: data::data,
     memory_sizes: sizes::memory_sizes,
+    gauges: sizes::GAUGES,
     database_bytes: |_| 0,
 };

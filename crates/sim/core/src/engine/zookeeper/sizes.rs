@@ -4,10 +4,41 @@ use ::zookeeper::{FileKind, Zxid};
 use disk::{DirEntry, Disk};
 
 use super::layout::LOG_DIR;
-use crate::engine::Server;
+use crate::engine::{Gauges, Reading, Server};
+use crate::view::{Metric, Sizes};
 
 /// The nodes that every tree has, starting with the root.
 pub const OWN_NODES: [&str; 4] = ["", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
+
+pub(super) const GAUGES: Gauges = Gauges {
+    own: &[Metric::Znodes, Metric::DataBytes],
+    read,
+    limits: |server| {
+        vec![(Metric::ReplayEntries, server.zookeeper().server().view().config().snapshot_count)]
+    },
+    snapshot_dir: LOG_DIR,
+    is_snapshot: |name| FileKind::Snapshot.zxid(name).is_some(),
+};
+
+fn read(server: &Server) -> Option<Reading> {
+    let view = server.zookeeper().server().view();
+    let database = view.database()?;
+    let backlog = view.backlog()?;
+    let replayed = view.replayed();
+    let mut sizes = Sizes::default();
+    sizes[Metric::ReplayEntries] = backlog.transactions;
+    sizes[Metric::ReplayBytes] = backlog.bytes;
+    sizes[Metric::Znodes] = database.tree.len().saturating_sub(OWN_NODES.len()) as u64;
+    sizes[Metric::DataBytes] = database.tree.approximate_bytes() as u64;
+    Some(Reading {
+        sizes,
+        epoch: database.last_processed.epoch().cast_unsigned(),
+        applied: database.last_processed.counter().cast_unsigned(),
+        replayed: Some((replayed.transactions, replayed.bytes)),
+        is_compacting: false,
+        is_out_of_space: false,
+    })
+}
 
 pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
     let view = server.zookeeper().server().view();

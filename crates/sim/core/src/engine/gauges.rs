@@ -1,0 +1,59 @@
+//! Describes how an engine's sizes are read, for the curves of a run.
+
+use disk::Disk;
+
+use super::{Layout, Server};
+use crate::view::{Metric, Sizes};
+
+/// Reads an engine's sizes from a server's memory and files.
+#[derive(Debug)]
+pub struct Gauges {
+    /// The metrics that only this engine has.
+    pub own: &'static [Metric],
+    /// Reads the sizes in memory, once they are loaded. This runs after most events, so it takes constant time.
+    pub read: fn(&Server) -> Option<Reading>,
+    /// Returns the values at which a server's settings act on a metric.
+    pub limits: fn(&Server) -> Vec<(Metric, u64)>,
+    /// The directory with the snapshot files, absolute.
+    pub snapshot_dir: &'static str,
+    /// Whether a file in that directory is a snapshot.
+    pub is_snapshot: fn(&str) -> bool,
+}
+
+/// What a running server reports.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Reading {
+    /// The sizes, apart from the files and the lag.
+    pub sizes: Sizes,
+    /// The epoch of the last applied entry. An engine whose indexes never start again has only epoch 0.
+    pub epoch: u64,
+    /// The entry's number within that epoch.
+    pub applied: u64,
+    /// The number and the size of the entries that the startup has replayed, unless a restart would replay them again.
+    pub replayed: Option<(u64, u64)>,
+    /// Whether a compaction of keys is under way.
+    pub is_compacting: bool,
+    /// Whether a quota blocks writes.
+    pub is_out_of_space: bool,
+}
+
+impl Gauges {
+    /// Returns the sizes of a disk's files. All other sizes are 0.
+    pub fn files(&self, layout: &Layout, disk: &Disk) -> Sizes {
+        let mut sizes = Sizes::default();
+        let kinds = [
+            (layout.log_dir, layout.is_log, Metric::WalFiles, Metric::WalBytes),
+            (self.snapshot_dir, self.is_snapshot, Metric::SnapshotFiles, Metric::SnapshotBytes),
+        ];
+        for (directory, is_of_kind, count, bytes) in kinds {
+            // An operator can remove the directory of a running server.
+            for file in disk.list(directory).unwrap_or_default() {
+                if is_of_kind(&file.name) {
+                    sizes[count] += 1;
+                    sizes[bytes] += file.len;
+                }
+            }
+        }
+        sizes
+    }
+}
