@@ -23,6 +23,7 @@ mod external;
 mod history;
 mod logs;
 mod outcome;
+mod over_time;
 mod pages;
 mod raft_log;
 mod recovery;
@@ -72,6 +73,7 @@ pub use history::{
 };
 pub use logs::{Content, LogView};
 pub use outcome::{StepOutcome, StepResult};
+pub use over_time::{CurvesView, Dashed, DashedView, Effect, OverTimeView, SteadyLoad};
 pub use pages::{
     MetaPage, OpenedPage, PagePick, PageRow, PageStrip, PageTree, TreeLevel, TreePage,
 };
@@ -123,7 +125,9 @@ pub struct View {
     pub logs: Vec<LogView>,
     /// What each server has of the log, if the query asked for it.
     pub extents: Vec<Extents>,
-    /// This run and the comparison run, during a comparison.
+    /// The selected server's sizes through the run, if the user looks at them.
+    pub over_time: Option<OverTimeView>,
+    /// This run and the same run without its bugs, while a story compares them.
     pub sides: Vec<SideView>,
     /// The selected server.
     pub server: Option<ServerView>,

@@ -1,4 +1,4 @@
-//! A summary of a run, for side-by-side comparison.
+//! A summary of a run, for a story that shows it with and without its injected bugs.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,8 +8,6 @@ use super::logs::LogView;
 /// One of two runs at the same virtual time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SideView {
-    /// The branch name, or `None` for the run without the other run's injected bugs.
-    pub branch: Option<String>,
     /// Whether the run is still catching up to that time.
     pub is_behind: bool,
     /// The run's servers.

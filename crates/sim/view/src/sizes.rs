@@ -70,6 +70,14 @@ impl Metric {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sizes(pub [u64; Metric::COUNT]);
 
+impl Sizes {
+    /// Returns the larger value of each metric.
+    #[must_use]
+    pub fn larger(&self, other: &Sizes) -> Sizes {
+        Sizes(std::array::from_fn(|at| self.0[at].max(other.0[at])))
+    }
+}
+
 impl Index<Metric> for Sizes {
     type Output = u64;
 
@@ -127,6 +135,11 @@ pub enum CauseKind {
     Restart,
     /// The NOSPACE alarm has begun to block writes.
     Quota,
+}
+
+impl CauseKind {
+    /// The number of kinds.
+    pub const COUNT: usize = CauseKind::Quota as usize + 1;
 }
 
 /// One such event on a server.

@@ -77,6 +77,8 @@ pub enum Task {
         /// The value of both.
         value: String,
     },
+    /// Writes at a constant rate, on keys that have none of the user's data.
+    SteadyLoad(crate::SteadyLoad),
 }
 
 impl Task {
@@ -91,6 +93,7 @@ impl Task {
             | Task::Watch(_)
             | Task::WriteOwned { .. }
             | Task::WriteTwo { .. }
+            | Task::SteadyLoad(_)
             | Task::DefragmentAll
             | Task::AddServer
             | Task::RestartAll => None,

@@ -74,4 +74,6 @@ pub struct Comparison {
     pub has_other_steps: bool,
     /// The last request of the client, whose outcome is most likely the answer to the user's question.
     pub last_request: Option<crate::RunRow>,
+    /// The largest effect on a size of any server.
+    pub effect: Option<crate::Effect>,
 }

@@ -167,7 +167,7 @@ pub enum Command {
     NextMark,
     /// Returns to the latest event.
     Newest,
-    /// Ends a seek or an *Undo* that is still replaying, and returns to where it began.
+    /// Ends a seek or an *Undo* that is still replaying, and returns to where it began. A steady load stops where it is.
     CancelReplay,
     /// Applies an operation to a branch.
     Branch {
@@ -228,12 +228,14 @@ pub enum Command {
     Unfollow,
     /// Delivers the followed cluster's response to a forwarded command.
     Forwarded(RequestId, Result<String, String>),
-    /// Shows a second run beside the current run, or hides it.
-    Beside {
+    /// Says whether frames also have a story's run without its injected bugs.
+    Beside(bool),
+    /// Runs the remaining lines and loads as fast as possible, and pauses at their end.
+    RunToEnd,
+    /// Asks for [`Answer::Text`](crate::Answer::Text): the sizes of all servers through the run, as CSV.
+    Metrics {
         /// Identifies the reply.
         id: RequestId,
-        /// The second run.
-        other: Option<Other>,
     },
     /// Runs until an iteration of this server's `Ready` loop begins or ends, and pauses there.
     NextTurn(Node),
@@ -442,15 +444,6 @@ pub enum ExerciseAct {
     Check,
 }
 
-/// A run to show beside the current run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Other {
-    /// The branch with this number.
-    Branch(u32),
-    /// The current run without its injected bugs.
-    WithoutBugs,
-}
-
 /// Maximum number of events in one [`Command::Step`].
 pub const STEP_EVENTS_MAX: u32 = 100_000;
 
@@ -464,6 +457,8 @@ pub struct Selection {
     pub has_logs: bool,
     /// Whether the servers are compared.
     pub has_extents: bool,
+    /// Set if the server's sizes over time are shown.
+    pub over_time: Option<sim_view::Dashed>,
     /// Whether the diagram of recent messages is shown.
     pub has_diagram: bool,
     /// Whether the user's actions have stages.

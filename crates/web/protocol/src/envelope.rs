@@ -105,7 +105,7 @@ impl Command {
                     | Command::NextTurn(_)
                     | Command::Newest
                     | Command::Branch { .. }
-                    | Command::Beside { other: Some(_), .. }
+                    | Command::RunToEnd
             )
     }
 
@@ -130,7 +130,7 @@ impl Command {
             | Command::Caption { id, .. }
             | Command::LinkText { id, .. }
             | Command::Follow { id, .. }
-            | Command::Beside { id, .. }
+            | Command::Metrics { id }
             | Command::Load { id, .. }
             | Command::Reset { id }
             | Command::Begin { id, .. }
@@ -173,6 +173,8 @@ impl Command {
             | Command::Pause
             | Command::SeekTime { .. }
             | Command::NextMark
+            | Command::RunToEnd
+            | Command::Beside(_)
             | Command::Newest
             | Command::CancelReplay
             | Command::Relink(_)

@@ -27,6 +27,8 @@ pub struct Playback {
     pub is_idle: bool,
     /// The progress of a seek that takes long enough to notice.
     pub replay_percent: Option<u8>,
+    /// Whether that seek runs a load or a scenario to its end.
+    pub is_running_ahead: bool,
     /// The limit at which the run has paused, until it moves again.
     pub limit: Option<Limit>,
     /// The run's range.

@@ -40,7 +40,7 @@ mod wire;
 
 pub use caption::Caption;
 pub use command::{
-    BranchAct, Command, ExerciseAct, Move, Other, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
+    BranchAct, Command, ExerciseAct, Move, ROWS_MAX, RequestId, STEP_EVENTS_MAX, Selection,
     SessionAct, StepsAct,
 };
 pub use crash_test::{CrashTestAct, CrashTestLink};

@@ -55,7 +55,7 @@ impl Cadence {
         let playback = run.playback(false);
         let every_ms = if run.is_crash_testing() {
             GRID_FRAME_MS
-        } else if playback.playing && playback.behind {
+        } else if playback.playing && playback.behind || playback.is_running_ahead {
             BEHIND_FRAME_MS
         } else if !self.is_idle(run, real_ns) {
             FRAME_MS

@@ -11,6 +11,7 @@ use sim::HeadError;
 use sim::head::Head;
 use sim::scenario::{Action, Fault, Node, Scenario};
 use sim::world::World;
+use sim_tools::timeline::Curves;
 use thiserror::Error;
 
 use super::journal::Journal;
@@ -102,13 +103,14 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let mut keeper = Keeper::new(backlog, &world);
     let is_unfinished = world.remembers_all() && world.planned_actions().next().is_some();
     let unfinished = is_unfinished.then(|| world.recorded());
+    let curves = world.series().map(|_| Curves::of(&world)).unwrap_or_default();
     reload(&mut world);
     let mut run = Run::new(world, true);
     run.journal = journal;
     let is_read = run.restore_branches(&branches.0);
     note_lost(&mut recovery, text!("the branches beside the run"), branches.1, is_read);
     if let Some(scenario) = unfinished.filter(|_| is_read && !run.commentary().is_edit()) {
-        run.keep_uninterrupted(&scenario, (recovery.event, recovery.now_ns));
+        run.keep_uninterrupted(&scenario, (recovery.event, recovery.now_ns), curves);
         keeper.note_branches(&mut run);
     }
     Ok(Revived { run, keeper, recovery })

@@ -290,13 +290,15 @@ impl Session {
             Command::NextMark => self.run.next_mark(),
             Command::NextTurn(node) => self.run.next_turn(node),
             Command::Newest => self.run.return_to_newest(),
-            Command::CancelReplay => self.cancel_replay(text!("the replay was cancelled")),
+            Command::CancelReplay => self.cancel(),
             Command::Text { id } => self.reply((id, Ok(Answer::Text(self.run.text())))),
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
             Command::Requests { id, text, only_hit } => {
                 self.reply((id, Ok(self.run.requests(&text, only_hit))));
             }
-            Command::Beside { id, other } => self.reply_with(id, |run| run.show_beside(other)),
+            Command::Beside(is_shown) => self.run.show_beside(is_shown),
+            Command::RunToEnd => self.run.run_to_end(),
+            Command::Metrics { id } => self.reply((id, Ok(Answer::Text(self.run.metrics())))),
             Command::Caption { id, link, caption } => self.reply((id, captioned(&link, caption))),
             Command::Select(selection) => self.run.select(&selection),
             Command::Link { id } => self.reply((id, self.run.link().map(Answer::Link))),
@@ -374,6 +376,15 @@ impl Session {
         }
     }
 
+    fn cancel(&mut self) {
+        let stops_load = self.run.is_running_steady_load();
+        self.cancel_replay(text!("the replay was cancelled"));
+        if stops_load {
+            let id = self.run.next_own_id();
+            self.perform(id, "load stop", None);
+        }
+    }
+
     fn play_with(&mut self, play: impl FnOnce(&mut Run)) {
         self.run.decline_offer();
         play(&mut self.run);
@@ -432,7 +443,7 @@ impl Session {
     }
 
     fn seek_time(&mut self, at_ns: u64) {
-        self.run.look_for(None, Wanted::Time(at_ns.min(self.run.last_ns())));
+        self.run.look_for(None, Wanted::Time(at_ns.min(self.run.known_ns())));
     }
 
     fn find(&mut self, id: RequestId, text: &str) {

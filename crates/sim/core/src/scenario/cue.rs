@@ -17,7 +17,7 @@ use super::word::{Words, quoted};
 use crate::view::{Stage, Staging};
 
 /// The web app's panels that a remark can refer to.
-const PANELS: [&str; 13] = [
+const PANELS: [&str; 14] = [
     "storage",
     "messages",
     "logs",
@@ -31,6 +31,7 @@ const PANELS: [&str; 13] = [
     "console",
     "crash-test",
     "database",
+    "over-time",
 ];
 
 /// The clauses that can follow `look`, in any order.
@@ -49,14 +50,14 @@ pub(super) const CLAUSES: [&str; 11] = [
 ];
 
 /// The parts of the pictures that `hide` and `show` accept.
-pub const PARTS: [&str; 21] = [
+pub const PARTS: [&str; 23] = [
     "client", "log", "leader", "majority", "commit", "timer", "term", "vote", "forecast",
     "raft-log", "WAL", "index", "batch", "database", "sentinel", "snapshot", "sizes", "names",
-    "cluster", "fields", "zxid",
+    "cluster", "fields", "zxid", "replay", "writes",
 ];
 
 /// The parts that `focus` accepts.
-const FOCUSED: [&str; 20] = [
+const FOCUSED: [&str; 22] = [
     "raft-log",
     "WAL",
     "index",
@@ -77,6 +78,8 @@ const FOCUSED: [&str; 20] = [
     "consistent-index",
     "queue",
     "row",
+    "replay",
+    "writes",
 ];
 
 /// The commands that `click` can announce.

@@ -282,6 +282,8 @@ pub struct WorkloadSummary {
     pub load: LoadCommand,
     /// The number of operations started.
     pub begun: u64,
+    /// When it ends, if its limit is a duration.
+    pub ends_ns: Option<u64>,
 }
 
 impl Workloads {
@@ -344,7 +346,12 @@ impl Workloads {
     pub fn shown(&self) -> impl Iterator<Item = WorkloadSummary> {
         self.running.iter().map(|(client, one)| {
             let one = one.get();
-            WorkloadSummary { client: *client, load: one.payload(), begun: one.quota().begun() }
+            WorkloadSummary {
+                client: *client,
+                load: one.payload(),
+                begun: one.quota().begun(),
+                ends_ns: one.quota().ends_ns(),
+            }
         })
     }
 }

@@ -76,6 +76,11 @@ impl Quota {
         self.begun
     }
 
+    /// Returns when the workload ends, if its limit is a duration.
+    pub(super) fn ends_ns(&self) -> Option<u64> {
+        (self.ends_ns < u64::MAX).then_some(self.ends_ns)
+    }
+
     pub fn is_over(&self, now_ns: u64) -> bool {
         self.begun >= self.count || now_ns >= self.ends_ns
     }

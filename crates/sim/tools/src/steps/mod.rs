@@ -123,12 +123,12 @@ impl Steps {
     }
 
     /// Returns the time up to which every forecast of these lines runs.
-    fn aftermath_end_ns(&self) -> u64 {
+    pub fn aftermath_end_ns(&self) -> u64 {
         self.lines.last().map_or(0, |line| timed(line).0) + AFTERMATH_NS
     }
 
     /// Returns the world that has run the most lines.
-    fn furthest<'a>(&'a self, timeline: &'a Timeline) -> &'a World {
+    pub fn furthest<'a>(&'a self, timeline: &'a Timeline) -> &'a World {
         self.forecast.as_ref().map_or(timeline.newest(), Forecast::world)
     }
 }

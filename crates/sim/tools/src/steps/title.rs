@@ -2,7 +2,7 @@
 
 use phrase::{Phrase, say};
 use sim::activity::name_of;
-use sim::base::Node;
+use sim::base::{Node, print_duration};
 use sim::engine::Command;
 use sim::fault::{Chosen, Crash, Deliver, Lose};
 use sim::machine::Survivors;
@@ -123,6 +123,10 @@ fn of_load(load: &LoadCommand) -> Phrase {
         && let LoadEnd::Count(count @ 2..) = load.until
     {
         say!("step" => "Write {count} values")
+    } else if let LoadCommand::Start(load) = load
+        && let LoadEnd::For(time_ns) = load.until
+    {
+        say!("step" => "Write {} a second for {}", load.rate, print_duration(time_ns))
     } else if *load == LoadCommand::Stop {
         say!("step" => "Stop the load")
     } else {

@@ -75,7 +75,7 @@ impl Trial {
         self.load(server, &format!("{key}{}", many.range), many.settings)
     }
 
-    fn load(&mut self, server: Option<Node>, key: &str, settings: &str) -> Planned {
+    pub(super) fn load(&mut self, server: Option<Node>, key: &str, settings: &str) -> Planned {
         if !self.world.clients().workloads.has_capacity() {
             return Err(say!("The cluster is too busy for this. Stop the load first."));
         }

@@ -16,6 +16,7 @@ mod members;
 mod offer;
 mod requests;
 mod snapshots;
+mod steady;
 mod trial;
 mod waits;
 
@@ -26,6 +27,7 @@ use sim::view::Task;
 use sim::world::World;
 
 pub use self::offer::{SideEffect, offer};
+pub use self::steady::{check_room, future_ns, load_bytes};
 use self::trial::Trial;
 
 /// One line of a plan.
@@ -73,6 +75,7 @@ pub fn plan_at(world: &World, task: &Task, server: Option<Node>) -> Result<Vec<S
         }
         Task::WriteOwned { key, value } => trial.create_ephemeral(server, key, value),
         Task::WriteTwo { key, value } => trial.write_two(server, key, value),
+        Task::SteadyLoad(load) => trial.steady_load(server, *load),
         Task::ReadRevision(node, revision) => trial.read_revision(*node, *revision),
         Task::FillLog(node) => trial.fill_log(*node),
         Task::FillQuota(node) => trial.fill_quota(*node),

@@ -7,12 +7,14 @@
 //! A timeline does not affect the run: a scenario has the same fingerprint with and without it.
 
 mod beside;
+mod curves;
 mod find;
 mod history;
 
 use std::sync::Arc;
 
 pub use beside::Beside;
+pub use curves::Curves;
 pub use find::Wanted;
 pub(crate) use history::violation_mark;
 pub use history::{History, MOMENTS_MAX};
@@ -41,6 +43,8 @@ pub struct Branch {
     pub left_at: (u64, u64),
     newest: World,
     history: History,
+    /// The curves of a copy that has run further, and the number of actions that the user had given then.
+    foreseen: Option<(Curves, usize)>,
 }
 
 /// The branches of a run, and the point in time that is shown.
@@ -54,11 +58,14 @@ pub struct Timeline {
     recalled: Option<World>,
     /// The outcomes in that replay, once it has ended.
     recalled_outcomes: Option<Outcomes>,
+    /// Whether the world was saved without its series, so that this replay must supply the beginning.
+    lacks_series: bool,
 }
 
 impl Timeline {
     /// Creates a timeline for this world. It extends into the past if the world has its earlier actions.
     pub fn new(mut world: World) -> Timeline {
+        let lacks_series = world.series().is_none();
         world.begin_timeline();
         let mut recalled = None;
         let history = if world.event() > 0 && world.remembers_all() {
@@ -79,6 +86,7 @@ impl Timeline {
             earlier: None,
             recalled,
             recalled_outcomes: None,
+            lacks_series,
         };
         timeline.add(MAIN.to_owned(), None, world, history);
         timeline
@@ -93,6 +101,7 @@ impl Timeline {
             earlier: None,
             recalled: None,
             recalled_outcomes: None,
+            lacks_series: false,
         }
     }
 
@@ -203,7 +212,8 @@ impl Timeline {
     /// remains.
     pub fn recall(&mut self) -> bool {
         let branch = self.branches.iter_mut().find(|branch| branch.id == 0);
-        let (Some(world), Some(Branch { history, .. })) = (&mut self.recalled, branch) else {
+        let (Some(world), Some(Branch { history, newest, .. })) = (&mut self.recalled, branch)
+        else {
             // The user may have deleted that branch.
             self.recalled = None;
             return false;
@@ -213,6 +223,9 @@ impl Timeline {
             || world.step().is_none();
         history.note_recalled(world);
         if is_over {
+            if self.lacks_series && world.event() == history.resumed() {
+                newest.prepend_series(world);
+            }
             self.end_recall();
         }
         !is_over
@@ -329,7 +342,7 @@ impl Timeline {
     fn add(&mut self, name: String, began: Option<u64>, newest: World, history: History) {
         let (id, left_at) = (self.next_id, (newest.event(), newest.now_ns()));
         self.next_id += 1;
-        self.branches.push(Branch { id, name, began, left_at, newest, history });
+        self.branches.push(Branch { id, name, began, left_at, newest, history, foreseen: None });
     }
 
     /// Adds a saved branch under an ID above all others. Its world may be at its start; see [`Timeline::catch_up`].
@@ -345,7 +358,23 @@ impl Timeline {
         world.begin_timeline();
         let history = History::new(&world, left_at.0);
         self.next_id = id + 1;
-        self.branches.push(Branch { id, name, began, left_at, newest: world, history });
+        self.branches.push(Branch {
+            id,
+            name,
+            began,
+            left_at,
+            newest: world,
+            history,
+            foreseen: None,
+        });
+    }
+
+    /// Notes the curves that a branch will have if the user does not act, unless it has longer ones.
+    pub fn foresee(&mut self, id: u32, curves: Curves) {
+        let branch = self.branches.iter_mut().find(|branch| branch.id == id);
+        if let Some(branch) = branch.filter(|branch| branch.known_ns() < curves.end_ns) {
+            branch.foreseen = Some((curves, branch.newest.given().len()));
+        }
     }
 
     /// Replays one event of a restored branch, without showing it. Returns false once it is where it was left.
@@ -405,6 +434,22 @@ impl Branch {
     /// Returns the furthest event reached, and its time.
     pub fn reached(&self) -> (u64, u64) {
         self.left_at.max((self.newest.event(), self.newest.now_ns()))
+    }
+
+    /// Returns the branch's curves. They can reach beyond its latest world.
+    pub fn curves(&self) -> Curves {
+        self.foreseen().cloned().unwrap_or_else(|| Curves::of(&self.newest))
+    }
+
+    /// Returns when those curves end.
+    pub fn known_ns(&self) -> u64 {
+        self.foreseen().map_or(self.newest.now_ns(), |curves| curves.end_ns)
+    }
+
+    fn foreseen(&self) -> Option<&Curves> {
+        let (curves, given) = self.foreseen.as_ref()?;
+        (*given == self.newest.given().len() && curves.end_ns > self.newest.now_ns())
+            .then_some(curves)
     }
 
     /// Returns the number of actions, including scheduled actions.

@@ -107,6 +107,7 @@ impl Viewer {
             card,
             logs,
             extents,
+            over_time: None,
             sides: Vec::new(),
             server,
             storage,
@@ -116,13 +117,12 @@ impl Viewer {
     }
 
     /// Builds the summary of a comparison run.
-    pub fn side(&mut self, world: &World, branch: Option<String>) -> SideView {
+    pub fn side(&mut self, world: &World) -> SideView {
         let operations = world.operations();
         let is_broken =
             |invariant: &InvariantView| matches!(invariant.state, State::Violated { .. });
         let (nodes, writes) = (nodes(world), world.trails().followed(&|_| None));
         SideView {
-            branch,
             is_behind: false,
             annotations: annotations(world, &nodes, &writes, None, world.narration().is_some()),
             nodes,

@@ -10,7 +10,7 @@ pub use self::client::{ClientId, ClientSelector, Outcome, RequestKind};
 pub use self::event::{MarkKind, Tone};
 pub use self::quantity::{
     MILLISECOND_NS, SECOND_NS, TIME_MAX_NS, decimal, parse_share, parse_size, parse_time,
-    print_share, print_size, print_time,
+    print_duration, print_share, print_size, print_time,
 };
 pub use self::server::{Node, RecordPosition, Role, Timer};
 pub use self::span::Span;

@@ -80,6 +80,16 @@ pub fn print_time(time_ns: u64) -> String {
     format!("{}{unit}", decimal(time_ns, scale))
 }
 
+/// Prints a duration for a reader, in the largest unit that divides it: `90 s`, `10 min`, `2 h`.
+pub fn print_duration(time_ns: u64) -> String {
+    let units = [("h", 3_600 * SECOND_NS), ("min", 60 * SECOND_NS)];
+    let unit = units.into_iter().find(|(_, scale)| time_ns > 0 && time_ns.is_multiple_of(*scale));
+    let (name, scale) = unit.unwrap_or(("s", SECOND_NS));
+    let count =
+        if scale == SECOND_NS { decimal(time_ns, scale) } else { (time_ns / scale).to_string() };
+    format!("{count} {name}")
+}
+
 /// Prints a byte size in the largest unit that divides it.
 pub fn print_size(bytes: u64) -> String {
     let unit = [("MB", 1_000_000), ("MiB", 1_048_576), ("KB", 1_000), ("KiB", 1_024)]

@@ -41,7 +41,7 @@ impl Causes {
         self.0.iter_mut().find(|own| own.list[0].kind == kind)
     }
 
-    fn push(&mut self, cause: &Cause, servers: usize) {
+    pub(super) fn push(&mut self, cause: &Cause, servers: usize) {
         let Some(OfKind { period_ns, list }) = self.of_kind(cause.kind) else {
             return self.0.push(OfKind { period_ns: PERIOD_NS_MIN, list: Arc::new(vec![*cause]) });
         };

@@ -99,6 +99,29 @@ impl Series {
         (0..self.tracks.len()).map(Node::at)
     }
 
+    /// Returns the time within which only peaks and drops have samples.
+    pub fn period_ns(&self) -> u64 {
+        self.period_ns
+    }
+
+    /// Returns the time within which only the slowest write is kept.
+    pub fn write_period_ns(&self) -> u64 {
+        self.write_period_ns
+    }
+
+    /// Adds a series that has begun where this one ends.
+    pub(crate) fn append(&mut self, later: &Series) {
+        self.grow_to(later.tracks.len());
+        let servers = self.tracks.len();
+        for node in later.nodes() {
+            later.samples(node).iter().for_each(|sample| self.push(node, sample));
+            for cause in later.causes(node) {
+                self.causes[node.index()].push(&cause, servers);
+            }
+        }
+        later.writes().for_each(|write| self.push_write(*write));
+    }
+
     /// Returns when a size has last changed.
     pub fn last_change_ns(&self) -> u64 {
         self.tracks.iter().filter_map(Track::last).map(|sample| sample.at_ns).max().unwrap_or(0)

@@ -194,6 +194,14 @@ impl World {
         self.meter.as_ref().map(|meter| &meter.series)
     }
 
+    /// Completes a series that began when the world was resumed, with that of a replay up to then.
+    pub fn prepend_series(&mut self, replayed: &World) {
+        if let Some((meter, mut whole)) = self.meter.as_mut().zip(replayed.series().cloned()) {
+            whole.append(&meter.series);
+            meter.series = whole;
+        }
+    }
+
     /// Returns those sizes as a table that ends now.
     pub fn metrics(&self) -> Option<Table> {
         Some(Table::new(self.series()?, self.spec.engine.engine(), self.now_ns))

@@ -99,11 +99,11 @@ fn the_run_beside_a_bug_is_the_fixed_one_forth_and_back() {
     let timeline = Timeline::new(world(FIGURE_8));
     let mut beside = Beside::without_bugs(&timeline).unwrap();
     for second in [6, 11, 3] {
-        beside.follow(&timeline, second * SECOND_NS, &mut || false);
+        beside.follow(second * SECOND_NS, &mut || false);
         let mut fixed =
             Timeline::new(world(&FIGURE_8.replace("0s      bug", "# bug"))).shown().clone();
         fixed.run_until(second * SECOND_NS);
-        assert_eq!(beside.view(second * SECOND_NS), Viewer::new().side(&fixed, None), "{second} s");
+        assert_eq!(beside.view(second * SECOND_NS), Viewer::new().side(&fixed), "{second} s");
         assert_eq!(beside.view(second * SECOND_NS).broken, [""; 0]);
     }
 }

@@ -93,6 +93,9 @@ pub(crate) fn install(
         let Answer::Steps(rows) = answer else { return Err(unexpected()) };
         to_js(&rows.iter().filter(|row| !row.is_setting()).map(StepRow::of).collect::<Vec<_>>())
     })?;
+    call(&api, bridge, "metrics", |bridge, _| async move {
+        text(bridge.request(|id| Command::Metrics { id }).await)
+    })?;
     call(&api, bridge, "scenarios", |_, _| async move {
         let scenarios = scenarios::load().await.map_err(|why| Error::new(&why))?;
         to_js(&scenarios.iter().map(ScenarioSummary::of).collect::<Vec<_>>())
@@ -191,7 +194,9 @@ fn done(result: Result<Answer, Refusal>) -> Result<JsValue, JsValue> {
 }
 
 fn text(result: Result<Answer, Refusal>) -> Result<JsValue, JsValue> {
-    let (Answer::Link(text) | Answer::Fingerprint(text)) = result.map_err(refused)? else {
+    let (Answer::Link(text) | Answer::Fingerprint(text) | Answer::Text(text)) =
+        result.map_err(refused)?
+    else {
         return Err(unexpected());
     };
     Ok(text.into())

@@ -37,7 +37,7 @@ use crate::model::card::{Card, Share};
 use crate::model::engine::ENGINES;
 use crate::model::page::{Page, PageEvent};
 use crate::words::{self, EngineText};
-use web_protocol::{Answer, Command, Other, Refusal, RequestId};
+use web_protocol::{Answer, Command, Refusal, RequestId};
 
 use reader::Reader;
 use searcher::Searcher;
@@ -111,10 +111,15 @@ impl Actions {
         Callback::from(move |_| act(&actions))
     }
 
-    /// Shows a second run beside the current run, or hides it.
-    pub(crate) fn show_beside(&self, other: Option<Other>) {
-        self.dispatch(PageEvent::Close);
-        self.try_to(|id| Command::Beside { id, other });
+    /// Downloads the sizes of all servers through the run.
+    pub(crate) fn save_metrics(&self) {
+        let actions = self.clone();
+        let reply = self.request(|id| Command::Metrics { id });
+        self.spawn(async move {
+            if let Ok(Answer::Text(table)) = reply.await {
+                actions.download("quorarium-metrics.csv", table.as_bytes());
+            }
+        });
     }
 
     /// Applies an event to the page state.

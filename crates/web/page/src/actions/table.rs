@@ -246,8 +246,8 @@ static TABLE: [Row; 28] = [
         free: Free::Outside(MOVES_SIDEWAYS),
         caps: "←",
         help: words::steps::MOVE_HELP,
-        is_possible: |page| steps(page).is_some_and(|steps| steps.has_previous),
-        run: |now| now.actions.send(Command::Go(Move::Previous)),
+        is_possible: |page| moved(page, Move::Previous).is_some(),
+        run: |now| moved(now.page, Move::Previous).into_iter().for_each(|it| now.actions.send(it)),
         ..NOTHING
     },
     Row {
@@ -256,8 +256,8 @@ static TABLE: [Row; 28] = [
         free: Free::Outside(MOVES_SIDEWAYS),
         caps: "→",
         help: words::steps::MOVE_HELP,
-        is_possible: |page| steps(page).is_some_and(|steps| steps.has_next),
-        run: |now| now.actions.send(Command::Go(Move::Next)),
+        is_possible: |page| moved(page, Move::Next).is_some(),
+        run: |now| moved(now.page, Move::Next).into_iter().for_each(|it| now.actions.send(it)),
         ..NOTHING
     },
     Row {
@@ -520,6 +520,17 @@ impl Now<'_> {
             self.select(place);
         }
     }
+}
+
+/// Returns the command that goes to the previous or next stage. In the view *Over time*, it goes to a mark.
+fn moved(page: &Page, to: Move) -> Option<Command> {
+    let is_next = to == Move::Next;
+    if let Some(chart) = page.chart() {
+        let at_ns = if is_next { chart.next_ns() } else { chart.previous_ns() };
+        return at_ns.map(|at_ns| Command::SeekTime { at_ns });
+    }
+    let steps = steps(page)?;
+    (if is_next { steps.has_next } else { steps.has_previous }).then_some(Command::Go(to))
 }
 
 fn steps(page: &Page) -> Option<&StepsView> {

@@ -16,14 +16,16 @@ pub(crate) enum View {
     Cluster,
     /// What each server has of the log.
     Servers,
+    /// The selected server's sizes through the whole run.
+    OverTime,
 }
 
 impl View {
-    pub(super) const ALL: [View; 3] = [View::Inside, View::Cluster, View::Servers];
+    pub(super) const ALL: [View; 4] = [View::Inside, View::Cluster, View::Servers, View::OverTime];
 
     /// Returns its name in links.
     pub(super) fn id(self) -> &'static str {
-        ["inside", "cluster", "servers"][self as usize]
+        ["inside", "cluster", "servers", "over-time"][self as usize]
     }
 }
 
@@ -41,6 +43,11 @@ impl Page {
     pub(super) fn note_choice(&mut self, event: &PageEvent) {
         match event {
             PageEvent::Unfold(is_unfolded) => self.chosen.is_unfolded = *is_unfolded,
+            // A lesson's picture stays on the screen when the user takes the run to the workbench.
+            PageEvent::Go(Layout::Workbench) if self.shows_over_time() => {
+                self.chosen.view = Some(View::OverTime);
+                self.chosen.has_server = true;
+            }
             _ if self.view().is_none() => {}
             PageEvent::Select(_) => self.chosen.has_server = true,
             // Dropping the message may be the first step, which must not take its picture away.
@@ -48,7 +55,11 @@ impl Page {
                 self.chosen.is_unfolded |= self.view() == Some(View::Inside);
             }
             PageEvent::Follow(node) => self.chosen.has_server &= self.selected == Some(*node),
-            PageEvent::View(view) => self.chosen.view = Some(*view),
+            PageEvent::View(view) => {
+                self.chosen.view = Some(*view);
+                // Its curves would change with every stage that is about another server.
+                self.chosen.has_server |= *view == View::OverTime;
+            }
             PageEvent::Show(_) | PageEvent::OpenDetail(_) => self.chosen.view = Some(View::Inside),
             _ => {}
         }
@@ -60,7 +71,7 @@ impl Page {
             && self.scene.as_ref().is_none_or(|scene| {
                 // The first frames have neither a server nor a list.
                 let has_list = scene.steps.is_some() || scene.server.is_none();
-                has_list && scene.crash_test.is_none() && scene.sides.is_empty()
+                has_list && scene.crash_test.is_none()
             })
     }
 

@@ -331,6 +331,7 @@ impl Inspected {
             node,
             has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble | Panel::Leader),
             has_extents: false,
+            over_time: None,
             has_diagram: self.tab == Panel::Messages,
             message: None,
             has_stages: false,

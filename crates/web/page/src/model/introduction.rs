@@ -11,7 +11,7 @@ use super::view_model::ViewModel;
 impl Page {
     /// Returns the frame, if the layout has room for its run's title and steps.
     pub(crate) fn scene_with_title(&self) -> Option<&ViewModel> {
-        self.scene.as_ref().filter(|scene| self.view().is_some() && scene.sides.is_empty())
+        self.scene.as_ref().filter(|_| self.view().is_some())
     }
 
     /// Returns how the run was opened, if a notice must say that.

@@ -269,6 +269,7 @@ impl Page {
         let (server, tab, drawer) = (word(), word(), word());
         self.navigation.may_be_story = false;
         self.chosen.view = View::ALL.into_iter().find(|view| screen.ends_with(view.id()));
+        self.chosen.has_server = self.chosen.view == Some(View::OverTime);
         self.selected = server.strip_prefix('n').and_then(|number| number.parse().ok()).map(Node);
         if let Some(tab) = self.engine.panel_named(tab) {
             self.inspected.show(tab);

@@ -20,6 +20,7 @@ pub(crate) mod invariants;
 pub(crate) mod layout;
 pub(crate) mod lifelines;
 pub(crate) mod logs;
+pub(crate) mod over_time;
 pub(crate) mod page;
 pub(crate) mod page_tree;
 pub(crate) mod raft_columns;

@@ -27,6 +27,7 @@ use super::engine::{ENGINES, Engine};
 use super::following::{Chosen, View};
 use super::inspected::{Inspected, Panel};
 use super::layout::{Drawer, Layout, Navigation, Origin};
+use super::over_time::Choices;
 use super::scenarios::Scenario;
 use super::search::RunSearch;
 use super::sessions::Sessions;
@@ -85,6 +86,7 @@ pub(crate) struct Page {
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
     pub(super) chosen: Chosen,
+    pub(crate) over_time: Choices,
     pub(crate) copies: Copies,
     /// The server to select when the saved cluster has opened.
     pub(crate) selected_before_reload: Option<Node>,
@@ -154,6 +156,7 @@ impl Default for Page {
             missing: None,
             selected: None,
             chosen: Chosen::default(),
+            over_time: Choices::default(),
             copies: Copies::default(),
             selected_before_reload: None,
             selected_before_test: None,
@@ -233,6 +236,7 @@ impl Page {
                 self.inspected.show(panel);
             }
             PageEvent::Show(_) | PageEvent::View(_) | PageEvent::Unfold(_) => {}
+            PageEvent::OverTime(choice) => self.over_time.choose(choice),
             PageEvent::OpenDetail(detail) => self.inspected.open(detail),
             PageEvent::ShowAs(form) => self.inspected.form = form,
             PageEvent::PickByte(offset) => self.inspected.byte = Some(offset),
@@ -401,6 +405,8 @@ impl Page {
                 Selection {
                     message: self.shown_message(),
                     has_extents: self.view() == Some(View::Servers),
+                    over_time: self.shows_over_time().then_some(self.over_time.dashed),
+                    has_storage: selection.has_storage && self.view() != Some(View::OverTime),
                     has_stages,
                     is_by_hand: has_stages && !self.navigation.is_scripted,
                     ..selection

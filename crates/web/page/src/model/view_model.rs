@@ -9,8 +9,8 @@ use sim_view::invariant::Violation;
 use sim_view::{
     ActionView, Annotations, ChallengeView, ClientsView, ClusterView, Condition, CrashTestView,
     DiagramView, ExpectationView, Extents, InvariantView, LogLine, LogView, MessageCard,
-    NarrationView, Node, NodeView, Role, ServerView, SideView, StepsView, StorageView, Trail, View,
-    WriteView,
+    NarrationView, Node, NodeView, OverTimeView, Role, ServerView, SideView, StepsView,
+    StorageView, Trail, View, WriteView,
 };
 
 use web_protocol::{Frame, Playback};
@@ -45,7 +45,9 @@ pub(crate) struct ViewModel {
     pub(crate) logs: Rc<Vec<LogView>>,
     /// What each server has of the log, while the servers are compared.
     pub(crate) extents: Rc<Vec<Extents>>,
-    /// This run and another one, while they are compared.
+    /// The selected server's sizes through the run, while they are shown.
+    pub(crate) over_time: Option<Rc<OverTimeView>>,
+    /// A story's run with and without its injected bugs.
     pub(crate) sides: Rc<Vec<SideView>>,
     /// The names of the injected bugs.
     pub(crate) bugs: Rc<Vec<String>>,
@@ -111,6 +113,7 @@ impl ViewModel {
             card,
             logs,
             extents,
+            over_time,
             sides,
             server,
             storage,
@@ -129,6 +132,8 @@ impl ViewModel {
                 .map(|now| keep(before.and_then(|scene| scene.challenge.as_ref()), now)),
             exercise: exercise
                 .map(|now| keep(before.and_then(|scene| scene.exercise.as_ref()), now)),
+            over_time: over_time
+                .map(|now| keep(before.and_then(|scene| scene.over_time.as_ref()), now)),
             sides: Rc::new(sides),
             server: server.map(|server| Depth::after(depth_before, server, storage)),
             writes: keep(before.map(|scene| &scene.writes), writes),
@@ -198,6 +203,7 @@ impl ViewModel {
             exercise: None,
             diagram: None,
             card: None,
+            over_time: None,
             sides: Rc::default(),
             server: None,
             has_old_panel: false,

@@ -1,11 +1,10 @@
-//! Shows two runs side by side at the same virtual time, with their servers, logs and client responses.
+//! Shows a story's run with and without its injected bugs at the same virtual time: servers, logs and responses.
 
 use std::rc::Rc;
 
 use sim_view::{ClientView, SideView};
 use yew::prelude::*;
 
-use crate::actions::Actions;
 use crate::model::logs::{Column, columns};
 use crate::model::view_model::{Part, ViewModel};
 use crate::words::{self, EngineText};
@@ -14,7 +13,7 @@ use super::cluster_view::motion::SharedMotion;
 use super::cluster_view::{ClusterDiagram, Purpose};
 use super::glyph::role_inline;
 use super::logs::Cluster;
-use super::text::{around, button, within};
+use super::text::{around, within};
 use super::tile::halves;
 
 /// Draws both runs with the same columns, if the frame has two. `point` adds what a story highlights.
@@ -35,27 +34,22 @@ pub(crate) fn beside(
             .filter(|node| Part::of(node) == Part::Leader)
             .max_by_key(|node| node.term)
             .map(|node| node.node),
-        // Only the open run has sessions and a network in the frame.
+        // Only the open run has sessions in the frame.
         server: None,
         trail: None,
         clients: Rc::default(),
-        groups: if side.branch.is_none() || std::ptr::eq(side, here) {
-            scene.groups.clone()
-        } else {
-            Rc::default()
-        },
         ..scene.clone()
     });
     let mut clusters = scenes.each_ref().map(Cluster::of);
     clusters.iter_mut().for_each(point);
     let columns = columns(&[clusters[0].logs(), clusters[1].logs()].concat(), clusters[0].focus);
     let run = |at: usize, motion: Option<SharedMotion>| {
-        let (side, other) = (&scene.sides[at], &scene.sides[1 - at]);
+        let side = &scene.sides[at];
         around(
             "article",
             if side.is_behind { "behind" } else { "" },
             vec![
-                within("h2", "", words::side_name(side, other)),
+                within("h2", "", [words::WITH_BUG, words::WITHOUT_BUG][at]),
                 html! { <ClusterDiagram scene={scenes[at].clone()} {motion} purpose={Purpose::Picture} /> },
                 around(
                     "div",
@@ -69,14 +63,6 @@ pub(crate) fn beside(
         )
     };
     Some(around("div", "beside", vec![run(0, Some(motion.clone())), run(1, None)]))
-}
-
-/// Draws the line that explains the comparison, and ends it.
-pub(crate) fn note(actions: &Actions, scene: &ViewModel) -> Option<Html> {
-    let text =
-        if scene.sides.get(1)?.is_behind { words::BESIDE_BEHIND } else { words::BESIDE_TEXT };
-    let end = button("", words::BESIDE_END, actions.clicking(|actions| actions.show_beside(None)));
-    Some(super::notices::notice("plain", text, end))
 }
 
 /// For an engine without a Logs panel, draws one line per server.

@@ -21,6 +21,7 @@ mod menu;
 mod messages;
 mod narration;
 mod notices;
+mod over_time;
 mod play;
 mod position;
 mod requests;

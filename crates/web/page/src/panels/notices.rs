@@ -11,7 +11,6 @@ use crate::panels::text::{ToHtml as _, with_code};
 use crate::words;
 use web_protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
-use super::beside;
 use super::cards::invariants::first_violation;
 use super::focus::use_kept_focus;
 use super::glyph::Icon;
@@ -31,8 +30,12 @@ pub(crate) fn notices(actions: &Actions, page: &Page) -> Html {
     if let Some(scene) = page.scene.as_ref().filter(|_| layout == Layout::Workbench) {
         let told = || Some(narration(actions, scene.narration.as_ref()?, scene.playback.playing));
         all.extend(page.story.trial.as_ref().map(|task| trial(actions, task)).or_else(told));
-        all.extend(beside::note(actions, scene));
-        all.extend(scene.playback.replay_percent.map(|percent| replay(actions, percent)));
+        all.extend(
+            scene
+                .playback
+                .replay_percent
+                .map(|percent| replay(actions, percent, scene.playback.is_running_ahead)),
+        );
         // A frame has no drawers.
         all.extend(page.is_embedded.then(|| first_violation(actions, page, scene)).flatten());
         if page.warns_of_deletion && matches!(page.storage, Some(StorageStatus::Persistent { .. }))
@@ -65,11 +68,12 @@ fn List(props: &ListProps) -> Html {
     html! { <div class="notices" ref={list} tabindex="-1">{ props.notices.clone() }</div> }
 }
 
-fn replay(actions: &Actions, percent: u8) -> Html {
+fn replay(actions: &Actions, percent: u8, is_ahead: bool) -> Html {
+    let what = if is_ahead { words::over_time::RUNNING } else { words::REPLAYING };
     // A screen reader follows the bar, and need not announce each number.
     let progress = html! {
         <label class="replay">
-            { words::REPLAYING.html() }
+            { what.html() }
             <progress max="100" value={percent.to_string()} />
             <span aria-hidden="true">{ format!("{percent}%") }</span>
         </label>

@@ -9,11 +9,11 @@ use crate::model::layout::Layout;
 use crate::model::page::PageEvent;
 use crate::model::search::RunSearch;
 use crate::words;
+use web_protocol::Command;
 use web_protocol::search::Question;
-use web_protocol::{Command, Other};
 
 use super::notices::notice;
-use super::text::{ToHtml as _, button};
+use super::text::ToHtml as _;
 
 /// Buttons that begin a search.
 pub(crate) fn choices(actions: &Actions, fate: &Failure) -> Html {
@@ -29,15 +29,6 @@ pub(crate) fn choices(actions: &Actions, fate: &Failure) -> Html {
             if matches!(fate, Failure::Broken(_)) { { button(Question::Fewest, words::FEWEST, words::FEWEST_TITLE) } }
         </>
     }
-}
-
-/// Draws the button that shows the same run without its bugs beside it.
-pub(crate) fn beside_fix(actions: &Actions, class: &'static str) -> Html {
-    button(
-        class,
-        words::BESIDE_FIX,
-        actions.clicking(|actions| actions.show_beside(Some(Other::WithoutBugs))),
-    )
 }
 
 /// Draws the search's status above the cluster view.

@@ -40,7 +40,7 @@ pub(super) fn Scale(&Props { first_ns, newest_ns }: &Props) -> Html {
 }
 
 /// Returns the times and texts for the smallest step whose labels fit into a width.
-fn labels(first_ns: u64, newest_ns: u64, width: f64) -> Vec<(u64, String)> {
+pub(super) fn labels(first_ns: u64, newest_ns: u64, width: f64) -> Vec<(u64, String)> {
     for (unit_ns, unit, multiples) in UNITS {
         // The last label is the longest. Two characters separate it from its neighbor.
         let characters = label(newest_ns, unit_ns, unit).chars().map(|_| 1.0).sum::<f64>() + 2.0;

@@ -18,7 +18,7 @@ use crate::model::layout::Layout;
 use crate::model::page::{Page, PageEvent, Theme};
 use crate::model::view_model::ViewModel;
 use crate::words::{self, EngineText};
-use web_protocol::{Other, StorageStatus, Unsaved};
+use web_protocol::{StorageStatus, Unsaved};
 
 use super::glyph::mark;
 use super::menu::{action_button, action_item, dropping, heading, item, menu};
@@ -240,13 +240,6 @@ fn cluster_menu(actions: &Actions, props: &Props, has_peers: bool) -> Html {
         item("", words::EDIT, if_open(card(|| Card::Editor))),
         item("", words::SAVE, if_open(actions.clicking(Actions::save))),
     ]);
-    if !props.bugs.is_empty() {
-        items.push(item(
-            "",
-            words::BESIDE_FIX,
-            Some(actions.clicking(|actions| actions.show_beside(Some(Other::WithoutBugs)))),
-        ));
-    }
     menu("cluster-menu", "plain cluster", None, dropping(label), items)
 }
 

@@ -19,12 +19,6 @@ pub(crate) const LOGS_LEGEND: [(&str, Text); 3] = [
     ("unstable", text!("not on disk yet")),
     ("conflict", text!("not in the latest leader’s log")),
 ];
-pub(crate) const BESIDE: Text = text!("Side by side");
-pub(crate) const BESIDE_FIX: Text = text!("Compare with the fix");
-pub(crate) const BESIDE_TEXT: Text =
-    text!("Two runs at the same simulated time. Entries that differ are outlined.");
-pub(crate) const BESIDE_BEHIND: Text = text!("Replaying the second run…");
-pub(crate) const BESIDE_END: Text = text!("Back to one run");
 
 /// Returns a log's accessible description.
 pub(crate) fn log_outline(log: &LogView) -> String {
@@ -75,15 +69,6 @@ pub(crate) fn election(
 
 pub(crate) fn last_entry(index: u64, term: u64) -> String {
     said!("last entry {index}, term {term}")
-}
-
-/// Names one of two runs.
-pub(crate) fn side_name(side: &SideView, other: &SideView) -> String {
-    match (&side.branch, &other.branch) {
-        (None, _) => super::WITHOUT_BUG.to_string(),
-        (_, None) => super::WITH_BUG.to_string(),
-        (Some(name), _) => super::branch_name(name),
-    }
 }
 
 /// Summarizes a run's client responses and invariant status.

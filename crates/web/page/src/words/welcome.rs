@@ -21,9 +21,14 @@ pub(crate) const MESSAGES_LABEL: [Text; 2] = [text!("Messages"), text!("H: heart
 /// Entry points: their kind, their title and what they show.
 pub(crate) const FIRST_LESSON: &str = "one-server";
 pub(crate) const TO_STORY: [Text; 3] = [
-    text!("Course · 30 lessons"),
+    text!("Course · 33 lessons"),
     text!("Start the course"),
     text!("From one server and one value to elections, crashes and compaction."),
+];
+pub(crate) const TO_GROWTH: [Text; 3] = [
+    text!("Over time · 1 min"),
+    text!("Why the database grows"),
+    text!("See what grows under a load, and what brings it down."),
 ];
 pub(crate) const TO_SERVER: [Text; 3] = [
     text!("Workbench"),

@@ -80,7 +80,10 @@ impl Run {
         if self.read_key_in_past(task, options.server).is_some() {
             return Ok(Answer::Done);
         }
-        let planned = self.act(|world| tasks::plan_at(world, task, options.server));
+        let steady = if let Task::SteadyLoad(load) = task { Some(*load) } else { None };
+        let planned = steady
+            .map_or(Ok(()), |load| self.check_room(load))
+            .and_then(|()| self.act(|world| tasks::plan_at(world, task, options.server)));
         let offer = planned
             .as_ref()
             .ok()
@@ -96,6 +99,9 @@ impl Run {
             Ok(steps) => {
                 self.is_edited |= !matches!(task, Task::Read(_) | Task::ReadRevision(..));
                 self.play_plan(steps, (task.clone(), options.server));
+                if let Some(load) = steady {
+                    self.run_steady_load(load);
+                }
             }
         }
         let refusal = self.actions.refusal.clone();

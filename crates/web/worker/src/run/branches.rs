@@ -1,7 +1,7 @@
 //! Branch operations, and the timeline data for the UI.
 
 use ordered::Set;
-use phrase::{Say as _, say, text};
+use phrase::{say, text};
 use sim::scenario::Action;
 use sim::world::GivenAction;
 use sim_tools::timeline::{Beside, Mark, Timeline, Wanted};
@@ -10,7 +10,7 @@ use super::Run;
 use super::mode::Goal;
 use super::steps::Entrance;
 use super::undo::user_actions;
-use web_protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};
+use web_protocol::{Answer, BranchAct, BranchView, Event, Refusal};
 
 /// Maximum length of a branch name in characters.
 const BRANCH_NAME_MAX: usize = 60;
@@ -136,19 +136,10 @@ impl Run {
         self.at_newest = None;
     }
 
-    /// Shows a second run beside this run, or hides it.
-    pub fn show_beside(&mut self, other: Option<Other>) -> Result<Answer, Refusal> {
-        let beside = other.map(|other| match other {
-            Other::Branch(id) => {
-                Beside::branch(&self.timeline, id).ok_or(text!("there is no such branch"))
-            }
-            Other::WithoutBugs => Beside::without_bugs(&self.timeline)
-                .ok_or(text!("this run cannot be played again from its beginning")),
-        });
-        let beside =
-            beside.transpose().map_err(|why| Refusal::NotPossible { message: why.say() })?;
-        self.beside = beside.map(Box::new);
-        Ok(Answer::Done)
+    /// Shows a story's run without its injected bugs beside it, or hides that run.
+    pub fn show_beside(&mut self, is_shown: bool) {
+        self.beside =
+            is_shown.then(|| Beside::without_bugs(&self.timeline)).flatten().map(Box::new);
     }
 
     /// Returns the timeline data if it has changed.

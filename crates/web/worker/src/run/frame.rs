@@ -15,6 +15,7 @@ impl Run {
     pub fn select(&mut self, selection: &Selection) {
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
         (self.has_stages, self.is_by_hand) = (selection.has_stages, selection.is_by_hand);
+        self.over_time = selection.over_time;
         let is_in_database = matches!(selection.opened, Some(Opened::Database(_)));
         self.set_scope(if is_in_database { Scope::Database } else { Scope::Overview });
         self.query = Query {
@@ -72,12 +73,10 @@ impl Run {
             }
         }
         if let Some(beside) = &mut self.beside {
-            let name = Some(self.timeline.branch().name.clone());
-            view.sides = vec![
-                self.viewer.side(self.timeline.shown(), name),
-                beside.view(view.cluster.now_ns),
-            ];
+            let own = self.viewer.side(self.timeline.shown());
+            view.sides = vec![own, beside.view(view.cluster.now_ns)];
         }
+        view.over_time = self.over_time_view();
         let frame = Frame {
             number: self.frames,
             playback: self.playback(stalled),
@@ -114,6 +113,7 @@ impl Run {
             is_skipping,
             is_idle: self.is_idle(),
             replay_percent: self.replay_percent(),
+            is_running_ahead: self.is_running_ahead(),
             limit: self.reached_limit(),
             span,
         }

@@ -56,6 +56,11 @@ impl Run {
         self.growth.accepted_bytes = self.world().file_bytes();
     }
 
+    /// Returns the size of the files at which the run pauses.
+    pub(super) fn file_limit(&self) -> Option<u64> {
+        self.growth.limits.map(|limits| limits.file_bytes)
+    }
+
     /// Returns the limit at which the run has paused, until it shows another time.
     pub(super) fn reached_limit(&self) -> Option<Limit> {
         let (limit, at_ns) = self.growth.reached?;

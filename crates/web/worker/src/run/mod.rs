@@ -13,6 +13,7 @@
 //! | `steps` | the list of steps, and the open step |
 //! | `what_if` | notes, and changes to the steps |
 //! | `original` | the original of a changed run |
+//! | `over_time` | the sizes through the run, and running a load to its end |
 //! | `reload` | playing the stages of a reload |
 //! | `stages` | the speed *Auto*, and going to a stage of the open step |
 //! | `crash_test` | the crash test of the last action |
@@ -26,7 +27,7 @@
 //! | `script` | console lines for the commands of a scenario or link |
 //! | `console` | console lines, actions and their pending responses |
 //! | `follow` | mirroring a live cluster |
-//! | `branches` | branches and the side-by-side run |
+//! | `branches` | branches, and a story's run without its bugs |
 //! | `stored_branches` | the stored form of the other branches |
 //! | `frame` | frames and summaries |
 //! | `link` | links |
@@ -46,6 +47,7 @@ mod limits;
 mod link;
 mod mode;
 mod original;
+mod over_time;
 mod pace;
 mod past_read;
 mod playback;
@@ -107,7 +109,7 @@ pub struct Run {
     omitted_branches: Vec<u32>,
     /// Whether there was a change that the recorded actions may not show: a waiting task, a note or a branch's name.
     is_edited: bool,
-    /// The run that is shown beside this one.
+    /// A story's run without its injected bugs, while it is shown beside this one.
     beside: Option<Box<Beside>>,
     /// Set while the run mirrors a live cluster.
     live: Option<Live>,
@@ -116,6 +118,7 @@ pub struct Run {
     /// As in the last [`Selection`](web_protocol::Selection).
     has_stages: bool,
     is_by_hand: bool,
+    over_time: Option<sim::view::Dashed>,
     /// Whether the speed that the user chose last is *Auto*.
     chose_auto: Option<bool>,
     actions: Actions,
@@ -179,6 +182,7 @@ impl Run {
             query: Query::default(),
             has_stages: false,
             is_by_hand: false,
+            over_time: None,
             chose_auto: None,
             actions: Actions::default(),
             steps: Steps::default(),
@@ -248,6 +252,11 @@ impl Run {
     #[must_use]
     pub fn last_ns(&self) -> u64 {
         self.world().now_ns().max(self.end_ns)
+    }
+
+    /// Returns the time up to which the run is known. The curves can reach further than the timeline.
+    pub fn known_ns(&self) -> u64 {
+        self.last_ns().max(self.timeline.branch().known_ns())
     }
 
     /// The time that the user sees.

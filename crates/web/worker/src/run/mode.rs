@@ -33,6 +33,15 @@ pub(super) struct Play {
     pub(super) is_quick: bool,
 }
 
+/// Why a seek runs beyond the latest event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ahead {
+    /// The user has started a load, which ends if the seek is cancelled.
+    SteadyLoad,
+    /// The run has lines or loads left.
+    Rest,
+}
+
 /// The target of a seek.
 pub(super) struct Goal {
     /// The request that is answered on arrival.
@@ -52,6 +61,7 @@ pub(super) struct Goal {
     pub(super) opens: Option<u32>,
     /// The change that is replayed instead, and opened at its end.
     pub(super) rerun: Option<Box<Rerun>>,
+    pub(super) ahead: Option<Ahead>,
     /// The position at which the replay began, in the unit of `moment`.
     pub(super) start: u64,
     /// The number of the worker's turns so far.
@@ -73,6 +83,7 @@ impl Goal {
             step: None,
             opens: None,
             rerun: None,
+            ahead: None,
             start: 0,
             turns: 0,
             then: None,

@@ -4,6 +4,7 @@
 
 use sim::scenario::Scenario;
 use sim::world::World;
+use sim_tools::timeline::Curves;
 
 use super::Run;
 
@@ -51,23 +52,30 @@ impl Run {
         let (world, count) = (self.world(), self.actions.count);
         let is_inside = self.is_original() && world.planned_actions().next().is_some();
         let original = is_inside.then(|| (world.recorded(), (world.event(), world.now_ns())));
+        let curves = is_inside.then(|| self.timeline.branch().curves());
         let result = act(self);
         // An action in the past has started a branch, which leaves the original as it is.
         let original =
             original.filter(|_| self.actions.count != count && !self.commentary().is_edit());
-        if let Some((scenario, left_at)) = &original {
-            self.keep_uninterrupted(scenario, *left_at);
+        if let Some(((scenario, left_at), curves)) = original.as_ref().zip(curves) {
+            self.keep_uninterrupted(scenario, *left_at, curves);
         }
         (result, original.is_some())
     }
 
     /// Keeps a scenario as the original of this run.
-    pub(crate) fn keep_uninterrupted(&mut self, scenario: &Scenario, left_at: (u64, u64)) {
+    pub(crate) fn keep_uninterrupted(
+        &mut self,
+        scenario: &Scenario,
+        left_at: (u64, u64),
+        curves: Curves,
+    ) {
         let all: Vec<u32> = self.timeline.branches().iter().map(|branch| branch.id).collect();
         let (own, id, world) =
             (self.branch(), self.timeline.next_id(), World::of_scenario(scenario));
         self.journal.branched(own, (id, &world), left_at.1);
         self.timeline.restore(id, format!("branch {id}"), Some(left_at.0), world, left_at);
+        self.timeline.foresee(id, curves);
         for branch in all {
             let commentary = self.journal.commentary_mut(branch);
             if branch == own || commentary.original_branch == Some(own) {

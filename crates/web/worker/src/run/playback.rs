@@ -135,7 +135,7 @@ impl Run {
         }
         let clock_ns = self.clock_ns();
         if let Some(beside) = &mut self.beside {
-            beside.follow(&self.timeline, clock_ns, out_of_time);
+            beside.follow(clock_ns, out_of_time);
         }
         self.advance_crash_test(out_of_time);
         if !self.make_room() {

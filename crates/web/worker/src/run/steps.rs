@@ -3,7 +3,7 @@
 //! Every step gets its stages here, whether the user has just made it or a scenario replays it. Finding them takes a
 //! short replay, so a run that a script drives, or that plays at a fixed speed, passes its steps without them.
 
-use sim::view::StepsView;
+use sim::view::{Comparison, Dashed, StepsView};
 use sim_tools::stages::{AHEAD_NS_MAX, Preview};
 use sim_tools::steps::Step;
 use sim_tools::timeline::Wanted;
@@ -78,11 +78,11 @@ impl Run {
 
     /// Opens the step that the displayed time has reached.
     pub(super) fn follow_step(&mut self) {
-        if !self.has_stages || self.live.is_some() {
+        if !(self.has_stages || self.over_time.is_some()) || self.live.is_some() {
             return;
         }
         self.update_steps();
-        if self.is_travelling() {
+        if self.is_travelling() || !self.has_stages {
             return;
         }
         let begun = self.begun();
@@ -249,7 +249,10 @@ impl Run {
             title: commentary.title.clone(),
             summary: commentary.summary.clone(),
             can_change: self.world().remembers_all(),
-            comparison: self.steps.comparison(&self.timeline, commentary, is_known),
+            comparison: self
+                .steps
+                .comparison(&self.timeline, commentary, is_known)
+                .map(|it| Comparison { effect: self.effect(Dashed::Original, None), ..it }),
             counterpart: self.counterpart(),
             form: self.form.clone(),
         })
@@ -268,8 +271,9 @@ impl Run {
             || self.commentary().needs_migration()
     }
 
-    fn is_looking_ahead(&self) -> bool {
-        (self.has_list() || !self.step_requests.is_empty() && self.live.is_none())
+    pub(super) fn is_looking_ahead(&self) -> bool {
+        let is_wanted = !self.step_requests.is_empty() || self.over_time.is_some();
+        (self.has_list() || is_wanted && self.live.is_none())
             && self.actions.planned().is_empty()
             && self.steps.is_looking_ahead(&self.timeline, self.end_ns)
     }
@@ -281,7 +285,9 @@ impl Run {
             while self.timeline.recall() && !out_of_time() {}
         }
         if !self.is_travelling() && self.is_looking_ahead() {
+            self.update_steps();
             self.steps.look_ahead(&self.timeline, self.end_ns, out_of_time);
+            self.keep_forecast();
         }
         if !self.is_travelling() {
             self.migrate_edit(out_of_time);

@@ -1,12 +1,12 @@
 //! The stored form of the branches beside the current branch.
 //!
 //! ```text
-//! postcard(the current branch's name, its first event, [StoredBranch])  postcard([Image])
+//! postcard(the current branch's name, its first event, [StoredBranch])  postcard([Image])  postcard([Curves])
 //! ```
 //!
 //! A branch is stored as its scenario. If no scenario reproduces it, as in a cluster that was booted from files, its
 //! `lines` are empty and the next image has its disks. Such a branch comes back like the current branch: its servers
-//! restart. The list of images is absent if it is empty.
+//! restart. Each branch has its curves, so that they need no replay. Earlier releases wrote only the first part, or two.
 
 use disk::{Disk, PageKey};
 use phrase::{Phrase, say};
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use sim::head::Head;
 use sim::scenario::Scenario;
 use sim::world::World;
-use sim_tools::timeline::{Branch, MAIN};
+use sim_tools::timeline::{Branch, Curves, MAIN};
 
 use super::Run;
 use crate::revive::{reload, remember};
@@ -57,6 +57,7 @@ impl Run {
     pub(crate) fn encode_branches_within(&mut self, mut free_bytes: u64) -> Vec<u8> {
         let on = self.timeline.branch();
         let (mut others, mut images) = (Vec::new(), Vec::new());
+        let mut curves = Vec::new();
         self.omitted_branches.clear();
         self.told = None;
         for branch in self.timeline.branches().iter().filter(|branch| branch.id != on.id) {
@@ -70,6 +71,7 @@ impl Run {
                 free_bytes -= bytes;
                 images.push(Image::of(branch.newest().clone()));
             }
+            curves.push(branch.curves());
             let name = branch.name.clone();
             others.push(StoredBranch {
                 name,
@@ -81,12 +83,7 @@ impl Run {
         if others.is_empty() && on.began.is_none() && on.name == MAIN {
             return Vec::new();
         }
-        let list = postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data");
-        if images.is_empty() {
-            list
-        } else {
-            postcard::to_extend(&images, list).expect("plain data")
-        }
+        postcard::to_allocvec(&(&on.name, on.began, others, images, curves)).expect("plain data")
     }
 
     /// Encodes all branches and their transcripts for a file, unless they exceed its limit.
@@ -129,7 +126,9 @@ impl Run {
         let decoded = postcard::take_from_bytes::<(_, _, Vec<StoredBranch>)>(bytes);
         let Ok(((name, began, others), trailer)) = decoded else { return false };
         self.timeline.call(name, began);
-        let mut images = postcard::from_bytes::<Vec<Image>>(trailer).into_iter().flatten();
+        let (images, trailer) =
+            postcard::take_from_bytes::<Vec<Image>>(trailer).unwrap_or_default();
+        let mut images = images.into_iter();
         let mut is_complete = true;
         // The journal numbers its transcripts in the same way.
         for (id, StoredBranch { name, began, lines, left_at }) in (1..).zip(others) {
@@ -143,6 +142,8 @@ impl Run {
                 None => is_complete = false,
             }
         }
+        let curves = postcard::from_bytes::<Vec<Curves>>(trailer).unwrap_or_default();
+        (1..).zip(curves).for_each(|(id, curves)| self.timeline.foresee(id, curves));
         is_complete
     }
 }

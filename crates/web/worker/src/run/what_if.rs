@@ -54,6 +54,12 @@ impl Run {
         self.mode.goal().is_some_and(|goal| goal.rerun.is_some())
     }
 
+    /// A lesson has no list of steps, but *Over time* has settings.
+    pub(super) fn can_change_settings(&self) -> bool {
+        let is_attempt = self.game().is_some() || self.exercise().is_some();
+        self.has_list() || self.over_time.is_some() && self.live.is_none() && !is_attempt
+    }
+
     /// Edits the steps that the user has seen in a branch. Returns the reply, unless it waits for a replay.
     pub fn edit_steps(&mut self, id: RequestId, branch: u32, act: StepsAct) -> Option<Reply> {
         self.update_steps();
@@ -65,6 +71,9 @@ impl Run {
                 | StepsAct::Change(StepChange::Stage(step, _) | StepChange::Commands(step, _)),
                 Some(StepsForm::Step(form)),
             ) => form.step == *step,
+            (StepsAct::Change(StepChange::Setting(_)), _) => {
+                branch == self.branch() && self.can_change_settings()
+            }
             _ => branch == self.branch() && self.has_list(),
         };
         match act {
@@ -186,7 +195,9 @@ impl Run {
     }
 
     fn open_rerun(&mut self, Rerun { what_if, lines, keeps_form, .. }: Rerun) {
+        self.timeline.foresee(self.branch(), what_if.unchanged_curves());
         let (timeline, groups, commentary, step) = what_if.finish();
+        let shows_curves = self.over_time.is_some() && step.is_none();
         let step = step.unwrap_or(self.next_step().saturating_sub(1));
         let (left, name) = (self.branch(), self.timeline.branch().name.clone());
         let is_replaced = self.steps.all_have_templates(self.commentary());
@@ -209,6 +220,9 @@ impl Run {
         self.is_edited = true;
         self.leave_branch();
         self.playhead.move_to(self.shown().now_ns());
+        if shows_curves {
+            return self.run_like_original();
+        }
         self.go_to_nearest_step(step);
         if keeps_form {
             self.open_step_form(step);

@@ -81,6 +81,7 @@ impl Steps {
             lacks_original: commentary.templates.iter().any(|template| template.was == Was::Lost),
             has_other_steps: is_known && !self.all_have_templates(commentary),
             last_request: is_known.then(|| self.last_request(timeline, commentary)).flatten(),
+            effect: None,
         };
         Some(if is_known { self.comparison.get_or_init(compare).clone() } else { compare() })
     }

@@ -29,7 +29,7 @@ use self::replay::Replay;
 use self::survey::Survey;
 pub(super) use self::template::Template;
 use super::{Commentary, Groups, StepKey, Steps};
-use crate::timeline::Timeline;
+use crate::timeline::{Curves, Timeline};
 
 /// The most events in one call of [`WhatIf::advance`], apart from those that find stages.
 const EVENTS_PER_CALL: u32 = 64;
@@ -117,6 +117,11 @@ impl WhatIf {
     /// Returns the changed run, as far as it has replayed.
     pub fn world(&self) -> Option<&World> {
         self.replay.as_ref().map(|replay| replay.timeline.newest())
+    }
+
+    /// Returns the curves of the unchanged run, as far as the change has needed them.
+    pub fn unchanged_curves(&self) -> Curves {
+        Curves::of(self.survey.world())
     }
 
     /// Like [`Timeline::free_memory`], for the runs that the change replays.

@@ -45,6 +45,11 @@ impl Survey {
         percent(self.timeline.newest().now_ns(), self.last_ns)
     }
 
+    /// Returns the run as far as it is surveyed.
+    pub(super) fn world(&self) -> &World {
+        self.steps.furthest(&self.timeline)
+    }
+
     pub(super) fn free_memory(&mut self) -> bool {
         self.timeline.free_memory()
     }

@@ -15,6 +15,7 @@ use crate::model::draft::Draft;
 use crate::model::following::View;
 use crate::model::inspected::{Detail, Form, Panel};
 use crate::model::layout::{Drawer, Layout, Origin};
+use crate::model::over_time::Choice;
 use crate::model::scenarios::Scenario;
 use crate::model::search::RunSearch;
 use crate::model::sources::Source;
@@ -42,6 +43,8 @@ pub(crate) enum PageEvent {
     Unfold(bool),
     /// A view was chosen.
     View(View),
+    /// Something was chosen in the view *Over time*.
+    OverTime(Choice),
     /// A server was marked or unmarked for the next partition.
     Mark(Node),
     /// A tab was chosen.

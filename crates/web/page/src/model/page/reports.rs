@@ -13,6 +13,7 @@ use crate::model::engine::Engine;
 use crate::model::following::Chosen;
 use crate::model::inspected::Inspected;
 use crate::model::layout::{Drawer, Layout, Origin, Recovery};
+use crate::model::over_time::Choices;
 use crate::model::timeline::Timeline;
 use crate::model::unsaved::Copies;
 use crate::model::view_model::{ViewFrame, ViewModel};
@@ -115,6 +116,7 @@ impl Page {
             (self.chosen, self.copies.is_open) = (Chosen::default(), false);
             self.copies.own_cluster.take_if(|_| opening == Opening::Fresh);
             self.scene.iter_mut().for_each(|scene| scene.is_outdated = true);
+            self.over_time = Choices::default();
             self.marked.clear();
             self.dismissed.clear();
             (self.selected, self.picked) = (None, None);

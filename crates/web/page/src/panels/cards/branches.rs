@@ -1,14 +1,17 @@
 //! The branches dialog: open, rename, compare and delete branches.
 
+use sim_view::Dashed;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-use crate::actions::use_actions;
+use crate::actions::{Actions, use_actions};
+use crate::model::following::View;
+use crate::model::over_time::Choice;
 use crate::model::page::PageEvent;
 use crate::model::timeline::Timeline;
 use crate::panels::text::ToHtml as _;
 use crate::words;
-use web_protocol::{BranchAct, BranchView, Command, Other};
+use web_protocol::{BranchAct, BranchView, Command};
 
 /// Draws all branches of the run.
 pub(super) fn branches(timeline: &Timeline) -> Html {
@@ -59,13 +62,21 @@ fn Branch(props: &BranchProps) -> Html {
                     <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE.html() }</button>
                     <button onclick={ask(false)}>{ words::BRANCH_KEEP.html() }</button>
                 } else {
-                    <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE.html() }</button>
+                    <button disabled={*is_on} onclick={actions.clicking(move |actions| compare(actions, id))}>{ words::over_time::COMPARE.html() }</button>
                     <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN.html() }</button>
                     <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE.html() }</button>
                 }
             </span>
         </li>
     }
+}
+
+/// Draws a branch dashed in the view *Over time*.
+fn compare(actions: &Actions, id: u32) {
+    actions.dispatch(PageEvent::Close);
+    actions.dispatch(PageEvent::View(View::OverTime));
+    actions.dispatch(PageEvent::OverTime(Choice::Dashed(Dashed::Branch(id))));
+    actions.dispatch(PageEvent::OverTime(Choice::Form(false)));
 }
 
 #[derive(Properties, PartialEq)]

@@ -26,10 +26,7 @@ pub(crate) fn drawer(actions: &Actions, page: &Page, scene: &ViewModel) -> Html 
     let mut head =
         vec![within("h2", if violated > 0 { "broken" } else { "" }, words::violated(violated))];
     if !scene.bugs.is_empty() {
-        head.extend([
-            search::beside_fix(actions, ""),
-            button("", words::MENDED, actions.clicking(scenarios::run_without_bugs)),
-        ]);
+        head.push(button("", words::MENDED, actions.clicking(scenarios::run_without_bugs)));
     }
     head.push(button("", words::SHOW_ALL, actions.changing(|| PageEvent::Open(Card::Promises))));
     let mut body =

@@ -19,6 +19,7 @@ use crate::panels::cluster_view::{ClusterDiagram, Purpose};
 use crate::panels::console::Console;
 use crate::panels::menu::action_button;
 use crate::panels::notices::notices;
+use crate::panels::over_time::{self, OverTime};
 use crate::panels::play::crash_test::{self, Grid};
 use crate::panels::sentence::{self, sentence};
 use crate::panels::server::{self, Server, point};
@@ -27,7 +28,7 @@ use crate::panels::storage::both::Both;
 use crate::panels::storage::{self, Storage};
 use crate::panels::text::{around, button, slotted, with_code, within};
 use crate::words::{self, EngineText};
-use web_protocol::{Command, Other};
+use web_protocol::Command;
 
 /// The element that gets the focus when a story opens.
 const SENTENCE: &str = "sentence";
@@ -95,6 +96,15 @@ fn one_run(
 ) -> Html {
     if let Some((other, own)) = staging.beside.clone().zip(storage::Props::of(page)) {
         return html! { <Both {own} {other} step={page.story.reached.unwrap_or(1).max(1)} /> };
+    }
+    if page.shows_over_time() {
+        return html! {
+            <section class="server whole">
+                <div class="server-body">
+                    if let Some(props) = over_time::Props::of(page) { <OverTime ..props /> }
+                </div>
+            </section>
+        };
     }
     let [has_panel, has_cluster] =
         ["log", "cluster"].map(|part| !staging.hide.iter().any(|it| it == part));
@@ -285,13 +295,12 @@ fn Effects(props: &EffectsProps) -> Html {
         }
     });
     use_effect_with(props.is_split, move |&is_split| {
-        let show = move |other| drop(actions.request(|id| Command::Beside { id, other }));
         if is_split {
-            show(Some(Other::WithoutBugs));
+            actions.send(Command::Beside(true));
         }
         move || {
             if is_split {
-                show(None);
+                actions.send(Command::Beside(false));
             }
         }
     });

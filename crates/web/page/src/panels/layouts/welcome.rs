@@ -32,6 +32,9 @@ const RECORDS: &str = r#"<path d="M8 18h44v22H8zM8 50h44v22H8z"/>
     <path class="line" stroke-dasharray="5 4" d="M87 19h24v20H87z"/>"#;
 const TREE: &str = r#"<path class="line" d="M24 18v27h24m0 0v27h24M24 45v0"/><circle cx="24" cy="18" r="7"/>
     <circle cx="48" cy="45" r="7"/><circle cx="72" cy="72" r="7"/><path class="new" d="M84 62h28v20H84z"/>"#;
+const SAWTOOTH: &str = r#"<path d="M8 78l34-34v26l34-34v30l34-34v46z"/>
+    <path class="line" stroke-dasharray="5 4" d="M42 44L76 10"/><circle class="new" cx="42" cy="70" r="6"/>
+    <circle class="new" cx="76" cy="66" r="6"/>"#;
 const STEPS: &str = r#"<circle cx="20" cy="20" r="8"/><circle class="new" cx="20" cy="45" r="8"/>
     <circle cx="20" cy="70" r="8"/><path d="M36 16h56v8H36zM36 66h48v8H36z"/><path class="new" d="M36 41h72v8H36z"/>"#;
 
@@ -156,6 +159,11 @@ fn doors() -> Html {
                 Address::story(words::FIRST_LESSON),
                 super::gallery::picture(paths),
                 words::TO_STORY,
+            ),
+            door(
+                Address::story(words::over_time::LESSONS[0].0),
+                figure(SAWTOOTH),
+                words::TO_GROWTH,
             ),
             door(run(words::ENSEMBLE_RUN), figure(TREE), words::TO_ENSEMBLE),
             door(run(words::EXAMPLE_RUN), figure(STEPS), words::TO_EXAMPLE),

@@ -7,11 +7,11 @@ use crate::actions::Actions;
 use crate::actions::table::Possible;
 use crate::model::following::View;
 use crate::model::page::Page;
-use crate::panels::beside;
 use crate::panels::cluster_view::motion::SharedMotion;
 use crate::panels::cluster_view::{ClusterDiagram, Controls, Purpose};
 use crate::panels::drawers::{drawer, foot};
 use crate::panels::notices::notices;
+use crate::panels::over_time::say::{self, Say};
 use crate::panels::play::client::{self, Client};
 use crate::panels::play::crash_test::{self, Finding, Grid};
 use crate::panels::play::run_title::{self, RunTitle};
@@ -21,18 +21,14 @@ use crate::panels::play::stages::{self, Stages};
 use crate::panels::play::steps::{self, StepList};
 use crate::panels::server::{self, Server};
 use crate::panels::timebar::time_bar;
-use crate::words::EngineText;
 
 pub(super) fn workbench(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
-    let both = two_runs(page, motion);
-    let inside = both.is_none().then(|| {
-        let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
-        html! { <>{ stages(page) }<Server {cluster} ..server::Props::of(page) /></> }
-    });
+    let cluster = (page.view() == Some(View::Cluster)).then(|| diagram(page, motion));
+    let inside = html! { <>{ stages(page) }<Server {cluster} ..server::Props::of(page) /></> };
     let parts = [
         notices(actions, page),
-        stage(page, motion, both),
-        inside.unwrap_or_default(),
+        stage(page, motion),
+        inside,
         drawer(actions, page),
         foot(actions, page),
     ];
@@ -44,7 +40,7 @@ pub(super) fn embedded(actions: &Actions, page: &Page, motion: &SharedMotion) ->
         <main>
             { time_bar(actions, page) }
             { notices(actions, page) }
-            { two_runs(page, motion).unwrap_or_else(|| stage(page, motion, None)) }
+            { stage(page, motion) }
             { stages(page) }
         </main>
     }
@@ -54,23 +50,20 @@ fn stages(page: &Page) -> Html {
     html! {
         if let Some(props) = crash_test::Props::of(page) {
             <Finding ..props />
+        } else if let Some(props) = say::Props::of(page) {
+            <Say ..props />
         } else if let Some(props) = stages::Props::of(page) {
             <Stages ..props />
         }
     }
 }
 
-fn two_runs(page: &Page, motion: &SharedMotion) -> Option<Html> {
-    beside::beside(EngineText::of(page.engine), page.scene.as_ref()?, motion, &|_| {})
-}
-
-/// Draws the client, the cluster and the steps, unless two runs or a crash test take their place.
-fn stage(page: &Page, motion: &SharedMotion, two_runs: Option<Html>) -> Html {
+/// Draws the client, the cluster and the steps, unless a crash test takes their place.
+fn stage(page: &Page, motion: &SharedMotion) -> Html {
     if page.scene.is_none() {
         return super::starting(page);
     }
-    let grid = || crash_test::Props::of(page).map(|props| html! { <Grid ..props /> });
-    let cover = two_runs.or_else(grid);
+    let cover = crash_test::Props::of(page).map(|props| html! { <Grid ..props /> });
     let (is_hidden, title) = (cover.is_some(), run_title::Props::of(page));
     // The client stays mounted at the same position among its siblings. Otherwise its fields would lose their text.
     html! {

@@ -4,11 +4,13 @@ use sim_view::{Node, Task};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
-use crate::actions::{browser, use_actions, use_engine};
+use crate::actions::{Actions, browser, use_actions, use_engine};
+use crate::model::following::View;
+use crate::model::over_time::Choice;
 use crate::model::page::{Page, PageEvent};
 use crate::panels::menu::{item, menu};
 use crate::panels::text::ToHtml as _;
-use crate::words::{disk, inside, play};
+use crate::words::{disk, inside, over_time, play};
 
 /// The values that *Write* fills in, in turn. Each has its own color.
 const VALUES: [&str; 6] = ["cat", "dog", "fox", "owl", "cow", "elk"];
@@ -87,6 +89,7 @@ pub(crate) fn Client(Props { stored, server, choices }: &Props) -> Html {
         item("", watch, Some(of_key(Task::Watch))),
         item("", write_owned, Some(of_both(|key, value| Task::WriteOwned { key, value }))),
         item("", write_two, Some(of_both(|key, value| Task::WriteTwo { key, value }))),
+        item("", over_time::STEADY_LOAD, Some(actions.clicking(open_load_form))),
     ];
     more.extend(choices.iter().map(|&node| {
         let choose = actions.dispatching(move |_| PageEvent::Prompt(Some(node)));
@@ -118,4 +121,9 @@ fn fill(field: &NodeRef, text: &str) {
 
 fn after(value: &str) -> &'static str {
     VALUES[VALUES.iter().position(|own| *own == value).map_or(0, |at| (at + 1) % VALUES.len())]
+}
+
+fn open_load_form(actions: &Actions) {
+    actions.dispatch(PageEvent::View(View::OverTime));
+    actions.dispatch(PageEvent::OverTime(Choice::Form(true)));
 }

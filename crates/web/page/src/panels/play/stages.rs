@@ -30,10 +30,7 @@ pub(crate) struct Props {
 impl Props {
     /// Returns `None` for a story, which has its own sentence.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        let scene = page
-            .scene
-            .as_ref()
-            .filter(|scene| scene.narration.is_none() && scene.sides.is_empty())?;
+        let scene = page.scene.as_ref().filter(|scene| scene.narration.is_none())?;
         let has_steps = scene.steps.as_ref().is_some_and(|steps| steps.count > 0);
         Some(Props {
             action: scene.action.clone(),

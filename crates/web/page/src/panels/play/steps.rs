@@ -10,10 +10,12 @@ use yew::prelude::*;
 use super::step_form::{Drafts, editing};
 use super::step_row::{Open, Row};
 use crate::actions::table::{Action, Possible};
-use crate::actions::{Actions, use_actions};
+use crate::actions::{Actions, use_actions, use_engine};
+use crate::model::engine::Consensus;
 use crate::model::page::{Page, PageEvent};
 use crate::panels::focus::use_kept_focus;
 use crate::panels::menu::action_button;
+use crate::panels::over_time::say::starred;
 use crate::panels::text::{ToHtml as _, button};
 use crate::words::{self, steps};
 
@@ -28,10 +30,7 @@ pub(crate) struct Props {
 impl Props {
     /// Returns `None` for a story, which has its own steps, and while another picture has the list's place.
     pub(crate) fn of(page: &Page) -> Option<Props> {
-        let scene = page
-            .scene
-            .as_ref()
-            .filter(|scene| scene.crash_test.is_none() && scene.sides.is_empty())?;
+        let scene = page.scene.as_ref().filter(|scene| scene.crash_test.is_none())?;
         Some(Props {
             steps: scene.steps.clone()?,
             is_shared: page.is_shared(),
@@ -45,6 +44,7 @@ impl Props {
 pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Props) -> Html {
     let (actions, list) = (use_actions(), use_node_ref());
     let drafts = use_state(Drafts::default);
+    let is_etcd = use_engine().facts.consensus == Consensus::Raft;
     let StepsView { count, current, listed, rows, form, branch, .. } = &**steps;
     use_kept_focus(&list, Some(".step-fields :is(select, input), .edit"));
     let place = (*current, *branch, form.is_some(), rows.len(), is_folded);
@@ -63,7 +63,7 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
                 <Unfold {is_folded} />
                 { action_button(&actions, possible, Action::Undo, "plain undo", words::play::UNDO) }
             </header>
-            { comparison(&actions, steps) }
+            { comparison(&actions, steps, is_etcd) }
             <div class="step-rows" ref={list} tabindex="-1">
                 if listed.start > 0 {
                     <button class="plain step-fold" onclick={list_from(earlier)}>
@@ -140,7 +140,7 @@ fn draw_rows(steps: &StepsView, is_shared: bool, drafts: &Drafts) -> Html {
 }
 
 /// Sums up the edits, and leads to the original and back.
-fn comparison(actions: &Actions, steps: &StepsView) -> Html {
+fn comparison(actions: &Actions, steps: &StepsView, is_etcd: bool) -> Html {
     let (said, word) = match &steps.comparison {
         Some(comparison) => (steps::comparison(comparison), steps::TO_ORIGINAL),
         None if steps.counterpart.is_some() => (steps::ORIGINAL.to_string(), steps::TO_EDITS),
@@ -148,10 +148,12 @@ fn comparison(actions: &Actions, steps: &StepsView) -> Html {
     };
     let last =
         steps.comparison.as_ref().filter(|it| it.edits > 0).and_then(|it| it.last_request.as_ref());
+    let effect = steps.comparison.as_ref().and_then(|comparison| comparison.effect);
     html! {
         <div class="edit-summary">
             <b role="status">{ said }</b>
             if steps.counterpart.is_some() { { button("", word, editing(actions, steps.branch, StepsAct::Switch)) } }
+            if let Some(effect) = effect { <p class="effect">{ starred(&words::over_time::effect(effect, is_etcd)) }</p> }
             if let Some(last) = last.and_then(steps::last_request) { <p>{ last }</p> }
         </div>
     }

@@ -30,6 +30,7 @@ use super::compare::{self, Comparison};
 use super::glyph::role_inline;
 use super::logs::{Cluster, Logs};
 use super::messages::{self, Messages};
+use super::over_time::{self, OverTime};
 use super::play::servers;
 use super::position::linked;
 use super::source::{DetailLevel, source};
@@ -63,6 +64,8 @@ pub(crate) struct Props {
     pub(crate) cluster: Option<Html>,
     /// The comparison of all servers, which takes its place too.
     pub(crate) comparison: Option<compare::Props>,
+    /// So do the sizes over time.
+    pub(crate) over_time: Option<over_time::Props>,
     /// Whether there are several servers.
     pub(crate) has_peers: bool,
     /// The server of the stage, if the user has chosen another one.
@@ -89,6 +92,7 @@ impl Props {
             view: page.view(),
             cluster: None,
             comparison: compare::Props::of(page),
+            over_time: over_time::Props::of(page),
             has_peers: page.servers.len() > 1,
             unseen: page.unseen_server(),
             controls: page.view().and_then(|_| servers::Props::of(page)),
@@ -118,6 +122,16 @@ pub(crate) fn Server(props: &Props) -> Html {
     };
     if let Some(cluster) = props.cluster.clone() {
         return html! { <section class="server whole-cluster">{ head }{ cluster }</section> };
+    }
+    if props.view == Some(View::OverTime) {
+        return html! {
+            <section class="server" aria-label={words::over_time::TITLE.spoken()}>
+                { head }
+                <div id={storage::PANEL_ID} class="server-body" data-tab="over-time" tabindex="-1">
+                    if let Some(props) = props.over_time.clone() { <OverTime ..props /> }
+                </div>
+            </section>
+        };
     }
     if let Some(comparison) = props.comparison.clone() {
         let label = words::compare::TITLE.spoken();

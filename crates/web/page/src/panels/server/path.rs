@@ -8,11 +8,12 @@ use crate::actions::Actions;
 use crate::model::engine::Consensus;
 use crate::model::following::View;
 use crate::model::inspected::{Detail, Panel};
+use crate::model::over_time::Choice;
 use crate::model::page::PageEvent;
 use crate::panels::menu::{dropping, item, menu};
 use crate::panels::play::servers::ServerActions;
 use crate::panels::storage::going_to;
-use crate::panels::text::{ToHtml as _, within};
+use crate::panels::text::{ToHtml as _, button, within};
 use crate::words::{self, EngineText, disk};
 
 use super::Props;
@@ -55,6 +56,9 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
         can_compare.then(|| item("", words::compare::COMPARE, Some(switch(View::Servers))));
     let (title, current) = match props.view {
         Some(View::Cluster) => (within("h2", "who", words::steps::CLUSTER), View::Cluster),
+        Some(View::OverTime) => {
+            (within("h2", "who", words::over_time::title(node)), View::OverTime)
+        }
         _ if props.comparison.is_some() => {
             (within("h2", "who", words::compare::TITLE), View::Servers)
         }
@@ -65,8 +69,9 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
         (
             View::Servers,
             words::compare::COMPARE.to_string(),
-            can_compare && shown == Panel::Storage,
+            can_compare && (shown == Panel::Storage || current == View::OverTime),
         ),
+        (View::OverTime, words::over_time::TITLE.to_string(), props.view.is_some()),
         (View::Cluster, words::steps::CLUSTER.to_string(), props.view.is_some()),
     ];
     let others = others.into_iter().filter(|(view, _, is_offered)| *is_offered && *view != current);
@@ -79,9 +84,25 @@ pub(super) fn draw(actions: &Actions, engine: &EngineText, props: &Props, node: 
         <div class="server-head">
             { title }<i class="spacer" />
             <>{ for others.map(other) }</>
-            { menu("internals-menu", "internals", None, dropping(words::INTERNALS), internals) }
+            if current == View::OverTime {
+                { over_time_buttons(actions) }
+            } else {
+                { menu("internals-menu", "internals", None, dropping(words::INTERNALS), internals) }
+            }
             if let Some(props) = props.controls.clone() { <ServerActions ..props /> }
         </div>
+    }
+}
+
+fn over_time_buttons(actions: &Actions) -> Html {
+    let open_form = actions.changing(|| PageEvent::OverTime(Choice::Form(true)));
+    html! {
+        <>
+            { button("of-sizes", words::over_time::STEADY_LOAD, open_form) }
+            <button class="of-sizes" title={words::over_time::CSV.spoken()} onclick={actions.clicking(Actions::save_metrics)}>
+                { "CSV" }
+            </button>
+        </>
     }
 }
 
