@@ -293,9 +293,7 @@ impl Session {
             Command::CancelReplay => self.cancel(),
             Command::Text { id } => self.reply((id, Ok(Answer::Text(self.run.text())))),
             Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
-            Command::Requests { id, text, only_hit } => {
-                self.reply((id, Ok(self.run.requests(&text, only_hit))));
-            }
+            Command::Requests { id, text, only_hit } => self.list_requests(id, &text, only_hit),
             Command::Beside(is_shown) => self.run.show_beside(is_shown),
             Command::RunToEnd => self.run.run_to_end(),
             Command::Metrics { id } => self.reply((id, Ok(Answer::Text(self.run.metrics())))),
@@ -374,6 +372,10 @@ impl Session {
             let (reply, _) = self.act(interrupts, |run| run.perform(id, line));
             self.answer(vec![reply]);
         }
+    }
+
+    fn list_requests(&mut self, id: RequestId, text: &str, only_hit: bool) {
+        self.reply((id, Ok(self.run.requests(text, only_hit))));
     }
 
     fn cancel(&mut self) {

@@ -138,6 +138,14 @@ pub(crate) fn value(lane: Lane, sizes: &Sizes, is_etcd: bool) -> (String, String
     let large = if metric.is_bytes() { size(sizes[metric]) } else { count(sizes[metric]) };
     let small = match detail {
         Some(Metric::DbInUseBytes) => said!("{} in use", size(sizes[Metric::DbInUseBytes])),
+        Some(Metric::ReplayBytes) => {
+            let bytes = size(sizes[Metric::ReplayBytes]);
+            if is_etcd {
+                said!("after a number" => "entries, {bytes}")
+            } else {
+                said!("after a number" => "records, {bytes}")
+            }
+        }
         Some(detail) => amount(detail, sizes[detail], is_etcd),
         None => String::new(),
     };

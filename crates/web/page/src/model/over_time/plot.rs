@@ -9,6 +9,8 @@ use super::lanes::Point;
 
 /// The room above the highest value, for its label.
 const HEADROOM: f64 = 18.0;
+/// The room below 0, for a mark there.
+const FOOTROOM: f64 = 5.0;
 
 /// Maps times and values to the pixels of one lane.
 #[derive(Debug, Clone, PartialEq)]
@@ -39,7 +41,9 @@ impl Scale {
     }
 
     pub(crate) fn y(&self, value: u64) -> f64 {
-        self.height - 1.0 - share(value, self.top) * (self.height - HEADROOM - 1.0).max(0.0)
+        self.height
+            - FOOTROOM
+            - share(value, self.top) * (self.height - HEADROOM - FOOTROOM).max(0.0)
     }
 }
 
@@ -93,7 +97,7 @@ impl Curve {
                     command = 'L';
                 }
             }
-            _ = write!(area, "{}V{:.0}H{:.1}z", &line[start..], scale.height, scale.x(part[0].0));
+            _ = write!(area, "{}V{:.1}H{:.1}z", &line[start..], scale.y(0), scale.x(part[0].0));
         }
         (line, area)
     }
@@ -105,7 +109,7 @@ mod tests {
 
     fn line(points: &[Point], range: Range<u64>, end_ns: u64) -> String {
         let curve = Curve::new(points, &range, end_ns, 1);
-        curve.paths(&Scale { range, top: 10, width: 100.0, height: 29.0 }).0.replace(".0", "")
+        curve.paths(&Scale { range, top: 10, width: 100.0, height: 33.0 }).0.replace(".0", "")
     }
 
     #[test]

@@ -20,6 +20,8 @@ use crate::words::{branch_name, over_time as words};
 
 /// The cluster picture selects a server of a larger cluster.
 const SERVERS_MAX: usize = 7;
+/// A label this near to an edge stays on its inner side.
+const EDGE_PIXELS: f64 = 18.0;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -38,10 +40,14 @@ pub(super) fn Axis(props: &Props) -> Html {
     let (width, _) = use_size(&place);
     let chart = &props.chart;
     let range = &chart.range;
-    let tick = |class: &'static str, at_ns: u64, label: String| {
-        let share = share(at_ns.saturating_sub(range.start), range.end - range.start);
-        // Each label shifts by its own share, so that those at the edges stay inside.
-        html! { <span {class} style={format!("--at:{:.2}%", 100.0 * share)}>{ label }</span> }
+    let tick = |(at_ns, label): (u64, String)| {
+        let x = width * share(at_ns - range.start, range.end - range.start);
+        let anchor = match x {
+            ..EDGE_PIXELS => "start",
+            _ if x > width - EDGE_PIXELS => "end",
+            _ => "middle",
+        };
+        html! { <text x={format!("{x:.0}")} y="18" text-anchor={anchor}>{ label }</text> }
     };
     let ticks = labels(range.start, range.end, width).into_iter();
     let has_servers = !props.is_story && (2..=SERVERS_MAX).contains(&props.servers.len());
@@ -51,8 +57,8 @@ pub(super) fn Axis(props: &Props) -> Html {
                 if has_servers { { for props.servers.iter().map(|node| server(&actions, chart, *node)) } }
             </div>
             <div class="plot times" ref={place} aria-hidden="true">
-                { for ticks.map(|(at_ns, label)| tick("", at_ns, label)) }
-                { props.pointed_ns.map(|at_ns| tick("pointed-time", at_ns, words::clock(at_ns))) }
+                <svg>{ for ticks.map(tick) }</svg>
+                if let Some(at_ns) = props.pointed_ns { <span>{ words::clock(at_ns) }</span> }
             </div>
             <div class="choices">
                 if chart.is_zoomed() {

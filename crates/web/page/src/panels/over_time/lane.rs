@@ -60,7 +60,7 @@ pub(super) fn LaneRow(props: &Props) -> Html {
                 <p><b>{ large }</b>{ " " }<small>{ small }</small></p>
                 if let Some(note) = note { <small>{ note.html() }</small> }
                 if !settings.is_empty() {
-                    <button class="unfold" aria-expanded={is_unfolded.to_string()} onclick={unfold}>
+                    <button class="settings" aria-expanded={is_unfolded.to_string()} onclick={unfold}>
                         { words::SETTINGS.html() }
                     </button>
                 }

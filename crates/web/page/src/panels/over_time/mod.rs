@@ -20,7 +20,7 @@ use yew::prelude::*;
 use self::axis::Axis;
 use self::lane::LaneRow;
 use self::load_form::LoadForm;
-use crate::actions::{Actions, navigation, use_actions};
+use crate::actions::{Actions, browser, navigation, use_actions};
 use crate::model::layout::Layout;
 use crate::model::over_time::lanes::Lane;
 use crate::model::over_time::plot::share;
@@ -107,6 +107,14 @@ pub(crate) fn OverTime(props: &Props) -> Html {
     let actions = use_actions();
     let pointer = use_state_eq(|| None::<Pointer>);
     let chart = &props.chart;
+    let place = use_node_ref();
+    // The content security policy forbids a `style` attribute.
+    use_effect_with((place.clone(), positions(chart, *pointer)), |(place, positions)| {
+        let Some(element) = place.cast() else { return };
+        for (name, value) in positions {
+            browser::set_style(&element, name, value);
+        }
+    });
     let on_pointer = |event_to_pointer: fn(&PointerEvent, Pointer, Option<Pointer>) -> Pointer| {
         let pointer = pointer.clone();
         let range = chart.range.clone();
@@ -161,7 +169,7 @@ pub(crate) fn OverTime(props: &Props) -> Html {
         }
     };
     html! {
-        <div class="over-time" style={positions(chart, *pointer)} role="group" tabindex="0"
+        <div class="over-time" ref={place} role="group" tabindex="0"
             aria-label={words::KEYS.spoken()} data-growing={chart.view.is_growing.to_string()}
             {onpointerdown} {onpointermove} {onpointerup} onpointercancel={&onpointerleave} {onpointerleave} {onkeydown}>
             { for chart.lanes.iter().map(lane) }
@@ -173,21 +181,20 @@ pub(crate) fn OverTime(props: &Props) -> Html {
 }
 
 /// Places the playhead, the pointer and a drag, as properties that each lane's lines read.
-fn positions(chart: &Chart, pointer: Option<Pointer>) -> String {
+fn positions(chart: &Chart, pointer: Option<Pointer>) -> [(&'static str, String); 3] {
     let Range { start, end } = chart.range;
-    let property = |name: &str, at_ns: Option<u64>| {
+    let property = |name, at_ns: Option<u64>| {
         let at_ns = at_ns.filter(|at_ns| (start..=end).contains(at_ns));
         let percent = at_ns.map_or(-1_000.0, |at_ns| 100.0 * share(at_ns - start, end - start));
-        format!("--{name}:{percent:.2}%;")
+        (name, format!("{percent:.2}%"))
     };
     let pointed_ns = pointer.map(|pointer| pointer.at_ns);
     let dragged = pointer.and_then(Pointer::dragged);
     [
-        property("now", Some(chart.now_ns)),
-        property("from", dragged.as_ref().map(|range| range.start).or(pointed_ns)),
-        property("to", dragged.map(|range| range.end).or(pointed_ns)),
+        property("--now", Some(chart.now_ns)),
+        property("--from", dragged.as_ref().map(|range| range.start).or(pointed_ns)),
+        property("--to", dragged.map(|range| range.end).or(pointed_ns)),
     ]
-    .concat()
 }
 
 /// Zooms to a drag, or goes to the time of a click. A mark of the clicked lane attracts the click.

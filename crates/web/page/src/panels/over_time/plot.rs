@@ -55,7 +55,8 @@ pub(super) fn Plot(&Props { lane, ref chart }: &Props) -> Html {
     let outline = words::outline(chart, lane, &own_text, dashed_text.as_deref());
     let mut labels = Labels { scale: &scale, taken: Vec::new(), drawn: Vec::new() };
     let other = view.dashed.as_ref().zip(dashed.highest()).zip(dashed_text);
-    let other = other.filter(|(_, text)| *text != own_text);
+    // A difference that the lines do not show needs no second label.
+    let other = other.filter(|((_, (_, value)), _)| value.abs_diff(highest.1) > peak / 50);
     if highest.1 > 0 {
         let text = if inner.is_some() { words::of_file(&own_text) } else { own_text };
         let x = if other.is_some() || limit.is_some() { width } else { 0.0 };
@@ -69,7 +70,7 @@ pub(super) fn Plot(&Props { lane, ref chart }: &Props) -> Html {
     }
     let marks = marks(lane, chart, &mut labels);
     if inner.as_ref().is_some_and(|inner| inner.highest().is_some()) {
-        labels.add("", width - 4.0, height - 5.0, words::IN_USE.to_string());
+        labels.add("", width - 4.0, height - 9.0, words::IN_USE.to_string());
     }
 
     let (line, area) = inner.as_ref().unwrap_or(&own).paths(&scale);

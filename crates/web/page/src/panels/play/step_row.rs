@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use super::step_form::{Drafts, Form, editing};
 use crate::actions::use_actions;
-use crate::panels::text::{ToHtml as _, button};
+use crate::panels::text::{ToHtml as _, button, with_code};
 use crate::words::steps;
 
 #[derive(Properties, PartialEq)]
@@ -47,7 +47,7 @@ pub(super) fn Row(Props { row, branch, is_later, is_current, open }: &Props) -> 
         return html! {
             <li class={classes!("then", tone(row), later)}>
                 { row.text.spoken() }
-                if let Some(reason) = reason { <p class="reason">{ reason.spoken() }</p> }
+                if let Some(reason) = reason { <p class="reason">{ with_code(&reason.spoken()) }</p> }
             </li>
         };
     };
