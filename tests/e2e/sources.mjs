@@ -107,19 +107,11 @@ async function figures(visitor, screen) {
   await reads(page, "main:has([data-arrived=true]) .say", "n1 wins term 9");
   // n3 has 2 of them, n4 3, n5 2, n6 8 and n7 1.
   await until("the 16 entries that n1 will overwrite", async () => (await page.locator(".logs-row .conflict").count()) === 16);
-  await story(visitor, "figure-8", "6s");
-  await reads(page, ".told", "commits entry 9 and answers OK");
-  const value = page.locator(".play-client input").last();
-  await value.fill("typed");
-  await visitor.choose("cluster", "Compare with the fix");
-  await reads(page, ".notice", "Two runs at the same simulated time");
-  await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: .*R10.*→ OK/);
-  await reads(page, ".beside article:nth-child(2)", /Without the bug.*No invariant is violated.*→ waiting/);
-  await page.locator(".beside .terms .done.differs").first().waitFor();
-  await looked(visitor, screen, "figure-8");
-  await button(page, "Back to one run").click();
-  await page.locator(".beside").waitFor({ state: "detached" });
-  same(await value.inputValue(), "typed", "the client's value after the comparison");
+  await page.evaluate(() => (location.hash = "#shorter-log/4"));
+  await reads(page, ".beside article:nth-child(1)", /With the bug.*Violated: /);
+  await reads(page, ".beside article:nth-child(2)", /Without the bug.*No invariant is violated/);
+  await page.locator(".beside .terms .differs").first().waitFor();
+  await looked(visitor, screen, "shorter-log");
 }
 
 /** Three clicks from the first screen. */

@@ -8,6 +8,7 @@ mod client;
 mod compare;
 mod disk_files;
 mod key_index;
+mod over_time;
 mod overview;
 mod raft_log;
 mod screen;

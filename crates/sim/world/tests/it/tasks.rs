@@ -2,6 +2,7 @@
 
 pub(crate) mod bench;
 mod effects;
+mod steady;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};

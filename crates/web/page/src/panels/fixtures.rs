@@ -2,6 +2,7 @@
 
 use yew::prelude::*;
 
+use super::over_time::say::{self, Say};
 use super::play::client::{self, Client};
 use super::play::run_title::{self, RunTitle};
 use super::play::server_list::{self, ServerList};
@@ -31,6 +32,11 @@ pub const STEPS: Fixture = Fixture(|page| {
 /// The stages of the open step.
 pub const STAGES: Fixture = Fixture(|page| {
     html! { if let Some(props) = stages::Props::of(page) { <Stages ..props /> } }
+});
+
+/// The sentence of the view *Over time*.
+pub const SIZES_SENTENCE: Fixture = Fixture(|page| {
+    html! { if let Some(props) = say::Props::of(page) { <Say ..props /> } }
 });
 
 /// The words of a link's author.

@@ -226,7 +226,7 @@ pub(crate) fn behind(node: Node, lag: u64, is_etcd: bool) -> String {
 
 /// Describes a lane's whole curve, for a screen reader.
 pub(crate) fn outline(chart: &Chart, own: Lane, highest: &str, dashed: Option<&str>) -> String {
-    let mut parts = vec![said!("{} of {}: at most {highest}.", lane(own).0, chart.view.node)];
+    let mut parts = vec![said!("{}, {}: at most {highest}.", lane(own).0, chart.view.node)];
     parts.extend(dashed.map(|dashed| said!("The dashed run has at most {dashed}.")));
     let causes = chart.view.curves.causes.iter().filter(|cause| own.has_mark(cause));
     let mut firsts: Vec<&Cause> = Vec::new();

@@ -6,6 +6,7 @@ mod interrupt;
 mod limits;
 mod offers;
 mod outcomes;
+mod over_time;
 mod secrets;
 mod stages;
 mod steps;

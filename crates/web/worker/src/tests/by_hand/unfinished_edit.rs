@@ -18,7 +18,7 @@ impl Tab {
     }
 
     /// Runs turns in each of which a replay makes one small step.
-    fn play_slowly(&mut self, turns: u32) {
+    pub(super) fn play_slowly(&mut self, turns: u32) {
         for _ in 0..turns {
             self.real_ns += TURN_NS;
             let mut looks = 0;
