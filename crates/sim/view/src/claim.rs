@@ -89,6 +89,8 @@ pub enum Claim {
     NotLoggedAfter(Label, u64),
     /// The leader's transaction with this zxid has this label. An error's label is `error`.
     Transaction(Node, u64, Label),
+    /// The running server's log in memory has no entry up to this index.
+    Dropped(Node, u64),
 }
 
 /// Work that a server has saved apart from its log.

@@ -23,6 +23,8 @@ pub struct RaftView {
     pub snapshot: Option<SnapshotMetadata>,
     /// The last entry that the snapshot on disk covers; 0 for none.
     pub saved_snapshot: u64,
+    /// The last entry that a newer snapshot without a file covers. etcd takes those from 3.6.
+    pub memory_snapshot: Option<u64>,
     /// The most recently removed entries.
     pub dropped: Option<DroppedView>,
     /// What `MemoryStorage` returns for each index in this view, and for the indexes on both sides of `ents`.

@@ -105,6 +105,8 @@ rules! {
         "a watch on a future revision gets no early progress notifications";
     FEWER_ENTRIES_PER_SNAPSHOT = [NO, NO, ALL, ALL]:
         "the default `--snapshot-count` is 10,000 instead of 100,000";
+    COMPACTS_LOG_WITHOUT_FILE = [NO, NO, ALL, ALL]:
+        "the Raft log in memory is also compacted every 100 entries, without a snapshot file";
     SAVES_RAFT_STATE = [NO, ALL, ALL, ALL]:
         "every database commit has the consistent index, `term` and `confState`; WAL snapshot records have the members";
     WRITES_CLUSTER_REQUESTS = [NO, NO, ALL, ALL]:

@@ -143,6 +143,10 @@ pub enum ServerEvent {
     LogCompacted {
         /// The last entry dropped, which is now the sentinel.
         index: u64,
+        /// The index of the snapshot without a file that has caused it. Such a compaction runs every 100 entries, and
+        /// only its consequences are part of the fingerprint.
+        #[serde(skip)]
+        memory_snapshot: Option<u64>,
     },
     /// A purge removed a file that was no longer needed.
     FilePurged {

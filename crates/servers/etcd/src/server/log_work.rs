@@ -47,9 +47,10 @@ impl Running {
         Ok(index)
     }
 
-    /// Drops entries up to `index`, unless a restart or a snapshot transfer needs them.
+    /// Drops entries up to `index`, if a snapshot covers them and no snapshot transfer needs them.
     fn compact_to(&mut self, index: u64, effects: &mut Effects) -> Result<u64, LogRefusal> {
-        let covered = self.snapshots.saved.map_or(0, |saved| saved.index);
+        let saved = self.snapshots.saved.map_or(0, |saved| saved.index);
+        let covered = self.snapshot_without_file().unwrap_or(saved);
         let first = self.node.storage().sentinel().index + 1;
         if index < first {
             return Err(LogRefusal::Compacted(first - 1));
@@ -60,7 +61,7 @@ impl Running {
         if self.transfers.are_under_way() {
             return Err(LogRefusal::SnapshotUnderWay);
         }
-        let compacted = self.compact_storage(index, effects);
+        let compacted = self.compact_storage(index, None, effects);
         compacted.expect("a snapshot covers only entries that were there");
         Ok(index)
     }
@@ -69,6 +70,7 @@ impl Running {
     pub(super) fn compact_storage(
         &mut self,
         index: u64,
+        memory_snapshot: Option<u64>,
         effects: &mut Effects,
     ) -> Result<(), StorageError> {
         let storage = self.node.storage();
@@ -76,7 +78,7 @@ impl Running {
         let dropped = Dropped::of(storage, DroppedBy::Compact, call.sentinel.index + 1, index);
         self.node.storage_mut().compact(index)?;
         (self.storage_call, self.dropped) = (Some(call), Some(dropped));
-        effects.trace.push(ServerEvent::LogCompacted { index });
+        effects.trace.push(ServerEvent::LogCompacted { index, memory_snapshot });
         Ok(())
     }
 

@@ -26,8 +26,8 @@
 //! written together. Ticks do not accumulate. At most one is kept, as in a real server whose loop is blocked in an
 //! fsync.
 //!
-//! Other modules run alongside the loop: local snapshots and log compaction (`snapshot`), snapshots between members
-//! (`transfer`, `install`), file purging (`purge`), corruption checks (`corruption`) and the optional Auth service
+//! Other modules run alongside the loop: local snapshots and log compaction (`snapshot`, `memory_snapshot`), snapshots
+//! between members (`transfer`, `install`), file purging (`purge`), corruption checks (`corruption`) and the optional Auth service
 //! (`auth`).
 //!
 //! Source: etcd release-3.4, `etcdserver/{server,raft,v3_server,apply}.go`. What other releases do differently is a
@@ -51,6 +51,7 @@ mod leases;
 mod log_changes;
 mod log_work;
 mod members;
+mod memory_snapshot;
 mod meta;
 mod new_cluster;
 mod past;

@@ -174,6 +174,7 @@ impl Running {
             self.tick(now_ns)?;
         }
         self.trigger_snapshot(disk, effects)?;
+        self.snapshot_in_memory()?;
         self.send_snapshot(now_ns, disk, effects)
     }
 

@@ -20,6 +20,7 @@ use super::ids::ProposalIds;
 use super::leases::LeaseWork;
 use super::log_changes::{Dropped, StorageCall};
 use super::members::LeaderTransfer;
+use super::memory_snapshot::MemorySnapshot;
 use super::proposals::{Proposals, Proposer};
 use super::purge::Purge;
 use super::reads::Reads;
@@ -78,6 +79,7 @@ pub(super) struct Running {
     /// When the server will exit, if it has applied its own removal.
     pub(super) removed_at_ns: Option<u64>,
     pub(super) snapshots: Snapshots,
+    pub(super) memory_snapshot: MemorySnapshot,
     /// Log requests that have not started yet.
     pub(super) log_work: Vec<(RequestId, LogWork)>,
     /// The entries last removed from the raft log, for display.
@@ -167,6 +169,7 @@ impl Running {
             moving: Vec::new(),
             removed_at_ns: None,
             snapshots: Snapshots::after(snapshot),
+            memory_snapshot: MemorySnapshot::default(),
             log_work: Vec::new(),
             dropped: None,
             storage_call,
@@ -213,6 +216,7 @@ impl Running {
         if matches!(self.stopping, Some(Stopping::Closing { .. })) {
             return self.close(input, disk);
         }
+        self.compact_after_memory_snapshot(effects)?;
         match input {
             Input::Boot => {}
             Input::Message(message) => self.receive(now_ns, *message, effects)?,
@@ -270,6 +274,7 @@ impl Running {
             self.take_ready(now_ns, disk, effects)?;
         }
         self.work_on_log(disk, effects)?;
+        self.snapshot_in_memory()?;
         self.walk_compactions(now_ns, disk, effects)?;
         self.defragment_if_requested(disk, effects)?;
         self.give_snapshots(disk, effects)?;

@@ -119,26 +119,37 @@ impl Running {
         }
         self.snapshots.index = applied.index;
         self.applier.flush();
-        let data = self.applier.cluster().v2().to_json();
-        let conf_state = Some(self.snapshots.conf_state.clone());
-        let previous = self.node.storage().snapshot().map_or(0, |snapshot| snapshot.metadata.index);
-        let call = StorageCall::on(self.node.storage(), StorageMethod::CreateSnapshot { previous });
-        let snapshot =
-            match self.node.storage_mut().create_snapshot(applied.index, conf_state, data) {
-                Ok(snapshot) => snapshot.clone(),
-                // A newer snapshot arrived from the leader.
-                Err(StorageError::SnapOutOfDate) => {
-                    self.log_answers(clients, Err(unchanged), effects);
-                    return Ok(());
-                }
-                Err(error) => return Err(raft::Error::from(error).into()),
-            };
-        self.storage_call = Some(call);
+        // A client can ask for the file of the snapshot that is in memory already.
+        let created = if self.snapshot_without_file() == Some(applied.index) {
+            self.node.storage().snapshot()
+        } else {
+            self.create_snapshot(applied.index)
+        };
+        let snapshot = match created {
+            Ok(snapshot) => snapshot,
+            // A newer snapshot arrived from the leader.
+            Err(StorageError::SnapOutOfDate) => {
+                self.log_answers(clients, Err(unchanged), effects);
+                return Ok(());
+            }
+            Err(error) => return Err(raft::Error::from(error).into()),
+        };
         self.snapshots.taking = Some(PendingSnapshot { snapshot, step: Step::Database, clients });
         self.close_batch(disk)?;
         let (index, term) = (applied.index, applied.term);
         effects.trace.push(ServerEvent::SnapshotTaken { index, term });
         Ok(())
+    }
+
+    /// Puts a snapshot of the last applied entry, `index`, into `MemoryStorage`.
+    pub(super) fn create_snapshot(&mut self, index: u64) -> Result<Snapshot, StorageError> {
+        let data = self.applier.cluster().v2().to_json();
+        let conf_state = Some(self.snapshots.conf_state.clone());
+        let previous = self.node.storage().snapshot().map_or(0, |snapshot| snapshot.metadata.index);
+        let call = StorageCall::on(self.node.storage(), StorageMethod::CreateSnapshot { previous });
+        let snapshot = self.node.storage_mut().create_snapshot(index, conf_state, data)?.clone();
+        self.storage_call = Some(call);
+        Ok(snapshot)
     }
 
     /// Writes the `.snap` file once the backend has committed its batch.
@@ -199,16 +210,22 @@ impl Running {
         effects.trace.push(ServerEvent::SnapshotSaved { file, index });
         self.log_answers(clients, Ok(index), effects);
         self.release(index, disk, effects)?;
+        self.compact_log(index, None, effects)
+    }
+
+    /// Drops entries from memory, keeping the catch-up entries before `snapshot` for slow followers. `memory_snapshot`
+    /// is the field of [`ServerEvent::LogCompacted`].
+    pub(super) fn compact_log(
+        &mut self,
+        snapshot: u64,
+        memory_snapshot: Option<u64>,
+        effects: &mut Effects,
+    ) -> Result<(), Fatal> {
         if self.transfers.are_under_way() {
             return Ok(());
         }
-        self.compact_log(index, effects)
-    }
-
-    /// Drops entries from memory, keeping the catch-up entries for slow followers.
-    fn compact_log(&mut self, snapshot: u64, effects: &mut Effects) -> Result<(), Fatal> {
         let index = snapshot.saturating_sub(self.config.catch_up_entries).max(1);
-        match self.compact_storage(index, effects) {
+        match self.compact_storage(index, memory_snapshot, effects) {
             Ok(()) | Err(StorageError::Compacted) => Ok(()),
             Err(error) => Err(raft::Error::from(error).into()),
         }

@@ -50,9 +50,11 @@ pub struct LogView {
     pub unstable_offset: u64,
     /// The index of the snapshot that a restart would load, or 0 if there is none.
     pub snapshot: u64,
+    /// The index of a newer snapshot that was taken only in memory, if any.
+    pub memory_snapshot: Option<u64>,
     /// The index of the snapshot being saved, if any.
     pub being_saved: Option<u64>,
-    /// The entry that triggers the next snapshot.
+    /// The entry that triggers the next snapshot file.
     pub next_snapshot: u64,
 }
 
@@ -146,6 +148,7 @@ impl<'a> View<'a> {
                 applied: running.applier.applied().index,
                 unstable_offset: log.unstable_offset(),
                 snapshot: running.snapshots.saved.map_or(0, |saved| saved.index),
+                memory_snapshot: running.snapshot_without_file(),
                 being_saved: running.snapshots.being_saved(),
                 next_snapshot: running.next_snapshot(),
             }

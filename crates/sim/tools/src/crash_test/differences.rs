@@ -77,11 +77,6 @@ pub const DIFFERENCES: &[Difference] = &[
         ..ETCD
     },
     Difference {
-        real: "From 3.6, the log in memory is compacted every 100 entries, without a snapshot file.",
-        simulated: "It is compacted only after a snapshot.",
-        ..ETCD
-    },
-    Difference {
         real: "A change of only the commit index waits in the WAL's buffer until the next sync, so `kill -9` loses it.",
         simulated: "It is written at once, without a sync.",
         is_corrected: true,

@@ -24,6 +24,7 @@ pub(super) struct Load {
     /// The server whose files are watched. A load that only prepares another step has none, and no stages.
     watched: Option<Node>,
     has_new_log_file: bool,
+    has_compacted_log: bool,
     acknowledged: u64,
     others_ended: u64,
     first_error: Option<Phrase>,
@@ -37,6 +38,7 @@ impl Load {
             client: world.clients().workloads().last().map(|load| ClientId::Simulated(load.client)),
             watched,
             has_new_log_file: false,
+            has_compacted_log: false,
             acknowledged: 0,
             others_ended: 0,
             first_error: None,
@@ -58,7 +60,11 @@ impl Load {
     fn of_event(&mut self, world: &World, node: Node, event: &ServerEvent) -> Option<StageView> {
         let new_file = narrator(world).new_log_file(event, world, node);
         self.has_new_log_file |= new_file.is_some();
-        new_file.or_else(|| narrator(world).under_load(event, world, node))
+        let stage = new_file.or_else(|| narrator(world).under_load(event, world, node))?;
+        // The log is compacted every 100 entries, and the first time stands for all.
+        let is_repeated = stage.name == StageName::LogCompacted
+            && std::mem::replace(&mut self.has_compacted_log, true);
+        (!is_repeated).then_some(stage)
     }
 
     fn count(&mut self, world: &World, request: u64) {

@@ -41,7 +41,7 @@ impl Trial {
         }
         let log = self.retained(node)?;
         let index = log.applied.saturating_sub(ENTRIES_KEPT);
-        if log.snapshot < index {
+        if log.covered < index {
             self.because(say!(
                 "etcd drops only entries that a snapshot covers, so {node} saves a snapshot first."
             ));

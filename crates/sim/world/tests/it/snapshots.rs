@@ -85,3 +85,27 @@ fn segments_and_snapshots_are_purged_as_time_goes_by() {
         assert!((1..30).contains(&snaps), "{}: {snaps} snapshots", machine.node());
     }
 }
+
+#[test]
+fn compactions_without_a_file_have_no_row_and_keep_the_fingerprint_until_a_follower_notices() {
+    let run = |catch_up: u64, fault: &str| {
+        let mut world = world(&format!(
+            "cluster etcd nodes=3 seed=1 version=3.6 catch-up={catch_up}\n{fault}\n\
+             2s load put key=k rate=200/s count=450\n6s heal\n"
+        ));
+        world.run_until(9 * SECOND_NS);
+        world
+    };
+    let first_index = |world: &World| {
+        world.machine(world.leader().unwrap()).server().unwrap().etcd().retained().first_index
+    };
+    let (short, long) = (run(20, ""), run(5_000, ""));
+    assert!(first_index(&short) > 380 && first_index(&long) == 2);
+    assert_eq!(short.trace().fingerprint(), long.trace().fingerprint());
+    assert_eq!(short.trace().notable().count(), long.trace().notable().count());
+
+    let (short, long) = (run(20, "0.1s isolate n3"), run(5_000, "0.1s isolate n3"));
+    let installed =
+        |world: &World| world.machine(Node(3)).server().unwrap().etcd().retained().snapshot;
+    assert!(installed(&short) > 0 && installed(&long) == 0, "only the short log needs a snapshot");
+}

@@ -16,6 +16,8 @@ pub(crate) const AFTER: Text = text!("array" => "After");
 pub(crate) const NOW: Text = text!("array" => "Now");
 pub(crate) const INDEX: Text = text!("Look up index");
 pub(crate) const VOTERS: Text = text!("snapshot" => "voters");
+pub(crate) const FILE: Text = text!("snapshot" => "file");
+pub(crate) const NO_FILE: Text = text!("snapshot file" => "none");
 pub(crate) const NOT_READ: Text = text!("Not read from the WAL yet");
 pub(crate) const NONE_YET: Text = text!("snapshot" => "None yet");
 
@@ -254,8 +256,9 @@ pub(crate) fn explain(raft: &RaftView, due: Option<u64>, minor: u32) -> Vec<Stri
             "`MemoryStorage` keeps the log in the array `ents`. `ents[0]` is the sentinel (dummy entry). It holds only index {sentinel} and term {term} of the last compacted entry, which raft needs to check an append that follows it. Entry i is at `ents[i-{sentinel}]`."
         )
     };
-    let covered = match snapshot {
-        0 => said!("There is no snapshot yet: a restart reads the whole log."),
+    let covered = match (raft.memory_snapshot, snapshot) {
+        (Some(in_memory), _) => without_file(in_memory, snapshot),
+        (None, 0) => said!("There is no snapshot yet: a restart reads the whole log."),
         _ if snapshot <= sentinel => {
             said!("The snapshot at {snapshot} covers all compacted entries.")
         }
@@ -267,7 +270,7 @@ pub(crate) fn explain(raft: &RaftView, due: Option<u64>, minor: u32) -> Vec<Stri
     let next = due.map(|due| {
         let function =
             if minor < 6 { "triggerSnapshot" } else { "snapshotIfNeededAndCompactRaftLog" };
-        said!("The next snapshot is due when entry {due} is applied (`{function}`).")
+        said!("The next snapshot file is due when entry {due} is applied (`{function}`).")
     });
     let durable = said!(
         "raft treats `MemoryStorage` as durable, although it is in memory: entries are added only after `WAL.Save`, and startup refills it from the WAL."
@@ -279,6 +282,14 @@ pub(crate) fn explain(raft: &RaftView, due: Option<u64>, minor: u32) -> Vec<Stri
         "The sentinel also means that `ents` is never empty, so `firstIndex` and `lastIndex` need no special case."
     );
     [place, never_empty, durable, covered].into_iter().chain(next).chain([empty]).collect()
+}
+
+/// Explains the snapshot at `in_memory`, which is newer than the file at `saved`.
+fn without_file(in_memory: u64, saved: u64) -> String {
+    said!(
+        "Every 100 entries, the server takes a snapshot in memory, so that it can compact the log. The snapshot at {in_memory} has no file, so a restart reads the WAL from entry {}.",
+        saved + 1
+    )
 }
 
 #[cfg(test)]
@@ -314,6 +325,19 @@ mod tests {
             values(StorageMethod::Append(10), ents(8, 12), ents(8, 10)),
             ["offset = 10 − 8 = 2", "2 < 5: drop 3", "2 + 1 = 3", "offset > 5: panic"]
         );
+    }
+
+    #[test]
+    fn a_snapshot_file_is_not_said_to_cover_what_only_a_snapshot_in_memory_covers() {
+        let raft = RaftView {
+            ents: ents(302, 360),
+            saved_snapshot: 251,
+            memory_snapshot: Some(352),
+            ..RaftView::default()
+        };
+        let said = explain(&raft, Some(502), 6).join(" ");
+        assert!(said.contains("at 352 has no file, so a restart reads the WAL from entry 252."));
+        assert!(!said.contains("covers"), "{said}");
     }
 
     #[test]

@@ -12,6 +12,7 @@ mod leases;
 mod library;
 mod members;
 mod membership;
+mod memory_snapshots;
 mod quota;
 mod recovery;
 mod releases;

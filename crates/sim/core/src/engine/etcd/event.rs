@@ -60,6 +60,7 @@ impl engine::Event for Event {
                 | Event::CompactionResumed { .. }
                 | Event::LeaseExpired { .. }
                 | Event::AutoCompacted { .. }
+                | Event::LogCompacted { memory_snapshot: Some(_), .. }
                 | Event::Decided(_)
         )
     }
@@ -123,7 +124,7 @@ impl engine::Event for Event {
         Some(match self {
             Event::SnapshotSaved { .. } => StorageChange::SnapshotSaved,
             Event::SnapshotInstalled { .. } => StorageChange::SnapshotInstalled,
-            Event::LogCompacted { .. } => StorageChange::LogCompacted,
+            Event::LogCompacted { memory_snapshot: None, .. } => StorageChange::LogCompacted,
             Event::FilePurged { file } if SegmentName::parse(file).is_some() => {
                 StorageChange::FileDeleted
             }
@@ -176,7 +177,7 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         | Event::OrphanRemoved { .. }
         | Event::SnapshotTaken { .. }
         | Event::SnapshotSaved { .. }
-        | Event::LogCompacted { .. }
+        | Event::LogCompacted { memory_snapshot: None, .. }
         | Event::FilePurged { .. }
         | Event::SnapshotSent { .. }
         | Event::SnapshotSendEnded { .. }
@@ -191,6 +192,8 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         | Event::Committed { .. }
         | Event::Applied { change: None, .. }
         | Event::StoreRestored { .. }
+        // A row for every 100 entries would bury the other events.
+        | Event::LogCompacted { memory_snapshot: Some(_), .. }
         | Event::Decided(_)
         | Event::Ready => return None,
     })
@@ -224,7 +227,7 @@ fn describe_snapshot(event: &Event) -> Option<(Tone, Phrase)> {
         Event::SnapshotSaved { index, .. } => {
             (Tone::Agreed, say!("saved its snapshot at index {index}"))
         }
-        Event::LogCompacted { index } => {
+        Event::LogCompacted { index, .. } => {
             (Tone::Plain, say!("compacts its raft log in memory up to index {index}"))
         }
         Event::FilePurged { file } => (Tone::Plain, say!("purges {file}")),

@@ -11,8 +11,10 @@ pub struct Retained {
     pub first_index: u64,
     /// The last applied entry.
     pub applied: u64,
-    /// The last entry that the newest snapshot covers, or 0.
+    /// The last entry that the newest snapshot file covers, or 0.
     pub snapshot: u64,
+    /// The last entry that a log compaction may drop. From 3.6, a snapshot without a file can cover it.
+    pub covered: u64,
     /// The size of the database, with its free pages.
     pub database_bytes: u64,
 }
@@ -21,9 +23,11 @@ impl Server {
     /// Returns what the server has not compacted yet.
     pub fn retained(&self) -> Retained {
         let view = self.server().view();
-        let ::etcd::server::LogView { first_index, applied, snapshot, .. } = view.log();
+        let ::etcd::server::LogView { first_index, applied, snapshot, memory_snapshot, .. } =
+            view.log();
+        let covered = memory_snapshot.unwrap_or(snapshot);
         let database_bytes = view.status_reply().map_or(0, |status| status.db_size_bytes);
-        Retained { first_index, applied, snapshot, database_bytes }
+        Retained { first_index, applied, snapshot, covered, database_bytes }
     }
 
     /// Whether a key was overwritten or deleted since the last compaction: not every revision has created a key.

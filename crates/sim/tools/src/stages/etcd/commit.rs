@@ -13,9 +13,9 @@ use sim::engine::etcd::sizes::{durable, file_id};
 use sim::view::{Claim, Picture, Place, Saved, Scope, StageName, StageView};
 use sim::world::World;
 
-use super::{decisions, view};
+use super::{decisions, memory_snapshot, view};
 use crate::stages::durability::{Outlook, is_reliable};
-use crate::stages::narrator::Work;
+use crate::stages::narrator::{Work, reports};
 use crate::viewer::etcd::pages::tree::{Tree, live, unfinished};
 use crate::viewer::power_cut;
 
@@ -26,6 +26,8 @@ const LISTED_MAX: usize = 6;
 pub(super) struct Commit {
     index: u64,
     phase: Phase,
+    /// Whether a stage has shown a log compaction. One can follow the entry before its commit does.
+    has_compacted_log: bool,
     /// The stages that were reached and not yet returned. One event can reach two.
     reached: VecDeque<StageView>,
 }
@@ -41,6 +43,7 @@ enum Phase {
 impl Work for Commit {
     fn next_stage(&mut self, world: &World, node: Node) -> Option<StageView> {
         if self.phase != Phase::Done {
+            self.note_log_compaction(world, node);
             self.phase =
                 self.end(world, node).or_else(|| self.write(world, node)).unwrap_or(self.phase);
         }
@@ -54,7 +57,17 @@ impl Work for Commit {
 
 impl Commit {
     pub(super) fn of(index: u64) -> Commit {
-        Commit { index, phase: Phase::InBatch, reached: VecDeque::new() }
+        Commit { index, phase: Phase::InBatch, has_compacted_log: false, reached: VecDeque::new() }
+    }
+
+    fn note_log_compaction(&mut self, world: &World, node: Node) {
+        if self.has_compacted_log {
+            return;
+        }
+        let stage = reports(world, node)
+            .find_map(|event| memory_snapshot::compacted(event.etcd(), world, node));
+        self.has_compacted_log = stage.is_some();
+        self.reached.extend(stage);
     }
 
     fn end(&mut self, world: &World, node: Node) -> Option<Phase> {

@@ -4,6 +4,7 @@ mod commit;
 mod damage;
 mod failed_start;
 mod interrupted;
+mod memory_snapshot;
 mod peers;
 mod recovered;
 mod segments;
@@ -113,6 +114,7 @@ impl narrator::Narrator for Narrator {
 
     fn under_load(&self, event: &ServerEvent, world: &World, node: Node) -> Option<StageView> {
         segments::snapshot_saved(event.etcd(), node)
+            .or_else(|| memory_snapshot::compacted(event.etcd(), world, node))
             .or_else(|| Some(segments::purged(event.etcd(), world, node)?.1))
     }
 

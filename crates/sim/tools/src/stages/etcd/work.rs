@@ -290,11 +290,10 @@ fn log_compacted(node: Node, to: u64) -> StageView {
     let sentence = say!(
         "{node} drops the entries up to {to} from memory. A follower that needs them would get a snapshot."
     );
-    StageView::inside(node, StageName::LogCompacted, sentence).at(&[Place::Log]).calling(
-        "MemoryStorage.Compact",
-        to.to_string(),
-        say!("entry {to} becomes the sentinel"),
-    )
+    StageView::inside(node, StageName::LogCompacted, sentence)
+        .at(&[Place::Log])
+        .calling("MemoryStorage.Compact", to.to_string(), say!("entry {to} becomes the sentinel"))
+        .claiming([Claim::Dropped(node, to)])
 }
 
 /// What a key compaction removes.

@@ -36,6 +36,7 @@ pub(super) fn view(subject: &Subject<'_>, server: &Server) -> Option<RaftView> {
         hard_state: Some((view.term(), server.node_of(view.vote()))),
         snapshot: snapshot(server, storage),
         saved_snapshot: view.log().snapshot,
+        memory_snapshot: view.log().memory_snapshot,
         entry: selected.and_then(|index| entry(view, index)),
         ..arrays(storage, view.storage_call(), view.dropped(), selected.or(overwritten))
     })

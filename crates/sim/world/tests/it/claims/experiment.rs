@@ -85,6 +85,9 @@ pub(super) fn confirms(claim: &Claim, event: u64, world_at: &dyn Fn(u64) -> Worl
         Claim::Transaction(node, zxid, label) => {
             logged_label(world, *node, *zxid).as_ref() == Some(label)
         }
+        Claim::Dropped(node, index) => {
+            server(world, *node).etcd().server().view().entries(0..index + 1).is_empty()
+        }
     }
 }
 

@@ -60,7 +60,10 @@ const WORDS: &[(&[&str], Kind)] = &[
         matches!(claim, Claim::Keeps(_, _, true))
     }),
     (&["might not recover"], |claim| matches!(claim, Claim::Keeps(_, _, false))),
-    (&["ignores this file"], |claim| matches!(claim, Claim::Keeps(_, Saved::Snapshot(_), false))),
+    (&["from memory."], |claim| matches!(claim, Claim::Dropped(..))),
+    (&["ignores this file", "without a snapshot file"], |claim| {
+        matches!(claim, Claim::Keeps(_, Saved::Snapshot(_), false))
+    }),
     (&["without that snapshot"], |claim| {
         matches!(claim, Claim::HasFile(_, _, false) | Claim::Keeps(_, _, false))
     }),

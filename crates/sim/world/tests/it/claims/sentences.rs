@@ -270,7 +270,27 @@ fn claims_after_a_snapshot_say_why_the_sentinel_is_before_it() {
     assert_says(&snapshot(&mut reader), &["The sentinel moves to 1, not to 9: n2 keeps up to 50"]);
     assert_says(&snapshot(&mut reader), &["The sentinel stays at 1: n2 keeps up to 50"]);
     reader.press(&Task::WriteMany("pet".to_owned()));
-    assert_says(&snapshot(&mut reader), &["The sentinel moves to 61, not to 111"]);
+    // Entry 111 is the 101st after the last snapshot, so the log is compacted before the request arrives.
+    assert_says(&snapshot(&mut reader), &["The sentinel stays at 61: n2 keeps up to 50"]);
+    assert_says(&snapshot(&mut reader), &["The sentinel moves to 62, not to 112"]);
+}
+
+#[test]
+fn claims_of_a_log_compaction_without_a_file_are_told_once_per_action() {
+    const TOLD: &str = "compacts its log without a snapshot file";
+    let cluster = "cluster etcd nodes=1 seed=1 version=3.6 catch-up=50";
+    let mut reader = Reader::of_leader(cluster);
+    let said = reader.says(&["load put key=k rate=500/s count=350"]);
+    assert_eq!(said.matches(TOLD).count(), 1, "{said}");
+
+    let mut reader = Reader::of_leader(cluster);
+    let applied = reader.world.machine(reader.node).last_status().applied;
+    let said = reader.says(&[&format!("load put key=k rate=100/s count={}", 100 - applied)]);
+    assert!(!said.contains(TOLD), "{said}");
+    assert_says(&reader.says(&["put pet cat"]), &[TOLD, "It drops entries up to 51 from memory."]);
+
+    let mut reader = Reader::of_leader(&cluster.replace("3.6", "3.5"));
+    assert!(!reader.says(&["load put key=k rate=500/s count=350"]).contains(TOLD));
 }
 
 #[test]

@@ -99,7 +99,7 @@ fn acts(
 ) -> Html {
     let (node, wal) = (canvas.props.node, &canvas.view.wal);
     let to = selected
-        .map(|index| index.min(raft.saved_snapshot))
+        .map(|index| index.min(raft.memory_snapshot.unwrap_or(raft.saved_snapshot)))
         .filter(|to| *to > raft.ents.sentinel.0);
     let sandbox =
         button("", words::TO_SANDBOX, actions.dispatching(|_| PageEvent::Open(Card::Sandbox)));

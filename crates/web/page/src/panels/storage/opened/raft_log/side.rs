@@ -21,7 +21,7 @@ pub(super) fn draw(
 ) -> Html {
     let name = |node: Option<Node>| node.map_or_else(|| "—".to_owned(), |node| node.to_string());
     let state = raft.hard_state.zip(log.committed).map(|((term, vote), commit)| {
-        [
+        vec![
             (words::TERM, term.to_string()),
             (words::VOTE, name(vote)),
             (words::COMMIT, commit.to_string()),
@@ -29,11 +29,15 @@ pub(super) fn draw(
     });
     let snapshot = raft.snapshot.as_ref().map(|snapshot| {
         let voters: Vec<String> = snapshot.voters.iter().map(|voter| name(*voter)).collect();
-        [
+        let mut fields = vec![
             (Text::of("index"), snapshot.index.to_string()),
             (words::TERM, snapshot.term.to_string()),
             (text::VOTERS, voters.join(", ")),
-        ]
+        ];
+        if raft.memory_snapshot == Some(snapshot.index) {
+            fields.push((text::FILE, text::NO_FILE.spoken().to_owned()));
+        }
+        fields
     });
     html! {
         <div class="boxes">
@@ -73,14 +77,14 @@ fn unstable(canvas: &Canvas<'_>, actions: &Actions, raft: &RaftView) -> Html {
 }
 
 /// Draws the fields of a struct, or why it has none.
-fn fields(name: &'static str, fields: Option<[(Text, String); 3]>, otherwise: Text) -> Html {
+fn fields(name: &'static str, fields: Option<Vec<(Text, String)>>, otherwise: Text) -> Html {
     let field =
         |(name, value): (Text, String)| html! { <><dt>{ name.html() }</dt><dd>{ value }</dd></> };
     html! {
         <div class="place quiet struct" data-struct={name}>
             <div class="heading"><h3><code>{ name }</code></h3></div>
             if let Some(fields) = fields {
-                <dl>{ for fields.map(field) }</dl>
+                <dl>{ for fields.into_iter().map(field) }</dl>
             } else {
                 <p class="explanation">{ otherwise.html() }</p>
             }
