@@ -3,7 +3,7 @@
 use raft::Role;
 use serde::{Deserialize, Serialize};
 
-use super::{Decision, Effects, Warning};
+use super::{Decision, Effects, Retention, Warning};
 use crate::mvcc::{Backend, Store};
 use crate::request::RequestId;
 
@@ -213,6 +213,8 @@ pub enum ServerEvent {
     AutoCompacted {
         /// The lowest revision that stays readable.
         revision: i64,
+        /// The server's setting.
+        retention: Retention,
     },
     /// The server took a branch. It is not part of the fingerprint.
     #[serde(skip)]

@@ -340,9 +340,9 @@ impl Running {
                 return self.reply(client, Err(RequestError::NoSpace), effects);
             }
             Some(Proposer::Compaction) => {
-                if answer.is_ok() {
+                if let (Ok(_), Some(retention)) = (&answer, self.config.auto_compaction) {
                     let revision = self.auto_compaction.requested;
-                    effects.report(super::ServerEvent::AutoCompacted { revision });
+                    effects.report(super::ServerEvent::AutoCompacted { revision, retention });
                 }
                 if matches!(answer, Ok(_) | Err(RequestError::Compacted)) {
                     self.compacted_in_time(now_ns);

@@ -34,6 +34,9 @@ pub struct ServerConfig {
     pub snapshot_count: u64,
     /// `snapSizeLimitInKb` in bytes, randomized like `snapshot_count`. 0 means no limit.
     pub snapshot_log_bytes: u64,
+    /// `txnLogSizeLimitInKb` in bytes: a commit ends a log file that is longer, including its preallocated space. 0 means
+    /// no limit.
+    pub log_file_bytes_max: u64,
     /// Whether snapshots are written to a temporary file, synced and renamed. On by default. Upstream leaves them to
     /// the kernel, which writes them within about 30 seconds. A power failure in that window can destroy the only
     /// snapshot, and a server with a log but no snapshot does not start.
@@ -83,6 +86,7 @@ impl Default for ServerConfig {
             preallocation_bytes: PREALLOCATION_BYTES,
             snapshot_count: 100_000,
             snapshot_log_bytes: 4 << 30,
+            log_file_bytes_max: 0,
             syncs_snapshots: true,
             has_upstream_io: false,
             force_sync: true,

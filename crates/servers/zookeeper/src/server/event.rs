@@ -118,4 +118,6 @@ pub enum ServerEvent {
     },
     /// An event specific to ensemble members.
     Quorum(QuorumEvent),
+    /// A commit has left the log file longer than `txnLogSizeLimitInKb`, so the next transaction starts a new file.
+    LogFileFull,
 }

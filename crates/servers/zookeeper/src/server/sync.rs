@@ -4,9 +4,10 @@
 //! unless a write is queued before it.
 //!
 //! After enough transactions or log bytes, the server rolls the log and starts a snapshot. The threshold is randomized
-//! so that the members of an ensemble do not all snapshot at once.
+//! so that the members of an ensemble do not all snapshot at once. A log file that exceeds its size limit is rolled after
+//! its commit, without a snapshot.
 //!
-//! Source: release-3.8, `SyncRequestProcessor.java`.
+//! Source: release-3.8, `SyncRequestProcessor.java`, `FileTxnLog.commit`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -200,6 +201,7 @@ impl Running {
     fn flush(&mut self, disk: &mut Disk, effects: &mut Effects) -> Result<(), Fatal> {
         if !self.config.force_sync {
             self.log.flush(disk).map_err(|error| failed(&error))?;
+            self.roll_if_full(disk, effects)?;
             self.finish_batch(effects);
             return Ok(());
         }
@@ -236,7 +238,19 @@ impl Running {
         });
         effects.trace.extend(last.map(|zxid| ServerEvent::Synced { zxid }));
         self.report_slow_sync(effects);
+        self.roll_if_full(disk, effects)?;
         self.finish_batch(effects);
+        Ok(())
+    }
+
+    /// Ends a committed log file that exceeds its limit. Its bytes still count toward the next snapshot.
+    fn roll_if_full(&mut self, disk: &mut Disk, effects: &mut Effects) -> Result<(), Fatal> {
+        let limit = self.config.log_file_bytes_max;
+        let (written, reserved) = self.log.extent();
+        if limit > 0 && written.max(reserved) > limit {
+            self.log.roll(disk).map_err(|error| failed(&error))?;
+            effects.trace.push(ServerEvent::LogFileFull);
+        }
         Ok(())
     }
 

@@ -19,6 +19,21 @@ pub trait Flags {
     /// Applies a setting. Returns false if the engine has no such setting.
     fn set(&mut self, key: &str, value: &Word) -> Result<bool, Problem>;
 
+    /// Whether a setting decides the defaults or the meanings of others, so that it must be applied first.
+    fn is_decisive(&self, _key: &str) -> bool {
+        false
+    }
+
+    /// Returns the other keys that a new value of `key` replaces. Two keys that replace each other name one setting.
+    fn replaced_by(&self, _key: &str) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Returns the value under a key that is not printed, because it is another name of a printed setting.
+    fn alias_value(&self, _key: &str) -> Option<String> {
+        None
+    }
+
     /// Returns each setting and its value as written on the `cluster` line. A disabled setting has an empty value.
     fn printed(&self) -> Vec<(&'static str, String)>;
 

@@ -19,7 +19,7 @@ use super::given::GivenLog;
 use super::node::Context;
 use super::word::{Word, Words};
 use crate::base::{MILLISECOND_NS, Node, SECOND_NS, Span, print_size, print_time};
-use crate::engine::{ENGINES, Engine, Settings};
+use crate::engine::{ENGINES, Engine, Flags, Settings};
 use crate::rng::{Consumer, Stream};
 
 /// The maximum number of servers.
@@ -141,12 +141,12 @@ impl ClusterSpec {
             word.problem(text!("problem" => "unknown engine"), known()).suggest(&word.text, names())
         };
         let mut spec = ClusterSpec::of((engine.ok_or_else(unknown)?.usual)());
-        let mut settings = words.settings("`nodes=3`")?;
-        // The version goes first, because it decides the defaults and which other settings exist.
-        if let Some(version) = settings.iter().position(|(name, ..)| name == "version") {
-            settings.swap(0, version);
-        }
-        for (name, value, word) in &settings {
+        let settings = words.settings("`nodes=3`")?;
+        let flags = spec.engine.flags();
+        reject_aliases(flags, &settings)?;
+        let (first, later): (Vec<_>, Vec<_>) =
+            settings.iter().partition(|(name, ..)| flags.is_decisive(name));
+        for (name, value, word) in first.into_iter().chain(later) {
             spec.set(name, value, word)?;
         }
         if !settings.iter().any(|(name, ..)| name == "members") {
@@ -162,15 +162,20 @@ impl ClusterSpec {
 
     /// Returns the specification with one `KEY=VALUE` replaced.
     pub fn with(&self, setting: &str) -> Result<ClusterSpec, String> {
-        let key = |word: &str| word.split('=').next().map(str::to_owned);
-        let line = ClusterSpec { logs: Vec::new(), ..self.clone() }.to_string();
-        let others: Vec<&str> = line.split(' ').filter(|word| key(word) != key(setting)).collect();
-        let parsed = super::Scenario::parse(&format!("{} {setting}", others.join(" ")));
+        let parsed = Scenario::parse(&format!("{} {setting}", self.line_without(key_of(setting))));
         let parsed =
             parsed.map_err(|error| format!("{}; expected {}", error.problem, error.expected))?;
         let mut spec = ClusterSpec { logs: self.logs.clone(), ..parsed.cluster };
         spec.add_machines(self.added);
         Ok(spec)
+    }
+
+    /// Returns the `cluster` line without the setting of this key, under any of its names.
+    pub fn line_without(&self, key: &str) -> String {
+        let replaced = self.engine.flags().replaced_by(key);
+        let stays = |word: &&str| key_of(word) != key && !replaced.contains(&key_of(word));
+        let line = ClusterSpec { logs: Vec::new(), ..self.clone() }.to_string();
+        line.split(' ').filter(stays).collect::<Vec<_>>().join(" ")
     }
 
     /// Returns the context for parsing this cluster's commands.
@@ -244,6 +249,24 @@ impl ClusterSpec {
         settings.extend(self.engine.flags().printed());
         settings
     }
+}
+
+/// Returns the key of `KEY=VALUE`.
+fn key_of(setting: &str) -> &str {
+    setting.split_once('=').map_or(setting, |(key, _)| key)
+}
+
+/// Rejects a setting that is given under two names.
+fn reject_aliases(flags: &dyn Flags, settings: &[(String, Word, Word)]) -> Result<(), Problem> {
+    let replaces = |one: &str, other: &str| flags.replaced_by(one).contains(&other);
+    for (at, (name, _, word)) in settings.iter().enumerate() {
+        let mut earlier = settings[..at].iter().map(|(name, ..)| name);
+        if let Some(other) = earlier.find(|it| replaces(name, it) && replaces(it, name)) {
+            let what = say!("`{other}` and `{name}` are the same setting");
+            return Err(Problem::new(word.column, what, text!("each setting once")));
+        }
+    }
+    Ok(())
 }
 
 /// Parses `true` or `false`.

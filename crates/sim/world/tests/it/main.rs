@@ -57,6 +57,7 @@ mod tasks;
 mod timeline;
 mod trails;
 mod upkeep;
+mod upstream_settings;
 mod views;
 mod workloads;
 mod zookeeper;

@@ -1,6 +1,6 @@
 //! Maps etcd's server events to milestones, log steps and descriptions.
 
-use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent as Event};
+use ::etcd::server::{MemberChange, MemberChangeKind, Retention, ServerEvent as Event};
 use ::etcd::wal::SegmentName;
 use phrase::{Phrase, say};
 use raft::Role;
@@ -164,9 +164,14 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         Event::CompactionResumed { revision } => {
             (Tone::Plain, say!("resumes the scheduled compaction at revision {revision}"))
         }
-        Event::AutoCompacted { revision } => {
+        Event::AutoCompacted { revision, retention: Retention::Period(_) } => {
             (Tone::Plain, say!("compacts keys at revision {revision} automatically"))
         }
+        // A reader who knows etcd's flag may take the setting's number for hours.
+        Event::AutoCompacted { revision, retention: Retention::Revisions(kept) } => (
+            Tone::Plain,
+            say!("compacts keys at revision {revision} automatically (revision mode, keeping {kept})"),
+        ),
         Event::LeaseExpired { lease } => {
             (Tone::Plain, say!("proposes to revoke the expired lease {lease:x}"))
         }

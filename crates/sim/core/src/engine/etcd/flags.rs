@@ -1,10 +1,12 @@
 //! Turns etcd's flags into settings of the `cluster` line, for the stand-in and for a server that `start` starts.
+//!
+//! The `cluster` line also takes some flags under their own names, and gets their meanings from here.
 
 use ::etcd::flags::table::{self, Effect};
 use ::etcd::flags::{Flags, duration_ns};
 
 use super::settings::INTERVAL_NS_MIN;
-use crate::base::TIME_MAX_NS;
+use crate::base::{TIME_MAX_NS, print_time};
 use crate::scenario::ClusterSpec;
 
 const HOUR_NS: u64 = 3_600_000_000_000;
@@ -76,9 +78,8 @@ fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
     let mut settings: Vec<_> = NUMBERS.into_iter().filter_map(number).collect();
     settings.extend(switches.map(|(flag, setting)| (flag, setting.to_owned())));
     settings.extend(VERBATIM.into_iter().filter_map(verbatim));
-    if let Some(bytes) = given("quota-backend-bytes") {
-        let quota = if bytes < 0 { "quota=none".to_owned() } else { format!("quota={bytes}B") };
-        settings.push(("quota-backend-bytes", quota));
+    if let Some(quota) = given("quota-backend-bytes").and_then(quota) {
+        settings.push(("quota-backend-bytes", format!("quota={quota}")));
     }
     // etcd ignores a negative interval, and raises a short one.
     if let Some(Ok(ns)) = given("watch-progress-notify-interval").map(u64::try_from) {
@@ -86,7 +87,7 @@ fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
         settings.push(("watch-progress-notify-interval", setting));
     }
     settings.extend(
-        retention(flags)?
+        auto_compaction(flags)?
             .map(|kept| ("auto-compaction-retention", format!("auto-compaction={kept}"))),
     );
     if flags.is_true("compact-hash-check-enabled") {
@@ -110,22 +111,45 @@ fn settings(flags: &Flags) -> Result<Vec<(&'static str, String)>, String> {
     Ok(settings)
 }
 
-/// Returns the history that automatic compaction keeps, in the scenario language. A period beyond the longest run
-/// keeps everything, and so does an empty value.
-fn retention(flags: &Flags) -> Result<Option<String>, String> {
+/// Returns the value of `quota` for `--quota-backend-bytes`, unless the flag asks for the default.
+pub(super) fn quota(bytes: i64) -> Option<String> {
+    match bytes {
+        ..0 => Some("none".to_owned()),
+        0 => None,
+        1.. => Some(format!("{bytes}B")),
+    }
+}
+
+fn auto_compaction(flags: &Flags) -> Result<Option<String>, String> {
+    let mode = flags.text("auto-compaction-mode");
     let text = flags.text("auto-compaction-retention");
+    retention(&mode, &text).map_err(|invalid| match invalid {
+        Invalid::Retention => format!(
+            "--auto-compaction-retention {text}: expected a number, or a duration in periodic mode"
+        ),
+        Invalid::Mode => format!("--auto-compaction-mode {mode}: expected periodic or revision"),
+    })
+}
+
+/// The flag of automatic compaction that etcd rejects.
+pub(super) enum Invalid {
+    Mode,
+    Retention,
+}
+
+/// Returns the value of `auto-compaction` for `--auto-compaction-mode` and `--auto-compaction-retention`. A period
+/// beyond the longest run keeps everything, and so does an empty value.
+pub(super) fn retention(mode: &str, text: &str) -> Result<Option<String>, Invalid> {
     if text.is_empty() {
         return Ok(None);
     }
-    let period = |ns: u64| (ns <= TIME_MAX_NS).then(|| format!("{ns}ns"));
-    match (flags.text("auto-compaction-mode").as_str(), text.parse::<u64>(), duration_ns(&text)) {
+    let period = |ns: u64| (ns <= TIME_MAX_NS).then(|| print_time(ns));
+    match (mode, text.parse::<u64>(), duration_ns(text)) {
         (_, Ok(0), _) | (_, _, Some(0)) => Ok(None),
         ("revision", Ok(revisions), _) => Ok(Some(revisions.to_string())),
         ("periodic" | "", Ok(hours), _) => Ok(period(hours.saturating_mul(HOUR_NS))),
         ("periodic" | "", _, Some(ns @ 1..)) => Ok(period(ns.unsigned_abs())),
-        ("periodic" | "revision" | "", ..) => Err(format!(
-            "--auto-compaction-retention {text}: expected a number, or a duration in periodic mode"
-        )),
-        (mode, ..) => Err(format!("--auto-compaction-mode {mode}: expected periodic or revision")),
+        ("periodic" | "revision" | "", ..) => Err(Invalid::Retention),
+        _ => Err(Invalid::Mode),
     }
 }

@@ -30,6 +30,7 @@ mod settings;
 pub mod sizes;
 pub mod source;
 mod stored;
+mod upstream_names;
 mod watch;
 pub mod wording;
 
@@ -61,6 +62,7 @@ pub use retained::Retained;
 pub use server_log::{Happening, ServerLogs};
 pub use server_log::{Histogram, Metrics, ServerLog, exit_status};
 pub use settings::{PreVote, Settings};
+pub use upstream_names::CompactionMode;
 
 use phrase::text;
 

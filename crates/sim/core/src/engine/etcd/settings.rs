@@ -9,6 +9,7 @@ use ::etcd::release::Rule;
 use ::etcd::server::{Limits, Retention, UnknownVersion, Version};
 use phrase::{Phrase, text};
 
+use super::upstream_names::{CompactionMode, replaced_by};
 use crate::base::{MILLISECOND_NS, SECOND_NS, print_size, print_time};
 use crate::engine::Flags;
 use crate::invariant::Invariant;
@@ -110,6 +111,8 @@ pub struct Settings {
     /// The history that automatic compaction keeps (`--auto-compaction-mode` and `--auto-compaction-retention`); `None`
     /// if it is disabled.
     pub auto_compaction: Option<Retention>,
+    /// `auto-compaction-mode`, if the line has it. It agrees with `auto_compaction`.
+    pub compaction_mode: Option<CompactionMode>,
     /// Whether the servers have the Auth service: `auth-token=simple`.
     pub has_auth: bool,
     /// `--max-txn-ops`, `--max-request-bytes` and `--auth-token-ttl`.
@@ -142,6 +145,7 @@ impl Default for Settings {
             lease_checkpoint_ns: None,
             confirms_leases: None,
             auto_compaction: None,
+            compaction_mode: None,
             has_auth: false,
             limits: Limits::default(),
             strict_reconfig_check: true,
@@ -167,15 +171,19 @@ pub(super) const KEYS: &[&str] = &[
     "version",
     "snapshot-count",
     "catch-up",
+    "snapshot-catchup-entries",
     "batch-interval",
     "compaction-batch",
     "quota",
+    "quota-backend-bytes",
     "initial-corrupt-check",
     "corrupt-check-time",
     "compact-hash-check-time",
     "watch-progress",
     "lease-checkpoint",
     "auto-compaction",
+    "auto-compaction-mode",
+    "auto-compaction-retention",
     "auth-token",
     "confirm-leases",
     "max-txn-ops",
@@ -190,6 +198,7 @@ pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [ti
                                 [throughput=SIZE/s] [segment=SIZE] [max-wals=N] [max-snapshots=N] [version=3.N.N|3.N..3.N] [snapshot-count=N] [catch-up=N] \
                                 [batch-interval=T] [compaction-batch=N] [quota=SIZE|none] \
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [compact-hash-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
+                                [auto-compaction-mode=periodic|revision] [auto-compaction-retention=N|T] [quota-backend-bytes=N|SIZE] [snapshot-catchup-entries=N] \
                                 [auth-token=simple] [confirm-leases=true|false] [max-txn-ops=N] [max-request-bytes=SIZE] \
                                 [auth-token-ttl=T] [strict-reconfig-check=true|false] [upstream-io=true|false]";
 
@@ -259,7 +268,12 @@ impl Flags for Settings {
                 let what = text!("this etcd version has no compact hash check");
                 return Err(Problem::new(value.column, what, text!("`version=3.5.5` or later")));
             }
-            "auto-compaction" => self.auto_compaction = Some(retention(value)?),
+            "auto-compaction" => {
+                let retention = retention(value)?;
+                self.check_mode(retention, value)?;
+                self.auto_compaction = Some(retention);
+            }
+            "auto-compaction-mode" => self.compaction_mode = Some(CompactionMode::parse(value)?),
             "auth-token" if value.text == "simple" => self.has_auth = true,
             "auth-token" => {
                 return Err(value.problem(text!("unsupported token type"), "`auth-token=simple`"));
@@ -270,9 +284,21 @@ impl Flags for Settings {
             }
             // A segment is at least one page. 4,000 bytes (`4KB`) are rounded up to a page.
             "segment" => self.segment_bytes = Some(value.size_in(4_000, 1 << 30)?.max(4_096)),
-            _ => return Ok(false),
+            _ => return self.set_flag(key, value),
         }
         Ok(true)
+    }
+
+    fn is_decisive(&self, key: &str) -> bool {
+        ["version", "auto-compaction-mode"].contains(&key)
+    }
+
+    fn replaced_by(&self, key: &str) -> &'static [&'static str] {
+        replaced_by(key)
+    }
+
+    fn alias_value(&self, key: &str) -> Option<String> {
+        self.flag(key)
     }
 
     fn printed(&self) -> Vec<(&'static str, String)> {
@@ -309,6 +335,10 @@ impl Flags for Settings {
             ("watch-progress", print_time(self.watch_progress_ns)),
             ("lease-checkpoint", time(self.lease_checkpoint_ns)),
             ("auto-compaction", self.auto_compaction.map(print_retention).unwrap_or_default()),
+            (
+                "auto-compaction-mode",
+                self.compaction_mode.map_or("", CompactionMode::name).to_owned(),
+            ),
             ("auth-token", if self.has_auth { "simple" } else { "" }.to_owned()),
             ("confirm-leases", self.confirms_leases.map(|one| one.to_string()).unwrap_or_default()),
             ("max-txn-ops", self.limits.txn_ops.to_string()),
@@ -360,7 +390,7 @@ fn retention(word: &Word) -> Result<Retention, Problem> {
     Ok(Retention::Revisions(kept.cast_signed()))
 }
 
-fn print_retention(retention: Retention) -> String {
+pub(super) fn print_retention(retention: Retention) -> String {
     match retention {
         Retention::Period(time_ns) => print_time(time_ns),
         Retention::Revisions(kept) => kept.to_string(),

@@ -233,7 +233,7 @@ pub fn source(event: &ServerEvent) -> &'static str {
         ServerEvent::DigestMismatch { .. } => "@digest",
         ServerEvent::Restored { .. } => "@replayed",
         ServerEvent::Ready => "@serving",
-        ServerEvent::LogRolled => "@new-segment",
+        ServerEvent::LogRolled | ServerEvent::LogFileFull => "@new-segment",
         ServerEvent::SnapshotBegun { .. } | ServerEvent::SnapshotTaken { .. } => "@snapshot-saved",
         ServerEvent::SnapshotSkipped => "@snapshot-skipped",
         ServerEvent::SessionExpired { .. } => "@session-expired",
@@ -274,7 +274,9 @@ pub fn describe(event: &ServerEvent) -> Option<(Tone, Phrase)> {
             (Tone::Agreed, text)
         }
         ServerEvent::Ready => (Tone::Agreed, say!("serves clients")),
-        ServerEvent::LogRolled => (Tone::Plain, say!("starts a new log file")),
+        ServerEvent::LogRolled | ServerEvent::LogFileFull => {
+            (Tone::Plain, say!("starts a new log file"))
+        }
         ServerEvent::SnapshotBegun { zxid } => {
             (Tone::Plain, say!("starts a snapshot at transaction {zxid}"))
         }

@@ -17,6 +17,10 @@ use crate::scenario::{ClusterSpec, small, time_or_milliseconds, yes_or_no};
 pub struct Settings {
     /// `snapCount`: the maximum number of transactions between two snapshots.
     pub snapshot_count: u64,
+    /// `snapSizeLimitInKb` in bytes: the maximum size of the log between two snapshots. 0 means no limit.
+    pub snapshot_log_bytes: u64,
+    /// `txnLogSizeLimitInKb` in bytes: a longer log file is rolled. 0 means no limit.
+    pub log_file_bytes_max: u64,
     /// `preAllocSize`: the increment by which a log file grows.
     pub preallocation_bytes: u64,
     /// `autopurge.snapRetainCount`: the number of snapshots that autopurge keeps.
@@ -64,8 +68,11 @@ pub struct Settings {
 
 impl Default for Settings {
     fn default() -> Settings {
+        let ServerConfig { snapshot_log_bytes, log_file_bytes_max, .. } = ServerConfig::default();
         Settings {
             snapshot_count: 1_000,
+            snapshot_log_bytes,
+            log_file_bytes_max,
             preallocation_bytes: 64 << 10,
             retained_snapshots: Autopurge::SNAPSHOTS_MIN,
             purge_interval_ns: None,
@@ -105,6 +112,8 @@ pub(super) const KEYS: &[&str] = &[
     "sync",
     "throughput",
     "snapCount",
+    "snapSizeLimitInKb",
+    "txnLogSizeLimitInKb",
     "preAllocSize",
     "autopurge.snapRetainCount",
     "autopurge.purgeInterval",
@@ -127,7 +136,7 @@ pub(super) const KEYS: &[&str] = &[
 pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N] [observers=N] [tickTime=T] \
                                 [initLimit=N] [syncLimit=N] [cnxTimeout=T] [latency=T|T..T] [sync=T|T..T] \
                                 [throughput=SIZE/s] [snapCount=N] [preAllocSize=SIZE] [minSessionTimeout=T] [maxSessionTimeout=T] \
-                                [autopurge.snapRetainCount=N] [autopurge.purgeInterval=HOURS|T] \
+                                [autopurge.snapRetainCount=N] [autopurge.purgeInterval=HOURS|T] [snapSizeLimitInKb=N] [txnLogSizeLimitInKb=N] \
                                 [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
                                 [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false] \
                                 [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS] \
@@ -144,6 +153,7 @@ const START_TIME_MS_MAX: u64 = 253_402_300_799_999;
 /// Upstream ZooKeeper does not accept a `snapCount` below 2.
 const SNAPSHOT_COUNT_MIN: u64 = 2;
 const SNAPSHOT_COUNT_MAX: u64 = 1 << 40;
+const SIZE_LIMIT_KIB_MAX: u64 = 1 << 40;
 
 impl Settings {
     /// Builds the configuration of a machine's server.
@@ -158,6 +168,8 @@ impl Settings {
             session_timeout_max_ms: self.session_timeout_max_ns.map(ms),
             preallocation_bytes: self.preallocation_bytes,
             snapshot_count: self.snapshot_count,
+            snapshot_log_bytes: self.snapshot_log_bytes,
+            log_file_bytes_max: self.log_file_bytes_max,
             syncs_snapshots: self.syncs_snapshots,
             has_upstream_io: self.upstream_io == Some(true),
             force_sync: self.force_sync,
@@ -219,6 +231,14 @@ fn purge_interval(word: &Word) -> Result<Option<u64>, Problem> {
     Ok((interval_ns > 0).then_some(interval_ns))
 }
 
+/// Parses a number of KiB into bytes. As upstream, any number below 1 disables the limit.
+fn size_limit(word: &Word) -> Result<u64, Problem> {
+    if word.text.parse::<i64>().is_ok_and(i64::is_negative) {
+        return Ok(0);
+    }
+    Ok(word.number_in(0, SIZE_LIMIT_KIB_MAX, text!("a number of KiB"))? << 10)
+}
+
 /// Parses a user and a base64 digest. The `cluster` line prints them without quotes.
 fn digest(word: &Word) -> Result<String, Problem> {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "+/=:_-.".contains(letter);
@@ -236,6 +256,8 @@ impl Flags for Settings {
                 self.snapshot_count =
                     value.number_in(SNAPSHOT_COUNT_MIN, SNAPSHOT_COUNT_MAX, what)?;
             }
+            "snapSizeLimitInKb" => self.snapshot_log_bytes = size_limit(value)?,
+            "txnLogSizeLimitInKb" => self.log_file_bytes_max = size_limit(value)?,
             // As in `zoo.cfg`, a number without a unit counts KiB.
             "preAllocSize" if value.text.parse::<u64>().is_ok() => {
                 self.preallocation_bytes =
@@ -305,6 +327,8 @@ impl Flags for Settings {
         let flag = |flag: Option<bool>| flag.map(|flag| flag.to_string()).unwrap_or_default();
         vec![
             ("snapCount", self.snapshot_count.to_string()),
+            ("snapSizeLimitInKb", (self.snapshot_log_bytes >> 10).to_string()),
+            ("txnLogSizeLimitInKb", (self.log_file_bytes_max >> 10).to_string()),
             ("preAllocSize", print_size(self.preallocation_bytes)),
             ("autopurge.snapRetainCount", self.retained_snapshots.to_string()),
             ("autopurge.purgeInterval", time(self.purge_interval_ns)),

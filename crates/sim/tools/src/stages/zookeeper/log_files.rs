@@ -22,6 +22,17 @@ pub(super) fn rolled(node: Node) -> StageView {
     )
 }
 
+pub(super) fn full(node: Node) -> StageView {
+    let sentence = say!(
+        "This log file exceeds txnLogSizeLimitInKb, so {node} ends it. The next transaction starts a new one."
+    );
+    StageView::inside(node, StageName::LogRolled, sentence).at(&[Place::Wal]).calling(
+        "FileTxnLog.rollLog",
+        "",
+        say!("preallocated space counts; no snapshot is taken"),
+    )
+}
+
 /// Describes the fsync that has ended at `last`, if the server has reported several appends since the one before.
 pub(super) fn group_commit(world: &World, node: Node, last: Zxid) -> Option<StageView> {
     let events = || {

@@ -120,7 +120,11 @@ impl narrator::Narrator for Narrator {
         _: &World,
         node: Node,
     ) -> Option<StageView> {
-        matches!(server_event(event)?, ServerEvent::LogRolled).then(|| log_files::rolled(node))
+        let event = server_event(event)?;
+        if matches!(event, ServerEvent::LogFileFull) {
+            return Some(log_files::full(node));
+        }
+        matches!(event, ServerEvent::LogRolled).then(|| log_files::rolled(node))
     }
 
     fn under_load(

@@ -207,7 +207,7 @@ fn commands<'a>(
 fn set(frame: &mut Scenario, setting: &str) -> Result<(), Phrase> {
     let was_ensemble = frame.cluster.context().has_connections();
     frame.cluster = match setting.split_once('=') {
-        Some((_, "")) => without(&frame.cluster, setting)?,
+        Some((key, "")) => without(&frame.cluster, key)?,
         _ => frame.cluster.with(setting)?,
     };
     // An initial log may belong to a server that is gone.
@@ -221,10 +221,8 @@ fn set(frame: &mut Scenario, setting: &str) -> Result<(), Phrase> {
     }
 }
 
-/// Returns a cluster with the default of the setting that starts with `KEY=`.
-fn without(cluster: &ClusterSpec, start: &str) -> Result<ClusterSpec, Phrase> {
-    let line = ClusterSpec { logs: Vec::new(), ..cluster.clone() }.to_string();
-    let words: Vec<&str> = line.split(' ').filter(|word| !word.starts_with(start)).collect();
-    let parsed = Scenario::parse(&words.join(" ")).map_err(|error| error.message())?;
+/// Returns a cluster with the default of a setting.
+fn without(cluster: &ClusterSpec, key: &str) -> Result<ClusterSpec, Phrase> {
+    let parsed = Scenario::parse(&cluster.line_without(key)).map_err(|error| error.message())?;
     Ok(ClusterSpec { logs: cluster.logs.clone(), ..parsed.cluster })
 }
