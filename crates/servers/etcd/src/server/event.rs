@@ -19,6 +19,9 @@ pub enum ServerEvent {
     Booted {
         /// Entries read from the log.
         replayed_entries: u64,
+        /// The size of their data. It is not part of the fingerprint.
+        #[serde(skip)]
+        replayed_bytes: u64,
         /// The index of the last entry.
         last_index: u64,
         /// The term in the hard state.

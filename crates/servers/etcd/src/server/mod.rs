@@ -89,7 +89,7 @@ pub use recovery::BootStep;
 pub use stopping::TERMINATED;
 pub use transfer::{SnapshotMessage, SnapshotStatus};
 pub use turns::Turn;
-pub use view::{LogView, Phase, Sizes, Ticks, View};
+pub use view::{LogView, Phase, Replayed, Sizes, Ticks, View};
 pub use warnings::Warning;
 
 pub use crate::release::{UnknownVersion, Version};

@@ -31,7 +31,7 @@ use super::stopping::Stopping;
 use super::transfer::Transfers;
 use super::turns::Turns;
 use super::warnings::Delays;
-use super::{Effects, Fatal, Input, ServerConfig};
+use super::{Effects, Fatal, Input, Replayed, ServerConfig};
 use crate::apply::Applier;
 use crate::bugs::Bug;
 use crate::mvcc::backend::AUTH_REVISION;
@@ -92,6 +92,7 @@ pub(super) struct Running {
     pub(super) compact_hashes: CompactHashes,
     pub(super) leader_check: LeaderCheck,
     pub(super) starting: Starting,
+    pub(super) replayed: Replayed,
     pub(super) stopping: Option<Stopping>,
     pub(super) auto_compaction: AutoCompaction,
     pub(super) next_version_check_ns: u64,
@@ -183,6 +184,7 @@ impl Running {
                 leaderless_checks: 0,
             },
             starting: Starting::at(now_ns, is_single_member),
+            replayed: Replayed::default(),
             stopping: None,
             auto_compaction: AutoCompaction::at_start(now_ns, config.auto_compaction, revision),
             next_version_check_ns: 0,

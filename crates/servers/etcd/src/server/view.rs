@@ -81,6 +81,15 @@ pub struct Sizes {
     pub is_out_of_space: bool,
 }
 
+/// The entries that a startup has read from the WAL, after its snapshot.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Replayed {
+    /// Their number.
+    pub entries: u64,
+    /// The size of their data.
+    pub bytes: u64,
+}
+
 /// A timer that counts ticks.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Ticks {
@@ -195,6 +204,11 @@ impl<'a> View<'a> {
             is_compacting: running.applier.compaction().is_some(),
             is_out_of_space: running.applier.is_out_of_space(),
         })
+    }
+
+    /// What the startup has replayed.
+    pub fn replayed(self) -> Replayed {
+        self.running().map(|running| running.replayed).unwrap_or_default()
     }
 
     /// The entries last removed from the raft log.

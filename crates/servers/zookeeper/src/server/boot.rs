@@ -194,6 +194,7 @@ fn report(restored: &Restored, effects: &mut Effects) {
     effects.trace.push(ServerEvent::Restored {
         snapshot: restored.snapshot,
         replayed: restored.replayed,
+        replayed_bytes: restored.replayed_bytes,
         last: restored.database.last_processed,
     });
 }

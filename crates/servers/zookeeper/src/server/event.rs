@@ -32,6 +32,9 @@ pub enum ServerEvent {
         snapshot: Option<Zxid>,
         /// Number of replayed transactions.
         replayed: u64,
+        /// The size of their records. It is not part of the fingerprint.
+        #[serde(skip)]
+        replayed_bytes: u64,
         /// The last transaction.
         last: Zxid,
     },

@@ -11,6 +11,7 @@ mod head;
 mod milestone;
 mod pause;
 mod process;
+mod replayed;
 mod status;
 mod storage;
 mod survivors;
@@ -32,6 +33,7 @@ pub use self::milestone::Milestone;
 pub use self::process::{
     Blame, ClientOutput, Compactions, Effects, Fatal, Input, Leased, Process, Proposed, StreamInput,
 };
+pub use self::replayed::Replayed;
 pub use self::status::ServerStatus;
 pub use self::survivors::Survivors;
 pub(crate) use self::upkeep::Repair;

@@ -7,7 +7,7 @@ use disk::{Disk, DiskError, Ticket};
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
-use super::{Answer, ServerStatus};
+use super::{Answer, Replayed, ServerStatus};
 use crate::base::{ClientId, Node};
 use crate::engine::{ClientError, Command, Message, ServerEvent, Session, Watch, WatchAnswer};
 
@@ -39,6 +39,9 @@ pub trait Process {
 
     /// Whether the process is still reading its disk at startup.
     fn is_booting(&self) -> bool;
+
+    /// Returns what the startup has replayed, once it has ended.
+    fn replayed(&self) -> Replayed;
 
     /// Whether the process accepts client requests.
     fn is_serving(&self) -> bool;

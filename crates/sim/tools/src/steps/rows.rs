@@ -58,11 +58,18 @@ impl Steps {
             (0, Action::Fault(Fault::Reload(_))) => say!("step" => "Start from the files"),
             (_, action) => with_server(title, action, self.outcome(timeline, purpose)),
         };
+        let replayed = self.outcome(timeline, purpose).and_then(|line| line.replayed);
+        let outcome = result.as_ref().map(|result| match (result, replayed) {
+            (StepResult::Serving, Some((node, replayed))) => {
+                say!("outcome" => "serving; {node} replayed {replayed}")
+            }
+            _ => words(result, self.furthest(timeline)),
+        });
         RunRow {
             step: Some(index),
             text,
             subject: title.subject.clone(),
-            outcome: result.as_ref().map(|result| words(result, self.furthest(timeline))),
+            outcome,
             tone: result.as_ref().map(tone).unwrap_or_default(),
             event: self.outcome(timeline, step.lines.start).map(|first| first.event),
             ..RunRow::default()

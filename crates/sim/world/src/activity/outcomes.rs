@@ -8,6 +8,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::streams::Streams;
 use crate::base::{Node, Outcome};
 use crate::engine::SnapshotStep;
+use crate::machine::Replayed;
 use crate::view::{Response, StepOutcome, StepResult};
 
 /// What became of one line.
@@ -23,6 +24,9 @@ pub struct LineOutcome {
     pub started: Option<Started>,
     /// When the watch that the line has set in a session last had an event.
     pub changed_ns: u64,
+    /// The longest replay among the servers that the line has started, once all of them serve. It is not part of the
+    /// outcome: nearly every edit of a run changes it, which would hide the differences that a client sees.
+    pub replayed: Option<(Node, Replayed)>,
     /// The name of that session's client, and the key.
     pub(crate) watch: Option<(Option<String>, String)>,
     pub(crate) action: u64,
@@ -81,6 +85,10 @@ impl Outcomes {
 
     pub(crate) fn of_line(&mut self, line: usize) -> &mut StepOutcome {
         &mut Arc::make_mut(&mut self.lines[line]).outcome
+    }
+
+    pub(crate) fn note_replay(&mut self, line: usize, replayed: Option<(Node, Replayed)>) {
+        Arc::make_mut(&mut self.lines[line]).replayed = replayed;
     }
 
     /// Returns the line that runs in this event, if there is one.

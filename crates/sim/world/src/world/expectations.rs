@@ -52,14 +52,29 @@ impl World {
 
     fn judge(&mut self, place: usize, found: Result<(), Phrase>, is_over: bool) {
         let now_ns = self.now_ns;
+        let startup = found.is_ok().then(|| self.startup_awaited_by(place)).flatten();
         let judgement = &mut self.judgements[place];
         if judgement.poll(found, now_ns, is_over) {
+            if let Some(startup) = startup {
+                judgement.detail = startup;
+            }
             let (ok, is_of_run) = (judgement.ok == Some(true), judgement.is_of_run());
             self.open.retain(|open| *open != place);
             if is_of_run {
                 self.record(TraceEvent::Judged { expectation: place as u64, ok });
             }
         }
+    }
+
+    /// Describes the startup that `expect ready` has waited for. Its duration says nothing, since reading takes no time.
+    fn startup_awaited_by(&self, place: usize) -> Option<Phrase> {
+        let judgement = &self.judgements[place];
+        let Expected::Ready(node) = judgement.expectation.what else { return None };
+        let replayed = self.machine(node).server()?.replayed();
+        (judgement.since_ns < self.now_ns).then(|| match replayed.count {
+            0 => say!("expectation" => "with nothing to replay"),
+            1.. => say!("expectation" => "after replaying {replayed}"),
+        })
     }
 
     /// Like [`find`](Self::find), but includes the violations that the checks at the end of a run would report now.

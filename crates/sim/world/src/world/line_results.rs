@@ -9,6 +9,7 @@ use crate::activity::{Arrival, LineOutcome, Outcomes, Started};
 use crate::base::{ClientId, Node};
 use crate::engine::{Ended, Subscription, WatchAnswer};
 use crate::fault::{Chosen, Crash, Fault, Reload};
+use crate::machine::Replayed;
 use crate::scenario::{Action, HostAction, LoadCommand, Statement};
 use crate::view::{Client, Response, StepOutcome, StepResult, TrailKind};
 
@@ -47,6 +48,7 @@ impl World {
             started: matches!(action, Action::Expect(_))
                 .then_some(Started::Expectation(self.judgements.len())),
             changed_ns: 0,
+            replayed: None,
             watch: session_watch(action),
             action: id,
         };
@@ -209,11 +211,20 @@ impl World {
         let Some(at) = self.outcomes().and_then(|it| it.starting.iter().position(all_serve)) else {
             return;
         };
+        let replayed = self.outcomes().and_then(|it| self.longest_replay(&it.starting[at].1));
         if let Some(outcomes) = self.outcomes_mut() {
             let (line, _) = outcomes.starting.remove(at);
             outcomes.of_line(line).result = StepResult::Serving;
+            outcomes.note_replay(line, replayed);
         }
         self.follow_starts();
+    }
+
+    /// Returns the first of these servers that has replayed the most, unless none has replayed anything.
+    fn longest_replay(&self, nodes: &[Node]) -> Option<(Node, Replayed)> {
+        let of = |node: &Node| Some((*node, self.machine(*node).server()?.replayed()));
+        let all = nodes.iter().filter_map(of).filter(|(_, replayed)| replayed.count > 0);
+        all.rev().max_by_key(|(_, replayed)| replayed.count)
     }
 }
 

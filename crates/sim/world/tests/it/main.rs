@@ -40,6 +40,7 @@ mod raft_log_view;
 mod recovery;
 mod remarks;
 mod replay;
+mod restart_work;
 mod scenario_language;
 mod series;
 mod shrink;

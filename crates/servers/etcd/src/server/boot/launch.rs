@@ -14,7 +14,7 @@ use crate::proto::etcdserverpb::Metadata;
 use crate::server::ElectionTimeouts;
 use crate::server::decision::RaftDecision;
 use crate::server::running::{Node, Running};
-use crate::server::{BootStep, Effects, Fatal, ServerConfig, ServerEvent};
+use crate::server::{BootStep, Effects, Fatal, Replayed, ServerConfig, ServerEvent};
 use crate::wal::Wal;
 
 /// Starts a server for the first time. The log is bootstrapped with the initial members, unless the server joins an
@@ -37,7 +37,13 @@ pub(super) fn start(
     if !config.joins {
         node.bootstrap(&peers.collect::<Vec<_>>())?;
     }
-    effects.report(ServerEvent::Booted { replayed_entries: 0, last_index: 0, term: 0, commit: 0 });
+    effects.report(ServerEvent::Booted {
+        replayed_entries: 0,
+        replayed_bytes: 0,
+        last_index: 0,
+        term: 0,
+        commit: 0,
+    });
     let ids = Metadata { node_id: config.id, cluster_id: config.cluster_id };
     effects.report_restored(&store);
     let mut applier = Applier::new(store);
@@ -67,8 +73,13 @@ pub(super) fn restart(
         storage.apply_snapshot(snapshot).map_err(raft::Error::from)?;
     }
     storage.set_hard_state(replay.hard_state);
+    let replayed = Replayed {
+        entries: replay.entries.len() as u64,
+        bytes: replay.entries.iter().map(raft::Entry::payload_size).sum(),
+    };
     effects.report(ServerEvent::Booted {
-        replayed_entries: u64::try_from(replay.entries.len()).expect("a length fits 64 bits"),
+        replayed_entries: replayed.entries,
+        replayed_bytes: replayed.bytes,
         last_index: replay.entries.last().map_or(id.index, |entry| entry.index),
         term: replay.hard_state.term,
         commit: replay.hard_state.commit,
@@ -79,9 +90,9 @@ pub(super) fn restart(
     effects.report_restored(&store);
     let mut applier = Applier::restored(store, cluster, id);
     configure(&mut applier, config);
-    Ok(Progress::Running(Box::new(Running::new(
-        config, ids, now_ns, node, wal, applier, &metadata,
-    ))))
+    let mut running = Running::new(config, ids, now_ns, node, wal, applier, &metadata);
+    running.replayed = replayed;
+    Ok(Progress::Running(Box::new(running)))
 }
 
 fn new_node(

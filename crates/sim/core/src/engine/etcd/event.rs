@@ -7,7 +7,7 @@ use raft::Role;
 
 use crate::base::{MarkKind, RecordPosition, Tone};
 use crate::engine::{self, LogStep, Warning};
-use crate::machine::Milestone;
+use crate::machine::{Milestone, Replayed};
 use crate::view::StorageChange;
 
 impl engine::Event for Event {
@@ -140,8 +140,9 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         Event::Repaired { segment } => {
             (Tone::Agreed, say!("truncates a torn record in {segment} (unexpected EOF)"))
         }
-        Event::Booted { replayed_entries, last_index, .. } if *replayed_entries > 0 => {
-            (Tone::Agreed, say!("replays {replayed_entries} log entries, up to index {last_index}"))
+        Event::Booted { replayed_entries: count @ 1.., replayed_bytes, last_index, .. } => {
+            let replayed = Replayed::entries(*count, *replayed_bytes);
+            (Tone::Agreed, say!("replays {replayed}, up to index {last_index}"))
         }
         Event::BecameRole { role: Role::Leader, term } => {
             (Tone::Agreed, say!("is elected leader in term {term}"))

@@ -25,7 +25,7 @@ use crate::bugs::BugId;
 use crate::engine::{self, AnswerBody, Launch, ServerEvent, StartContext};
 use crate::machine::{
     Answer, Blame, Certainty, ClientOutput, Compactions, Effects, Fatal, Input, Leased, Process,
-    Proposed, ServerStatus, Start, StreamInput,
+    Proposed, Replayed, ServerStatus, Start, StreamInput,
 };
 use crate::rng::Stream;
 
@@ -319,6 +319,11 @@ impl Process for Server {
 
     fn is_serving(&self) -> bool {
         self.etcd.view().phase() == Phase::Serving
+    }
+
+    fn replayed(&self) -> Replayed {
+        let ::etcd::server::Replayed { entries, bytes } = self.etcd.view().replayed();
+        Replayed::entries(entries, bytes)
     }
 
     fn is_booting(&self) -> bool {

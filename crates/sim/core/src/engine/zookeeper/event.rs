@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::quorum;
 use crate::base::{MarkKind, RecordPosition, Role, Tone};
 use crate::engine::{self, LogStep, SnapshotStep, Warning};
-use crate::machine::Milestone;
+use crate::machine::{Milestone, Replayed};
 use crate::view::StorageChange;
 use ::zookeeper::server::quorum::PeerState;
 
@@ -264,12 +264,12 @@ pub fn describe(event: &ServerEvent) -> Option<(Tone, Phrase)> {
         ServerEvent::Restored { snapshot: None, .. } => {
             (Tone::Plain, say!("finds an empty data directory"))
         }
-        ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
+        ServerEvent::Restored { snapshot: Some(snapshot), replayed, replayed_bytes, last } => {
             let file = format!("snapshot.{:x}", snapshot.0);
-            let text = match replayed {
+            let replayed = Replayed::transactions(*replayed, *replayed_bytes);
+            let text = match replayed.count {
                 0 => say!("reads {file}; the log has no later transactions"),
-                1 => say!("reads {file} and replays 1 transaction, {last}"),
-                _ => say!("reads {file} and replays {replayed} transactions, up to {last}"),
+                1.. => say!("reads {file} and replays {replayed}, up to {last}"),
             };
             (Tone::Agreed, text)
         }

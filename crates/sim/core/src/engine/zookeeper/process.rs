@@ -23,7 +23,8 @@ use crate::base::{Node, Role};
 use crate::bugs::BugId;
 use crate::engine::{self, Memory, Message, StartContext};
 use crate::machine::{
-    ClientOutput, Effects, Fatal, Input, Process, Proposed, ServerStatus, Start, StreamInput,
+    ClientOutput, Effects, Fatal, Input, Process, Proposed, Replayed, ServerStatus, Start,
+    StreamInput,
 };
 use crate::rng::Stream;
 use crate::view::SessionClient;
@@ -233,6 +234,12 @@ impl Process for Server {
 
     fn is_serving(&self) -> bool {
         self.zookeeper.view().phase() == Phase::Serving
+    }
+
+    fn replayed(&self) -> Replayed {
+        let ::zookeeper::server::Replayed { transactions, bytes } =
+            self.zookeeper.view().replayed();
+        Replayed::transactions(transactions, bytes)
     }
 
     fn is_booting(&self) -> bool {

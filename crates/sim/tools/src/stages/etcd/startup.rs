@@ -3,7 +3,7 @@
 use ::etcd::server::{BootStep, ServerEvent};
 use phrase::{Phrase, say};
 use sim::base::Node;
-use sim::machine::Started;
+use sim::machine::{Replayed, Started};
 use sim::view::{Picture, Place, Stage, StageName, StageView, short_name};
 
 use super::interrupted;
@@ -24,6 +24,8 @@ pub(super) struct Found {
     /// Whether a database from the leader has replaced the server's own.
     pub(super) is_database_replaced: bool,
     last_index: u64,
+    /// The size of the entries after the snapshot.
+    replayed_bytes: u64,
     pub(super) commit: u64,
     consistent_index: u64,
     revision: i64,
@@ -115,8 +117,9 @@ impl Found {
             ServerEvent::OrphanRemoved { file } => self.orphans.push(file),
             ServerEvent::SnapshotBroken { file, .. } => self.broken.push(file),
             ServerEvent::SnapshotLoaded { index, term, .. } => self.snapshot = (index, term),
-            ServerEvent::Booted { last_index, commit, .. } => {
+            ServerEvent::Booted { last_index, commit, replayed_bytes, .. } => {
                 (self.last_index, self.commit) = (last_index, commit);
+                self.replayed_bytes = replayed_bytes;
             }
             ServerEvent::StoreRestored { consistent_index, revision } => {
                 (self.consistent_index, self.revision) = (consistent_index, revision);
@@ -154,9 +157,10 @@ impl Found {
             StageView::inside(node, StageName::ReplayWal, sentence).at(&[Place::Wal, Place::Log])
         };
         let (first, last) = (self.snapshot.0 + 1, self.last_index);
+        let replayed = Replayed::entries((last + 1).saturating_sub(first), self.replayed_bytes);
         if self.torn_at.is_some() {
             return stage(say!(
-                "{node} cuts off the torn record, and replays its WAL up to entry {last}."
+                "{node} cuts off the torn record, and replays {replayed}, up to entry {last}."
             ))
             .calling(
                 "WAL.ReadAll",
@@ -164,23 +168,22 @@ impl Found {
                 say!("ErrUnexpectedEOF: repair the file, and read it again"),
             );
         }
-        let sentence =
-            match ((last + 1).saturating_sub(first), written.filter(|index| *index >= first)) {
-                (0, _) => {
-                    return stage(say!("{node} finds no entry after the snapshot in its WAL."))
-                        .calling("WAL.ReadAll", "", say!("skip the entries up to {last}"));
-                }
-                (1, _) => say!("{node} replays entry {last} from its WAL."),
-                (count, Some(kept)) if kept <= last => {
-                    say!("{node} replays {count} entries from its WAL. Entry {kept} is among them.")
-                }
-                (count, Some(gone)) => say!(
-                    "{node} replays {count} entries from its WAL. Entry {gone} is not among them."
-                ),
-                (count, None) => {
-                    say!("{node} replays {count} entries from its WAL, up to entry {last}.")
-                }
-            };
+        if replayed.count == 0 {
+            return stage(say!("{node} finds no entry after the snapshot in its WAL.")).calling(
+                "WAL.ReadAll",
+                "",
+                say!("skip the entries up to {last}"),
+            );
+        }
+        let sentence = match written.filter(|index| *index >= first && replayed.count > 1) {
+            Some(kept) if kept <= last => {
+                say!("{node} replays {replayed}, from its WAL. Entry {kept} is among them.")
+            }
+            Some(gone) => {
+                say!("{node} replays {replayed}, from its WAL. Entry {gone} is not among them.")
+            }
+            None => say!("{node} replays {replayed}, from its WAL, up to entry {last}."),
+        };
         let offset = 1;
         stage(sentence).calling(
             "MemoryStorage.Append",

@@ -7,6 +7,7 @@ use phrase::say;
 use sim::base::Node;
 use sim::engine::zookeeper::LOG_DIR;
 use sim::engine::zookeeper::sizes::snapshots;
+use sim::machine::Replayed;
 use sim::view::{Claim, Picture, Place, Saved, Stage, StageName, StageView};
 
 use super::zxid;
@@ -26,7 +27,8 @@ pub(super) fn stages(startup: &Startup<'_>) -> Vec<StageView> {
                 let sentence = say!("{node} starts without any data.");
                 return vec![StageView::inside(node, StageName::Start, sentence)];
             }
-            ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
+            ServerEvent::Restored { snapshot: Some(snapshot), replayed, replayed_bytes, last } => {
+                let replayed = Replayed::transactions(replayed, replayed_bytes);
                 found.extend(lost(startup, snapshot));
                 // The server does not report a file that lacks the end of a snapshot.
                 let newest = snapshots(&started.disk).pop().filter(|(zxid, _)| *zxid > snapshot);
@@ -101,17 +103,16 @@ fn loaded(node: Node, disk: &Disk, snapshot: Zxid) -> StageView {
         )
 }
 
-fn replay(node: Node, count: u64, last: Zxid, written: Option<Zxid>) -> StageView {
-    let sentence = match (count, written.filter(|zxid| *zxid > last)) {
+fn replay(node: Node, replayed: Replayed, last: Zxid, written: Option<Zxid>) -> StageView {
+    let sentence = match (replayed.count, written.filter(|zxid| *zxid > last)) {
         (0, Some(gone)) => {
             say!("{node} finds nothing to replay. Transaction {gone} is not in its log.")
         }
         (_, Some(gone)) => {
-            say!("{node} replays its log up to {last}. Transaction {gone} is not in it.")
+            say!("{node} replays {replayed}, up to {last}. Transaction {gone} is not in its log.")
         }
         (0, None) => say!("{node} finds no transaction after the snapshot in its log."),
-        (1, None) => say!("{node} replays transaction {last} from its log."),
-        (_, None) => say!("{node} replays {count} transactions from its log, up to {last}."),
+        (_, None) => say!("{node} replays {replayed}, from its log, up to {last}."),
     };
     StageView::inside(node, StageName::ReplayLog, sentence)
         .at(&[Place::Wal, Place::State])

@@ -258,7 +258,7 @@ fn describe_event(event: &ServerEvent) -> (StepKind, Phrase) {
             "loads {file}, the newest snapshot recorded in the WAL: the raft log starts after entry {index} of term {term}"
         ),
         ServerEvent::Booted { last_index: 0, .. } => say!("creates a new WAL"),
-        ServerEvent::Booted { replayed_entries, last_index, term, commit } => say!(
+        ServerEvent::Booted { replayed_entries, last_index, term, commit, .. } => say!(
             "raft starts in term {term} with {replayed_entries} entries, last index {last_index}, commit index {commit}"
         ),
         ServerEvent::StoreRestored { consistent_index: 0, .. } => {

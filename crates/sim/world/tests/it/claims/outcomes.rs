@@ -6,7 +6,7 @@ use sim::console::answer_of;
 use sim::scenario::{Action, Fault, Scenario, Statement};
 use sim::trace::TraceEvent;
 use sim::view::RunRow;
-use sim::{CommandState, Performed, World};
+use sim::{CommandState, Node, Performed, World};
 use sim_tools::steps::{Groups, Steps};
 use sim_tools::timeline::Timeline;
 
@@ -44,8 +44,8 @@ fn printed(mut world: World, action: u64) -> Option<Result<String, String>> {
     Some(answer.error.map_or(Ok(output), |error| Err(error.into_english())))
 }
 
-/// Whether all servers that are down now come to serve together.
-fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
+/// Whether all servers that are down now come to serve together. `replay` is empty, or `; n1 replayed 9 entries, 1 kB`.
+fn comes_to_serve(mut world: World, fault: &Fault, replay: &str) -> bool {
     let targets = fault.targets().into_iter().flat_map(|target| world.targets(target));
     let down: Vec<_> = targets.filter(|node| !world.machine(*node).is_up()).collect();
     let nodes = if matches!(fault, Fault::Reload(_)) { world.members() } else { down };
@@ -53,7 +53,16 @@ fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
     world.run_while(long_after_last_line(&world), |world| {
         !nodes.iter().all(|node| world.is_serving(*node))
     });
-    !nodes.is_empty() && nodes.iter().all(|node| world.is_serving(*node))
+    if nodes.is_empty() || !nodes.iter().all(|node| world.is_serving(*node)) {
+        return false;
+    }
+    let count = |node: Node| world.machine(node).server().unwrap().replayed().count;
+    let most = nodes.iter().map(|node| count(*node)).max().unwrap();
+    let said = replay.replace(',', "");
+    let names = |node: &Node| {
+        count(*node) == most && said.starts_with(&format!("; {node} replayed {most} "))
+    };
+    if most == 0 { replay.is_empty() } else { nodes.iter().any(names) }
 }
 
 /// Whether the next action, a power cut, finds data that is not synced on these servers: `n1, n3`, `4 servers`, or any.
@@ -95,7 +104,9 @@ fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool
         });
     };
     Some(match outcome {
-        "serving" => comes_to_serve(before.clone(), fault),
+        _ if outcome.starts_with("serving") => {
+            comes_to_serve(before.clone(), fault, &outcome["serving".len()..])
+        }
         _ if outcome.contains(" not synced") => {
             loses_data(before.clone(), outcome.split_once(" on ").map(|(_, servers)| servers))
         }
