@@ -75,14 +75,28 @@ pub(crate) struct Setting {
     pub(crate) name: Text,
     /// The description.
     pub(crate) says: Text,
+    /// The option that *real defaults* chooses, if the first one is scaled down.
+    pub(crate) real: Option<&'static str>,
     /// Labels and values, with the default first. With only one option, the user can type any value.
     pub(crate) options: &'static [(Text, &'static str)],
 }
+
+const OFF: Text = text!("setting" => "off");
+
+/// The choice between small and real values for the other settings. It has no key on the `cluster` line.
+pub(crate) const SCALE: Setting = Setting {
+    key: "scale",
+    name: text!("Sizes"),
+    says: text!("With real defaults, new files and snapshots are rare."),
+    real: Some("real"),
+    options: &[(text!("small, to watch"), "small"), (text!("real defaults"), "real")],
+};
 
 const NODES: Setting = Setting {
     key: "nodes",
     name: text!("Servers"),
     says: text!("A majority of them must be up and connected."),
+    real: None,
     options: &[
         (Text::of("3"), "3"),
         (Text::of("1"), "1"),
@@ -97,6 +111,7 @@ const LATENCY: Setting = Setting {
     key: "latency",
     name: text!("Network"),
     says: text!("One-way latency between servers."),
+    real: None,
     options: &[
         (text!("a city apart, 6 to 18 ms"), "6ms..18ms"),
         (text!("one rack, 0.2 to 1 ms"), "200us..1ms"),
@@ -107,6 +122,7 @@ const SYNC: Setting = Setting {
     key: "sync",
     name: text!("Fsync"),
     says: text!("How long a disk takes to make writes durable."),
+    real: None,
     options: &[
         (text!("SSD, 2 to 8 ms"), "2ms..8ms"),
         (text!("fast SSD, 0.2 to 1 ms"), "200us..1ms"),
@@ -117,15 +133,17 @@ const SEED: Setting = Setting {
     key: "seed",
     name: text!("Seed"),
     says: text!("The same seed gives the same run."),
+    real: None,
     options: &[(Text::of("42"), "42")],
 };
 
-pub(super) static RAFT_SETTINGS: [Setting; 8] = [
+pub(super) static RAFT_SETTINGS: [Setting; 9] = [
     NODES,
     Setting {
         key: "version",
         name: text!("Version"),
         says: text!("Releases differ in what they do after a fault."),
+        real: None,
         options: &[
             (Text::of("3.6.14"), "3.6.14"),
             (Text::of("3.7.1"), "3.7.1"),
@@ -141,6 +159,7 @@ pub(super) static RAFT_SETTINGS: [Setting; 8] = [
         key: "tick",
         name: text!("Heartbeat interval"),
         says: text!("The election timeout is ten heartbeat intervals."),
+        real: Some("100ms"),
         options: &[
             (Text::of("50 ms"), "50ms"),
             (Text::of("100 ms"), "100ms"),
@@ -151,27 +170,39 @@ pub(super) static RAFT_SETTINGS: [Setting; 8] = [
         key: "snapshot-count",
         name: text!("Snapshot count"),
         says: text!("Entries between two snapshots. A small number shows them often."),
+        real: Some(""),
         options: &[
             (Text::of("1,000"), "1000"),
             (Text::of("100"), "100"),
             (Text::of("10,000"), "10000"),
             (Text::of("100,000"), "100000"),
+            (text!("the version's default"), ""),
+        ],
+    },
+    Setting {
+        key: "auto-compaction",
+        name: text!("Auto-compaction"),
+        says: text!("The history to keep. Without a compaction, the database only grows."),
+        real: None,
+        options: &[
+            (OFF, ""),
+            (Text::of("1 min"), "1m"),
+            (Text::of("5 min"), "5m"),
+            (Text::of("1 h"), "1h"),
+            (text!("1,000 revisions"), "1000"),
         ],
     },
     Setting {
         key: "quota",
         name: text!("Quota"),
         says: text!("A larger database raises the NOSPACE alarm."),
-        options: &[
-            (Text::of("2 GB"), "2000MB"),
-            (Text::of("16 MB"), "16MB"),
-            (Text::of("1 MB"), "1MB"),
-        ],
+        real: Some(""),
+        options: &[(Text::of("2 GiB"), ""), (Text::of("16 MB"), "16MB"), (Text::of("1 MB"), "1MB")],
     },
     SEED,
 ];
 
-pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
+pub(super) static ENSEMBLE_SETTINGS: [Setting; 9] = [
     Setting {
         says: text!("A majority of the voters must be up and connected. One runs standalone."),
         ..NODES
@@ -180,6 +211,7 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
         key: "observers",
         name: text!("Observers"),
         says: text!("Observers serve clients but do not vote."),
+        real: None,
         options: &[(text!("none"), ""), (Text::of("1"), "1"), (Text::of("2"), "2")],
     },
     LATENCY,
@@ -188,6 +220,7 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
         key: "tickTime",
         name: Text::of("tickTime"),
         says: text!("A follower leaves its leader after five ticks without a packet."),
+        real: Some("2s"),
         options: &[
             (Text::of("500 ms"), "500ms"),
             (Text::of("200 ms"), "200ms"),
@@ -198,6 +231,7 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
         key: "snapCount",
         name: Text::of("snapCount"),
         says: text!("Transactions between two snapshots, at most."),
+        real: Some("100000"),
         options: &[
             (Text::of("1,000"), "1000"),
             (Text::of("100"), "100"),
@@ -205,9 +239,22 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
         ],
     },
     Setting {
+        key: "autopurge.purgeInterval",
+        name: text!("Autopurge"),
+        says: text!("How often old logs and all but three snapshots are deleted."),
+        real: None,
+        options: &[
+            (OFF, ""),
+            (Text::of("1 s"), "1s"),
+            (Text::of("1 min"), "1m"),
+            (Text::of("1 h"), "1h"),
+        ],
+    },
+    Setting {
         key: "reconfigEnabled",
         name: Text::of("reconfigEnabled"),
         says: text!("Whether the command reconfig can add and remove servers."),
+        real: None,
         options: &[(Text::of("false"), ""), (Text::of("true"), "true")],
     },
     SEED,

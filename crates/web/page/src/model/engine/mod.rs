@@ -19,6 +19,10 @@ pub(crate) struct Engine {
     pub(crate) log_folder: &'static str,
     /// The settings that every custom cluster gets, each after a space.
     pub(crate) new_cluster: &'static str,
+    /// Further settings of a custom cluster, which make its files small enough to watch.
+    pub(crate) small_files: &'static str,
+    /// The settings that give it the files of a real server instead.
+    pub(crate) real_files: &'static str,
     pub(crate) consensus: Consensus,
 }
 
@@ -50,7 +54,9 @@ pub(crate) static ENGINES: [Engine; 3] = [
             Panel::Recovery,
         ],
         log_folder: "member/wal",
-        new_cluster: " throughput=100MB/s segment=32KiB max-wals=2 max-snapshots=2 upstream-io=true",
+        new_cluster: " throughput=100MB/s upstream-io=true",
+        small_files: " segment=32KiB max-wals=2 max-snapshots=2",
+        real_files: "",
         consensus: Consensus::Raft,
     },
     Engine {
@@ -66,6 +72,8 @@ pub(crate) static ENGINES: [Engine; 3] = [
         ],
         log_folder: "version-2",
         new_cluster: " throughput=100MB/s upstream-io=true",
+        small_files: "",
+        real_files: " preAllocSize=64MiB",
         consensus: Consensus::Standalone,
     },
     Engine {
@@ -83,6 +91,8 @@ pub(crate) static ENGINES: [Engine; 3] = [
         ],
         log_folder: "version-2",
         new_cluster: " throughput=100MB/s upstream-io=true",
+        small_files: "",
+        real_files: " preAllocSize=64MiB",
         consensus: Consensus::Zab,
     },
 ];

@@ -10,11 +10,18 @@ use crate::model::page::PageEvent;
 use crate::panels::text::ToHtml as _;
 use crate::words::{self, FORMS};
 
+/// The controls that precede an engine's settings.
+const ENGINE: usize = 0;
+const SCALE: usize = 1;
+const FIRST_SETTING: usize = 2;
+
 /// The form's values.
 #[derive(Clone)]
 struct Chosen {
     /// The engine's index in [`FORMS`].
     form: usize,
+    /// Whether the user has asked for the real server's defaults.
+    is_real: bool,
     /// A value for each of that engine's settings.
     values: Vec<String>,
 }
@@ -23,26 +30,43 @@ impl Chosen {
     /// Returns a form's default values.
     fn first(form: usize) -> Chosen {
         let values = FORMS[form].1.iter().map(|setting| setting.options[0].1.to_owned());
-        Chosen { form, values: values.collect() }
+        Chosen { form, is_real: false, values: values.collect() }
     }
 
     /// Returns the `cluster` line for these values.
     fn line(&self) -> String {
         let (engine, settings) = FORMS[self.form];
+        let facts = engine.facts;
         let set = settings.iter().zip(&self.values).filter(|(_, value)| !value.is_empty());
         let settings = set.map(|(setting, value)| format!(" {}={value}", setting.key));
-        let first = std::iter::once(format!("cluster {}", engine.facts.name));
-        first.chain(settings).collect::<String>() + engine.facts.new_cluster
+        let first = std::iter::once(format!("cluster {}", facts.name));
+        let files = if self.is_real { facts.real_files } else { facts.small_files };
+        first.chain(settings).collect::<String>() + files + facts.new_cluster
     }
 
-    /// Returns the values after one control has changed. Control 0 selects the engine.
+    /// Returns the values after one control has changed.
     fn with(&self, place: usize, value: &str) -> Chosen {
-        let Some(setting) = place.checked_sub(1) else {
-            return Chosen::first(usize::from(value == FORMS[1].0.facts.name));
-        };
-        let mut changed = self.clone();
-        value.trim().clone_into(&mut changed.values[setting]);
-        changed
+        match place {
+            ENGINE => {
+                Chosen::first(usize::from(value == FORMS[1].0.facts.name)).scaled(self.is_real)
+            }
+            SCALE => self.clone().scaled(words::SCALE.real == Some(value)),
+            _ => {
+                let mut changed = self.clone();
+                value.trim().clone_into(&mut changed.values[place - FIRST_SETTING]);
+                changed
+            }
+        }
+    }
+
+    /// Gives each setting that is scaled down its real or its small value. The others keep what the user has chosen.
+    fn scaled(mut self, is_real: bool) -> Chosen {
+        for (setting, value) in FORMS[self.form].1.iter().zip(&mut self.values) {
+            if let Some(real) = setting.real {
+                if is_real { real } else { setting.options[0].1 }.clone_into(value);
+            }
+        }
+        Chosen { is_real, ..self }
     }
 }
 
@@ -60,9 +84,11 @@ pub(crate) fn Fresh() -> Html {
     };
     let (engine, settings) = FORMS[chosen.form];
     let engines = FORMS.map(|(engine, _)| (Text::of(engine.name), engine.facts.name));
-    let mut rows =
-        vec![row(&chosen, 0, ("system", words::SYSTEM, Text::of("")), &engines, engine.facts.name)];
-    for (place, (one, value)) in (1..).zip(settings.iter().zip(&chosen.values)) {
+    let system = ("system", words::SYSTEM, Text::of(""));
+    let mut rows = vec![row(&chosen, ENGINE, system, &engines, engine.facts.name)];
+    let scale = (&words::SCALE, words::SCALE.options[usize::from(chosen.is_real)].1);
+    let others = settings.iter().zip(chosen.values.iter().map(String::as_str));
+    for (place, (one, value)) in (SCALE..).zip([scale].into_iter().chain(others)) {
         rows.push(row(&chosen, place, (one.key, one.name, one.says), one.options, value));
     }
     html! {
@@ -93,8 +119,9 @@ fn row(
         };
         handle.set(handle.with(place, &value));
     });
-    // Give each form its own elements, because the browser keeps a control's selection.
-    let key = if place == 0 { 0 } else { place * FORMS.len() + chosen.form };
+    // Give each form and scale its own elements, because the browser keeps a control's selection.
+    let variant = (place >= FIRST_SETTING).then_some((chosen.form, chosen.is_real));
+    let key = format!("{place} {variant:?}");
     html! {
         <key={key}>
             <dt><label for={id}>{ name.html() }</label></dt>
@@ -117,21 +144,63 @@ fn row(
 #[cfg(test)]
 mod tests {
     use sim::Scenario;
+    use sim::scenario::ClusterSpec;
 
     use super::*;
 
     #[test]
     fn every_choice_is_a_cluster() {
         for (engine, settings) in FORMS {
-            let first = Chosen::first(0).with(0, engine.facts.name);
+            let first = Chosen::first(0).with(ENGINE, engine.facts.name);
             let cluster = Scenario::parse(&first.line()).expect("what is offered first").cluster;
             assert_eq!(cluster.engine.engine().name, engine.facts.name);
-            for (place, setting) in (1..).zip(settings) {
+            for (place, setting) in (FIRST_SETTING..).zip(settings) {
                 for (name, option) in setting.options {
                     let parsed = Scenario::parse(&first.with(place, option).line());
                     parsed.unwrap_or_else(|error| panic!("{name}: {error}"));
                 }
             }
+        }
+    }
+
+    fn choose(chosen: &Chosen, key: &str, value: &str) -> Chosen {
+        let place = FORMS[chosen.form].1.iter().position(|setting| setting.key == key);
+        chosen.with(FIRST_SETTING + place.expect("the form has the setting"), value)
+    }
+
+    fn cluster(chosen: &Chosen) -> ClusterSpec {
+        Scenario::parse(&chosen.line()).expect("every choice is a cluster").cluster
+    }
+
+    #[test]
+    fn real_defaults_are_those_of_the_chosen_release_and_keep_the_other_choices() {
+        let small = choose(&Chosen::first(0), "auto-compaction", "1h");
+        for (version, snapshot_count) in [("3.6.14", 10_000), ("3.5.33", 100_000)] {
+            let real = cluster(&choose(&small.with(SCALE, "real"), "version", version));
+            let line =
+                format!("cluster etcd version={version} auto-compaction=1h upstream-io=true");
+            let default = Scenario::parse(&line).expect("a cluster").cluster;
+            assert_eq!((&real.engine, real.tick_ns), (&default.engine, default.tick_ns));
+            assert_eq!(real.engine.etcd().snapshot_count, snapshot_count);
+        }
+        assert!(small.line().contains(" segment=32KiB "), "{}", small.line());
+        assert_eq!(small.with(SCALE, "real").with(SCALE, "small").line(), small.line());
+    }
+
+    #[test]
+    fn real_defaults_carry_over_to_zookeeper() {
+        let real = Chosen::first(0).with(SCALE, "real").with(ENGINE, "zookeeper");
+        let cluster = cluster(&choose(&real, "autopurge.purgeInterval", "1h"));
+        let own = cluster.engine.zookeeper();
+        assert_eq!((own.snapshot_count, own.preallocation_bytes), (100_000, 64 << 20));
+        assert_eq!(own.purge_interval_ns, Some(3_600_000_000_000));
+    }
+
+    #[test]
+    fn every_real_value_is_an_option_that_the_form_can_show() {
+        for setting in FORMS.iter().flat_map(|(_, settings)| *settings) {
+            let is_offered = |real| setting.options.iter().any(|(_, option)| *option == real);
+            assert!(setting.real.is_none_or(is_offered), "{}", setting.key);
         }
     }
 }
