@@ -196,9 +196,14 @@ pub(super) fn outage(
         Blame::Signal => say!(
             "The process on {node} ends. The machine keeps its power, so even unsynced data stays."
         ),
-        Blame::Checksum => say!(
-            "{node} finds a record with a wrong checksum. It exits rather than serve damaged data."
-        ),
+        Blame::Checksum => match &fatal.place {
+            Some(place) => say!(
+                "{node} finds a wrong checksum in {place}. It exits rather than serve damaged data."
+            ),
+            None => say!(
+                "{node} finds a record with a wrong checksum. It exits rather than serve damaged data."
+            ),
+        },
         _ => say!("{node} exits: {}", quoted(&fatal.reason)),
     };
     let places = if fatal.blames == Blame::Checksum { &[Place::Wal][..] } else { &[] };

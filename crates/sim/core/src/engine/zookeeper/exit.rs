@@ -13,6 +13,7 @@ use crate::machine::Blame;
 /// The file position at which a server stopped reading.
 pub(super) fn place(cause: &Cause) -> Option<Phrase> {
     let Cause::Files(RestoreError::Log { file, end }) = cause else { return None };
+    let file = file.rsplit('/').next()?;
     Some(say!("{file} at offset {offset}", offset = end.offset))
 }
 
@@ -74,6 +75,6 @@ mod tests {
         };
         assert_eq!(died("log.1").0, Blame::Header);
         assert_eq!(died("log.a").0, Blame::Nothing, "that is the newest one");
-        assert_eq!(died("log.a").1, Some(format!("{LOG_DIR}/log.a at offset 0").into()));
+        assert_eq!(died("log.a").1, Some("log.a at offset 0".to_owned().into()));
     }
 }
