@@ -77,6 +77,23 @@ fn repair_files_corrects_bit_rot_for_good() {
     assert_eq!(conditions(&world), "uuu");
 }
 
+#[test]
+fn repair_files_preallocates_a_new_wal_like_the_cluster() {
+    for (setting, segment_bytes) in [("segment=32KiB", 32 << 10), ("", 64_000_000)] {
+        let mut world = played(&format!("cluster etcd nodes=1 {setting}\n2s put a 1\n3s kill n1"));
+        let wal = sim::engine::etcd::LOG_DIR;
+        for file in world.disk(Node(1)).list(wal).unwrap() {
+            world.disk_mut(Node(1)).remove(&format!("{wal}/{}", file.name)).unwrap();
+        }
+        typed(&mut world, "repair-files n1");
+        let files = world.disk(Node(1)).list(wal).unwrap();
+        assert_eq!(files.iter().map(|file| file.len).collect::<Vec<_>>(), [segment_bytes]);
+        typed(&mut world, "restart n1");
+        run_for(&mut world, 3);
+        assert_eq!(world.value(b"a"), Ok(Some(b"1".to_vec())));
+    }
+}
+
 fn count_files(world: &World, directory: &str, part: &str) -> usize {
     let entries = world.disk(Node(1)).list(directory).unwrap();
     entries.iter().filter(|entry| entry.name.contains(part)).count()

@@ -1,5 +1,6 @@
 //! Runs `quorarium repair` on a simulated server's files, for the release that the cluster runs.
 
+use ::etcd::wal::{SEGMENT_BYTES, SegmentName};
 use etcd_datadir::{DataDir, Release};
 use files::DataFile;
 use phrase::{Phrase, Say as _};
@@ -15,5 +16,19 @@ pub(super) fn repair(spec: &ClusterSpec, files: Vec<DataFile>) -> Result<Repair,
     // Without a WAL, the result is a new cluster of one.
     let has_losses =
         repaired.lacks_entries || !repaired.discarded.is_empty() || directory.segments().is_empty();
-    Ok(Repair { has_losses, result: repaired.into() })
+    let mut repair = Repair { has_losses, result: repaired.into() };
+    if let Some(segment_bytes) = spec.engine.etcd().segment_bytes {
+        repair.result.files.iter_mut().for_each(|file| fit_segment(file, segment_bytes));
+    }
+    Ok(repair)
+}
+
+/// Gives a rewritten WAL segment the cluster's preallocation. `repair` itself knows only the real server's size.
+fn fit_segment(file: &mut DataFile, segment_bytes: u64) {
+    let name = file.path.rsplit('/').next().and_then(SegmentName::parse);
+    let Some(records) = file.kept().filter(|_| name.is_some() && file.len() == SEGMENT_BYTES)
+    else {
+        return;
+    };
+    *file = DataFile::new(&file.path, records.clone(), segment_bytes.max(records.len() as u64));
 }
