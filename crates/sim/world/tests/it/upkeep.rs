@@ -90,7 +90,7 @@ fn repair_files_preallocates_a_new_wal_like_the_cluster() {
         assert_eq!(files.iter().map(|file| file.len).collect::<Vec<_>>(), [segment_bytes]);
         typed(&mut world, "restart n1");
         run_for(&mut world, 3);
-        assert_eq!(world.value(b"a"), Ok(Some(b"1".to_vec())));
+        assert_eq!(world.machine(Node(1)).server().unwrap().value(b"a"), Some(b"1".to_vec()));
     }
 }
 

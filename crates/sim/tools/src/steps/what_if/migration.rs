@@ -80,3 +80,47 @@ impl Migration {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use phrase::Phrase;
+    use sim::base::SECOND_NS;
+
+    use super::super::template::Version;
+    use super::*;
+
+    /// Migrates an edit of a write and another step, and returns their original outcomes.
+    fn migrated(cluster: &str, other_step: &str) -> Vec<Was> {
+        let step = |command: &str, was| {
+            let now = Version { commands: vec![(0, command.to_owned())], ..Version::default() };
+            let original = Some(now.clone());
+            Template { now, original, gap_ns: 2 * SECOND_NS, was, ..Template::default() }
+        };
+        let words = Was::Words(Phrase::from("OK".to_owned()));
+        let mut commentary = Commentary {
+            templates: vec![step("put a 1", words), step(other_step, Was::Open)],
+            original_cluster: Some(cluster.to_owned()),
+            ..Commentary::default()
+        };
+        assert!(commentary.needs_migration(), "it has words");
+        let mut migration = Migration::new(&commentary);
+        while !migration.advance() {}
+        migration.finish(&mut commentary);
+        assert!(!commentary.needs_migration(), "it must not be replayed at every opening");
+        commentary.templates.into_iter().map(|template| template.was).collect()
+    }
+
+    #[test]
+    fn only_the_words_of_an_original_that_cannot_be_replayed_are_lost() {
+        let replayed = migrated("cluster etcd nodes=1", "get a");
+        assert!(matches!(replayed[..], [Was::Outcome(_), Was::Open]), "{replayed:?}");
+        assert_eq!(migrated("cluster etcd nodes=0", "get a"), [Was::Lost, Was::Open]);
+        assert_eq!(migrated("cluster etcd nodes=1", "crash n2"), [Was::Lost, Was::Open]);
+    }
+
+    #[test]
+    fn the_words_of_an_original_that_outgrows_a_copy_are_lost() {
+        let load = "load put key=k/{0..999} value=1MB rate=1000/s count=1000";
+        assert_eq!(migrated("cluster etcd nodes=1", load), [Was::Lost, Was::Open]);
+    }
+}
