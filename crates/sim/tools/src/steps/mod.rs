@@ -16,6 +16,7 @@ mod later;
 mod narration;
 mod outcome;
 mod rows;
+mod settings_form;
 mod title;
 mod what_if;
 
@@ -31,9 +32,10 @@ pub use self::commentary::Commentary;
 use self::commentary::StepKey;
 use self::forecast::Forecast;
 pub use self::group::{Group, Groups};
+pub use self::settings_form::settings;
 use self::title::Title;
 pub use self::title::is_routine;
-pub use self::what_if::{Edit, Migration, WhatIf, is_fault, settings};
+pub use self::what_if::{Edit, Migration, WhatIf, is_fault};
 use crate::tasks;
 use crate::timeline::Timeline;
 

@@ -114,9 +114,5 @@ pub fn settings(cluster: &ClusterSpec) -> Vec<(String, String)> {
             all.push((key, ""));
         }
     }
-    let shown = |(key, value): (&str, &str)| {
-        let alias_value = cluster.engine.flags().alias_value(key);
-        (key.to_owned(), alias_value.unwrap_or_else(|| value.to_owned()))
-    };
-    all.into_iter().map(shown).collect()
+    all.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
