@@ -14,9 +14,9 @@ fn restart(cluster: &str) -> String {
 
 #[test]
 fn a_run_and_its_expectation_give_the_replayed_records_and_their_size() {
-    // etcd has also logged its member, an election, its attributes and its version; ZooKeeper a session.
+    // etcd has also logged its member, an election, its attributes and its version; ZooKeeper the start and end of a session.
     for (cluster, amount) in
-        [("etcd nodes=1", "34 entries, 3.0 MB"), ("zookeeper", "33 transactions, 3.0 MB")]
+        [("etcd nodes=1", "34 entries, 3.0 MB"), ("zookeeper", "32 transactions, 3.0 MB")]
     {
         let text = transcript(&restart(cluster));
         assert!(text.contains(&format!("replays {amount}, up to")), "{text}");

@@ -89,7 +89,7 @@ mod tests {
     use super::super::template::Version;
     use super::*;
 
-    /// Migrates an edit of a write and another step, and returns their original outcomes.
+    /// Migrates an edit of some step and a write, and returns their original outcomes.
     fn migrated(cluster: &str, other_step: &str) -> Vec<Was> {
         let step = |command: &str, was| {
             let now = Version { commands: vec![(0, command.to_owned())], ..Version::default() };
@@ -98,7 +98,7 @@ mod tests {
         };
         let words = Was::Words(Phrase::from("OK".to_owned()));
         let mut commentary = Commentary {
-            templates: vec![step("put a 1", words), step(other_step, Was::Open)],
+            templates: vec![step(other_step, Was::Open), step("put a 1", words)],
             original_cluster: Some(cluster.to_owned()),
             ..Commentary::default()
         };
@@ -113,14 +113,14 @@ mod tests {
     #[test]
     fn only_the_words_of_an_original_that_cannot_be_replayed_are_lost() {
         let replayed = migrated("cluster etcd nodes=1", "get a");
-        assert!(matches!(replayed[..], [Was::Outcome(_), Was::Open]), "{replayed:?}");
-        assert_eq!(migrated("cluster etcd nodes=0", "get a"), [Was::Lost, Was::Open]);
-        assert_eq!(migrated("cluster etcd nodes=1", "crash n2"), [Was::Lost, Was::Open]);
+        assert!(matches!(replayed[..], [Was::Open, Was::Outcome(_)]), "{replayed:?}");
+        assert_eq!(migrated("cluster etcd nodes=0", "get a"), [Was::Open, Was::Lost]);
+        assert_eq!(migrated("cluster etcd nodes=1", "crash n2"), [Was::Open, Was::Lost]);
     }
 
     #[test]
     fn the_words_of_an_original_that_outgrows_a_copy_are_lost() {
-        let load = "load put key=k/{0..999} value=1MB rate=1000/s count=1000";
-        assert_eq!(migrated("cluster etcd nodes=1", load), [Was::Lost, Was::Open]);
+        let load = "load put key=k/{0..999} value=1MB rate=200/s count=300";
+        assert_eq!(migrated("cluster etcd nodes=1", load), [Was::Open, Was::Lost]);
     }
 }

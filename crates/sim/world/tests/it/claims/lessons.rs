@@ -1,8 +1,8 @@
 //! A lesson's claim about a write or a file holds in the same experiment as a stage's.
 
 use sim::view::Claim::{
-    AheadOf, Committed, DatabaseAt, DoesNotStart, DoesNotSurvive, HasFile, Keeps, Lost, NoQuorum,
-    OnMajority, Shows, Shrunk, Survives,
+    AheadOf, Committed, DatabaseAt, DoesNotStart, DoesNotSurvive, Dropped, HasFile, Keeps, Lost,
+    NoQuorum, OnMajority, Shows, Shrunk, Survives,
 };
 use sim::view::{Claim, Label, LoggedWrite, Saved};
 use sim::{Node, World};
@@ -53,6 +53,7 @@ const ROWS: &[Row] = &[
     ("lost-or-kept", "write is kept", |at| OnMajority(N3, write(at, "round"), true)),
     ("snapshot-and-tail", "saves its effect", |_| Keeps(N1, Saved::Database(1001), true)),
     ("snapshot-and-tail", "drops old entries", |_| Keeps(N1, Saved::Snapshot(1001), true)),
+    ("snapshot-and-tail", "The last 100 stay", |_| Dropped(N1, 901)),
     ("raft-log", "Until it is synced", |at| DoesNotSurvive(N1, write(at, "cat"))),
     ("raft-log", "After the fsync", |at| Survives(N1, write(at, "cat"))),
     ("file-size", "no shorter", |_| shrunk(false)),

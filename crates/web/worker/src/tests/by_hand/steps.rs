@@ -274,7 +274,7 @@ fn reload_keeps_the_steps_and_is_one_with_the_stages_of_its_recovery() {
     let (mut rows, stages) = (tab.rows(), tab.retold());
     tab.command(Command::Newest);
     let mut tab = tab.reloaded();
-    rows.push("Reload: all servers lose power: serving".to_owned());
+    rows.push("Reload: all servers lose power: serving; n2 replayed 109 entries, 29 kB".to_owned());
     assert_eq!(tab.rows(), rows);
     let after = tab.retold();
     assert_eq!(after[..stages.len()], stages);
@@ -352,7 +352,13 @@ fn steps_of_a_stopped_cluster_replay() {
         tab.watch();
         tab.play(400);
     }
-    assert_eq!(tab.rows()[3..], ["Restart n1: serving", "Restart n2: serving"]);
+    assert_eq!(
+        tab.rows()[3..],
+        [
+            "Restart n1: serving; n1 replayed 8 entries, 418 B",
+            "Restart n2: serving; n2 replayed 8 entries, 418 B"
+        ]
+    );
     let stages = tab.retold();
     assert_eq!(tab.played(), stages);
 }

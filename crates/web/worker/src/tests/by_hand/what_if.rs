@@ -481,7 +481,7 @@ fn reload_after_a_note_or_a_look_at_the_original_comes_after_the_last_step() {
             tab.edit(act.clone());
         }
         let mut tab = tab.reloaded();
-        rows.push("Reload: all servers lose power: serving".into());
+        rows.push("Reload: all servers lose power: serving; n1 replayed 13 entries, 1.1 kB".into());
         assert_eq!(tab.rows(), rows);
         assert_eq!(
             (tab.list().comparison, tab.list().counterpart.is_some()),
