@@ -2,8 +2,9 @@
 //!
 //! The replay has no timeline, so its world notes no outcomes. It asks the clients and the servers directly.
 
+use sim::client::Watcher;
 use sim::console::answer_of;
-use sim::scenario::{Action, Fault, Scenario, Statement};
+use sim::scenario::{AFTERMATH_NS, Action, Fault, Scenario, Statement};
 use sim::trace::TraceEvent;
 use sim::view::RunRow;
 use sim::{CommandState, Node, Performed, World};
@@ -23,9 +24,12 @@ fn steps_of(scenario: &Scenario) -> Vec<RunRow> {
     steps.rows(&timeline, 0..steps.count()).into_iter().filter(|row| row.step.is_some()).collect()
 }
 
+fn last_line_ns(world: &World) -> u64 {
+    world.scheduled_actions().map(|(at_ns, _)| at_ns).max().unwrap_or(world.now_ns())
+}
+
 fn long_after_last_line(world: &World) -> u64 {
-    let last_ns = world.scheduled_actions().last().map_or(world.now_ns(), |(at_ns, _)| at_ns);
-    last_ns + 60 * sim::scenario::SECOND_NS
+    last_line_ns(world) + 60 * sim::scenario::SECOND_NS
 }
 
 /// Returns what the client of the next action prints, unless it gets no response.
@@ -81,27 +85,76 @@ fn loses_data(mut world: World, servers: Option<&str>) -> bool {
     }
 }
 
+/// Checks the outcome of the next action, a client's command.
+fn request_holds(outcome: &str, id: u64, before: &World) -> bool {
+    let printed = printed(before.clone(), id);
+    let has = |part: &str| matches!(&printed, Some(Ok(output)) if output.contains(part));
+    let holds = |part: &str| match part.split_once(' ').unwrap_or((part, "")) {
+        ("no", "such key") => has("") && !has("\n"),
+        // zkCli prints nothing for a deletion.
+        ("deleted", count) => has(&format!("{count} revision")) || count == "1" && has(""),
+        ("created", path) => has(&format!("Created {path}")),
+        ("compacted", at) if at.starts_with("at ") => has(&format!("compacted {}", &at[3..])),
+        ("snapshot" | "compacted", at) => at.rsplit(' ').next().is_some_and(has),
+        ("defragmented" | "accepted" | "session" | "wrote", _) => has(""),
+        (_, members) if members.starts_with("voter") => has(""),
+        (_, "is the leader") => has("Leadership transferred"),
+        ("OK,", position) => has(&format!(" {position} ")),
+        ("gets", value) => has(value.trim_matches('…')),
+        ("lease", grant) => {
+            let (lease, ttl) = grant.trim_end_matches(" s").split_once(" for ").unwrap();
+            has(&format!("{lease} granted with TTL({ttl}s)"))
+        }
+        ("watching", _) => watch_holds(0, id, before, has("")),
+        (count, "event" | "events") => watch_holds(count.parse().unwrap(), id, before, has("")),
+        ("failed:" | "timeout" | "no" | "waiting", _) => !has(""),
+        _ => false,
+    };
+    match outcome.split(' ').next() {
+        // A transaction has a part for each operation.
+        Some("wrote" | "created") => outcome.split("; ").all(holds),
+        Some("nothing") => !has("Created") && printed.is_some(),
+        Some("cancelled:") => {
+            watched(id, before, long_after_last_line(before)).is_some_and(|it| it.ended.is_some())
+        }
+        _ => holds(outcome),
+    }
+}
+
+/// Runs until a time, and returns the last state of the etcd watch that the next action starts.
+fn watched(id: u64, before: &World, until_ns: u64) -> Option<Watcher> {
+    let mut world = before.clone();
+    let mut last = None;
+    while world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns) {
+        world.step();
+        let mut all = world.clients().watchers();
+        last = all.find(|it| it.action == id && it.watch().is_some()).cloned().or(last);
+    }
+    last
+}
+
+/// Whether the next action's watch gets this many events. `is_confirmed` says that ZooKeeper has accepted it.
+fn watch_holds(count: u64, id: u64, before: &World, is_confirmed: bool) -> bool {
+    // The list looks ahead at least this far, and further while a request is pending.
+    let least_ns = last_line_ns(before) + AFTERMATH_NS;
+    let most_ns = long_after_last_line(before);
+    if let Some(watch) = watched(id, before, least_ns) {
+        return (watch.events..=watched(id, before, most_ns).unwrap().events).contains(&count);
+    }
+    // A ZooKeeper watch shares its session's stream with the other watches.
+    let mut world = before.clone();
+    let mut received = 0;
+    while received < count && world.now_ns() < most_ns && world.step().is_some() {
+        received = world.clients().watchers().map(|session| session.events).sum();
+    }
+    is_confirmed && received >= count
+}
+
 /// Checks an outcome in the world just before its line. `None` if the outcome claims nothing.
 fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool> {
     let Action::Fault(fault) = action else {
         let Action::Client(_) = action else { return None };
-        let printed = printed(before.clone(), id);
-        let has = |part: &str| matches!(&printed, Some(Ok(output)) if output.contains(part));
-        return Some(match outcome.split_once(' ').unwrap_or((outcome, "")) {
-            ("no", "such key") => has("") && !has("\n"),
-            // zkCli prints nothing for a deletion.
-            ("deleted", count) => has(&format!("{count} revision")) || count == "1" && has(""),
-            ("created", path) => has(&format!("Created {path}")),
-            ("compacted", at) if at.starts_with("at ") => has(&format!("compacted {}", &at[3..])),
-            ("snapshot" | "compacted", at) => at.rsplit(' ').next().is_some_and(has),
-            ("defragmented" | "accepted" | "session", _) => has(""),
-            (_, members) if members.starts_with("voter") => has(""),
-            (_, "is the leader") => has("Leadership transferred"),
-            ("OK,", position) => has(&format!(" {position} ")),
-            ("gets", value) => has(value.trim_matches('…')),
-            ("failed:" | "timeout" | "no" | "waiting", _) => !has(""),
-            _ => false,
-        });
+        return Some(request_holds(outcome, id, before));
     };
     Some(match outcome {
         _ if outcome.starts_with("serving") => {

@@ -155,14 +155,18 @@ impl User {
 
     fn task(&mut self, node: Node) -> Task {
         let key = "/pet".to_owned();
+        // The experiments find a write by its value.
+        self.writes += 1;
         if self.chance(60) {
-            self.writes += 1;
             return Task::Write { key, value: format!("value-{:03}", self.writes) };
         }
         let tasks = [
             Task::Read(key.clone()),
             Task::Delete(key.clone()),
             Task::WriteDistinct(key.clone()),
+            Task::Watch(key.clone()),
+            Task::WriteOwned { key: key.clone(), value: format!("value-{:03}", self.writes) },
+            Task::WriteTwo { key: key.clone(), value: format!("value-{:03}", self.writes) },
             Task::WriteMany(key),
             Task::FillLog(node),
             Task::Tear(node),
