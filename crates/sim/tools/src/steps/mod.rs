@@ -35,7 +35,7 @@ pub use self::group::{Group, Groups};
 pub use self::settings_form::settings;
 use self::title::Title;
 pub use self::title::is_routine;
-pub use self::what_if::{Edit, Migration, WhatIf, is_fault};
+pub use self::what_if::{Edit, Migration, WhatIf, is_fault, settings as line_settings};
 use crate::tasks;
 use crate::timeline::Timeline;
 
