@@ -10,7 +10,7 @@ const ROWS = [
   ["Write pet=cat", "OK, revision 2"],
   ["Write pet=dog", "no reply"],
   ["Crash n2", "entry 10 not synced"],
-  ["Restart n2", "serving"],
+  ["Restart n2", "serving; n2 replayed 9 entries, 443 B"],
 ];
 
 /** Returns the step, the stage, the server and the sentence on the screen. */
