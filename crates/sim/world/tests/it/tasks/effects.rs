@@ -84,6 +84,7 @@ fn has_effect(before: &World, after: &World, task: &Task) -> bool {
             events(&written) > events(after)
         }
         Task::Read(_) => true,
+        Task::SteadyLoad(_) => after.clients().workloads().count() > 0,
         Task::RestartAll => (1..=before.spec().nodes).map(Node).all(is_member),
         Task::Delete(ref key) => value(after, key).is_none(),
         Task::WriteMany(ref key) => {
