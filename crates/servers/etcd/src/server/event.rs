@@ -3,7 +3,7 @@
 use raft::Role;
 use serde::{Deserialize, Serialize};
 
-use super::{Decision, Effects, Warning};
+use super::{Decision, Effects, Retention, Warning};
 use crate::mvcc::{Backend, Store};
 use crate::request::RequestId;
 
@@ -19,6 +19,9 @@ pub enum ServerEvent {
     Booted {
         /// Entries read from the log.
         replayed_entries: u64,
+        /// The size of their data. It is not part of the fingerprint.
+        #[serde(skip)]
+        replayed_bytes: u64,
         /// The index of the last entry.
         last_index: u64,
         /// The term in the hard state.
@@ -143,6 +146,10 @@ pub enum ServerEvent {
     LogCompacted {
         /// The last entry dropped, which is now the sentinel.
         index: u64,
+        /// The index of the snapshot without a file that has caused it. Such a compaction runs every 100 entries, and
+        /// only its consequences are part of the fingerprint.
+        #[serde(skip)]
+        memory_snapshot: Option<u64>,
     },
     /// A purge removed a file that was no longer needed.
     FilePurged {
@@ -209,6 +216,8 @@ pub enum ServerEvent {
     AutoCompacted {
         /// The lowest revision that stays readable.
         revision: i64,
+        /// The server's setting.
+        retention: Retention,
     },
     /// The server took a branch. It is not part of the fingerprint.
     #[serde(skip)]

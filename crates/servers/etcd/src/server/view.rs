@@ -50,9 +50,11 @@ pub struct LogView {
     pub unstable_offset: u64,
     /// The index of the snapshot that a restart would load, or 0 if there is none.
     pub snapshot: u64,
+    /// The index of a newer snapshot that was taken only in memory, if any.
+    pub memory_snapshot: Option<u64>,
     /// The index of the snapshot being saved, if any.
     pub being_saved: Option<u64>,
-    /// The entry that triggers the next snapshot.
+    /// The entry that triggers the next snapshot file.
     pub next_snapshot: u64,
 }
 
@@ -77,6 +79,15 @@ pub struct Sizes {
     pub is_compacting: bool,
     /// Whether the NOSPACE alarm blocks writes.
     pub is_out_of_space: bool,
+}
+
+/// The entries that a startup has read from the WAL, after its snapshot.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Replayed {
+    /// Their number.
+    pub entries: u64,
+    /// The size of their data.
+    pub bytes: u64,
 }
 
 /// A timer that counts ticks.
@@ -169,6 +180,7 @@ impl<'a> View<'a> {
                 applied: running.applier.applied().index,
                 unstable_offset: log.unstable_offset(),
                 snapshot: running.snapshots.saved.map_or(0, |saved| saved.index),
+                memory_snapshot: running.snapshot_without_file(),
                 being_saved: running.snapshots.being_saved(),
                 next_snapshot: running.next_snapshot(),
             }
@@ -192,6 +204,11 @@ impl<'a> View<'a> {
             is_compacting: running.applier.compaction().is_some(),
             is_out_of_space: running.applier.is_out_of_space(),
         })
+    }
+
+    /// What the startup has replayed.
+    pub fn replayed(self) -> Replayed {
+        self.running().map(|running| running.replayed).unwrap_or_default()
     }
 
     /// The entries last removed from the raft log.
