@@ -11,6 +11,7 @@ use crate::directory::{Directory, Journal};
 use crate::fault::Faults;
 use crate::feed::Feed;
 use crate::file::{FILE_BYTES_MAX, File};
+use crate::listing::RecentChanges;
 use crate::page::PAGE_BYTES;
 use crate::sync::Sync;
 use crate::{DiskError, Purpose, Recorded, Ticket};
@@ -61,8 +62,7 @@ pub struct Disk {
     pub(crate) durable_names: SharedMap<FileId, (FileId, String)>,
     /// The number of allocated live pages.
     pub(crate) used_pages: u64,
-    /// See [`Disk::listing_changes`].
-    pub(crate) listing_changes: u64,
+    pub(crate) recent_changes: RecentChanges,
     pub(crate) next_file: u32,
     pub(crate) next_ticket: u64,
     pub(crate) journal: Journal,
@@ -87,7 +87,7 @@ impl Disk {
             inodes: Map::from([(ROOT, root)]),
             durable_names: SharedMap::new(),
             used_pages: 0,
-            listing_changes: 0,
+            recent_changes: RecentChanges::NONE,
             next_file: ROOT.0 + 1,
             next_ticket: 1,
             journal: Journal::default(),
@@ -221,11 +221,6 @@ impl Disk {
         self.used_pages * PAGE_BYTES as u64
     }
 
-    /// Returns a number that increases when a program changes a name or a file's length.
-    pub fn listing_changes(&self) -> u64 {
-        self.listing_changes
-    }
-
     pub(crate) fn file(&self, file: FileId) -> Result<&File, DiskError> {
         match self.inodes.get(&file).map(Arc::as_ref) {
             Some(Inode::File(file)) => Ok(file),
@@ -245,7 +240,9 @@ impl Disk {
         self.used_pages -= u64::from(target.live.pages.count());
         let len = target.live.len;
         let changed = change(target);
-        self.listing_changes += u64::from(target.live.len != len);
+        if target.live.len != len {
+            self.recent_changes.push(file);
+        }
         self.used_pages += u64::from(target.live.pages.count());
         Ok(changed)
     }

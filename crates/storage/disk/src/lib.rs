@@ -50,6 +50,7 @@ mod error;
 mod fault;
 mod feed;
 mod file;
+mod listing;
 mod mapping;
 mod names;
 mod page;

@@ -101,6 +101,7 @@ impl Disk {
                 return Ok(());
             }
             self.check_replaceable(file, replaced, to)?;
+            self.recent_changes.push(replaced);
         }
         self.directory_mut(from_directory).live.remove(&from_name);
         self.directory_mut(to_directory).live.insert(to_name.clone(), file);
@@ -143,8 +144,8 @@ impl Disk {
     }
 
     fn changed_names(&mut self, change: Change) {
+        self.recent_changes.push(change.file);
         self.journal.push(change);
-        self.listing_changes += 1;
         self.feed.metadata = true;
     }
 
