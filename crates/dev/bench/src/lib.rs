@@ -12,6 +12,8 @@ pub mod etcd;
 #[cfg(feature = "raft")]
 pub mod raft;
 pub mod report;
+#[cfg(feature = "sim")]
+mod series;
 pub mod shared;
 #[cfg(feature = "sim")]
 pub mod sim;

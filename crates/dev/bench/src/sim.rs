@@ -1,5 +1,5 @@
-//! Benchmarks the simulator: complete runs of the stress scenario `chaos.scn`, cloning a world, an idle cluster and
-//! linearizability checking.
+//! Benchmarks the simulator: complete runs of the stress scenario `chaos.scn`, cloning a world, an idle cluster,
+//! linearizability checking, and the measuring of sizes (in `series.rs`).
 
 use std::hint::black_box;
 
@@ -53,6 +53,7 @@ fn run(filter: &str, effort: Effort, report: Listener<'_>) {
     one("world/clone/10000-keys", &clone);
     one("world/101-idle-nodes/second", &idle);
     one("linearizability/10000-on-10-keys", &linearizability);
+    crate::series::run(filter, effort, report);
 }
 
 fn scenario(text: &str) -> Scenario {

@@ -12,6 +12,8 @@ pub struct Gauges {
     pub own: &'static [Metric],
     /// Reads the sizes in memory, once they are loaded. This runs after most events, so it takes constant time.
     pub read: fn(&Server) -> Option<Reading>,
+    /// Like `read`, but may copy from the last reading what only an applied entry or an installed snapshot changes.
+    pub read_again: fn(&Server, &Reading) -> Option<Reading>,
     /// Returns the values at which a server's settings act on a metric.
     pub limits: fn(&Server) -> Vec<(Metric, u64)>,
     /// The directory with the snapshot files, absolute.

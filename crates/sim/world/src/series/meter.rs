@@ -1,19 +1,17 @@
 //! Reads a server after each event that may have changed it, and adds a sample if it has.
 //!
-//! Reading its memory takes constant time. Its files are listed only after a name or a length has changed.
+//! Reading its memory takes constant time. A file is counted again only after its name or length has changed.
 
 use ordered::Map;
 
 use super::Series;
 use super::causes::{Change, Detective};
+use super::files::Files;
 use crate::base::Node;
 use crate::engine::{Ended, Engine, Reading};
 use crate::machine::Machine;
 use crate::trace::TraceEvent;
-use crate::view::{Metric, Sample, Sizes, SlowWrite};
-
-const FILE_METRICS: [Metric; 4] =
-    [Metric::WalBytes, Metric::WalFiles, Metric::SnapshotBytes, Metric::SnapshotFiles];
+use crate::view::{Metric, Sample, SlowWrite};
 
 /// A series, and what is needed to continue it.
 #[derive(Clone, Debug, Default)]
@@ -33,11 +31,38 @@ type Position = (u64, u64);
 
 #[derive(Clone, Debug, Default)]
 struct Measured {
-    /// `None` unless the server runs.
-    applied: Option<Position>,
-    /// The disk's listing changes when its files were measured, and their sizes.
-    files: Option<(u64, Sizes)>,
+    /// The last reading. This and the files are `None` unless the server runs.
+    reading: Option<Reading>,
+    files: Option<Files>,
     detective: Detective,
+}
+
+impl Measured {
+    fn applied(&self) -> Option<Position> {
+        self.reading.as_ref().map(|reading| (reading.epoch, reading.applied))
+    }
+
+    /// Reads all sizes apart from the lag.
+    fn read(&mut self, engine: &Engine, machine: &Machine) {
+        self.reading = match (machine.server(), &self.reading) {
+            (None, _) => None,
+            // An installed snapshot can replace the data without moving the applied entry.
+            (Some(server), Some(last)) if !self.detective.has_news() => {
+                (engine.gauges.read_again)(server, last)
+            }
+            (Some(server), _) => (engine.gauges.read)(server),
+        };
+        let Some(reading) = &mut self.reading else {
+            // A power cut or an operator can replace the disk.
+            self.files = None;
+            return;
+        };
+        let files = self.files.get_or_insert_with(|| Files::list(engine, &machine.disk));
+        if files.is_stale(&machine.disk) {
+            files.update(engine, &machine.disk);
+        }
+        files.fill(&mut reading.sizes);
+    }
 }
 
 impl Meter {
@@ -58,7 +83,10 @@ impl Meter {
         let node = match event {
             TraceEvent::Reported(node, event) => {
                 if let Some(change) = event.storage_change() {
-                    self.server(*node).detective.hear(change);
+                    if self.servers.len() <= node.index() {
+                        self.grow_to(node.index() + 1);
+                    }
+                    self.servers[node.index()].detective.hear(change);
                 }
                 *node
             }
@@ -79,7 +107,7 @@ impl Meter {
     /// Notes that a server has taken a step. It can write a part of a file without reporting that.
     pub(crate) fn stepped(&mut self, machine: &Machine) {
         let files = self.servers.get(machine.node().index()).and_then(|own| own.files.as_ref());
-        if files.is_some_and(|(known, _)| *known != machine.disk.listing_changes()) {
+        if files.is_some_and(|files| files.is_stale(&machine.disk)) {
             self.due.push(machine.node());
         }
     }
@@ -100,59 +128,53 @@ impl Meter {
         }
     }
 
-    fn server(&mut self, node: Node) -> &mut Measured {
-        if self.servers.len() <= node.index() {
-            self.servers.resize_with(node.index() + 1, Measured::default);
-        }
-        &mut self.servers[node.index()]
+    #[cold]
+    fn grow_to(&mut self, servers: usize) {
+        self.servers.resize_with(servers, Measured::default);
+        self.series.grow_to(servers);
     }
 
     fn measure_one(&mut self, at_ns: u64, engine: &Engine, machine: &Machine, servers: usize) {
-        let node = machine.node();
-        self.series.grow_to(servers);
-        let mut reading = machine.server().and_then(engine.gauges.read);
-        self.note_applied(node, reading.as_ref(), at_ns);
-        if let Some(reading) = &mut reading {
-            reading.sizes[Metric::LagEntries] = self.lag((reading.epoch, reading.applied));
+        if self.servers.len() < servers {
+            self.grow_to(servers);
         }
-        let server = self.server(node);
-        if let Some(reading) = &mut reading {
-            let changes = machine.disk.listing_changes();
-            server.files.take_if(|(known, _)| *known != changes);
-            let list = || (changes, engine.gauges.files(&engine.layout, &machine.disk));
-            let (_, files) = server.files.get_or_insert_with(list);
-            FILE_METRICS.into_iter().for_each(|metric| reading.sizes[metric] = files[metric]);
-        } else {
-            // A power cut or an operator can replace the disk.
-            server.files = None;
+        let node = machine.node();
+        let own = &mut self.servers[node.index()];
+        let applied_before = own.applied();
+        own.read(engine, machine);
+        let applied = own.applied();
+        if applied != applied_before && self.move_newest(applied_before, applied) {
+            self.sample_lags(node, at_ns);
+        }
+        let lag = applied.map_or(0, |applied| self.lag(applied));
+        let Measured { reading, detective, .. } = &mut self.servers[node.index()];
+        if let Some(reading) = reading {
+            reading.sizes[Metric::LagEntries] = lag;
         }
         let last = self.series.tracks[node.index()].last();
         let before = last.and_then(|sample| sample.sizes.as_ref());
         let change =
             Change { at_ns, before, after: reading.as_ref(), boots: machine.boots(), servers };
-        let causes = &mut self.series.causes[node.index()];
-        self.servers[node.index()].detective.explain(&change, causes);
-        let sizes = reading.map(|reading| reading.sizes);
-        if before != sizes.as_ref() {
-            self.series.push(node, &Sample { at_ns, sizes });
+        detective.explain(&change, &mut self.series.causes[node.index()]);
+        let sizes = reading.as_ref().map(|reading| &reading.sizes);
+        if before != sizes {
+            self.series.push(node, &Sample { at_ns, sizes: sizes.copied() });
         }
     }
 
-    fn note_applied(&mut self, node: Node, reading: Option<&Reading>, at_ns: u64) {
-        let applied = reading.map(|reading| (reading.epoch, reading.applied));
-        let before = std::mem::replace(&mut self.server(node).applied, applied);
+    /// Follows a change of one server's applied entry. Returns whether the other servers' lags may have changed.
+    fn move_newest(&mut self, before: Option<Position>, applied: Option<Position>) -> bool {
         if applied < before {
             self.newest =
-                self.servers.iter().filter_map(|own| own.applied).max().unwrap_or_default();
-        } else if let Some(applied) = applied.filter(|applied| *applied > self.newest) {
-            if applied.0 > self.newest.0 {
-                self.epochs.insert(self.newest.0, self.newest.1);
-            }
-            self.newest = applied;
-        } else {
-            return;
+                self.servers.iter().filter_map(Measured::applied).max().unwrap_or_default();
+            return true;
         }
-        self.sample_lags(node, at_ns);
+        let Some(applied) = applied.filter(|applied| *applied > self.newest) else { return false };
+        if applied.0 > self.newest.0 {
+            self.epochs.insert(self.newest.0, self.newest.1);
+        }
+        self.newest = applied;
+        true
     }
 
     /// A server that is cut off reports nothing, but its lag grows.
@@ -161,7 +183,7 @@ impl Meter {
             let Some(Sample { sizes: Some(last), .. }) = self.series.last(node) else {
                 continue;
             };
-            let Some(applied) = self.servers.get(node.index()).and_then(|own| own.applied) else {
+            let Some(applied) = self.servers.get(node.index()).and_then(Measured::applied) else {
                 continue;
             };
             let lag = self.lag(applied);

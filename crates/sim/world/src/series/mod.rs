@@ -10,12 +10,14 @@
 //! | module | contents |
 //! |---|---|
 //! | `meter` | reads the servers after each event that may change them |
+//! | `files` | keeps the totals of a server's logs and snapshots |
 //! | `causes` | finds out why a size has fallen, and keeps a bounded list of such events |
 //! | `track` | one server's samples, and their thinning |
 //! | `stored` | the saved form |
 //! | `table` | the rows of exported data |
 
 mod causes;
+mod files;
 mod meter;
 mod stored;
 mod table;
@@ -26,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use self::causes::Causes;
 pub(crate) use self::meter::Meter;
-pub use self::table::{Row, Table};
+pub use self::table::{Row, Table, columns};
 use self::track::Track;
 use crate::base::{MILLISECOND_NS, Node};
 use crate::view::{Cause, Metric, Sample, SlowWrite};
@@ -111,20 +113,29 @@ impl Series {
         }
     }
 
+    #[inline]
     fn push(&mut self, node: Node, sample: &Sample) {
-        let track = &mut self.tracks[node.index()];
-        self.count -= track.len();
-        track.push(sample, self.period_ns);
-        self.count += track.len();
-        let most = SAMPLES_MAX * self.tracks.len().min(FULL_SERVERS_MAX);
-        if self.count > most {
-            // With less room, the next samples would cause another pass at once.
-            while self.count > most / 4 * 3 {
-                self.period_ns *= 2;
-                self.tracks.iter_mut().for_each(|track| track.widen(self.period_ns));
-                self.count = self.tracks.iter().map(Track::len).sum();
-            }
+        self.count += 1;
+        self.count -= self.tracks[node.index()].push(sample, self.period_ns);
+        if self.count > self.count_max() {
+            self.widen();
         }
+    }
+
+    fn count_max(&self) -> usize {
+        SAMPLES_MAX * self.tracks.len().min(FULL_SERVERS_MAX)
+    }
+
+    /// Doubles the period until a quarter of the room is free. With less, the next samples would cause another pass at once.
+    #[cold]
+    fn widen(&mut self) {
+        let mut all: Vec<Vec<Sample>> = self.tracks.iter().map(Track::samples).collect();
+        while self.count > self.count_max() / 4 * 3 {
+            self.period_ns *= 2;
+            all.iter_mut().for_each(|samples| track::widen(samples, self.period_ns));
+            self.count = all.iter().map(Vec::len).sum();
+        }
+        self.tracks = all.iter().map(|samples| Track::of(samples, self.period_ns)).collect();
     }
 
     fn push_write(&mut self, write: SlowWrite) {

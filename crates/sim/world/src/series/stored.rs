@@ -4,8 +4,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Causes, Series};
-use crate::base::{Node, TIME_MAX_NS};
+use super::{Causes, Series, Track};
+use crate::base::TIME_MAX_NS;
 use crate::view::{Metric, Sample, Sizes, SlowWrite};
 
 /// A series as a head or a branch stores it.
@@ -64,6 +64,7 @@ impl TryFrom<Stored> for Series {
         for (index, (differences, causes)) in tracks.into_iter().enumerate() {
             let mut at_ns: u64 = 0;
             let mut last = Sizes::default();
+            let mut samples = Vec::with_capacity(differences.len());
             for (after_ns, changes) in differences {
                 at_ns =
                     at_ns.checked_add(after_ns).filter(|ns| *ns < LATEST_NS).ok_or(MALFORMED)?;
@@ -71,8 +72,11 @@ impl TryFrom<Stored> for Series {
                     last.0 = std::array::from_fn(|at| last.0[at].wrapping_add_signed(changes[at]));
                     last
                 });
-                series.push(Node::at(index), &Sample { at_ns, sizes });
+                samples.push(Sample { at_ns, sizes });
             }
+            // Thinning them again could drop a sample that the saved run still has.
+            series.tracks[index] = Track::of(&samples, period_ns);
+            series.count += samples.len();
             series.causes[index] = causes;
         }
         writes.into_iter().for_each(|write| series.push_write(write));

@@ -20,6 +20,11 @@ const COMMON: [Metric; 6] = [
     Metric::LagEntries,
 ];
 
+/// Returns the metrics that have a column for an engine.
+pub fn columns(engine: &Engine) -> impl Iterator<Item = Metric> + use<> {
+    COMMON.into_iter().chain(engine.gauges.own.iter().copied())
+}
+
 /// The exported form of a series. It prints as CSV.
 #[derive(Clone, Debug)]
 pub struct Table {

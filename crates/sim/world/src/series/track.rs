@@ -9,6 +9,8 @@ use crate::view::{Metric, Sample, Sizes};
 
 /// The newest period is thinned when it has this many samples. It needs at most two for each metric, and four more.
 const OPEN_MAX: usize = 4 * Metric::COUNT;
+/// The most samples that are thinned together. Two thinned periods have fewer.
+const THINNED_MAX: usize = u64::BITS as usize;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Track {
@@ -21,8 +23,17 @@ pub(super) struct Track {
 }
 
 impl Track {
-    pub(super) fn len(&self) -> usize {
-        self.closed.len() + self.open.len()
+    /// Returns a track with exactly these samples, which are in time order.
+    pub(super) fn of(samples: &[Sample], period_ns: u64) -> Track {
+        let Some(last) = samples.last() else { return Track::default() };
+        let start_ns = last.at_ns / period_ns * period_ns;
+        let ended = samples.partition_point(|sample| sample.at_ns < start_ns);
+        let (closed, open) = samples.split_at(ended.max(samples.len().saturating_sub(OPEN_MAX)));
+        Track {
+            closed: closed.iter().copied().collect(),
+            open: open.to_vec(),
+            open_until_ns: start_ns + period_ns,
+        }
     }
 
     pub(super) fn last(&self) -> Option<&Sample> {
@@ -35,68 +46,221 @@ impl Track {
 
     /// Returns the samples as they would be if the newest period ended now.
     pub(super) fn samples(&self) -> Vec<Sample> {
-        let mut open = self.open.clone();
-        thin(&mut open, self.closed.back());
-        self.closed.iter().copied().chain(open).collect()
+        let mut samples = Vec::with_capacity(self.closed.len() + self.open.len());
+        self.closed.iter().for_each(|sample| samples.push(*sample));
+        samples.extend(kept(&self.open, self.closed.back()).map(|at| self.open[at]));
+        samples
     }
 
-    pub(super) fn push(&mut self, sample: &Sample, period_ns: u64) {
+    /// Adds a sample, and returns how many earlier samples were dropped.
+    #[inline]
+    pub(super) fn push(&mut self, sample: &Sample, period_ns: u64) -> usize {
+        let mut dropped = 0;
         if sample.at_ns >= self.open_until_ns {
-            thin(&mut self.open, self.closed.back());
-            self.open.drain(..).for_each(|kept| self.closed.push_back(kept));
+            dropped = self.close();
             self.open_until_ns = (sample.at_ns / period_ns + 1) * period_ns;
         } else if self.open.len() >= OPEN_MAX {
-            thin(&mut self.open, self.closed.back());
+            dropped = self.thin_open();
         }
         self.open.push(*sample);
+        dropped
     }
 
-    /// Thins all samples for a longer period.
-    pub(super) fn widen(&mut self, period_ns: u64) {
-        let old = std::mem::take(self);
-        old.iter().for_each(|sample| self.push(sample, period_ns));
-        thin(&mut self.open, self.closed.back());
+    /// Ends the newest period, and returns how many of its samples were dropped.
+    fn close(&mut self) -> usize {
+        let mut dropped = self.open.len();
+        for at in kept(&self.open, self.closed.back()) {
+            self.closed.push_back(self.open[at]);
+            dropped -= 1;
+        }
+        self.open.clear();
+        dropped
+    }
+
+    fn thin_open(&mut self) -> usize {
+        let thinned: Vec<Sample> =
+            kept(&self.open, self.closed.back()).map(|at| self.open[at]).collect();
+        let dropped = self.open.len() - thinned.len();
+        self.open.clear();
+        self.open.extend(thinned);
+        dropped
     }
 }
 
-/// Thins the samples of one period. `earlier` is the sample before them.
-fn thin(samples: &mut Vec<Sample>, earlier: Option<&Sample>) {
-    let Some(last) = samples.len().checked_sub(1).filter(|last| *last > 0) else { return };
-    let mut peaks = [(0, last); Metric::COUNT];
-    let mut troughs = [(u64::MAX, last); Metric::COUNT];
-    let mut first_down = last;
-    let mut last_up = last;
+/// Thins a whole track's samples for a period that is twice as long as their own.
+pub(super) fn widen(samples: &mut Vec<Sample>, period_ns: u64) {
+    // The samples before `len` are the result so far, and those from `start` on are still to be thinned.
+    let mut len: usize = 0;
+    let mut start = 0;
+    while let Some(first) = samples.get(start) {
+        let until_ns = (first.at_ns / period_ns + 1) * period_ns;
+        let rest = samples[start..].iter().take(THINNED_MAX);
+        let count = rest.take_while(|sample| sample.at_ns < until_ns).count();
+        let earlier = len.checked_sub(1).map(|last| &samples[last]);
+        for at in kept(&samples[start..start + count], earlier) {
+            samples[len] = samples[start + at];
+            len += 1;
+        }
+        start += count;
+    }
+    samples.truncate(len);
+}
+
+/// Returns the positions of the samples that one period keeps, in order. `earlier` is the sample before them.
+#[inline]
+fn kept(samples: &[Sample], earlier: Option<&Sample>) -> impl Iterator<Item = usize> + use<> {
+    let mut bits = match samples.len() {
+        0 => 0,
+        1 => 1,
+        _ => extremes(samples, earlier),
+    };
+    std::iter::from_fn(move || {
+        let at = (bits != 0).then(|| bits.trailing_zeros() as usize)?;
+        bits &= bits - 1;
+        Some(at)
+    })
+}
+
+/// Returns one bit for each of at most [`THINNED_MAX`] samples, which is set if the period keeps that sample.
+fn extremes(samples: &[Sample], earlier: Option<&Sample>) -> u64 {
+    let last_bit = 1 << (samples.len() - 1);
+    let mut falls = Falls::default();
+    let mut first_down = 0;
+    let mut last_up = 0;
     let mut before = earlier.and_then(|sample| sample.sizes.as_ref());
     for (at, sample) in samples.iter().enumerate() {
+        let bit: u64 = 1 << at;
         match (before, &sample.sizes) {
-            (Some(_), None) => first_down = first_down.min(at),
-            (None, Some(_)) => last_up = at,
-            _ => {}
-        }
-        if let Some(Sizes(before)) = before {
-            let now = sample.sizes.as_ref().map(|sizes| &sizes.0);
-            for metric in 0..Metric::COUNT {
-                let value = now.map(|now| now[metric]);
-                if value >= Some(before[metric]) {
-                    continue;
-                }
-                if at > 0 && before[metric] > peaks[metric].0 {
-                    peaks[metric] = (before[metric], at - 1);
-                }
-                if let Some(value) = value.filter(|value| *value < troughs[metric].0) {
-                    troughs[metric] = (value, at);
-                }
+            (Some(before), Some(now)) => falls.note(before, now, bit),
+            (Some(before), None) => {
+                falls.note_gap(before, bit);
+                first_down = if first_down == 0 { bit } else { first_down };
             }
+            (None, Some(_)) => last_up = bit,
+            (None, None) => {}
         }
         before = sample.sizes.as_ref();
     }
-    let extremes = peaks.iter().chain(&troughs).map(|(_, at)| *at);
-    let mut kept = extremes.chain([first_down, last_up, last]).fold(0_u64, |all, at| all | 1 << at);
-    samples.retain(|_| {
-        let is_kept = kept & 1 == 1;
-        kept >>= 1;
-        is_kept
-    });
+    falls.bits() | first_down | last_up | last_bit
 }
 
-const _: () = assert!(OPEN_MAX <= u64::BITS as usize, "`thin` has one bit for each sample");
+/// The deepest falls of one period. Most periods have them in one metric or none, so only those metrics cost time.
+#[derive(Default)]
+struct Falls {
+    /// One bit for each metric that has fallen.
+    metrics: u32,
+    /// Each metric's highest value before a fall, and that sample's bit.
+    peaks: [(u64, u64); Metric::COUNT],
+    /// Its lowest value after a fall, and that sample's bit, which is 0 until there is one.
+    troughs: [(u64, u64); Metric::COUNT],
+}
+
+impl Falls {
+    /// Compares the sample that has `bit` with the one before it.
+    #[inline]
+    fn note(&mut self, Sizes(before): &Sizes, Sizes(now): &Sizes, bit: u64) {
+        // No size needs the top bit, so only a fall sets it in a difference. This compiles to vector instructions.
+        let differences = now.iter().zip(before).map(|(now, before)| now.wrapping_sub(*before));
+        if differences.fold(0, |all, difference| all | difference).cast_signed() >= 0 {
+            return;
+        }
+        for metric in 0..Metric::COUNT {
+            if now[metric] < before[metric] {
+                self.note_peak(metric, before[metric], bit);
+                let (lowest, its_bit) = self.troughs[metric];
+                if its_bit == 0 || now[metric] < lowest {
+                    self.troughs[metric] = (now[metric], bit);
+                }
+            }
+        }
+    }
+
+    /// Every metric falls into a gap.
+    fn note_gap(&mut self, Sizes(before): &Sizes, bit: u64) {
+        for (metric, value) in before.iter().enumerate() {
+            self.note_peak(metric, *value, bit);
+        }
+    }
+
+    fn note_peak(&mut self, metric: usize, value: u64, next_bit: u64) {
+        self.metrics |= 1 << metric;
+        // The period before has already kept its last sample.
+        if next_bit > 1 && value > self.peaks[metric].0 {
+            self.peaks[metric] = (value, next_bit >> 1);
+        }
+    }
+
+    fn bits(&self) -> u64 {
+        let mut bits = 0;
+        let mut metrics = self.metrics;
+        while metrics != 0 {
+            let metric = metrics.trailing_zeros() as usize;
+            bits |= self.peaks[metric].1 | self.troughs[metric].1;
+            metrics &= metrics - 1;
+        }
+        bits
+    }
+}
+
+const _: () = assert!(OPEN_MAX <= THINNED_MAX, "`extremes` has one bit for each sample");
+const _: () = assert!(Metric::COUNT <= u32::BITS as usize, "`Falls` has one bit for each metric");
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// The rule of this module, without its shortcuts.
+    fn plainly_kept(samples: &[Sample], earlier: Option<&Sample>) -> Vec<usize> {
+        let now = |at: usize| samples[at].sizes;
+        let before = |at: usize| if at == 0 { earlier?.sizes } else { now(at - 1) };
+        let all = 0..samples.len();
+        let mut kept = vec![samples.len() - 1];
+        kept.extend(all.clone().find(|at| before(*at).is_some() && now(*at).is_none()));
+        kept.extend(all.clone().rfind(|at| before(*at).is_none() && now(*at).is_some()));
+        for metric in 0..Metric::COUNT {
+            let value = |sizes: Option<Sizes>| sizes.map(|sizes| sizes.0[metric]);
+            let falls = all.clone().filter(|at| value(now(*at)) < value(before(*at)));
+            let peaks = falls.clone().filter(|at| *at > 0 && value(before(*at)) > Some(0));
+            kept.extend(peaks.rev().max_by_key(|at| value(before(*at))).map(|at| at - 1));
+            kept.extend(falls.filter(|at| now(*at).is_some()).min_by_key(|at| value(now(*at))));
+        }
+        all.filter(|at| kept.contains(at)).collect()
+    }
+
+    fn sample() -> impl Strategy<Value = Sample> {
+        let sizes = proptest::array::uniform3(0..4_u64).prop_map(|[first, middle, last]| {
+            let mut sizes = Sizes::default();
+            sizes[Metric::WalBytes] = first;
+            sizes[Metric::LagEntries] = middle;
+            sizes[Metric::DataBytes] = last;
+            sizes
+        });
+        proptest::option::weighted(0.9, sizes).prop_map(|sizes| Sample { at_ns: 0, sizes })
+    }
+
+    proptest! {
+        #[test]
+        fn a_period_keeps_its_extremes_and_nothing_else(
+            samples in proptest::collection::vec(sample(), 1..=THINNED_MAX),
+            earlier in proptest::option::of(sample()),
+        ) {
+            let kept: Vec<usize> = kept(&samples, earlier.as_ref()).collect();
+            prop_assert_eq!(kept, plainly_kept(&samples, earlier.as_ref()));
+        }
+
+        #[test]
+        fn a_track_is_restored_exactly(samples in proptest::collection::vec(sample(), 0..400)) {
+            let mut track = Track::default();
+            let mut len = 0;
+            for (at_ns, sample) in (0..).zip(samples) {
+                len += 1;
+                len -= track.push(&Sample { at_ns, ..sample }, 70);
+            }
+            let stored: Vec<Sample> = track.iter().copied().collect();
+            prop_assert_eq!(stored.len(), len);
+            prop_assert_eq!(Track::of(&stored, 70), track);
+        }
+    }
+}

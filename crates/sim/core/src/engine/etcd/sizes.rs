@@ -10,6 +10,7 @@ use crate::view::{Metric, Sizes};
 pub(super) const GAUGES: Gauges = Gauges {
     own: &[Metric::RaftLogEntries, Metric::RaftLogBytes, Metric::DbBytes, Metric::DbInUseBytes],
     read,
+    read_again: |server, _| read(server),
     limits,
     snapshot_dir: SNAP_DIR,
     is_snapshot: |name| ::etcd::snap::SnapName::parse(name).is_some(),

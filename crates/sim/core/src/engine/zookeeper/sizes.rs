@@ -12,7 +12,8 @@ pub const OWN_NODES: [&str; 4] = ["", "/zookeeper", "/zookeeper/config", "/zooke
 
 pub(super) const GAUGES: Gauges = Gauges {
     own: &[Metric::Znodes, Metric::DataBytes],
-    read,
+    read: |server| read(server, None),
+    read_again: |server, last| read(server, Some(last)),
     limits: |server| {
         vec![(Metric::ReplayEntries, server.zookeeper().server().view().config().snapshot_count)]
     },
@@ -20,20 +21,29 @@ pub(super) const GAUGES: Gauges = Gauges {
     is_snapshot: |name| FileKind::Snapshot.zxid(name).is_some(),
 };
 
-fn read(server: &Server) -> Option<Reading> {
+#[inline]
+fn read(server: &Server, last: Option<&Reading>) -> Option<Reading> {
     let view = server.zookeeper().server().view();
     let database = view.database()?;
     let backlog = view.backlog()?;
     let replayed = view.replayed();
+    let epoch = database.last_processed.epoch().cast_unsigned();
+    let applied = database.last_processed.counter().cast_unsigned();
     let mut sizes = Sizes::default();
     sizes[Metric::ReplayEntries] = backlog.transactions;
     sizes[Metric::ReplayBytes] = backlog.bytes;
     sizes[Metric::Znodes] = database.tree.len().saturating_sub(OWN_NODES.len()) as u64;
-    sizes[Metric::DataBytes] = database.tree.approximate_bytes() as u64;
+    sizes[Metric::DataBytes] = match last {
+        Some(last) if (last.epoch, last.applied) == (epoch, applied) => {
+            last.sizes[Metric::DataBytes]
+        }
+        // This looks up the root, which takes longer than the rest of the reading.
+        _ => database.tree.approximate_bytes() as u64,
+    };
     Some(Reading {
         sizes,
-        epoch: database.last_processed.epoch().cast_unsigned(),
-        applied: database.last_processed.counter().cast_unsigned(),
+        epoch,
+        applied,
         replayed: Some((replayed.transactions, replayed.bytes)),
         is_compacting: false,
         is_out_of_space: false,
