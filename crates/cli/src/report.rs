@@ -11,7 +11,7 @@ use sim::scenario::{Question, Remark, Scenario};
 use sim::{World, console};
 use sim_tools::transcript::{Entry, EntryKind, Purge, Transcript, remarks};
 
-use crate::run::{Incident, Summary, Verdict};
+use crate::run::{FinalSizes, Incident, Summary, Verdict};
 use crate::{violation, watches};
 
 /// The result of a run.
@@ -50,6 +50,7 @@ pub(crate) struct Report {
     unknown_reasons: BTreeMap<&'static str, String>,
     lost_writes: Vec<violation::LossRow>,
     faults: Faults,
+    pub(crate) sizes: FinalSizes,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) challenge: Option<Verdict>,
 }
@@ -188,6 +189,7 @@ impl Report {
                 drawn: world.faults_drawn().iter().collect(),
                 fired: world.faults_fired().iter().collect(),
             },
+            sizes: FinalSizes::of(world),
         }
     }
 

@@ -84,11 +84,15 @@ fn without_excess_action(text: &str) -> Option<String> {
 
 /// Rejects an output path that leads to the scenario file, also through a link.
 pub(crate) fn check_not_input(out: Option<&Path>, input: &Path) -> Result<(), Failure> {
-    let is_input = |out: &&Path| identity(out).is_some_and(|out| Some(out) == identity(input));
-    out.filter(is_input).map_or(Ok(()), |out| {
+    out.filter(|out| is_same_file(out, input)).map_or(Ok(()), |out| {
         let error = io::Error::other("cannot overwrite the input scenario; choose another file");
         Err(Failure::Write { path: out.to_owned(), error })
     })
+}
+
+/// Whether two paths lead to one existing file.
+pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
+    identity(one).is_some_and(|one| Some(one) == identity(other))
 }
 
 #[cfg(unix)]

@@ -1,18 +1,22 @@
 //! Writes a run's trace to a file, as JSON lines or in Chrome's trace event format.
 //!
 //! Perfetto (ui.perfetto.dev) and Chrome's trace viewer read the second format. Each server appears as a process. Its
-//! uptime, fsyncs and sent messages are spans, and its log lines are instant events. One more process has all client
-//! requests.
+//! uptime, fsyncs and sent messages are spans, and its log lines are instant events. Its sizes are counters. One more
+//! process has all client requests.
+
+mod counters;
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 use serde_json::{Value, json};
+use sim::World;
 use sim::scenario::Node;
 use sim::trace::{Record, TraceEvent, describe_record};
 use sim_tools::viewer::describe_message;
 
+use self::counters::Counters;
 use crate::output::write_json;
 
 /// The format of a trace file.
@@ -29,6 +33,7 @@ pub(crate) enum Form {
 pub(crate) struct TraceFile {
     out: BufWriter<File>,
     form: Form,
+    counters: Counters,
     written: io::Result<()>,
 }
 
@@ -45,19 +50,27 @@ impl TraceFile {
                 write!(out, ",\n{}", named(node.0, &node.to_string()))?;
             }
         }
-        Ok(TraceFile { out, form, written: Ok(()) })
+        Ok(TraceFile { out, form, counters: Counters::default(), written: Ok(()) })
     }
 
-    /// Writes a record. `finish` reports the first write error.
-    pub(crate) fn write(&mut self, record: &Record) {
+    /// Writes the world's latest event. `finish` reports the first write error.
+    pub(crate) fn write(&mut self, world: &World) {
         if self.written.is_ok() {
-            self.written = match self.form {
-                Form::Lines => line(&mut self.out, record),
-                Form::Perfetto => events(record).iter().try_for_each(|event| {
+            self.written = self.write_event(world);
+        }
+    }
+
+    fn write_event(&mut self, world: &World) -> io::Result<()> {
+        let mut records = world.trace().of_event(world.event()).into_iter();
+        match self.form {
+            Form::Lines => records.try_for_each(|record| line(&mut self.out, record)),
+            Form::Perfetto => {
+                let mut all = records.flat_map(events).chain(self.counters.changes(world));
+                all.try_for_each(|event| {
                     self.out.write_all(b",\n")?;
-                    write_json(&mut self.out, event)
-                }),
-            };
+                    write_json(&mut self.out, &event)
+                })
+            }
         }
     }
 

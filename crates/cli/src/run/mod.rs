@@ -3,6 +3,8 @@
 mod challenge;
 pub(crate) mod debrief;
 mod incidents;
+mod metrics_file;
+mod sizes;
 mod summary;
 
 use std::path::PathBuf;
@@ -19,12 +21,14 @@ use terminal::exercise;
 pub(crate) use self::challenge::Verdict;
 pub(crate) use self::incidents::Incident;
 use self::incidents::Incidents;
+use self::metrics_file::MetricsFile;
+pub(crate) use self::sizes::FinalSizes;
 pub(crate) use self::summary::Summary;
 use crate::failure::Failure;
 use crate::long_file::LongFile;
 use crate::output::Output;
 use crate::report::Report;
-use crate::scenario_file::{check_not_input, read_scenario_or_challenge};
+use crate::scenario_file::{check_not_input, is_same_file, read_scenario_or_challenge};
 use crate::trace::{Form, TraceFile};
 use crate::{bugs, node_disk, violation};
 
@@ -54,6 +58,9 @@ pub(crate) struct Arguments {
     /// Trace file format.
     #[arg(long, value_name = "FORM", value_enum, default_value_t, requires = "trace")]
     trace_form: Form,
+    /// Write each server's sizes over time to this file.
+    #[arg(long, value_name = "FILE.csv")]
+    metrics: Option<PathBuf>,
     #[command(flatten)]
     node: node_disk::NodeDisk,
     /// List every response to an external client, even in a long recording.
@@ -72,6 +79,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let known = built_in.or_else(|| Some(long.as_ref()?.outline.clone()));
     let mut scenario = known.map_or_else(|| read_scenario_or_challenge(&arguments.file), Ok)?;
     check_not_input(arguments.trace.as_deref(), &arguments.file)?;
+    check_not_input(arguments.metrics.as_deref(), &arguments.file)?;
     let played = challenge::played(&scenario, arguments.attempt.as_deref())?;
     if let Some(seed) = arguments.seed {
         scenario.cluster.seed = seed;
@@ -82,6 +90,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let exported = arguments.node.exported(&scenario)?;
     let is_summarized =
         long.is_some() || !arguments.json && external_actions(&scenario) > LISTED_MAX;
+    // Creating the trace file empties it, so every other check comes first.
+    let metrics = arguments.metrics_file()?;
     let mut observer = Observer {
         transcript: Transcript::default(),
         summary: (is_summarized && !arguments.all).then(Summary::default),
@@ -91,6 +101,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let world = simulate(&scenario, long.as_ref(), until_ns, &mut observer)?;
     let Observer { transcript, summary, incidents, trace } = observer;
     trace.map(TraceFile::finish).transpose().map_err(|error| arguments.trace_failure(error))?;
+    if let Some(file) = metrics {
+        file.write(&world.metrics().expect("`run` measures from the first event"))?;
+    }
     if let Some(exported) = exported {
         arguments.node.write(&world, exported)?;
     }
@@ -107,19 +120,26 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         output.json(&report)?;
     } else {
         output.line(&name)?;
-        let details = report.violations().iter().flat_map(violation::Row::lines);
-        let details = details.chain(
-            report.unreached.iter().map(|step| format!("  ✗ {}", step.say().into_english())),
-        );
-        let events = transcript.lines(&scenario, &world, until_ns).into_iter();
-        // Breaking an invariant can be the goal of a challenge.
-        let lines = report.challenge.as_ref().map(Verdict::lines);
-        for line in lines.unwrap_or_else(|| events.chain(summary_lines).chain(details).collect()) {
-            output.line(&line)?;
-        }
+        let lines = match &report.challenge {
+            // Breaking an invariant can be the goal of a challenge. Scripts read its verdict from the last line.
+            Some(verdict) => verdict.lines(),
+            None => {
+                [transcript.lines(&scenario, &world, until_ns), summary_lines, details(&report)]
+                    .concat()
+            }
+        };
+        lines.iter().try_for_each(|line| output.line(line))?;
     }
     output.finish()?;
     Ok(if report.is_well() { ExitCode::SUCCESS } else { ExitCode::from(1) })
+}
+
+/// Returns the last lines of the text: what went wrong, and the sizes.
+fn details(report: &Report) -> Vec<String> {
+    let violations = report.violations().iter().flat_map(violation::Row::lines);
+    let unreached =
+        report.unreached.iter().map(|step| format!("  ✗ {}", step.say().into_english()));
+    violations.chain(unreached).chain(report.sizes.lines()).collect()
 }
 
 impl Arguments {
@@ -165,6 +185,17 @@ impl Arguments {
         parse_time(text).ok_or_else(usage)
     }
 
+    fn metrics_file(&self) -> Result<Option<MetricsFile>, Failure> {
+        let Some(path) = &self.metrics else { return Ok(None) };
+        let file = MetricsFile::open(path)?;
+        // Only a file that exists can be recognized under another name.
+        if self.trace.as_ref().is_some_and(|trace| is_same_file(trace, path)) {
+            let error = std::io::Error::other("--trace writes the same file; choose another file");
+            return Err(Failure::Write { path: path.clone(), error });
+        }
+        Ok(Some(file))
+    }
+
     fn trace_file(&self, scenario: &Scenario) -> Result<Option<TraceFile>, Failure> {
         let create = |path| TraceFile::create(path, self.trace_form, scenario.machines());
         self.trace.as_deref().map(create).transpose().map_err(|error| self.trace_failure(error))
@@ -200,7 +231,7 @@ impl Observer {
         }
         self.incidents.take(world);
         if let Some(trace) = &mut self.trace {
-            world.trace().of_event(world.event()).into_iter().for_each(|one| trace.write(one));
+            trace.write(world);
         }
     }
 }
@@ -213,6 +244,7 @@ fn simulate(
     observer: &mut Observer,
 ) -> Result<World, Failure> {
     let mut world = World::of_scenario(scenario);
+    world.keep_series();
     let Some(long) = long else {
         world.run_scenario(scenario, until_ns, &mut |world| observer.take(world));
         return Ok(world);

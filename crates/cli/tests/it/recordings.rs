@@ -124,9 +124,12 @@ fn no_command_writes_over_its_scenario_by_any_path() {
     fs::hard_link(&input, folder.join("hard.scn")).unwrap();
     for name in ["mine.scn", "../record-input/./mine.scn", "soft.scn", "hard.scn"] {
         let out = folder.join(name);
-        for command in
-            [&["serve", "--port=0", "--record"][..], &["run", "--trace"], &["shrink", "--out"]]
-        {
+        for command in [
+            &["serve", "--port=0", "--record"][..],
+            &["run", "--trace"],
+            &["run", "--metrics"],
+            &["shrink", "--out"],
+        ] {
             let error = refusal(&quorarium(&[command, &[out.to_str().unwrap(), &input]].concat()));
             assert!(error.contains(name) && error.contains("another file"), "{error}");
             assert_eq!(fs::read_to_string(&input).unwrap(), TEXT);

@@ -51,6 +51,8 @@ fn modes_of_exports_traces_and_shrunk_scenarios_are_private() {
         ("run ../etcd.scn --export-node n1 --export-as etcd-snapshot --out n1.db", None),
         ("run ../etcd.scn --trace new.txt", None),
         ("run ../etcd.scn --trace old.json --trace-form perfetto", Some("old.json")),
+        ("run ../etcd.scn --metrics new.csv", None),
+        ("run ../etcd.scn --metrics old.csv", Some("old.csv")),
         ("shrink ../failing.scn --runs 1 --out new.scn", None),
         ("shrink ../failing.scn --runs 1 --out old.scn", Some("old.scn")),
         ("export new/n1 --out exported", None),
