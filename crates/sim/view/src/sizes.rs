@@ -151,7 +151,7 @@ pub struct Cause {
     pub at_ns: u64,
     /// The sizes just before it began. A restart has only what it has replayed.
     pub before: Sizes,
-    /// The sizes afterwards. They are 0 after a crash. A compaction has the part in use after its last commit.
+    /// The sizes afterwards. They are 0 after a crash.
     pub after: Sizes,
 }
 

@@ -178,7 +178,9 @@ impl Keeper {
     pub fn next_slice(&mut self, run: &mut Run, real_ns: u64, is_idle: bool) -> Option<Slice> {
         let is_idle = is_idle && self.backlog.pages_due() == 0;
         let every_ns = if is_idle { IDLE_SLICE_EVERY_NS } else { SLICE_EVERY_NS };
-        let news = run.world().operations().acknowledged != self.acknowledged_begun;
+        // No client of a load that runs ahead waits to see its response.
+        let news = run.world().operations().acknowledged != self.acknowledged_begun
+            && (!run.is_running_ahead() || self.backlog.pages_due() > PAGES_DUE_MAX / 2);
         let is_time = real_ns.saturating_sub(self.begun_at_ns) >= every_ns || self.is_first;
         let wanted = news || self.is_waited_for() || (is_time && self.backlog.is_due());
         if !wanted || self.awaits_old_slice || !self.backlog.has_room() {

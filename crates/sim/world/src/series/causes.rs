@@ -138,21 +138,20 @@ impl Detective {
         } else if reading.is_compacting {
             self.before_compaction.get_or_insert(*before);
         } else if after[Metric::DbInUseBytes] != before[Metric::DbInUseBytes] {
-            self.count_last_commit(after, causes);
+            self.await_last_commit(at_ns, after, causes);
         }
         self.reported.clear();
     }
 
-    /// A compaction finishes in memory. Its last pages become free with the next commit.
-    fn count_last_commit(&mut self, sizes: &Sizes, causes: &mut Causes) {
+    /// A compaction finishes in memory. Its last pages become free with the next commit, so its mark moves there.
+    fn await_last_commit(&mut self, at_ns: u64, sizes: &Sizes, causes: &mut Causes) {
         let Some(finished_ns) = self.uncommitted_ns.take() else { return };
         let Some(OfKind { list, .. }) = causes.of_kind(CauseKind::Compaction) else { return };
         let last = Arc::make_mut(list).last_mut().filter(|cause| cause.at_ns == finished_ns);
         if let Some(cause) = last
             && sizes[Metric::DbInUseBytes] < cause.after[Metric::DbInUseBytes]
         {
-            cause.after[Metric::DbInUseBytes] = sizes[Metric::DbInUseBytes];
-            cause.after[Metric::DbBytes] = sizes[Metric::DbBytes];
+            *cause = Cause { at_ns, after: *sizes, ..*cause };
         }
     }
 }

@@ -234,8 +234,10 @@ fn check_causes(causes: &[Cause], before: Option<Sizes>, now: Option<Sizes>, pla
     for (metric, kinds) in explanations {
         assert!(now[metric] >= before[metric] || has(kinds), "{metric:?}: {causes:?} of {place}");
     }
-    for cause in causes.iter().filter(|cause| cause.kind != CauseKind::Compaction) {
-        assert_eq!((cause.before, cause.after), (before, now), "{place}");
+    for cause in causes {
+        assert_eq!(cause.after, now, "{place}");
+        // A compaction takes several commits.
+        assert!(cause.before == before || cause.kind == CauseKind::Compaction, "{place}");
     }
 }
 

@@ -308,7 +308,7 @@ fn explanation(cause: &Cause, node: Node, is_etcd: bool) -> String {
             sentences(&[saves].into_iter().chain(drops).collect::<Vec<_>>())
         }
         CauseKind::LogCompaction => said!(
-            "At {time}, {node} compacts its Raft log in memory *from {} to {}*. No file changes.",
+            "At {time}, {node} compacts its Raft log in memory *from {} to {}*. That changes no file.",
             count(cause.before[Metric::RaftLogEntries]),
             after(Metric::RaftLogEntries)
         ),

@@ -52,7 +52,8 @@ impl Run {
         }
     }
 
-    pub(super) fn is_running_ahead(&self) -> bool {
+    /// Whether a seek runs the loads or lines beyond the latest event.
+    pub fn is_running_ahead(&self) -> bool {
         self.mode.goal().is_some_and(|goal| goal.ahead.is_some())
     }
 

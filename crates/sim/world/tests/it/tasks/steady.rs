@@ -20,7 +20,7 @@ fn check(cluster: &str, load: SteadyLoad) {
     let mut world = started(&format!("cluster {cluster}"));
     let before = world.file_bytes();
     let estimate = load_bytes(&world, load);
-    begin(&mut world, &Task::SteadyLoad(load));
+    begin(&mut world, &Task::SteadyLoad(load)).unwrap();
     let end_ns = future_ns(&world).unwrap();
     let mut most = 0;
     while world.now_ns() < end_ns {
