@@ -138,6 +138,14 @@ pub(crate) fn value(lane: Lane, sizes: &Sizes, is_etcd: bool) -> (String, String
     let large = if metric.is_bytes() { size(sizes[metric]) } else { count(sizes[metric]) };
     let small = match detail {
         Some(Metric::DbInUseBytes) => said!("{} in use", size(sizes[Metric::DbInUseBytes])),
+        Some(Metric::ReplayBytes) => {
+            let bytes = size(sizes[Metric::ReplayBytes]);
+            if is_etcd {
+                said!("after a number" => "entries, {bytes}")
+            } else {
+                said!("after a number" => "records, {bytes}")
+            }
+        }
         Some(detail) => amount(detail, sizes[detail], is_etcd),
         None => String::new(),
     };
@@ -218,7 +226,7 @@ pub(crate) fn behind(node: Node, lag: u64, is_etcd: bool) -> String {
 
 /// Describes a lane's whole curve, for a screen reader.
 pub(crate) fn outline(chart: &Chart, own: Lane, highest: &str, dashed: Option<&str>) -> String {
-    let mut parts = vec![said!("{} of {}: at most {highest}.", lane(own).0, chart.view.node)];
+    let mut parts = vec![said!("{}, {}: at most {highest}.", lane(own).0, chart.view.node)];
     parts.extend(dashed.map(|dashed| said!("The dashed run has at most {dashed}.")));
     let causes = chart.view.curves.causes.iter().filter(|cause| own.has_mark(cause));
     let mut firsts: Vec<&Cause> = Vec::new();
