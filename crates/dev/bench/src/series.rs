@@ -1,10 +1,19 @@
 //! Benchmarks what it costs to measure the servers' sizes. Each run is a pair of cases, `series/RUN/off` and
 //! `series/RUN/on`, which differ only in [`World::keep_series`].
+//!
+//! The difference is smaller than the drift of a shared machine. So both worlds run together, in short alternating turns.
 
 use ::sim::{Scenario, World};
 
 use crate::Listener;
-use crate::shared::measure::{Effort, Measurement, blocks};
+use crate::shared::allocation::allocations;
+use crate::shared::clock::now_ns;
+use crate::shared::measure::{Effort, Measurement};
+
+/// The turns of each world in one run.
+const TURNS: u64 = 100;
+/// The runs of each case, unless a number of blocks is given.
+const ROUNDS: usize = 5;
 
 /// 4,000 writes, which thin the series several times.
 const LOAD: &str = "2s load put key=/k{0..99} value=100B rate=200/s for=20s\n23s end";
@@ -26,28 +35,73 @@ const RUNS: [(&str, &str, &str); 9] = [
     ("zookeeper-1/files", "zookeeper nodes=1 snapCount=100", FILES),
 ];
 
+/// One of a pair, and what its runs have cost so far.
+struct Case {
+    name: String,
+    is_measured: bool,
+    /// The time of each run.
+    times_ns: Vec<f64>,
+    allocations: u64,
+}
+
 pub(crate) fn run(filter: &str, effort: Effort, report: Listener<'_>) {
     for (name, cluster, lines) in RUNS {
         let text = format!("cluster {cluster} seed=1\n{lines}\n");
         let scenario = Scenario::parse(&text).expect("a scenario of this file");
-        for (state, is_measured) in [("off", false), ("on", true)] {
-            let case = format!("series/{name}/{state}");
-            if case.contains(filter) {
-                report(&measure(&case, &scenario, is_measured, effort));
-            }
+        let pair = [("off", false), ("on", true)].map(|(state, is_measured)| Case {
+            name: format!("series/{name}/{state}"),
+            is_measured,
+            times_ns: Vec::new(),
+            allocations: 0,
+        });
+        let mut cases = Vec::from(pair);
+        cases.retain(|case| case.name.contains(filter));
+        for _ in 0..effort.blocks.unwrap_or(ROUNDS).max(1) {
+            run_together(&scenario, &mut cases);
         }
+        cases.into_iter().for_each(|case| report(&case.into_measurement()));
     }
 }
 
-/// One operation is the whole run, with its invariant checks.
-fn measure(case: &str, scenario: &Scenario, is_measured: bool, effort: Effort) -> Measurement {
-    let run = |(): &mut ()| {
+/// Runs the whole scenario once for each case, with its invariant checks.
+fn run_together(scenario: &Scenario, cases: &mut [Case]) {
+    let mut runs = Vec::new();
+    for case in cases {
         let mut world = World::of_scenario(scenario);
-        if is_measured {
+        if case.is_measured {
             world.keep_series();
         }
-        world.run_until(scenario.ends_ns());
-        assert!(world.operations().acknowledged >= 25, "{case}: {:?}", world.operations());
-    };
-    blocks(case, 1, effort, &mut (), |()| (), run)
+        runs.push((case, world, 0.0));
+    }
+    for turn in 1..=TURNS {
+        // The second world finds warmer caches, so they take turns at that too.
+        runs.reverse();
+        for (case, world, spent_ns) in &mut runs {
+            let allocated = allocations();
+            let start_ns = now_ns();
+            world.run_until(scenario.ends_ns() * turn / TURNS);
+            *spent_ns += now_ns() - start_ns;
+            case.allocations += allocations() - allocated;
+        }
+    }
+    for (case, world, spent_ns) in runs {
+        assert!(world.operations().acknowledged >= 25, "{}: {:?}", case.name, world.operations());
+        case.times_ns.push(spent_ns);
+    }
+}
+
+impl Case {
+    /// One operation is a whole run.
+    fn into_measurement(mut self) -> Measurement {
+        self.times_ns.sort_by(f64::total_cmp);
+        let runs = self.times_ns.len();
+        Measurement {
+            case: self.name,
+            median_ns: self.times_ns[runs / 2],
+            min_ns: self.times_ns[0],
+            allocations: self.allocations as f64 / runs as f64,
+            operations: runs as u64,
+            bytes_per_entry: None,
+        }
+    }
 }

@@ -129,13 +129,32 @@ impl Series {
     /// Doubles the period until a quarter of the room is free. With less, the next samples would cause another pass at once.
     #[cold]
     fn widen(&mut self) {
-        let mut all: Vec<Vec<Sample>> = self.tracks.iter().map(Track::samples).collect();
         while self.count > self.count_max() / 4 * 3 {
-            self.period_ns *= 2;
-            all.iter_mut().for_each(|samples| track::widen(samples, self.period_ns));
-            self.count = all.iter().map(Vec::len).sum();
+            self.period_ns <<= self.doublings();
+            self.tracks.iter_mut().for_each(|track| track.widen(self.period_ns));
+            self.count = self.tracks.iter().map(Track::len).sum();
         }
-        self.tracks = all.iter().map(|samples| Track::of(samples, self.period_ns)).collect();
+    }
+
+    /// Returns how often the period must double until nearly half of the samples share theirs with the sample before.
+    /// Only those can be dropped, so a pass with a shorter period would be nearly in vain.
+    fn doublings(&self) -> usize {
+        // Two period numbers become equal once their highest different bit is shifted out.
+        let mut merged = [0; u64::BITS as usize + 1];
+        for track in &self.tracks {
+            let mut periods = track.iter().map(|sample| sample.at_ns / self.period_ns);
+            let Some(mut last) = periods.next() else { continue };
+            periods.for_each(|period| {
+                merged[(u64::BITS - (period ^ last).leading_zeros()) as usize] += 1;
+                last = period;
+            });
+        }
+        let mut sharing = 0;
+        let enough = merged.iter().position(|count| {
+            sharing += count;
+            sharing >= self.count / 16 * 7
+        });
+        enough.expect("only each server's first sample has none before it").max(1)
     }
 
     fn push_write(&mut self, write: SlowWrite) {

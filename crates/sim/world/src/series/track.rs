@@ -3,21 +3,26 @@
 //! Within a period, only falls matter: a sample is kept if it is the highest from which a metric falls, or the lowest
 //! to which it falls. So are the last sample, and the edges of a gap. A metric that only grows needs one sample.
 
+use std::sync::Arc;
+
 use ordered::SharedList;
 
 use crate::view::{Metric, Sample, Sizes};
 
 /// The newest period is thinned when it has this many samples. It needs at most two for each metric, and four more.
 const OPEN_MAX: usize = 4 * Metric::COUNT;
-/// The most samples that are thinned together. Two thinned periods have fewer.
-const THINNED_MAX: usize = u64::BITS as usize;
+/// Samples are shared in blocks of this many, because each change to a shared list needs atomic instructions.
+const BLOCK: usize = 16;
 
+/// Invariant: `recent` has between 1 and [`BLOCK`] samples of ended periods, unless no period has ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Track {
-    /// The samples of the periods that have ended.
-    closed: SharedList<Sample>,
-    /// The samples of the newest period.
-    open: Vec<Sample>,
+    /// The oldest samples.
+    blocks: SharedList<Arc<[Sample]>>,
+    /// The other samples of the periods that have ended, and then those of the newest period.
+    recent: Vec<Sample>,
+    /// Where the newest period starts in `recent`.
+    open_from: usize,
     /// When that period ends.
     open_until_ns: u64,
 }
@@ -28,27 +33,33 @@ impl Track {
         let Some(last) = samples.last() else { return Track::default() };
         let start_ns = last.at_ns / period_ns * period_ns;
         let ended = samples.partition_point(|sample| sample.at_ns < start_ns);
-        let (closed, open) = samples.split_at(ended.max(samples.len().saturating_sub(OPEN_MAX)));
-        Track {
-            closed: closed.iter().copied().collect(),
-            open: open.to_vec(),
+        let mut track = Track {
+            blocks: SharedList::new(),
+            recent: samples.to_vec(),
+            open_from: ended.max(samples.len().saturating_sub(OPEN_MAX)),
             open_until_ns: start_ns + period_ns,
-        }
+        };
+        track.share();
+        track.recent.shrink_to_fit();
+        track
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.blocks.len() * BLOCK + self.recent.len()
     }
 
     pub(super) fn last(&self) -> Option<&Sample> {
-        self.open.last()
+        self.recent.last()
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Sample> {
-        self.closed.iter().chain(&self.open)
+        self.blocks.iter().flat_map(|block| block.iter()).chain(&self.recent)
     }
 
     /// Returns the samples as they would be if the newest period ended now.
     pub(super) fn samples(&self) -> Vec<Sample> {
-        let mut samples = Vec::with_capacity(self.closed.len() + self.open.len());
-        self.closed.iter().for_each(|sample| samples.push(*sample));
-        samples.extend(kept(&self.open, self.closed.back()).map(|at| self.open[at]));
+        let mut samples: Vec<Sample> = self.iter().copied().collect();
+        thin(&mut samples, self.blocks.len() * BLOCK + self.open_from);
         samples
     }
 
@@ -57,71 +68,54 @@ impl Track {
     pub(super) fn push(&mut self, sample: &Sample, period_ns: u64) -> usize {
         let mut dropped = 0;
         if sample.at_ns >= self.open_until_ns {
-            dropped = self.close();
+            dropped = thin(&mut self.recent, self.open_from);
+            self.open_from = self.recent.len();
             self.open_until_ns = (sample.at_ns / period_ns + 1) * period_ns;
-        } else if self.open.len() >= OPEN_MAX {
-            dropped = self.thin_open();
+            if self.open_from > BLOCK {
+                self.share();
+            }
+        } else if self.recent.len() - self.open_from >= OPEN_MAX {
+            dropped = thin(&mut self.recent, self.open_from);
         }
-        self.open.push(*sample);
+        self.recent.push(*sample);
         dropped
     }
 
-    /// Ends the newest period, and returns how many of its samples were dropped.
-    fn close(&mut self) -> usize {
-        let mut dropped = self.open.len();
-        for at in kept(&self.open, self.closed.back()) {
-            self.closed.push_back(self.open[at]);
-            dropped -= 1;
-        }
-        self.open.clear();
-        dropped
+    /// Thins all samples for a longer period.
+    pub(super) fn widen(&mut self, period_ns: u64) {
+        let old = std::mem::take(self);
+        old.iter().for_each(|sample| _ = self.push(sample, period_ns));
+        thin(&mut self.recent, self.open_from);
     }
 
-    fn thin_open(&mut self) -> usize {
-        let thinned: Vec<Sample> =
-            kept(&self.open, self.closed.back()).map(|at| self.open[at]).collect();
-        let dropped = self.open.len() - thinned.len();
-        self.open.clear();
-        self.open.extend(thinned);
-        dropped
+    /// Moves ended periods into blocks. Their last sample stays, because thinning compares with it.
+    fn share(&mut self) {
+        let shared = self.open_from.saturating_sub(1) / BLOCK * BLOCK;
+        self.recent[..shared].chunks(BLOCK).for_each(|block| self.blocks.push_back(block.into()));
+        self.recent.drain(..shared);
+        self.open_from -= shared;
     }
 }
 
-/// Thins a whole track's samples for a period that is twice as long as their own.
-pub(super) fn widen(samples: &mut Vec<Sample>, period_ns: u64) {
-    // The samples before `len` are the result so far, and those from `start` on are still to be thinned.
-    let mut len: usize = 0;
-    let mut start = 0;
-    while let Some(first) = samples.get(start) {
-        let until_ns = (first.at_ns / period_ns + 1) * period_ns;
-        let rest = samples[start..].iter().take(THINNED_MAX);
-        let count = rest.take_while(|sample| sample.at_ns < until_ns).count();
-        let earlier = len.checked_sub(1).map(|last| &samples[last]);
-        for at in kept(&samples[start..start + count], earlier) {
-            samples[len] = samples[start + at];
-            len += 1;
-        }
-        start += count;
+/// Thins the period that starts at a position and ends with the list. Returns how many samples were dropped.
+#[inline]
+fn thin(samples: &mut Vec<Sample>, from: usize) -> usize {
+    let before = samples.len();
+    if before - from < 2 {
+        return 0;
+    }
+    let mut kept = extremes(&samples[from..], samples[..from].last());
+    let mut len = from;
+    while kept != 0 {
+        samples[len] = samples[from + kept.trailing_zeros() as usize];
+        len += 1;
+        kept &= kept - 1;
     }
     samples.truncate(len);
+    before - len
 }
 
-/// Returns the positions of the samples that one period keeps, in order. `earlier` is the sample before them.
-#[inline]
-fn kept(samples: &[Sample], earlier: Option<&Sample>) -> impl Iterator<Item = usize> + use<> {
-    let mut bits = match samples.len() {
-        0 => 0,
-        1 => 1,
-        _ => extremes(samples, earlier),
-    };
-    std::iter::from_fn(move || {
-        let at = (bits != 0).then(|| bits.trailing_zeros() as usize)?;
-        bits &= bits - 1;
-        Some(at)
-    })
-}
-
-/// Returns one bit for each of at most [`THINNED_MAX`] samples, which is set if the period keeps that sample.
+/// Returns one bit for each sample of a period, which is set if it is kept. `earlier` is the sample before them.
 fn extremes(samples: &[Sample], earlier: Option<&Sample>) -> u64 {
     let last_bit = 1 << (samples.len() - 1);
     let mut falls = Falls::default();
@@ -202,7 +196,7 @@ impl Falls {
     }
 }
 
-const _: () = assert!(OPEN_MAX <= THINNED_MAX, "`extremes` has one bit for each sample");
+const _: () = assert!(OPEN_MAX <= u64::BITS as usize, "`extremes` has one bit for each sample");
 const _: () = assert!(Metric::COUNT <= u32::BITS as usize, "`Falls` has one bit for each metric");
 
 #[cfg(test)]
@@ -243,10 +237,11 @@ mod tests {
     proptest! {
         #[test]
         fn a_period_keeps_its_extremes_and_nothing_else(
-            samples in proptest::collection::vec(sample(), 1..=THINNED_MAX),
+            samples in proptest::collection::vec(sample(), 1..=OPEN_MAX),
             earlier in proptest::option::of(sample()),
         ) {
-            let kept: Vec<usize> = kept(&samples, earlier.as_ref()).collect();
+            let bits = extremes(&samples, earlier.as_ref());
+            let kept: Vec<usize> = (0..samples.len()).filter(|at| bits >> at & 1 == 1).collect();
             prop_assert_eq!(kept, plainly_kept(&samples, earlier.as_ref()));
         }
 
@@ -259,7 +254,7 @@ mod tests {
                 len -= track.push(&Sample { at_ns, ..sample }, 70);
             }
             let stored: Vec<Sample> = track.iter().copied().collect();
-            prop_assert_eq!(stored.len(), len);
+            prop_assert_eq!((stored.len(), track.len()), (len, len));
             prop_assert_eq!(Track::of(&stored, 70), track);
         }
     }
