@@ -16,6 +16,7 @@ mod later;
 mod narration;
 mod outcome;
 mod rows;
+mod settings_form;
 mod title;
 mod what_if;
 
@@ -31,9 +32,10 @@ pub use self::commentary::Commentary;
 use self::commentary::StepKey;
 use self::forecast::Forecast;
 pub use self::group::{Group, Groups};
+pub use self::settings_form::settings;
 use self::title::Title;
 pub use self::title::is_routine;
-pub use self::what_if::{Edit, Migration, WhatIf, is_fault, settings};
+pub use self::what_if::{Edit, Migration, WhatIf, is_fault, settings as line_settings};
 use crate::tasks;
 use crate::timeline::Timeline;
 
@@ -123,12 +125,12 @@ impl Steps {
     }
 
     /// Returns the time up to which every forecast of these lines runs.
-    fn aftermath_end_ns(&self) -> u64 {
+    pub fn aftermath_end_ns(&self) -> u64 {
         self.lines.last().map_or(0, |line| timed(line).0) + AFTERMATH_NS
     }
 
     /// Returns the world that has run the most lines.
-    fn furthest<'a>(&'a self, timeline: &'a Timeline) -> &'a World {
+    pub fn furthest<'a>(&'a self, timeline: &'a Timeline) -> &'a World {
         self.forecast.as_ref().map_or(timeline.newest(), Forecast::world)
     }
 }

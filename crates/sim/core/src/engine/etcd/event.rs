@@ -1,13 +1,13 @@
 //! Maps etcd's server events to milestones, log steps and descriptions.
 
-use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent as Event};
+use ::etcd::server::{MemberChange, MemberChangeKind, Retention, ServerEvent as Event};
 use ::etcd::wal::SegmentName;
 use phrase::{Phrase, say};
 use raft::Role;
 
 use crate::base::{MarkKind, RecordPosition, Tone};
 use crate::engine::{self, LogStep, Warning};
-use crate::machine::Milestone;
+use crate::machine::{Milestone, Replayed};
 use crate::view::StorageChange;
 
 impl engine::Event for Event {
@@ -60,6 +60,7 @@ impl engine::Event for Event {
                 | Event::CompactionResumed { .. }
                 | Event::LeaseExpired { .. }
                 | Event::AutoCompacted { .. }
+                | Event::LogCompacted { memory_snapshot: Some(_), .. }
                 | Event::Decided(_)
         )
     }
@@ -123,7 +124,7 @@ impl engine::Event for Event {
         Some(match self {
             Event::SnapshotSaved { .. } => StorageChange::SnapshotSaved,
             Event::SnapshotInstalled { .. } => StorageChange::SnapshotInstalled,
-            Event::LogCompacted { .. } => StorageChange::LogCompacted,
+            Event::LogCompacted { memory_snapshot: None, .. } => StorageChange::LogCompacted,
             Event::FilePurged { file } if SegmentName::parse(file).is_some() => {
                 StorageChange::FileDeleted
             }
@@ -139,8 +140,9 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         Event::Repaired { segment } => {
             (Tone::Agreed, say!("truncates a torn record in {segment} (unexpected EOF)"))
         }
-        Event::Booted { replayed_entries, last_index, .. } if *replayed_entries > 0 => {
-            (Tone::Agreed, say!("replays {replayed_entries} log entries, up to index {last_index}"))
+        Event::Booted { replayed_entries: count @ 1.., replayed_bytes, last_index, .. } => {
+            let replayed = Replayed::entries(*count, *replayed_bytes);
+            (Tone::Agreed, say!("replays {replayed}, up to index {last_index}"))
         }
         Event::BecameRole { role: Role::Leader, term } => {
             (Tone::Agreed, say!("is elected leader in term {term}"))
@@ -163,9 +165,14 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         Event::CompactionResumed { revision } => {
             (Tone::Plain, say!("resumes the scheduled compaction at revision {revision}"))
         }
-        Event::AutoCompacted { revision } => {
+        Event::AutoCompacted { revision, retention: Retention::Period(_) } => {
             (Tone::Plain, say!("compacts keys at revision {revision} automatically"))
         }
+        // A reader who knows etcd's flag may take the setting's number for hours.
+        Event::AutoCompacted { revision, retention: Retention::Revisions(kept) } => (
+            Tone::Plain,
+            say!("compacts keys at revision {revision} automatically (revision mode, keeping {kept})"),
+        ),
         Event::LeaseExpired { lease } => {
             (Tone::Plain, say!("proposes to revoke the expired lease {lease:x}"))
         }
@@ -176,7 +183,7 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         | Event::OrphanRemoved { .. }
         | Event::SnapshotTaken { .. }
         | Event::SnapshotSaved { .. }
-        | Event::LogCompacted { .. }
+        | Event::LogCompacted { memory_snapshot: None, .. }
         | Event::FilePurged { .. }
         | Event::SnapshotSent { .. }
         | Event::SnapshotSendEnded { .. }
@@ -191,6 +198,8 @@ fn describe(event: &Event) -> Option<(Tone, Phrase)> {
         | Event::Committed { .. }
         | Event::Applied { change: None, .. }
         | Event::StoreRestored { .. }
+        // A row for every 100 entries would bury the other events.
+        | Event::LogCompacted { memory_snapshot: Some(_), .. }
         | Event::Decided(_)
         | Event::Ready => return None,
     })
@@ -224,7 +233,7 @@ fn describe_snapshot(event: &Event) -> Option<(Tone, Phrase)> {
         Event::SnapshotSaved { index, .. } => {
             (Tone::Agreed, say!("saved its snapshot at index {index}"))
         }
-        Event::LogCompacted { index } => {
+        Event::LogCompacted { index, .. } => {
             (Tone::Plain, say!("compacts its raft log in memory up to index {index}"))
         }
         Event::FilePurged { file } => (Tone::Plain, say!("purges {file}")),

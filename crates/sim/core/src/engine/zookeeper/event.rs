@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::quorum;
 use crate::base::{MarkKind, RecordPosition, Role, Tone};
 use crate::engine::{self, LogStep, SnapshotStep, Warning};
-use crate::machine::Milestone;
+use crate::machine::{Milestone, Replayed};
 use crate::view::StorageChange;
 use ::zookeeper::server::quorum::PeerState;
 
@@ -233,7 +233,7 @@ pub fn source(event: &ServerEvent) -> &'static str {
         ServerEvent::DigestMismatch { .. } => "@digest",
         ServerEvent::Restored { .. } => "@replayed",
         ServerEvent::Ready => "@serving",
-        ServerEvent::LogRolled => "@new-segment",
+        ServerEvent::LogRolled | ServerEvent::LogFileFull => "@new-segment",
         ServerEvent::SnapshotBegun { .. } | ServerEvent::SnapshotTaken { .. } => "@snapshot-saved",
         ServerEvent::SnapshotSkipped => "@snapshot-skipped",
         ServerEvent::SessionExpired { .. } => "@session-expired",
@@ -264,17 +264,19 @@ pub fn describe(event: &ServerEvent) -> Option<(Tone, Phrase)> {
         ServerEvent::Restored { snapshot: None, .. } => {
             (Tone::Plain, say!("finds an empty data directory"))
         }
-        ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
+        ServerEvent::Restored { snapshot: Some(snapshot), replayed, replayed_bytes, last } => {
             let file = format!("snapshot.{:x}", snapshot.0);
-            let text = match replayed {
+            let replayed = Replayed::transactions(*replayed, *replayed_bytes);
+            let text = match replayed.count {
                 0 => say!("reads {file}; the log has no later transactions"),
-                1 => say!("reads {file} and replays 1 transaction, {last}"),
-                _ => say!("reads {file} and replays {replayed} transactions, up to {last}"),
+                1.. => say!("reads {file} and replays {replayed}, up to {last}"),
             };
             (Tone::Agreed, text)
         }
         ServerEvent::Ready => (Tone::Agreed, say!("serves clients")),
-        ServerEvent::LogRolled => (Tone::Plain, say!("starts a new log file")),
+        ServerEvent::LogRolled | ServerEvent::LogFileFull => {
+            (Tone::Plain, say!("starts a new log file"))
+        }
         ServerEvent::SnapshotBegun { zxid } => {
             (Tone::Plain, say!("starts a snapshot at transaction {zxid}"))
         }

@@ -2,11 +2,12 @@
 //!
 //! The replay has no timeline, so its world notes no outcomes. It asks the clients and the servers directly.
 
+use sim::client::Watcher;
 use sim::console::answer_of;
-use sim::scenario::{Action, Fault, Scenario, Statement};
+use sim::scenario::{AFTERMATH_NS, Action, Fault, Scenario, Statement};
 use sim::trace::TraceEvent;
 use sim::view::RunRow;
-use sim::{CommandState, Performed, World};
+use sim::{CommandState, Node, Performed, World};
 use sim_tools::steps::{Groups, Steps};
 use sim_tools::timeline::Timeline;
 
@@ -23,9 +24,12 @@ fn steps_of(scenario: &Scenario) -> Vec<RunRow> {
     steps.rows(&timeline, 0..steps.count()).into_iter().filter(|row| row.step.is_some()).collect()
 }
 
+fn last_line_ns(world: &World) -> u64 {
+    world.scheduled_actions().map(|(at_ns, _)| at_ns).max().unwrap_or(world.now_ns())
+}
+
 fn long_after_last_line(world: &World) -> u64 {
-    let last_ns = world.scheduled_actions().last().map_or(world.now_ns(), |(at_ns, _)| at_ns);
-    last_ns + 60 * sim::scenario::SECOND_NS
+    last_line_ns(world) + 60 * sim::scenario::SECOND_NS
 }
 
 /// Returns what the client of the next action prints, unless it gets no response.
@@ -44,8 +48,8 @@ fn printed(mut world: World, action: u64) -> Option<Result<String, String>> {
     Some(answer.error.map_or(Ok(output), |error| Err(error.into_english())))
 }
 
-/// Whether all servers that are down now come to serve together.
-fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
+/// Whether all servers that are down now come to serve together. `replay` is empty, or `; n1 replayed 9 entries, 1 kB`.
+fn comes_to_serve(mut world: World, fault: &Fault, replay: &str) -> bool {
     let targets = fault.targets().into_iter().flat_map(|target| world.targets(target));
     let down: Vec<_> = targets.filter(|node| !world.machine(*node).is_up()).collect();
     let nodes = if matches!(fault, Fault::Reload(_)) { world.members() } else { down };
@@ -53,7 +57,16 @@ fn comes_to_serve(mut world: World, fault: &Fault) -> bool {
     world.run_while(long_after_last_line(&world), |world| {
         !nodes.iter().all(|node| world.is_serving(*node))
     });
-    !nodes.is_empty() && nodes.iter().all(|node| world.is_serving(*node))
+    if nodes.is_empty() || !nodes.iter().all(|node| world.is_serving(*node)) {
+        return false;
+    }
+    let count = |node: Node| world.machine(node).server().unwrap().replayed().count;
+    let most = nodes.iter().map(|node| count(*node)).max().unwrap();
+    let said = replay.replace(',', "");
+    let names = |node: &Node| {
+        count(*node) == most && said.starts_with(&format!("; {node} replayed {most} "))
+    };
+    if most == 0 { replay.is_empty() } else { nodes.iter().any(names) }
 }
 
 /// Whether the next action, a power cut, finds data that is not synced on these servers: `n1, n3`, `4 servers`, or any.
@@ -72,30 +85,81 @@ fn loses_data(mut world: World, servers: Option<&str>) -> bool {
     }
 }
 
+/// Checks the outcome of the next action, a client's command.
+fn request_holds(outcome: &str, id: u64, before: &World) -> bool {
+    let printed = printed(before.clone(), id);
+    let has = |part: &str| matches!(&printed, Some(Ok(output)) if output.contains(part));
+    let holds = |part: &str| match part.split_once(' ').unwrap_or((part, "")) {
+        ("no", "such key") => has("") && !has("\n"),
+        // zkCli prints nothing for a deletion.
+        ("deleted", count) => has(&format!("{count} revision")) || count == "1" && has(""),
+        ("created", path) => has(&format!("Created {path}")),
+        ("compacted", at) if at.starts_with("at ") => has(&format!("compacted {}", &at[3..])),
+        ("snapshot" | "compacted", at) => at.rsplit(' ').next().is_some_and(has),
+        ("defragmented" | "accepted" | "session" | "wrote", _) => has(""),
+        (_, members) if members.starts_with("voter") => has(""),
+        (_, "is the leader") => has("Leadership transferred"),
+        ("OK,", position) => has(&format!(" {position} ")),
+        ("gets", value) => has(value.trim_matches('…')),
+        ("lease", grant) => {
+            let (lease, ttl) = grant.trim_end_matches(" s").split_once(" for ").unwrap();
+            has(&format!("{lease} granted with TTL({ttl}s)"))
+        }
+        ("watching", _) => watch_holds(0, id, before, has("")),
+        (count, "event" | "events") => watch_holds(count.parse().unwrap(), id, before, has("")),
+        ("failed:" | "timeout" | "no" | "waiting", _) => !has(""),
+        _ => false,
+    };
+    match outcome.split(' ').next() {
+        // A transaction has a part for each operation.
+        Some("wrote" | "created") => outcome.split("; ").all(holds),
+        Some("nothing") => !has("Created") && printed.is_some(),
+        Some("cancelled:") => {
+            watched(id, before, long_after_last_line(before)).is_some_and(|it| it.ended.is_some())
+        }
+        _ => holds(outcome),
+    }
+}
+
+/// Runs until a time, and returns the last state of the etcd watch that the next action starts.
+fn watched(id: u64, before: &World, until_ns: u64) -> Option<Watcher> {
+    let mut world = before.clone();
+    let mut last = None;
+    while world.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns) {
+        world.step();
+        let mut all = world.clients().watchers();
+        last = all.find(|it| it.action == id && it.watch().is_some()).cloned().or(last);
+    }
+    last
+}
+
+/// Whether the next action's watch gets this many events. `is_confirmed` says that ZooKeeper has accepted it.
+fn watch_holds(count: u64, id: u64, before: &World, is_confirmed: bool) -> bool {
+    // The list looks ahead at least this far, and further while a request is pending.
+    let least_ns = last_line_ns(before) + AFTERMATH_NS;
+    let most_ns = long_after_last_line(before);
+    if let Some(watch) = watched(id, before, least_ns) {
+        return (watch.events..=watched(id, before, most_ns).unwrap().events).contains(&count);
+    }
+    // A ZooKeeper watch shares its session's stream with the other watches.
+    let mut world = before.clone();
+    let mut received = 0;
+    while received < count && world.now_ns() < most_ns && world.step().is_some() {
+        received = world.clients().watchers().map(|session| session.events).sum();
+    }
+    is_confirmed && received >= count
+}
+
 /// Checks an outcome in the world just before its line. `None` if the outcome claims nothing.
 fn holds(outcome: &str, action: &Action, id: u64, before: &World) -> Option<bool> {
     let Action::Fault(fault) = action else {
         let Action::Client(_) = action else { return None };
-        let printed = printed(before.clone(), id);
-        let has = |part: &str| matches!(&printed, Some(Ok(output)) if output.contains(part));
-        return Some(match outcome.split_once(' ').unwrap_or((outcome, "")) {
-            ("no", "such key") => has("") && !has("\n"),
-            // zkCli prints nothing for a deletion.
-            ("deleted", count) => has(&format!("{count} revision")) || count == "1" && has(""),
-            ("created", path) => has(&format!("Created {path}")),
-            ("compacted", at) if at.starts_with("at ") => has(&format!("compacted {}", &at[3..])),
-            ("snapshot" | "compacted", at) => at.rsplit(' ').next().is_some_and(has),
-            ("defragmented" | "accepted" | "session", _) => has(""),
-            (_, members) if members.starts_with("voter") => has(""),
-            (_, "is the leader") => has("Leadership transferred"),
-            ("OK,", position) => has(&format!(" {position} ")),
-            ("gets", value) => has(value.trim_matches('…')),
-            ("failed:" | "timeout" | "no" | "waiting", _) => !has(""),
-            _ => false,
-        });
+        return Some(request_holds(outcome, id, before));
     };
     Some(match outcome {
-        "serving" => comes_to_serve(before.clone(), fault),
+        _ if outcome.starts_with("serving") => {
+            comes_to_serve(before.clone(), fault, &outcome["serving".len()..])
+        }
         _ if outcome.contains(" not synced") => {
             loses_data(before.clone(), outcome.split_once(" on ").map(|(_, servers)| servers))
         }
