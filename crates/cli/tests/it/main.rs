@@ -23,11 +23,13 @@ mod kubernetes_recovery;
 mod lab;
 mod long_recordings;
 mod memory;
+mod metrics;
 #[cfg(target_os = "linux")]
 mod patroni;
 mod real;
 mod real_directories;
 mod real_ensemble;
+mod real_sizes;
 #[cfg(unix)]
 mod recordings;
 mod released;

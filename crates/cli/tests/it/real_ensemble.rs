@@ -14,8 +14,8 @@ use serde_json::Value;
 use crate::real::{ours, quorarium, scratch};
 use crate::serve::{has_kazoo, python};
 
-const PROGRAM: &str = "/usr/share/java/zookeeper-3.8.0.jar";
-const LOGGER: &str = "/usr/share/java/slf4j-simple.jar";
+pub(crate) const PROGRAM: &str = "/usr/share/java/zookeeper-3.8.0.jar";
+pub(crate) const LOGGER: &str = "/usr/share/java/slf4j-simple.jar";
 const PATIENCE: Duration = Duration::from_mins(2);
 
 /// n3 stops in the first epoch with a write that no other server has. n1 stops in the second epoch, behind n2.

@@ -121,9 +121,14 @@ impl Server {
         log
     }
 
+    /// Returns the host and port for clients.
+    pub(crate) fn address(&self) -> &str {
+        self.endpoint.trim_start_matches("http://")
+    }
+
     /// Waits until the server responds.
     pub(crate) fn wait(&mut self) {
-        let address = self.endpoint.trim_start_matches("http://").to_owned();
+        let address = self.address().to_owned();
         for _ in 0..500 {
             // The port opens before the server responds, and connecting is cheaper than running a client.
             let listens = TcpStream::connect(&address).is_ok();
