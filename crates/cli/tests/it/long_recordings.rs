@@ -125,7 +125,9 @@ fn the_text_summarizes_more_than_a_thousand_requests() {
     let summary = text(&["run", &file]);
     assert!(summary.contains("writes: 1000, reads: 1, other: 0, watch events: 1000"), "{summary}");
     assert!(summary.contains("1 error at 5.00") && summary.contains("kill n1"), "{summary}");
-    assert!(summary.lines().count() < 20, "{summary}");
+    let (events, sizes) = summary.split_once("\n  sizes ").unwrap();
+    assert!(events.lines().count() < 20, "{summary}");
+    assert_eq!(sizes.lines().count(), 12, "{summary}");
     assert!(text(&["run", &file, "--all"]).contains("client 2 put a 999"));
     assert_eq!(ours(&["run", &file, "--json"])["answers"].as_array().unwrap().len(), 1_001);
 }

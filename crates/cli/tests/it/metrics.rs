@@ -75,8 +75,8 @@ fn counters(path: &Path) -> BTreeMap<(usize, String), Vec<u64>> {
     assert!(events.is_sorted_by_key(|event| event["ts"].as_f64().unwrap()));
     let mut counters: BTreeMap<_, Vec<u64>> = BTreeMap::new();
     for event in events {
-        let track = serde_json::from_value(json!([event["pid"], event["name"]])).unwrap();
-        counters.entry(track).or_default().push(event["args"]["value"].as_u64().unwrap());
+        let key = serde_json::from_value(json!([event["pid"], event["name"]])).unwrap();
+        counters.entry(key).or_default().push(event["args"]["value"].as_u64().unwrap());
     }
     counters
 }

@@ -59,7 +59,9 @@ pub(crate) fn run(filter: &str, effort: Effort, report: Listener<'_>) {
         for _ in 0..effort.blocks.unwrap_or(ROUNDS).max(1) {
             run_together(&scenario, &mut cases);
         }
-        cases.into_iter().for_each(|case| report(&case.into_measurement()));
+        for case in cases {
+            report(&case.into_measurement());
+        }
     }
 }
 

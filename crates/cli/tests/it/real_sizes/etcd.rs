@@ -62,7 +62,9 @@ fn compare(etcd: &Etcd) -> Vec<Pair> {
     let pairs = run(etcd);
     print_differences(&etcd.version, &pairs, &SIZES);
     for pair in &pairs {
-        SIZES.into_iter().for_each(|metric| pair.assert_close(metric));
+        for metric in SIZES {
+            pair.assert_close(metric);
+        }
         pair.assert_within_one(Metric::WalFiles);
         pair.assert_within_one(Metric::SnapshotFiles);
     }

@@ -69,7 +69,9 @@ fn the_sizes_follow_real_zookeeper() {
     check_counts(&pairs);
     // Until the first purge, both servers have all transactions.
     let unpurged = &pairs[..pairs.partition_point(|pair| pair.writes < PURGES[0])];
-    unpurged.iter().for_each(|pair| pair.assert_close(Metric::WalBytes));
+    for pair in unpurged {
+        pair.assert_close(Metric::WalBytes);
+    }
     print_differences("3.8.0", unpurged, &[Metric::WalBytes, Metric::Znodes, Metric::DataBytes]);
     let metrics = [Metric::WalBytes, Metric::SnapshotBytes];
     Figure { file: "sizes-zookeeper.svg", server: "ZooKeeper 3.8.0", metrics }.freeze(&pairs);
