@@ -2,8 +2,12 @@
 
 use disk::Disk;
 
-use super::{Layout, Server};
-use crate::view::{Metric, Sizes};
+use super::{Layout, Server, Settings};
+use crate::base::SECOND_NS;
+use crate::view::{Metric, Sizes, SteadyLoad};
+
+/// What a log record or a row of the database has besides its value.
+const OVERHEAD_BYTES: u64 = 128;
 
 /// Reads an engine's sizes from a server's memory and files.
 #[derive(Debug)]
@@ -16,10 +20,39 @@ pub struct Gauges {
     pub read_again: fn(&Server, &Reading) -> Option<Reading>,
     /// Returns the values at which a server's settings act on a metric.
     pub limits: fn(&Server) -> Vec<(Metric, u64)>,
+    /// Estimates the most that a load adds to one server's files, by the settings that bound each of them.
+    pub load_bytes: fn(&Settings, Writes) -> u64,
     /// The directory with the snapshot files, absolute.
     pub snapshot_dir: &'static str,
     /// Whether a file in that directory is a snapshot.
     pub is_snapshot: fn(&str) -> bool,
+}
+
+/// The writes of a steady load.
+#[derive(Clone, Copy, Debug)]
+pub struct Writes {
+    pub(super) rate: u64,
+    pub(super) count: u64,
+    pub(super) keys: u64,
+    /// The size of one write in a file.
+    pub(super) bytes: u64,
+}
+
+impl Writes {
+    /// Describes a load.
+    pub fn of(load: SteadyLoad) -> Writes {
+        Writes {
+            rate: load.rate.into(),
+            count: u64::from(load.rate) * u64::from(load.seconds),
+            keys: load.keys.into(),
+            bytes: u64::from(load.value_bytes) + OVERHEAD_BYTES,
+        }
+    }
+
+    /// Returns the number of writes within a time.
+    pub(super) fn within(self, span_ns: u64) -> u64 {
+        self.rate * span_ns.div_ceil(SECOND_NS)
+    }
 }
 
 /// What a running server reports.

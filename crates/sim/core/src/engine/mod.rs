@@ -38,7 +38,7 @@ pub use self::etcd::{Happening, Launch, ServerLogs, defragmented};
 /// The engine-specific workloads, exported for the workload table.
 pub use self::etcd::{Mix, Operator};
 pub use self::etcd::{RestoreOptions, ServerFlags, ServerLog};
-pub use self::gauges::{Gauges, Reading};
+pub use self::gauges::{Gauges, Reading, Writes};
 pub use self::layout::{DiskPoint, Fsync, Layout};
 pub use self::operation::{Ended, Operation, PATIENCE_NS, Progress};
 pub use self::row::Engine;

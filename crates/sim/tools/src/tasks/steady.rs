@@ -1,22 +1,14 @@
-//! Plans a steady load, estimates the files that it leaves, and finds when a run's loads end.
-//!
-//! The estimate follows the settings that bound each file, and errs on the large side.
+//! Plans a steady load, checks that its files fit, and finds when a run's loads end.
 
-use ::etcd::server::Retention;
 use phrase::{Phrase, say};
 use sim::base::{Node, SECOND_NS, print_duration, print_size};
-use sim::engine::{Settings, etcd};
+use sim::engine::Writes;
 use sim::scenario::{Action, LoadCommand, LoadEnd};
 use sim::view::{ITEM, SteadyLoad};
 use sim::world::World;
 
 use super::trial::{Planned, Trial};
 
-/// What a log record or a row of the database has besides its value.
-const OVERHEAD_BYTES: u64 = 128;
-/// A file uses whole pages, and so does a large row.
-const PAGE_BYTES: u64 = disk::PAGE_BYTES as u64;
-const HOUR_NS: u64 = 3_600 * SECOND_NS;
 /// The time for the last responses of a load.
 const RESPONSES_NS: u64 = SECOND_NS;
 
@@ -77,68 +69,9 @@ pub fn check_room(world: &World, load: SteadyLoad, file_bytes_max: u64) -> Resul
 
 /// Estimates the most that a load adds to the files of all servers.
 pub fn load_bytes(world: &World, load: SteadyLoad) -> u64 {
-    let amounts = Amounts {
-        rate: load.rate.into(),
-        writes: u64::from(load.rate) * u64::from(load.seconds),
-        keys: load.keys.into(),
-        record_bytes: u64::from(load.value_bytes) + OVERHEAD_BYTES,
-    };
-    let engine = &world.spec().engine;
-    let own = match engine {
-        Settings::Etcd(settings) => amounts.of_etcd(settings),
-        Settings::Zookeeper(_) => amounts.of_zookeeper(engine),
-    };
+    let settings = &world.spec().engine;
+    let own = (settings.engine().gauges.load_bytes)(settings, Writes::of(load));
     own.saturating_mul(world.machines().len() as u64)
-}
-
-struct Amounts {
-    rate: u64,
-    writes: u64,
-    keys: u64,
-    record_bytes: u64,
-}
-
-impl Amounts {
-    fn within(&self, span_ns: u64) -> u64 {
-        self.rate * span_ns.div_ceil(SECOND_NS)
-    }
-
-    fn of_etcd(&self, settings: &etcd::Settings) -> u64 {
-        // A page that holds few rows can be half empty.
-        let slack = if self.record_bytes < PAGE_BYTES / 8 { 4 } else { 1 };
-        let row_bytes = self.record_bytes + self.record_bytes.min(PAGE_BYTES) / slack;
-        let retained = match settings.auto_compaction {
-            None => u64::MAX,
-            Some(Retention::Period(ns)) => self.keys + self.within(ns + ns.min(HOUR_NS)),
-            Some(Retention::Revisions(kept)) => {
-                self.keys + kept.cast_unsigned() + self.within(300 * SECOND_NS)
-            }
-        };
-        // The quota counts committed rows, and its alarm ends all writes.
-        let until_alarm = (settings.quota_bytes / self.record_bytes).saturating_add(self.rate);
-        let rows = self.writes.min(retained).min(until_alarm);
-        let writes =
-            if retained < until_alarm { self.writes } else { self.writes.min(until_alarm) };
-        let segment_bytes = settings.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES);
-        let needed = settings.snapshot_count + self.within(30 * SECOND_NS);
-        let kept_bytes = match settings.max_wals {
-            0 => u64::MAX,
-            files => segment_bytes.saturating_mul(files).saturating_add(needed * self.record_bytes),
-        };
-        rows * row_bytes + (writes * self.record_bytes).min(kept_bytes)
-    }
-
-    fn of_zookeeper(&self, settings: &Settings) -> u64 {
-        let settings = settings.flags();
-        // A server takes a snapshot after a random half to all of `snapCount`.
-        let between = (settings.snapshot_entries() * 3 / 4).max(1);
-        let kept = settings.autopurge().map_or(u64::MAX, |rule| {
-            (u64::from(rule.snapshots) + 2) * between + self.within(rule.interval_ns)
-        });
-        let writes = self.writes.min(kept);
-        let snapshot_bytes = self.keys.min(self.writes) * self.record_bytes + 2 * PAGE_BYTES;
-        (writes / between).saturating_mul(snapshot_bytes).saturating_add(writes * self.record_bytes)
-    }
 }
 
 /// Returns when the last scheduled line or load has ended, unless there is none. An endless load does not count.

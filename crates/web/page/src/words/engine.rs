@@ -60,6 +60,24 @@ pub(crate) const HEADLINE: Text = text!("Crash an etcd cluster and watch it reco
 pub(crate) const INTRODUCTION: Text = text!(
     "Quorarium simulates etcd and ZooKeeper in your browser. The servers are reimplementations that use the same algorithms and file formats."
 );
+/// The lessons of the view *Over time*: each one's name, its title and what it shows.
+pub(crate) const SIZE_LESSONS: [(&str, Text, Text); 3] = [
+    (
+        "growing-database",
+        text!("A database without compaction"),
+        text!("It grows until it reaches its quota."),
+    ),
+    (
+        "compact-and-defragment",
+        text!("Compaction and defragmentation"),
+        text!("One frees pages. The other shrinks the file."),
+    ),
+    (
+        "zookeeper-autopurge",
+        text!("ZooKeeper without autopurge"),
+        text!("Logs and snapshots fill the disk."),
+    ),
+];
 /// Welcome's entry point to the second engine, and the link behind it.
 pub(crate) const TO_ENSEMBLE: [Text; 3] = [
     Text::of("ZooKeeper"),

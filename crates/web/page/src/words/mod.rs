@@ -55,8 +55,8 @@ pub(crate) use actions::*;
 pub(crate) use course::*;
 pub(crate) use directory::*;
 pub(crate) use engine::{
-    COURSE_TITLE, ENSEMBLE_RUN, EngineText, FORMS, GREETINGS, HEADLINE, INTRODUCTION, TO_ENSEMBLE,
-    banner,
+    COURSE_TITLE, ENSEMBLE_RUN, EngineText, FORMS, GREETINGS, HEADLINE, INTRODUCTION, SIZE_LESSONS,
+    TO_ENSEMBLE, banner,
 };
 pub(crate) use ensemble::*;
 pub(crate) use exercise::*;

@@ -11,7 +11,8 @@ use crate::model::over_time::{Chart, Growth};
 
 pub(crate) const TITLE: Text = text!("Over time");
 pub(crate) const STEADY_LOAD: Text = text!("Steady load…");
-pub(crate) const CSV: Text = text!("Download the sizes of all servers");
+pub(crate) const CSV: Text = Text::of("CSV");
+pub(crate) const CSV_TITLE: Text = text!("Download the sizes of all servers");
 pub(crate) const WHOLE_RUN: Text = text!("Whole run");
 pub(crate) const TO_END: Text = text!("Run to the end");
 pub(crate) const RUNNING: Text = text!("Running the load…");
@@ -43,24 +44,6 @@ pub(crate) const UNITS: [(u32, Text); 3] = [
 ];
 pub(crate) const RUN: Text = text!("Run the load");
 pub(crate) const OR_OPEN: Text = text!("Or open a finished run:");
-/// Each lesson's name, its title and what it shows.
-pub(crate) const LESSONS: [(&str, Text, Text); 3] = [
-    (
-        "growing-database",
-        text!("A database without compaction"),
-        text!("It grows until it reaches its quota."),
-    ),
-    (
-        "compact-and-defragment",
-        text!("Compaction and defragmentation"),
-        text!("One frees pages. The other shrinks the file."),
-    ),
-    (
-        "zookeeper-autopurge",
-        text!("ZooKeeper without autopurge"),
-        text!("Logs and snapshots fill the disk."),
-    ),
-];
 
 pub(crate) fn title(node: Node) -> String {
     said!("{node} over time")
@@ -96,8 +79,8 @@ pub(crate) fn clock(at_ns: u64) -> String {
     }
 }
 
-fn entries(number: u64, is_etcd: bool) -> String {
-    match (number, count(number), is_etcd) {
+fn entries(number: u64, is_raft: bool) -> String {
+    match (number, count(number), is_raft) {
         (1, _, true) => said!("amount" => "1 entry"),
         (_, number, true) => said!("amount" => "{number} entries"),
         (1, _, false) => said!("amount" => "1 transaction"),
@@ -114,13 +97,13 @@ fn files(number: u64) -> String {
 }
 
 /// Formats a value with its unit.
-pub(crate) fn amount(metric: Metric, value: u64, is_etcd: bool) -> String {
+pub(crate) fn amount(metric: Metric, value: u64, is_raft: bool) -> String {
     match metric {
         Metric::WalFiles | Metric::SnapshotFiles => files(value),
         Metric::Znodes if value == 1 => said!("amount" => "1 znode"),
         Metric::Znodes => said!("amount" => "{} znodes", count(value)),
         Metric::ReplayEntries | Metric::RaftLogEntries | Metric::LagEntries => {
-            entries(value, is_etcd)
+            entries(value, is_raft)
         }
         Metric::WalBytes
         | Metric::SnapshotBytes
@@ -133,20 +116,20 @@ pub(crate) fn amount(metric: Metric, value: u64, is_etcd: bool) -> String {
 }
 
 /// Returns a lane's large value, and the small text beside it.
-pub(crate) fn value(lane: Lane, sizes: &Sizes, is_etcd: bool) -> (String, String) {
+pub(crate) fn value(lane: Lane, sizes: &Sizes, is_raft: bool) -> (String, String) {
     let Some((metric, detail)) = lane.metrics() else { return Default::default() };
     let large = if metric.is_bytes() { size(sizes[metric]) } else { count(sizes[metric]) };
     let small = match detail {
         Some(Metric::DbInUseBytes) => said!("{} in use", size(sizes[Metric::DbInUseBytes])),
         Some(Metric::ReplayBytes) => {
             let bytes = size(sizes[Metric::ReplayBytes]);
-            if is_etcd {
+            if is_raft {
                 said!("after a number" => "entries, {bytes}")
             } else {
                 said!("after a number" => "records, {bytes}")
             }
         }
-        Some(detail) => amount(detail, sizes[detail], is_etcd),
+        Some(detail) => amount(detail, sizes[detail], is_raft),
         None => String::new(),
     };
     (large, small)
@@ -157,10 +140,10 @@ pub(crate) fn highest(
     lane: Lane,
     curves: &CurvesView,
     (at_ns, value): (u64, u64),
-    is_etcd: bool,
+    is_raft: bool,
 ) -> String {
     let Some((metric, detail)) = lane.metrics() else { return span(value) };
-    let amount = amount(metric, value, is_etcd);
+    let amount = amount(metric, value, is_raft);
     match detail.zip(sizes_at(curves, at_ns)) {
         Some((detail @ (Metric::WalFiles | Metric::SnapshotFiles), sizes)) => {
             said!("size and number of files" => "{amount}, {}", files(sizes[detail]))
@@ -220,8 +203,8 @@ pub(crate) fn choice(key: &str, value: &str) -> String {
     }
 }
 
-pub(crate) fn behind(node: Node, lag: u64, is_etcd: bool) -> String {
-    said!("{node} is {} behind", entries(lag, is_etcd))
+pub(crate) fn behind(node: Node, lag: u64, is_raft: bool) -> String {
+    said!("{node} is {} behind", entries(lag, is_raft))
 }
 
 /// Describes a lane's whole curve, for a screen reader.
@@ -249,7 +232,7 @@ pub(crate) fn sentence(chart: &Chart) -> String {
         return said!("The curves grow as the run goes on.");
     }
     if let Some(cause) = chart.selected() {
-        return explanation(cause, node, chart.is_etcd);
+        return explanation(cause, node, chart.is_raft);
     }
     if view.is_young {
         return said!(
@@ -291,10 +274,10 @@ fn rough(time_ns: u64) -> String {
     print_duration(((time_ns + unit_ns / 2) / unit_ns).max(1) * unit_ns)
 }
 
-fn explanation(cause: &Cause, node: Node, is_etcd: bool) -> String {
+fn explanation(cause: &Cause, node: Node, is_raft: bool) -> String {
     let time = clock(cause.at_ns);
-    let before = |metric| amount(metric, cause.before[metric], is_etcd);
-    let after = |metric| amount(metric, cause.after[metric], is_etcd);
+    let before = |metric| amount(metric, cause.before[metric], is_raft);
+    let after = |metric| amount(metric, cause.after[metric], is_raft);
     let on_disk = |sizes: &Sizes| size(sizes[Metric::WalBytes] + sizes[Metric::SnapshotBytes]);
     match cause.kind {
         CauseKind::Snapshot => {
@@ -325,7 +308,7 @@ fn explanation(cause: &Cause, node: Node, is_etcd: bool) -> String {
             before(Metric::DbBytes),
             after(Metric::DbBytes)
         ),
-        CauseKind::Purge if is_etcd => said!(
+        CauseKind::Purge if is_raft => said!(
             "At {time}, {node} purges old files that a snapshot covers. Its WAL falls *from {} to {}*.",
             count(cause.before[Metric::WalFiles]),
             after(Metric::WalFiles)
@@ -358,7 +341,7 @@ fn explanation(cause: &Cause, node: Node, is_etcd: bool) -> String {
             before(Metric::ReplayBytes)
         ),
         CauseKind::Quota => said!(
-            "At {time}, a database *reaches its quota*. etcd raises the NOSPACE alarm, and refuses puts. The file of {node} has {}.",
+            "At {time}, a database *reaches its quota*. The NOSPACE alarm now blocks puts. The file of {node} has {}.",
             after(Metric::DbBytes)
         ),
     }
@@ -373,7 +356,7 @@ fn comparison(chart: &Chart) -> String {
     let changed: Vec<String> = changed.collect();
     let cause = (!changed.is_empty()).then(|| said!("This run has *{}*.", list(&changed)));
     let finding = match dashed.effect {
-        Some(own) => effect(own, chart.is_etcd),
+        Some(own) => effect(own, chart.is_raft),
         None => said!("No size of {} differs by a tenth from the dashed run.", view.node),
     };
     let alarm = |curves: &CurvesView| {
@@ -388,11 +371,11 @@ fn comparison(chart: &Chart) -> String {
 }
 
 /// Says how a size differs from another run.
-pub(crate) fn effect(Effect { metric, is_last, was, now }: Effect, is_etcd: bool) -> String {
+pub(crate) fn effect(Effect { metric, is_last, was, now }: Effect, is_raft: bool) -> String {
     let subject = match metric {
         Metric::DbBytes => text!("subject" => "The database file"),
         Metric::DbInUseBytes => text!("subject" => "The database’s part in use"),
-        Metric::WalBytes | Metric::WalFiles if is_etcd => text!("subject" => "The WAL"),
+        Metric::WalBytes | Metric::WalFiles if is_raft => text!("subject" => "The WAL"),
         Metric::WalBytes | Metric::WalFiles => text!("subject" => "The transaction log"),
         Metric::SnapshotBytes | Metric::SnapshotFiles => {
             text!("subject" => "The size of all snapshots")

@@ -142,7 +142,9 @@ impl Run {
                 None => is_complete = false,
             }
         }
-        let curves = postcard::from_bytes::<Vec<Curves>>(trailer).unwrap_or_default();
+        let Ok(curves) = postcard::from_bytes::<Vec<Curves>>(trailer) else {
+            return is_complete && trailer.is_empty();
+        };
         (1..).zip(curves).for_each(|(id, curves)| self.timeline.foresee(id, curves));
         is_complete
     }

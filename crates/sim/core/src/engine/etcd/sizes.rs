@@ -1,10 +1,12 @@
 //! Measures an etcd server's log and state, in memory and on its disk.
 
+use ::etcd::server::Retention;
 use bolt::File;
-use disk::{Disk, FileId};
+use disk::{Disk, FileId, PAGE_BYTES};
 
 use super::layout::{DATA_DIR, LAYOUT, SNAP_DIR};
-use crate::engine::{Gauges, Reading, Server};
+use crate::base::SECOND_NS;
+use crate::engine::{Gauges, Reading, Server, Settings, Writes};
 use crate::view::{Metric, Sizes};
 
 pub(super) const GAUGES: Gauges = Gauges {
@@ -12,6 +14,7 @@ pub(super) const GAUGES: Gauges = Gauges {
     read,
     read_again: |server, _| read(server),
     limits,
+    load_bytes,
     snapshot_dir: SNAP_DIR,
     is_snapshot: |name| ::etcd::snap::SnapName::parse(name).is_some(),
 };
@@ -44,6 +47,33 @@ fn limits(server: &Server) -> Vec<(Metric, u64)> {
     ];
     // Both values switch a limit off.
     limits.into_iter().filter(|(_, limit)| ![0, u64::MAX].contains(limit)).collect()
+}
+
+fn load_bytes(settings: &Settings, writes: Writes) -> u64 {
+    const MINUTE_NS: u64 = 60 * SECOND_NS;
+    let settings = settings.etcd();
+    let page_bytes = PAGE_BYTES as u64;
+    // A page that holds few rows can be half empty.
+    let slack = if writes.bytes < page_bytes / 8 { 4 } else { 1 };
+    let row_bytes = writes.bytes + writes.bytes.min(page_bytes) / slack;
+    let retained = match settings.auto_compaction {
+        None => u64::MAX,
+        Some(Retention::Period(ns)) => writes.keys + writes.within(ns + ns.min(60 * MINUTE_NS)),
+        Some(Retention::Revisions(kept)) => {
+            writes.keys + kept.cast_unsigned() + writes.within(5 * MINUTE_NS)
+        }
+    };
+    // The quota counts committed rows, and its alarm ends all writes.
+    let until_alarm = (settings.quota_bytes / writes.bytes).saturating_add(writes.rate);
+    let logged = if retained < until_alarm { writes.count } else { writes.count.min(until_alarm) };
+    let segment_bytes = settings.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES);
+    // A segment stays until a snapshot covers it, and then until the next purge.
+    let needed_bytes = (settings.snapshot_count + writes.within(MINUTE_NS / 2)) * writes.bytes;
+    let wal_bytes_max = match settings.max_wals {
+        0 => u64::MAX,
+        files => segment_bytes.saturating_mul(files).saturating_add(needed_bytes),
+    };
+    logged.min(retained) * row_bytes + (logged * writes.bytes).min(wal_bytes_max)
 }
 
 pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {

@@ -1,10 +1,10 @@
 //! Measures a ZooKeeper server's log and tree, in memory and on its disk.
 
 use ::zookeeper::{FileKind, Zxid};
-use disk::{DirEntry, Disk};
+use disk::{DirEntry, Disk, PAGE_BYTES};
 
 use super::layout::LOG_DIR;
-use crate::engine::{Gauges, Reading, Server};
+use crate::engine::{Gauges, Reading, Server, Settings, Writes};
 use crate::view::{Metric, Sizes};
 
 /// The nodes that every tree has, starting with the root.
@@ -17,6 +17,7 @@ pub(super) const GAUGES: Gauges = Gauges {
     limits: |server| {
         vec![(Metric::ReplayEntries, server.zookeeper().server().view().config().snapshot_count)]
     },
+    load_bytes,
     snapshot_dir: LOG_DIR,
     is_snapshot: |name| FileKind::Snapshot.zxid(name).is_some(),
 };
@@ -48,6 +49,20 @@ fn read(server: &Server, last: Option<&Reading>) -> Option<Reading> {
         is_compacting: false,
         is_out_of_space: false,
     })
+}
+
+fn load_bytes(settings: &Settings, writes: Writes) -> u64 {
+    let flags = settings.flags();
+    // A server takes a snapshot after a random half to all of `snapCount`.
+    let between = (flags.snapshot_entries() * 3 / 4).max(1);
+    let kept = flags.autopurge().map_or(writes.count, |rule| {
+        let until_purge =
+            (u64::from(rule.snapshots) + 2) * between + writes.within(rule.interval_ns);
+        until_purge.min(writes.count)
+    });
+    // The snapshot and its log each end within a page.
+    let snapshot_bytes = writes.keys.min(writes.count) * writes.bytes + 2 * PAGE_BYTES as u64;
+    (kept / between).saturating_mul(snapshot_bytes).saturating_add(kept * writes.bytes)
 }
 
 pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {

@@ -30,8 +30,8 @@ fn shown() -> Vec<(String, Scenario)> {
 #[test]
 fn lesson_step_has_at_most_14_words_or_22_for_a_rule_and_marks_its_new_word() {
     let (shown, mut wrong) = (shown(), Vec::new());
-    assert_eq!(lessons().len(), 30);
-    assert!(shown.len() <= 30 + 15, "the library lists at most 15 stories");
+    assert_eq!(lessons().len(), 33);
+    assert!(shown.len() <= 33 + 15, "the library lists at most 15 stories");
     for (name, scenario) in shown {
         for step in versions(scenario).iter().flat_map(play) {
             let text = step.text();
@@ -50,7 +50,7 @@ fn lesson_about_storage_asks_a_question_and_ends_with_a_task() {
     let lessons = lessons();
     let place = |name: &str| lessons.iter().position(|(own, _)| own == name).expect("it is listed");
     let chapters = [
-        place("a-write")..=place("file-size"),
+        place("a-write")..=place("compact-and-defragment"),
         place("etcd-and-zookeeper")..=place("ensemble-stale-read"),
     ];
     for (name, scenario) in chapters.into_iter().flat_map(|chapter| &lessons[chapter]) {

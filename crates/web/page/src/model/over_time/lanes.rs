@@ -32,9 +32,9 @@ const COUNTS: &[&str] = &["100", "250", "1000", "10000", "100000"];
 pub(crate) type Point = (u64, Option<u64>);
 
 impl Lane {
-    pub(super) const ETCD: [Lane; 5] =
+    pub(super) const OF_RAFT: [Lane; 5] =
         [Lane::RaftLog, Lane::Database, Lane::Wal, Lane::Replay, Lane::Writes];
-    pub(super) const ZOOKEEPER: [Lane; 5] =
+    pub(super) const OF_TREE: [Lane; 5] =
         [Lane::Tree, Lane::TransactionLogs, Lane::Snapshots, Lane::TransactionReplay, Lane::Writes];
 
     /// Returns its name in the markup, and in a story's `hide` and `focus`.

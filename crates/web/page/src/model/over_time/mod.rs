@@ -76,7 +76,7 @@ impl Choices {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Chart {
     pub(crate) view: Rc<OverTimeView>,
-    pub(crate) is_etcd: bool,
+    pub(crate) is_raft: bool,
     pub(crate) lanes: Vec<Lane>,
     /// The time that the axis shows.
     pub(crate) range: Range<u64>,
@@ -98,8 +98,8 @@ impl Page {
     pub(crate) fn chart(&self) -> Option<Chart> {
         let scene = self.scene.as_ref().filter(|_| self.shows_over_time())?;
         let view = scene.over_time.clone()?;
-        let is_etcd = self.engine.consensus == Consensus::Raft;
-        let mut lanes = if is_etcd { Lane::ETCD.to_vec() } else { Lane::ZOOKEEPER.to_vec() };
+        let is_raft = self.engine.consensus == Consensus::Raft;
+        let mut lanes = if is_raft { Lane::OF_RAFT.to_vec() } else { Lane::OF_TREE.to_vec() };
         let mut sizes = view.curves.samples.iter().filter_map(|sample| sample.sizes.as_ref());
         if view.lags.iter().any(|(node, _)| *node == view.node)
             || sizes.any(|sizes| sizes[Metric::LagEntries] >= LAG_ENTRIES_MIN)
@@ -113,7 +113,7 @@ impl Page {
         let end_ns = end_ns.max(RANGE_NS_MIN);
         let zoom = self.over_time.zoom.clone().filter(|zoom| zoom.start < end_ns);
         let range = zoom.unwrap_or(0..end_ns);
-        Some(Chart { view, is_etcd, lanes, range, end_ns, now_ns: scene.now_ns })
+        Some(Chart { view, is_raft, lanes, range, end_ns, now_ns: scene.now_ns })
     }
 }
 
@@ -177,7 +177,7 @@ impl Chart {
         let mut sizes = curves.samples.iter().filter_map(|it| Some((it.at_ns, it.sizes?)));
         let (_, first) = sizes.next()?;
         let (_, last) = sizes.clone().next_back()?;
-        if !self.is_etcd {
+        if !self.is_raft {
             let files = last[Metric::WalFiles] + last[Metric::SnapshotFiles];
             let bytes = last[Metric::WalBytes] + last[Metric::SnapshotBytes];
             let has_grown = last[Metric::WalFiles] > 2 && !has(&[CauseKind::Purge]);

@@ -160,11 +160,7 @@ fn doors() -> Html {
                 super::gallery::picture(paths),
                 words::TO_STORY,
             ),
-            door(
-                Address::story(words::over_time::LESSONS[0].0),
-                figure(SAWTOOTH),
-                words::TO_GROWTH,
-            ),
+            door(Address::story(words::SIZE_LESSONS[0].0), figure(SAWTOOTH), words::TO_GROWTH),
             door(run(words::ENSEMBLE_RUN), figure(TREE), words::TO_ENSEMBLE),
             door(run(words::EXAMPLE_RUN), figure(STEPS), words::TO_EXAMPLE),
         ],

@@ -72,7 +72,7 @@ pub(super) fn Axis(props: &Props) -> Html {
 
 fn server(actions: &Actions, chart: &Chart, node: Node) -> Html {
     let lag = chart.view.lags.iter().find(|(own, _)| *own == node).map(|(_, lag)| *lag);
-    let label = lag.map(|lag| words::behind(node, lag, chart.is_etcd));
+    let label = lag.map(|lag| words::behind(node, lag, chart.is_raft));
     html! {
         <button aria-pressed={(node == chart.view.node).to_string()} aria-label={label.clone()} title={label}
             onclick={actions.changing(move || PageEvent::Select(node))}>

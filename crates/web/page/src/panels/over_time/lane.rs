@@ -89,7 +89,7 @@ fn value(lane: Lane, chart: &Chart, pointed_ns: Option<u64>) -> (String, String)
         return took_ns.map_or_else(nothing, |took_ns| (span(took_ns), String::new()));
     }
     match pointed_ns.map_or(chart.view.now, |at_ns| sizes_at(curves, at_ns)) {
-        Some(sizes) => words::value(lane, &sizes, chart.is_etcd),
+        Some(sizes) => words::value(lane, &sizes, chart.is_raft),
         None if pointed_ns > Some(curves.end_ns) => nothing(),
         None => (words::DOWN.to_string(), String::new()),
     }

@@ -11,7 +11,7 @@ use crate::model::address::Address;
 use crate::model::over_time::Choice;
 use crate::model::page::PageEvent;
 use crate::panels::text::{ToHtml as _, link, option, within};
-use crate::words::{CLOSE, over_time as words};
+use crate::words::{CLOSE, SIZE_LESSONS, over_time as words};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -78,7 +78,7 @@ pub(super) fn LoadForm(&Props { load }: &Props) -> Html {
                 <button class="strong">{ words::RUN.html() }</button>
             </form>
             <small>{ words::OR_OPEN.html() }</small>
-            { for words::LESSONS.map(lesson) }
+            { for SIZE_LESSONS.map(lesson) }
         </section>
     }
 }

@@ -46,12 +46,12 @@ pub(super) fn Plot(&Props { lane, ref chart }: &Props) -> Html {
     let top = peak.max(limit.map_or(0, |(_, level)| level));
     let scale = Scale { range: chart.range.clone(), top, width, height };
 
-    let own_text = words::highest(lane, &view.curves, highest, chart.is_etcd);
+    let own_text = words::highest(lane, &view.curves, highest, chart.is_raft);
     let dashed_text = view
         .dashed
         .as_ref()
         .zip(dashed.highest())
-        .map(|(run, highest)| words::highest(lane, &run.curves, highest, chart.is_etcd));
+        .map(|(run, highest)| words::highest(lane, &run.curves, highest, chart.is_raft));
     let outline = words::outline(chart, lane, &own_text, dashed_text.as_deref());
     let mut labels = Labels { scale: &scale, taken: Vec::new(), drawn: Vec::new() };
     let other = view.dashed.as_ref().zip(dashed.highest()).zip(dashed_text);

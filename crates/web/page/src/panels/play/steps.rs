@@ -44,7 +44,7 @@ impl Props {
 pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Props) -> Html {
     let (actions, list) = (use_actions(), use_node_ref());
     let drafts = use_state(Drafts::default);
-    let is_etcd = use_engine().facts.consensus == Consensus::Raft;
+    let is_raft = use_engine().facts.consensus == Consensus::Raft;
     let StepsView { count, current, listed, rows, form, branch, .. } = &**steps;
     use_kept_focus(&list, Some(".step-fields :is(select, input), .edit"));
     let place = (*current, *branch, form.is_some(), rows.len(), is_folded);
@@ -63,7 +63,7 @@ pub(crate) fn StepList(&Props { ref steps, is_shared, is_folded, possible }: &Pr
                 <Unfold {is_folded} />
                 { action_button(&actions, possible, Action::Undo, "plain undo", words::play::UNDO) }
             </header>
-            { comparison(&actions, steps, is_etcd) }
+            { comparison(&actions, steps, is_raft) }
             <div class="step-rows" ref={list} tabindex="-1">
                 if listed.start > 0 {
                     <button class="plain step-fold" onclick={list_from(earlier)}>
@@ -140,7 +140,7 @@ fn draw_rows(steps: &StepsView, is_shared: bool, drafts: &Drafts) -> Html {
 }
 
 /// Sums up the edits, and leads to the original and back.
-fn comparison(actions: &Actions, steps: &StepsView, is_etcd: bool) -> Html {
+fn comparison(actions: &Actions, steps: &StepsView, is_raft: bool) -> Html {
     let (said, word) = match &steps.comparison {
         Some(comparison) => (steps::comparison(comparison), steps::TO_ORIGINAL),
         None if steps.counterpart.is_some() => (steps::ORIGINAL.to_string(), steps::TO_EDITS),
@@ -153,7 +153,7 @@ fn comparison(actions: &Actions, steps: &StepsView, is_etcd: bool) -> Html {
         <div class="edit-summary">
             <b role="status">{ said }</b>
             if steps.counterpart.is_some() { { button("", word, editing(actions, steps.branch, StepsAct::Switch)) } }
-            if let Some(effect) = effect { <p class="effect">{ starred(&words::over_time::effect(effect, is_etcd)) }</p> }
+            if let Some(effect) = effect { <p class="effect">{ starred(&words::over_time::effect(effect, is_raft)) }</p> }
             if let Some(last) = last.and_then(steps::last_request) { <p>{ last }</p> }
         </div>
     }

@@ -99,8 +99,8 @@ fn over_time_buttons(actions: &Actions) -> Html {
     html! {
         <>
             { button("of-sizes", words::over_time::STEADY_LOAD, open_form) }
-            <button class="of-sizes" title={words::over_time::CSV.spoken()} onclick={actions.clicking(Actions::save_metrics)}>
-                { "CSV" }
+            <button class="of-sizes" title={words::over_time::CSV_TITLE.spoken()} onclick={actions.clicking(Actions::save_metrics)}>
+                { words::over_time::CSV.html() }
             </button>
         </>
     }

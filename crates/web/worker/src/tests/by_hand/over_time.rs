@@ -224,7 +224,9 @@ fn a_lesson_has_its_whole_curve_at_its_first_step_and_takes_a_setting() {
     };
     let lesson = tab.curves();
     assert!(tab.world().now_ns() <= 30 * SECOND_NS && has_alarm(&lesson.curves));
-    let edited = tab.set("auto-compaction=60s");
+    // The lesson's task has this answer.
+    assert!(has_alarm(&tab.set("auto-compaction=300s").curves));
+    let edited = tab.set("auto-compaction=120s");
     assert!(edited.curves.end_ns > 599 * SECOND_NS && !has_alarm(&edited.curves));
     assert!(edited.dashed.is_some_and(|dashed| has_alarm(&dashed.curves)));
 }

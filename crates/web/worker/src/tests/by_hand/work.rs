@@ -248,6 +248,7 @@ fn branch_beyond_the_limit_is_reported_and_a_cut_image_is_noticed() {
     assert!(in_file.len() > stored.len() && tab.session.has_unsaved_work());
     let restores = |bytes| Run::new(tab.world().clone(), false).restore_branches(bytes);
     assert!(restores(&stored) && !restores(&stored[..stored.len() - 1]));
+    assert!(!restores(&stored[..stored.len() / 2]));
 }
 
 #[test]
