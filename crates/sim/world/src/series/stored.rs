@@ -79,7 +79,9 @@ impl TryFrom<Stored> for Series {
             series.count += samples.len();
             series.causes[index] = causes;
         }
-        writes.into_iter().for_each(|write| series.push_write(write));
+        for write in writes {
+            series.push_write(write);
+        }
         Ok(series)
     }
 }
