@@ -82,7 +82,9 @@ impl Tree {
 
     /// Returns the size of all paths and data. The root counts twice, as in `zk_approximate_data_size`.
     pub fn approximate_bytes(&self) -> usize {
-        self.bytes + self.node("/").map_or(0, |root| "/".len() + root.data_len())
+        // The root has the first key. A lookup would compare keys, and this runs after every write.
+        let root = self.nodes.first_key_value().filter(|(path, _)| path.is_empty());
+        self.bytes + root.map_or(0, |(_, root)| "/".len() + root.data_len())
     }
 
     /// Whether the tree lacks even a root.

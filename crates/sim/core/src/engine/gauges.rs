@@ -1,8 +1,6 @@
 //! Describes how an engine's sizes are read, for the curves of a run.
 
-use disk::Disk;
-
-use super::{Layout, Server, Settings};
+use super::{Server, Settings};
 use crate::base::SECOND_NS;
 use crate::view::{Metric, Sizes, SteadyLoad};
 
@@ -16,8 +14,6 @@ pub struct Gauges {
     pub own: &'static [Metric],
     /// Reads the sizes in memory, once they are loaded. This runs after most events, so it takes constant time.
     pub read: fn(&Server) -> Option<Reading>,
-    /// Like `read`, but may copy from the last reading what only an applied entry or an installed snapshot changes.
-    pub read_again: fn(&Server, &Reading) -> Option<Reading>,
     /// Returns the values at which a server's settings act on a metric.
     pub limits: fn(&Server) -> Vec<(Metric, u64)>,
     /// Estimates the most that a load adds to one server's files, by the settings that bound each of them.
@@ -70,25 +66,4 @@ pub struct Reading {
     pub is_compacting: bool,
     /// Whether a quota blocks writes.
     pub is_out_of_space: bool,
-}
-
-impl Gauges {
-    /// Returns the sizes of a disk's files. All other sizes are 0.
-    pub fn files(&self, layout: &Layout, disk: &Disk) -> Sizes {
-        let mut sizes = Sizes::default();
-        let kinds = [
-            (layout.log_dir, layout.is_log, Metric::WalFiles, Metric::WalBytes),
-            (self.snapshot_dir, self.is_snapshot, Metric::SnapshotFiles, Metric::SnapshotBytes),
-        ];
-        for (directory, is_of_kind, count, bytes) in kinds {
-            // An operator can remove the directory of a running server.
-            for file in disk.list(directory).unwrap_or_default() {
-                if is_of_kind(&file.name) {
-                    sizes[count] += 1;
-                    sizes[bytes] += file.len;
-                }
-            }
-        }
-        sizes
-    }
 }

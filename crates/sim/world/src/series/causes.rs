@@ -82,10 +82,6 @@ impl Detective {
         self.reported.push(change);
     }
 
-    pub(super) fn has_news(&self) -> bool {
-        !self.reported.is_empty()
-    }
-
     pub(super) fn explain(&mut self, change: &Change<'_>, causes: &mut Causes) {
         let Change { at_ns, boots, servers, .. } = *change;
         let mut add = |kind, before: &Sizes, after: &Sizes| {

@@ -1,7 +1,6 @@
 //! Keeps the totals of a running server's logs and snapshots up to date.
 //!
-//! The totals equal those of [`Gauges::files`](crate::engine::Gauges::files). But a server that never purges has thousands
-//! of files, so only those that have changed are counted again.
+//! A server that never purges has thousands of files, so only those that have changed are counted again.
 
 use disk::{Disk, FileId};
 use ordered::SharedMap;

@@ -44,14 +44,7 @@ impl Measured {
 
     /// Reads all sizes apart from the lag.
     fn read(&mut self, engine: &Engine, machine: &Machine) {
-        self.reading = match (machine.server(), &self.reading) {
-            (None, _) => None,
-            // An installed snapshot can replace the data without moving the applied entry.
-            (Some(server), Some(last)) if !self.detective.has_news() => {
-                (engine.gauges.read_again)(server, last)
-            }
-            (Some(server), _) => (engine.gauges.read)(server),
-        };
+        self.reading = machine.server().and_then(engine.gauges.read);
         let Some(reading) = &mut self.reading else {
             // A power cut or an operator can replace the disk.
             self.files = None;

@@ -1,5 +1,7 @@
 //! The series of sizes agree with the servers' memory and files, and each cause holds when it is tried.
 
+use std::fmt::Write as _;
+
 use ordered::{Map, Set};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
@@ -33,12 +35,12 @@ fn random_run(seed: u64) -> String {
     };
     let value = [10, 300][below(2)];
     let mut text = format!("cluster {cluster} nodes={nodes} seed={seed}\n");
-    text += &format!("2s load put key=/k{{0..9}} value={value}B rate=30/s for=24s\n");
+    writeln!(text, "2s load put key=/k{{0..9}} value={value}B rate=30/s for=24s").unwrap();
     for second in (4..28).step_by(4) {
         let line = if below(3) == 0 { FAULTS[below(FAULTS.len())] } else { lines[below(4)] };
         let line = line.replace('N', &format!("n{}", 1 + below(nodes)));
         let line = line.replace('R', &(second * 10).to_string());
-        text += &format!("{second}s {line}\n{0}s heal\n{0}s restart all\n", second + 3);
+        writeln!(text, "{second}s {line}\n{0}s heal\n{0}s restart all", second + 3).unwrap();
     }
     text + "30s end\n"
 }

@@ -134,6 +134,7 @@ fn is_drawn(step: &Step, look: &HighlightView) -> bool {
         ("sessions", Inside::Zookeeper(_)) => is_up,
         ("storage" | "messages" | "crash-test" | "database", _) => is_up || step.awaits_outage,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
+        ("over-time", _) => is_up,
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {
             let clients = &step.view.cluster.clients;

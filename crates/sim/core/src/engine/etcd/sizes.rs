@@ -12,7 +12,6 @@ use crate::view::{Metric, Sizes};
 pub(super) const GAUGES: Gauges = Gauges {
     own: &[Metric::RaftLogEntries, Metric::RaftLogBytes, Metric::DbBytes, Metric::DbInUseBytes],
     read,
-    read_again: |server, _| read(server),
     limits,
     load_bytes,
     snapshot_dir: SNAP_DIR,

@@ -12,8 +12,7 @@ pub const OWN_NODES: [&str; 4] = ["", "/zookeeper", "/zookeeper/config", "/zooke
 
 pub(super) const GAUGES: Gauges = Gauges {
     own: &[Metric::Znodes, Metric::DataBytes],
-    read: |server| read(server, None),
-    read_again: |server, last| read(server, Some(last)),
+    read,
     limits: |server| {
         vec![(Metric::ReplayEntries, server.zookeeper().server().view().config().snapshot_count)]
     },
@@ -22,8 +21,7 @@ pub(super) const GAUGES: Gauges = Gauges {
     is_snapshot: |name| FileKind::Snapshot.zxid(name).is_some(),
 };
 
-#[inline]
-fn read(server: &Server, last: Option<&Reading>) -> Option<Reading> {
+fn read(server: &Server) -> Option<Reading> {
     let view = server.zookeeper().server().view();
     let database = view.database()?;
     let backlog = view.backlog()?;
@@ -34,13 +32,7 @@ fn read(server: &Server, last: Option<&Reading>) -> Option<Reading> {
     sizes[Metric::ReplayEntries] = backlog.transactions;
     sizes[Metric::ReplayBytes] = backlog.bytes;
     sizes[Metric::Znodes] = database.tree.len().saturating_sub(OWN_NODES.len()) as u64;
-    sizes[Metric::DataBytes] = match last {
-        Some(last) if (last.epoch, last.applied) == (epoch, applied) => {
-            last.sizes[Metric::DataBytes]
-        }
-        // This looks up the root, which takes longer than the rest of the reading.
-        _ => database.tree.approximate_bytes() as u64,
-    };
+    sizes[Metric::DataBytes] = database.tree.approximate_bytes() as u64;
     Some(Reading {
         sizes,
         epoch,

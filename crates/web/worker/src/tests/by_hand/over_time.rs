@@ -185,9 +185,13 @@ fn a_cluster_that_was_saved_without_curves_gets_them_from_its_replay() {
     crate::revive::reload(&mut resumed);
     let mut tab = Tab::visiting(Run::new(resumed, true));
     tab.look_over_time(Dashed::Original, true);
+    tab.command(Command::Play { speed: Some(Speed { num: 10, den: 1 }) });
     tab.play(100);
     let kinds: Vec<_> = tab.curves().curves.causes.iter().map(|cause| cause.kind).collect();
-    assert_eq!(kinds, [CauseKind::Snapshot, CauseKind::Snapshot, CauseKind::Restart]);
+    assert_eq!(
+        kinds,
+        [CauseKind::Snapshot, CauseKind::Snapshot, CauseKind::Crash, CauseKind::Restart]
+    );
 }
 
 #[test]
@@ -223,7 +227,8 @@ fn a_lesson_has_its_whole_curve_at_its_first_step_and_takes_a_setting() {
         curves.causes.iter().any(|cause| cause.kind == CauseKind::Quota)
     };
     let lesson = tab.curves();
-    assert!(tab.world().now_ns() <= 30 * SECOND_NS && has_alarm(&lesson.curves));
+    assert_eq!(tab.world().now_ns() / SECOND_NS, 30);
+    assert!(has_alarm(&lesson.curves));
     // The lesson's task has this answer.
     assert!(has_alarm(&tab.set("auto-compaction=300s").curves));
     let edited = tab.set("auto-compaction=120s");
