@@ -117,6 +117,9 @@ const UNFINISHED_EDITS = ["a6aaf259"];
 /** The commits with an edit whose original outcomes and stages are values. */
 const EDITED_OUTCOMES = ["7627cdee"];
 
+/** The commits with the curves of a load, and of its original in a second branch. */
+const CURVES = ["b0f818e4"];
+
 /** Welcome's shared run, after its first write was left out and its crash was moved one stage later. */
 const EDITED_EXAMPLE = {
   file: "4e047c65/edited-run.bin",
@@ -297,6 +300,22 @@ async function editedOutcomesOpen({ address }, commit) {
   });
 }
 
+async function curvesOpen({ address }, commit) {
+  const bytes = [...(await readFile(join(FOLDER, commit, "curves.bin")))];
+  const stored = (await readFile(join(FOLDER, commit, "curves.csv"), "utf8")).trim().split("\n");
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    const { page } = visitor;
+    await page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await visitor.press("Over time");
+    const database = page.locator("[data-lane=database]");
+    await database.getByText(/^original: /).waitFor();
+    await database.getByText("compaction", { exact: true }).waitFor();
+    const rows = new Set((await visitor.call("metrics")).split("\n"));
+    same(stored.filter((row) => !rows.has(row)), [], "the stored samples that are missing");
+  });
+}
+
 /** Waits until the open run starts with these timed lines. */
 function hasLines(visitor, lines) {
   return until(`the lines ${lines.join(", ")}`, async () => {
@@ -419,6 +438,7 @@ async function allListed() {
   listed.push(...EDITS.map((commit) => `${commit}/edited-run.bin`));
   listed.push(...UNFINISHED_EDITS.map((commit) => `${commit}/unfinished-edit.bin`));
   listed.push(...EDITED_OUTCOMES.map((commit) => `${commit}/edited-outcomes.bin`));
+  listed.push(...CURVES.map((commit) => `${commit}/curves.bin`));
   listed.push(EDITED_EXAMPLE.file, EDITED_EXAMPLE.linkAndRows);
   listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
   same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
@@ -508,6 +528,10 @@ async function detailsOpen({ address }, { file, count }) {
 }
 
 export const releases = [
+  ...CURVES.map((commit) => ({
+    claim: `the curves of ${commit} open with their original`,
+    test: (place) => curvesOpen(place, commit),
+  })),
   ...EDITED_OUTCOMES.map((commit) => ({
     claim: `the original outcomes of ${commit} are compared`,
     journey: true,
