@@ -86,7 +86,7 @@ impl FinalSizes {
         let servers = self.servers.iter();
         let values = servers.filter_map(|one| Some((pick(one)?[metric.column()], &one.node)));
         let least = values.clone().map(|(value, _)| value).min()?;
-        // Of equal values, `max_by_key` takes the last.
+        // `max_by_key` takes the last of equal values.
         let (most, node) = values.rev().max_by_key(|(value, _)| *value)?;
         let print =
             |value: u64| if metric.is_bytes() { readable_size(value) } else { value.to_string() };

@@ -1,4 +1,4 @@
-//! The view *Over time*: one server's sizes through a whole run, and those of a run to compare with.
+//! The view *Over time*: one server's sizes through a whole run, beside another run.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The work of a startup. Reading takes no simulated time, so this work stands in for a restart's duration.
+//! The work of a startup. Reading takes no simulated time, so a restart is reported as this work.
 
 use etcd_output::readable_size;
 use phrase::{Phrase, Say, say};

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::PERIOD_NS_MIN;
+use crate::base::SECOND_NS;
 use crate::engine::Reading;
 use crate::view::{Cause, CauseKind, Metric, Sizes, StorageChange};
 
@@ -14,6 +15,8 @@ use crate::view::{Cause, CauseKind, Metric, Sizes, StorageChange};
 const CAUSES_MAX: usize = 384;
 /// One server keeps at least this many of a kind, and at most 16 times as many.
 const OWN_CAUSES_MIN: usize = 8;
+/// The longest time between two files of one purge.
+const PURGE_PAUSE_NS_MAX: u64 = SECOND_NS / 4;
 
 /// One server's causes, by kind. A frequent kind does not displace a rare one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +48,13 @@ impl Causes {
         let Some(OfKind { period_ns, list }) = self.of_kind(cause.kind) else {
             return self.0.push(OfKind { period_ns: PERIOD_NS_MIN, list: Arc::new(vec![*cause]) });
         };
-        if list[list.len() - 1].at_ns / *period_ns == cause.at_ns / *period_ns {
+        let last = list.len() - 1;
+        if continues_purge(&list[last], cause) {
+            let last = &mut Arc::make_mut(list)[last];
+            *last = Cause { before: last.before, ..*cause };
+            return;
+        }
+        if list[last].at_ns / *period_ns == cause.at_ns / *period_ns {
             return;
         }
         let list = Arc::make_mut(list);
@@ -55,6 +64,15 @@ impl Causes {
             list.dedup_by_key(|cause| cause.at_ns / *period_ns);
         }
     }
+}
+
+/// A server removes files one by one, but that is one drop in a curve.
+fn continues_purge(last: &Cause, next: &Cause) -> bool {
+    let is_unchanged = |metric| last.after[metric] == next.before[metric];
+    next.kind == CauseKind::Purge
+        && next.at_ns - last.at_ns <= PURGE_PAUSE_NS_MAX
+        && is_unchanged(Metric::WalFiles)
+        && is_unchanged(Metric::SnapshotFiles)
 }
 
 /// What a server has reported since it was last measured, and what is still under way.

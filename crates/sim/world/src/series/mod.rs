@@ -86,7 +86,7 @@ impl Series {
         until.filter_map(|sample| Some(sample.sizes.as_ref()?[metric])).max()
     }
 
-    /// Returns what has brought down a server's sizes, oldest first. Of a frequent kind, only some are kept.
+    /// Returns what has brought down a server's sizes, oldest first. Frequent kinds are thinned.
     pub fn causes(&self, node: Node) -> Vec<Cause> {
         self.causes.get(node.index()).map(Causes::all).unwrap_or_default()
     }

@@ -10,7 +10,7 @@ use crate::base::{MILLISECOND_NS, Node, SECOND_NS, decimal};
 use crate::engine::Engine;
 use crate::view::{Metric, Sample, Sizes};
 
-/// The columns of every engine. Its own columns follow that of the slowest write.
+/// The columns of every engine. Its own columns follow the slowest write.
 const COMMON: [Metric; 6] = [
     Metric::WalBytes,
     Metric::WalFiles,

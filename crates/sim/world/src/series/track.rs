@@ -19,7 +19,7 @@ const BLOCK: usize = 16;
 pub(super) struct Track {
     /// The oldest samples.
     blocks: SharedList<Arc<[Sample]>>,
-    /// The other samples of the periods that have ended, and then those of the newest period.
+    /// The other samples of the periods that have ended, and then the newest period's samples.
     recent: Vec<Sample>,
     /// Where the newest period starts in `recent`.
     open_from: usize,

@@ -194,7 +194,7 @@ impl World {
         self.meter.as_ref().map(|meter| &meter.series)
     }
 
-    /// Completes a series that began when the world was resumed, with that of a replay up to then.
+    /// Completes a series that began when the world was resumed, with a replay's series up to then.
     pub fn prepend_series(&mut self, replayed: &World) {
         if let Some((meter, mut whole)) = self.meter.as_mut().zip(replayed.series().cloned()) {
             whole.append(&meter.series);

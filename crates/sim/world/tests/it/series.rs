@@ -238,9 +238,30 @@ fn check_causes(causes: &[Cause], before: Option<Sizes>, now: Option<Sizes>, pla
     }
     for cause in causes {
         assert_eq!(cause.after, now, "{place}");
-        // A compaction takes several commits.
-        assert!(cause.before == before || cause.kind == CauseKind::Compaction, "{place}");
+        // A compaction takes several commits, and a purge can remove several files.
+        let files = |sizes: Sizes| sizes[Metric::WalFiles] + sizes[Metric::SnapshotFiles];
+        let is_continued = cause.kind == CauseKind::Compaction
+            || (cause.kind == CauseKind::Purge && files(cause.before) > files(before));
+        assert!(cause.before == before || is_continued, "{place}");
     }
+}
+
+#[test]
+fn a_purge_of_several_files_is_one_cause() {
+    let mut world = measured(
+        "cluster etcd nodes=1 snapshot-count=50 segment=8KiB max-wals=2 max-snapshots=2\n\
+         2s load put key=k value=200B rate=20/s for=20s",
+    );
+    world.run_until(29 * SECOND_NS);
+    let before = series(&world).last(Node(1)).unwrap().sizes.unwrap();
+    assert!(before[Metric::WalFiles] > 5 && before[Metric::SnapshotFiles] > 5, "{before:?}");
+    world.run_until(35 * SECOND_NS);
+    let mut purges = series(&world).causes(Node(1));
+    purges.retain(|cause| cause.kind == CauseKind::Purge);
+    let [purge] = purges[..] else { panic!("{purges:?}") };
+    assert_eq!(purge.before, before);
+    assert_eq!(Some(purge.after), series(&world).last(Node(1)).unwrap().sizes);
+    assert_eq!(purge.after[Metric::SnapshotFiles], 2);
 }
 
 #[test]
