@@ -1,5 +1,5 @@
-// node tests/e2e/images.mjs DIST_DIR [tutorial|animation|layouts|card]…: retakes the pictures in docs/images, and the
-// link previews in www, from a built site.
+// node tests/e2e/images.mjs DIST_DIR [tutorial|animation|layouts|over-time|card]…: retakes the pictures in docs/images,
+// and the link previews in www, from a built site.
 //
 // The animation is a GIF, because GitHub plays no video file of a repository in a README.
 
@@ -7,6 +7,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
+import { runLoad } from "./over-time.mjs";
 import { closeBox, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
@@ -114,10 +115,21 @@ async function layouts(visitor, address) {
   await save(page, "directory.png");
 }
 
+async function overTime(visitor, address) {
+  const { page } = visitor;
+  await page.goto(`${address}#workbench`);
+  await runLoad(visitor, 600);
+  await page.locator("[data-growing=false]").waitFor();
+  await page.getByLabel("auto-compaction").selectOption({ label: "keep 2 min" });
+  await page.locator(".of-sizes .sentence", { hasText: "The database file peaks at" }).waitFor();
+  await save(page, "over-time.png");
+}
+
 const SETS = {
   tutorial: (visitor, address) => followTutorial(visitor, address, (name) => save(visitor.page, name)),
   animation,
   layouts,
+  "over-time": overTime,
   card,
 };
 

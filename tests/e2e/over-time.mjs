@@ -11,7 +11,7 @@ const LESSONS = { "growing-database": "writes refused", "compact-and-defragment"
 const lane = (page, name) => page.locator(`[data-lane=${name}]`);
 const says = (page, hasText) => page.locator(".of-sizes .sentence", { hasText }).waitFor();
 
-async function runLoad(visitor, seconds) {
+export async function runLoad(visitor, seconds) {
   const { page } = visitor;
   await visitor.leader();
   await visitor.press("Over time");
@@ -103,6 +103,19 @@ async function pointAndZoom(visitor) {
   check(table.startsWith("time_s,server,wal_bytes,"), "the table has its header");
 }
 
+async function compactAndDefragment(visitor) {
+  const { page } = visitor;
+  await runLoad(visitor, 20);
+  await says(page, "Nothing has compacted the database");
+  const file = lane(page, "database").locator("header b");
+  const before = parseFloat(await file.innerText());
+  await visitor.press("Compact keys");
+  await lane(page, "database").getByText("compaction", { exact: true }).waitFor();
+  check(parseFloat(await file.innerText()) >= before, "a compaction leaves the file's size");
+  await visitor.press("Defragment");
+  await until("a smaller file", async () => parseFloat(await file.innerText()) < before / 2);
+}
+
 async function cancel(visitor) {
   const { page } = visitor;
   await runLoad(visitor, 36_000);
@@ -131,6 +144,7 @@ export const overTime = [
     test: (place) => visit(place, loadAndSetting),
   },
   { claim: "over time: pointing, zoom, the keyboard and the CSV", test: (place) => visit(place, pointAndZoom) },
+  { claim: "over time: only Defragment shrinks the file", test: (place) => visit(place, compactAndDefragment) },
   { claim: "over time: Cancel stops a load", test: (place) => visit(place, cancel) },
   ...Object.entries(SCREENS).flatMap(([screen, viewport]) => [
     {

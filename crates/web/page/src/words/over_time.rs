@@ -123,10 +123,11 @@ pub(crate) fn value(lane: Lane, sizes: &Sizes, is_raft: bool) -> (String, String
         Some(Metric::DbInUseBytes) => said!("{} in use", size(sizes[Metric::DbInUseBytes])),
         Some(Metric::ReplayBytes) => {
             let bytes = size(sizes[Metric::ReplayBytes]);
-            if is_raft {
-                said!("after a number" => "entries, {bytes}")
-            } else {
-                said!("after a number" => "records, {bytes}")
+            match (is_raft, sizes[metric] == 1) {
+                (true, true) => said!("after a number" => "entry, {bytes}"),
+                (true, false) => said!("after a number" => "entries, {bytes}"),
+                (false, true) => said!("after a number" => "record, {bytes}"),
+                (false, false) => said!("after a number" => "records, {bytes}"),
             }
         }
         Some(detail) => amount(detail, sizes[detail], is_raft),
@@ -248,7 +249,7 @@ pub(crate) fn sentence(chart: &Chart) -> String {
             let grown =
                 said!("Nothing has compacted the database, so it has grown to *{}*.", size(bytes));
             let quota = left_ns.map(|left_ns| {
-                said!("At this rate, it needs about *{}* more to reach its quota.", rough(left_ns))
+                said!("Without compaction, it would reach its quota in about *{}*.", rough(left_ns))
             });
             sentences(&[grown].into_iter().chain(quota).collect::<Vec<_>>())
         }

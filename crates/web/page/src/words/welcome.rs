@@ -10,7 +10,6 @@ pub(crate) const MANUAL: [(Text, &str); 2] =
 pub(crate) const CRASH_ANOTHER: Text = text!("Crash another");
 pub(crate) const CRASH_LEADER: Text = text!("Crash the leader");
 pub(crate) const WRITE_KEY: Text = text!("Write a key");
-pub(crate) const TO_WORKBENCH_DISK: Text = text!("Look closer in the workbench →");
 
 /// Labels in the cluster view: a name and what it means.
 pub(crate) const LEADER_LABEL: [Text; 2] = [text!("Leader"), text!("Every write goes through it")];

@@ -1,6 +1,6 @@
 //! Builds the view *Over time*, and runs a load to its end as fast as possible.
 //!
-//! The curves are those of the whole branch, wherever the playhead is. The forecast of the steps extends them beyond the
+//! The curves cover the whole branch, wherever the playhead is. The forecast of the steps extends them beyond the
 //! latest event, so a scenario or a lesson shows its whole curve before it has played.
 
 use phrase::Phrase;

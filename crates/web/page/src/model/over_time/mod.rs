@@ -142,7 +142,7 @@ impl Chart {
         all.into_iter().filter(is_kept).collect()
     }
 
-    /// Returns the mark at the displayed time. Of several, the last kind has changed the most.
+    /// Returns the mark at the displayed time. If there are several, the last has changed the most.
     pub(crate) fn selected(&self) -> Option<&Cause> {
         self.marks().into_iter().rfind(|cause| cause.at_ns == self.now_ns)
     }

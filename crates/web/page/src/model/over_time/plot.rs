@@ -78,7 +78,7 @@ impl Curve {
         self.parts.iter().flatten().copied().rev().max_by_key(|(_, value)| *value)
     }
 
-    /// Returns the path of its line, and that of the area below it.
+    /// Returns the paths of its line and of the area below it.
     pub(crate) fn paths(&self, scale: &Scale) -> (String, String) {
         let mut line = String::new();
         let mut area = String::new();

@@ -128,7 +128,7 @@ fn side(page: &Page) -> Html {
     let server = page.in_panel().map(|server| server.node);
     html! {
         <section class="keeps">
-            <header><h2>{ server.map(words::inside_of) }</h2>{ link("", &Address::Workbench, words::TO_WORKBENCH_DISK) }</header>
+            <header><h2>{ server.map(words::inside_of) }</h2></header>
             if let Some(props) = storage::Props::of(page) { <Storage ..props /> }
         </section>
     }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use sim_view::StepChange;
+use sim_view::{Node, StepChange, Task};
 use web_protocol::{Command, StepsAct};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
@@ -15,9 +15,10 @@ use crate::model::layout::Layout;
 use crate::model::over_time::Chart;
 use crate::model::over_time::lanes::{Lane, Setting, sizes_at, slowest_write_ns};
 use crate::model::page::PageEvent;
+use crate::panels::storage::buttons::button;
 use crate::panels::text::{ToHtml as _, option};
-use crate::words::over_time as words;
 use crate::words::quantity::span;
+use crate::words::{DEFRAG_TITLE, inside, over_time as words};
 
 /// The value of the writes covers this part of the axis.
 const WRITE_PARTS: u64 = 50;
@@ -60,16 +61,28 @@ pub(super) fn LaneRow(props: &Props) -> Html {
                 <p><b>{ large }</b>{ " " }<small>{ small }</small></p>
                 if let Some(note) = note { <small>{ note.html() }</small> }
                 if !settings.is_empty() {
-                    <button class="settings" aria-expanded={is_unfolded.to_string()} onclick={unfold}>
+                    <button class="unfold" aria-expanded={is_unfolded.to_string()} onclick={unfold}>
                         { words::SETTINGS.html() }
                     </button>
                 }
+                if lane == Lane::Database && !props.is_story { { remedies(&actions, chart.view.node) } }
             </header>
             <div class="plot"><Plot {lane} chart={chart.clone()} /></div>
             <div class={classes!("knobs", is_unfolded.then_some("unfolded"))}>
                 { for settings.iter().map(|setting| knob(&actions, props, setting)) }
             </div>
         </section>
+    }
+}
+
+/// Draws the two actions that bring the database down.
+fn remedies(actions: &Actions, node: Node) -> Html {
+    let compact = (inside::COMPACT_KEYS, inside::COMPACT_KEYS_TITLE);
+    html! {
+        <div class="remedies">
+            { button(compact, actions.starting(Task::CompactKeys(node))) }
+            { button((inside::DEFRAGMENT, DEFRAG_TITLE), actions.starting(Task::Defragment(node))) }
+        </div>
     }
 }
 

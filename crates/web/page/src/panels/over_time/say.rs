@@ -55,7 +55,7 @@ pub(crate) fn Say(Props { chart }: &Props) -> Html {
         }
     };
     html! {
-        <section class="play-stages of-sizes" aria-label={over_time::TITLE.spoken()}>
+        <section class="play-stages of-sizes">
             <p class="sentence" aria-live="polite">{ starred(&over_time::sentence(chart)) }</p>
             <div class="moves">
                 { mover(Action::PreviousStage, "previous", chart.previous_ns(), over_time::PREVIOUS_MARK, words::steps::PREVIOUS) }

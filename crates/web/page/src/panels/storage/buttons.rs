@@ -21,7 +21,7 @@ use super::canvas::{Canvas, SMALL};
 /// What a button takes besides its text, in pixels.
 const PADDING: f64 = 24.0;
 
-pub(super) fn button((word, title): (Text, Text), onclick: Callback<MouseEvent>) -> Html {
+pub(crate) fn button((word, title): (Text, Text), onclick: Callback<MouseEvent>) -> Html {
     html! { <button title={title.spoken()} {onclick}>{ word.html() }</button> }
 }
 

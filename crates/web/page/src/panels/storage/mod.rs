@@ -10,7 +10,7 @@
 #![expect(clippy::ignored_unit_patterns, reason = "`html!` generates one for each dynamic tag")]
 
 pub(crate) mod both;
-mod buttons;
+pub(super) mod buttons;
 mod canvas;
 mod cells;
 mod database;
