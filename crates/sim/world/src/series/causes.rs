@@ -48,13 +48,13 @@ impl Causes {
         let Some(OfKind { period_ns, list }) = self.of_kind(cause.kind) else {
             return self.0.push(OfKind { period_ns: PERIOD_NS_MIN, list: Arc::new(vec![*cause]) });
         };
-        let last = list.len() - 1;
-        if continues_purge(&list[last], cause) {
-            let last = &mut Arc::make_mut(list)[last];
-            *last = Cause { before: last.before, ..*cause };
+        let newest = list.len() - 1;
+        if continues_purge(&list[newest], cause) {
+            let purge = &mut Arc::make_mut(list)[newest];
+            *purge = Cause { before: purge.before, ..*cause };
             return;
         }
-        if list[last].at_ns / *period_ns == cause.at_ns / *period_ns {
+        if list[newest].at_ns / *period_ns == cause.at_ns / *period_ns {
             return;
         }
         let list = Arc::make_mut(list);

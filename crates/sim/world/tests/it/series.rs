@@ -327,9 +327,10 @@ fn check_teeth(world: &World, teeth: usize, height: u64) {
     let replay = samples.iter().filter_map(|sample| Some(sample.sizes?[Metric::ReplayEntries]));
     let replay: Vec<u64> = replay.collect();
     let drops = replay.windows(2).filter(|pair| pair[0] >= height && pair[1] < height / 4);
-    assert_eq!(drops.count(), teeth);
+    assert_eq!(drops.count(), teeth, "the drops of the replay");
     let rows = world.metrics().unwrap().rows;
-    assert!(samples.iter().all(|sample| rows.iter().any(|row| row.sizes == sample.sizes)));
+    let is_listed = |sizes| rows.iter().any(|row| row.sizes == sizes);
+    assert!(samples.iter().all(|sample| is_listed(sample.sizes)), "the table lacks a sample");
 }
 
 #[test]

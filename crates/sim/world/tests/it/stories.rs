@@ -131,10 +131,9 @@ fn is_drawn(step: &Step, look: &HighlightView) -> bool {
             let has = |key: &str| inside.values().iter().any(|(one, _)| *one == key);
             is_up && awaited_key(&step.cue).is_none_or(has)
         }
-        ("sessions", Inside::Zookeeper(_)) => is_up,
+        ("sessions", Inside::Zookeeper(_)) | ("over-time", _) => is_up,
         ("storage" | "messages" | "crash-test" | "database", _) => is_up || step.awaits_outage,
         ("ensemble", Inside::Zookeeper(zookeeper)) => !zookeeper.ensemble.is_empty(),
-        ("over-time", _) => is_up,
         ("recovery", _) => server.summary.boots > 1,
         ("console", _) => {
             let clients = &step.view.cluster.clients;

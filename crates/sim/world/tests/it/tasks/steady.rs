@@ -27,7 +27,7 @@ fn check(cluster: &str, load: SteadyLoad) {
         world.step();
         most = most.max(world.file_bytes().saturating_sub(before));
     }
-    assert!(world.now_ns() > u64::from(load.seconds) * SECOND_NS);
+    assert!(world.now_ns() > u64::from(load.seconds) * SECOND_NS, "{load:?} has not ended");
     assert!((most..3 * most).contains(&estimate), "{estimate} for {most}: {cluster}, {load:?}");
 }
 
