@@ -73,7 +73,7 @@ async fn a_follower_that_was_cut_off_has_a_lane_for_its_lag() {
     let lines = "0.9s isolate n3\n1s load put key=k rate=200/s count=150 on=n1\n3s end\n";
     let mut screen = opened(&format!("{ETCD}\n{lines}")).await;
     assert_eq!(screen.texts("[data-lane=lag]"), [""; 0]);
-    screen.click("n3").await;
+    screen.click("n3 is 150 entries behind").await;
     let outline = screen.attributes("[data-lane=lag] svg", "aria-label");
     assert_eq!(outline, ["Behind the leader, n3: at most 150 entries."]);
 }
