@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import sharp from "sharp";
 import { Visitor, check, closeBrowser, inWindow, moment, serve } from "./harness.mjs";
-import { runLoad } from "./over-time.mjs";
+import { runLoad, says } from "./over-time.mjs";
 import { closeBox, followTutorial, moveLater, openLastStep, openStep, played } from "./tutorial.mjs";
 
 const LAPTOP = { width: 1280, height: 720 };
@@ -118,10 +118,10 @@ async function layouts(visitor, address) {
 async function overTime(visitor, address) {
   const { page } = visitor;
   await page.goto(`${address}#workbench`);
-  await runLoad(visitor, 600);
-  await page.locator("[data-growing=false]").waitFor();
-  await page.getByLabel("auto-compaction").selectOption({ label: "keep 2 min" });
-  await page.locator(".of-sizes .sentence", { hasText: "The database file peaks at" }).waitFor();
+  await runLoad(visitor, 150);
+  await says(page, "Nothing has compacted the database");
+  await page.getByLabel("auto-compaction").selectOption({ label: "keep 30 s" });
+  await says(page, "The database file peaks at");
   await save(page, "over-time.png");
 }
 

@@ -9,7 +9,7 @@ const SCREENS = { laptop: { width: 1280, height: 720 }, phone: { width: 390, hei
 const LESSONS = { "growing-database": "writes refused", "compact-and-defragment": "defragmentation" };
 
 const lane = (page, name) => page.locator(`[data-lane=${name}]`);
-const says = (page, hasText) => page.locator(".of-sizes .sentence", { hasText }).waitFor();
+export const says = (page, hasText) => page.locator(".of-sizes .sentence", { hasText }).waitFor();
 
 export async function runLoad(visitor, seconds) {
   const { page } = visitor;
