@@ -71,7 +71,8 @@ pub fn check_room(world: &World, load: SteadyLoad, file_bytes_max: u64) -> Resul
 pub fn load_bytes(world: &World, load: SteadyLoad) -> u64 {
     let settings = &world.spec().engine;
     let own = (settings.engine().gauges.load_bytes)(settings, Writes::of(load));
-    own.saturating_mul(world.machines().len() as u64)
+    // Files grow in steps, and snapshots and purges do not come at exact intervals.
+    own.saturating_add(own / 8).saturating_mul(world.machines().len() as u64)
 }
 
 /// Returns when the last scheduled line or load has ended, unless there is none. An endless load does not count.

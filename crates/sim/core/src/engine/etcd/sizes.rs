@@ -50,11 +50,13 @@ fn limits(server: &Server) -> Vec<(Metric, u64)> {
 
 fn load_bytes(settings: &Settings, writes: Writes) -> u64 {
     const MINUTE_NS: u64 = 60 * SECOND_NS;
+    const ALARM_BYTES: u64 = 128;
     let settings = settings.etcd();
     let page_bytes = PAGE_BYTES as u64;
     // A page that holds few rows can be half empty.
     let slack = if writes.bytes < page_bytes / 8 { 4 } else { 1 };
-    let row_bytes = writes.bytes + writes.bytes.min(page_bytes) / slack;
+    // Rewriting a leaf of large rows also leaves many free pages.
+    let row_bytes = writes.bytes + (writes.bytes.min(page_bytes) / slack).max(writes.bytes / 4);
     let retained = match settings.auto_compaction {
         None => u64::MAX,
         Some(Retention::Period(ns)) => writes.keys + writes.within(ns + ns.min(60 * MINUTE_NS)),
@@ -62,8 +64,8 @@ fn load_bytes(settings: &Settings, writes: Writes) -> u64 {
             writes.keys + kept.cast_unsigned() + writes.within(5 * MINUTE_NS)
         }
     };
-    // The quota counts committed rows, and its alarm ends all writes.
-    let until_alarm = (settings.quota_bytes / writes.bytes).saturating_add(writes.rate);
+    // The quota counts committed rows, which are a few batches of 100 ms behind. Its alarm ends all writes.
+    let until_alarm = (settings.quota_bytes / writes.bytes).saturating_add(writes.rate.div_ceil(3));
     let logged = if retained < until_alarm { writes.count } else { writes.count.min(until_alarm) };
     let segment_bytes = settings.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES);
     // A segment stays until a snapshot covers it, and then until the next purge.
@@ -72,7 +74,9 @@ fn load_bytes(settings: &Settings, writes: Writes) -> u64 {
         0 => u64::MAX,
         files => segment_bytes.saturating_mul(files).saturating_add(needed_bytes),
     };
-    logged.min(retained) * row_bytes + (logged * writes.bytes).min(wal_bytes_max)
+    // Each refused write proposes the alarm again.
+    let wal_bytes = logged * writes.bytes + (writes.count - logged) * ALARM_BYTES;
+    logged.min(retained) * row_bytes + wal_bytes.min(wal_bytes_max)
 }
 
 pub(super) fn memory_sizes(server: &Server) -> Option<[u64; 2]> {
