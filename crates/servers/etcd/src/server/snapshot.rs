@@ -154,7 +154,8 @@ impl Running {
         self.snapshots.taking =
             Some(PendingSnapshot { snapshot, covered_bytes, step: Step::Database, clients });
         self.close_batch(disk)?;
-        let (index, term) = (applied.index, applied.term);
+        let index = applied.index;
+        let term = applied.term;
         effects.trace.push(ServerEvent::SnapshotTaken { index, term });
         Ok(())
     }

@@ -99,12 +99,14 @@ fn compactions_without_a_file_have_no_row_and_keep_the_fingerprint_until_a_follo
     let first_index = |world: &World| {
         world.machine(world.leader().unwrap()).server().unwrap().etcd().retained().first_index
     };
-    let (short, long) = (run(20, ""), run(5_000, ""));
+    let short = run(20, "");
+    let long = run(5_000, "");
     assert!(first_index(&short) > 380 && first_index(&long) == 2);
     assert_eq!(short.trace().fingerprint(), long.trace().fingerprint());
     assert_eq!(short.trace().notable().count(), long.trace().notable().count());
 
-    let (short, long) = (run(20, "0.1s isolate n3"), run(5_000, "0.1s isolate n3"));
+    let short = run(20, "0.1s isolate n3");
+    let long = run(5_000, "0.1s isolate n3");
     let installed =
         |world: &World| world.machine(Node(3)).server().unwrap().etcd().retained().snapshot;
     assert!(installed(&short) > 0 && installed(&long) == 0, "only the short log needs a snapshot");
